@@ -1326,10 +1326,11 @@ paths:
             schema: { type: string }
             x-item-schema:
               type: object
-              description: 'As a request of its own; for members'
+              description: 'As a request of its own, in a long call; a notice with `left` is answered by a blank line'
               properties:
                 messages: { type: array, items: { type: string } }
                 keys: { type: array, items: { type: string } }
+                key: { type: string }
                 w: { $ref: '#/components/schemas/WriteConcern' }
                 headers:
                   type: object
@@ -1358,7 +1359,7 @@ paths:
                   status: { type: integer, description: 'That of each, as `POST /messages` answers it' }
                   headers:
                     type: array
-                    description: 'Between nodes: those of the log, names and values in turn'
+                    description: 'In a long call: those of the log, names and values in turn'
                     items: { type: string }
                   body:
                     description: 'The receipt of the first, whose `seq` goes on by one; or the problem of each'
@@ -2233,7 +2234,8 @@ components:
     Appends:
       description: Appends that travel together
       type: object
-      required: [messages, keys]
+      required: [messages]
+      oneOf: [{ required: [keys] }, { required: [key] }]
       additionalProperties: false
       properties:
         messages: { type: array, minItems: 1, maxItems: 10000, items: { type: string } }
@@ -2243,6 +2245,10 @@ components:
           minItems: 1
           maxItems: 10000
           items: { type: string, pattern: '^[ -~]{1,255}$' }
+        key:
+          description: In place of `keys`, the messages are one append with this key, as a batch of `POST /messages`
+          type: string
+          pattern: '^[ -~]{1,255}$'
         w: { $ref: '#/components/schemas/WriteConcern' }
     Announcement:
       description: How a reader is called and reached. Unknown members are ignored, so that later versions can add some.

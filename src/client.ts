@@ -46,7 +46,7 @@ import {
 import type { Retry } from './lib/client/retries.ts';
 import { Scope } from './lib/client/scope.ts';
 import { followEntries } from './lib/client/tail.ts';
-import { type Appended, isShared, Together } from './lib/client/together.ts';
+import { Together } from './lib/client/together.ts';
 import { askMaster } from './lib/client/writing.ts';
 import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/http/limits.ts';
 import { newKey } from './lib/http/new-key.ts';
@@ -117,9 +117,13 @@ export class ReplicatedLogClient {
     this.#caller = new Caller({ token, timeoutMs, tailCheckMs, ...pauses });
     this.#nodes = new Nodes(nodes, this.#caller, signal);
     this.#signal = signal;
-    this.#together = new Together(this.#caller, this.#nodes, signal, (...append) =>
-      this.#appendAlone(...append),
-    );
+    this.#together = new Together({
+      caller: this.#caller,
+      nodes: this.#nodes,
+      signal,
+      alone: (...append) => this.#appendAlone(...append),
+      wrote: (seq, logId) => this.#wrote(seq, logId),
+    });
   }
 
   /** The URLs of its nodes. */
@@ -141,40 +145,41 @@ export class ReplicatedLogClient {
    *   appended it
    * @throws TypeError, RangeError for a message, key or `waitMs` that cannot be sent
    */
-  async append(
-    messages: string | readonly string[],
-    options: AppendOptions = {},
-  ): Promise<Receipt> {
-    const { waitMs = Number.POSITIVE_INFINITY, key = newKey() } = options;
-    requireWaitMs(waitMs);
-    requireMessages(messages);
-    requireKey(key);
-    const { receipt, logId } = isShared(messages, options)
-      ? await this.#together.append(messages, key, options, waitMs)
-      : await this.#appendAlone(messages, options, key, waitMs);
-    const { seq, logId: last } = this.#written;
-    // An older master does not say which log it is.
-    const before = last === null || logId === null || last === logId ? seq : 0;
-    this.#written = { seq: Math.max(before, receipt.seq + receipt.count - 1), logId };
-    return receipt;
+  append(messages: string | readonly string[], options: AppendOptions = {}): Promise<Receipt> {
+    // Not `async`: another promise for each append would cost a busy program a fifth of its speed.
+    try {
+      const { waitMs = 0, key } = options;
+      requireWaitMs(waitMs);
+      requireMessages(messages);
+      if (key !== undefined) requireKey(key);
+      return this.#together.append(messages, options, key ?? newKey());
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
-  async #appendAlone(
+  #appendAlone(
     messages: string | readonly string[],
     options: AppendOptions,
     key: string,
-    waitMs: number,
-  ): Promise<Appended> {
+  ): Promise<Receipt> {
+    const { waitMs = Number.POSITIVE_INFINITY, signal } = options;
     const question = appendQuestion(messages, options, key);
-    let logId: string | null = null;
     const read = (body: unknown, { status, headers }: Response) => {
-      logId = logIn(headers);
-      return readReceipt(body, status, key);
+      const receipt = readReceipt(body, status, key);
+      this.#wrote(receipt.seq + receipt.count - 1, logIn(headers));
+      return receipt;
     };
-    const receipt = await this.#during(options.signal, (scope) =>
+    return this.#during(signal, (scope) =>
       askMaster(this.#caller, this.#nodes, scope, question, read, waitMs),
     );
-    return { receipt, logId };
+  }
+
+  #wrote(seq: number, logId: string | null): void {
+    const { seq: before, logId: last } = this.#written;
+    // An older master does not say which log it is.
+    const isSame = last === null || logId === null || last === logId;
+    this.#written = { seq: Math.max(isSame ? before : 0, seq), logId };
   }
 
   /**

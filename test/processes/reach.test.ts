@@ -38,7 +38,7 @@ describe('a master whose PORT is another one than MEMBERS says', () => {
         return body.members.some((one: { url: string }) => one.url === url);
       });
     });
-    assert.ok(await isTaken(last));
+    await waitFor('an append at the last member', () => isTaken(last));
   });
 });
 
@@ -93,7 +93,7 @@ describe('a master whose certificate has expired', () => {
       }
       return now === 'a';
     });
-    for (const node of [b, c]) assert.ok(await isTaken(node));
+    for (const node of [b, c]) await waitFor('an append', () => isTaken(node));
 
     const past = authority.issue('past', 'IP:127.0.0.1', 0);
     copyFileSync(past.certFile, pair.certFile);

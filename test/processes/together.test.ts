@@ -1,13 +1,17 @@
 /** Appends that travel together: `POST /appends`, the client that uses it, and members that pass appends on. */
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { describe, it, type TestContext } from 'node:test';
+import { promisify } from 'node:util';
 import { ProblemError } from '../../src/client.ts';
 import { PASSED_ON } from '../../src/lib/replication/master-call.ts';
 import { clientOf } from '../client/support.ts';
 import { append, appended, messages, request, setFaults } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 import { type Member, startMembers } from '../support/members.ts';
-import { waitFor } from '../support/wait.ts';
+import { freePort } from '../support/port.ts';
+import { range } from '../support/range.ts';
+import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
 interface Line {
   readonly at: number;
@@ -79,6 +83,18 @@ describe('POST /appends', () => {
     assert.equal((await post(master, bounded, { prefer: 'wait=0' }))[0]?.status, 202);
   });
 
+  it('takes the messages for one append if they have one key', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    for (const status of [201, 200]) {
+      const lines = await post(master, { messages: ['a', 'b'], key: 'k' });
+      assert.deepEqual([told(lines), lines[0]?.body.count], [[[0, 1, status, 1]], 2]);
+    }
+    assert.equal(
+      (await append(master, { messages: ['a', 'b'] }, { 'idempotency-key': 'k' })).status,
+      200,
+    );
+  });
+
   it('refuses a request that is none, and appends nothing', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const refused = async (body: object) => {
@@ -91,6 +107,10 @@ describe('POST /appends', () => {
     assert.equal(await refused({ messages: ['a'], keys: [] }), '400 /problems/bad-idempotency-key');
     assert.equal(
       await refused({ messages: ['a'], keys: [1] }),
+      '400 /problems/bad-idempotency-key',
+    );
+    assert.equal(
+      await refused({ messages: ['a'], keys: ['1'], key: '1' }),
       '400 /problems/bad-idempotency-key',
     );
     assert.equal(await refused({ message: 'a', keys: ['1'] }), '400 /problems/bad-request');
@@ -161,6 +181,89 @@ describe('append() at the same time', () => {
     end.abort(new Error('enough'));
     await assert.rejects(waits, /enough/);
     assert.deepEqual((await messages(master)).toSorted(), ['one', 'short', 'two', 'used', 'waits']);
+  });
+});
+
+describe('append() without waiting for the one before', () => {
+  /** Lets each request of the client that appends be sent after `hold` has resolved. */
+  function holdCalls(t: TestContext, hold: (path: string) => unknown): void {
+    const { fetch } = globalThis;
+    t.mock.method(globalThis, 'fetch', async (url: string, init: RequestInit) => {
+      if (init?.method === 'POST') await hold(new URL(url).pathname);
+      return fetch(url, init);
+    });
+  }
+
+  it('does not overtake one that was sent alone', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    const client = clientOf([master]);
+    let isHeld = false;
+    holdCalls(t, (path) => {
+      if (path !== '/messages' || isHeld) return null;
+      isHeld = true;
+      return waitFor('the second', async () => (await messages(master)).includes('b'));
+    });
+    const first = client.append('a');
+    await waitFor('the first to be on its way', () => isHeld);
+    const receipts = await Promise.all([first, client.append('b')]);
+    assert.deepEqual(
+      [receipts.map(({ seq }) => seq), await messages(master)],
+      [
+        [1, 2],
+        ['a', 'b'],
+      ],
+    );
+  });
+
+  it('keeps the order of batches, large messages and refused ones, also when it is busy', async (t) => {
+    const members = await startMembers(t);
+    const client = clientOf(members.list);
+    await client.append('used', { key: 'used' });
+    const expected = ['used'];
+    for (const round of range(1, 6)) {
+      const singles = range(1, 600).map((i) => `${round} ${i}`);
+      const all = [`${round}`.repeat(600_000), ['x', `${round}`], ...singles, ['y', 'z'], 'end'];
+      const appends = all.map((one, index) => {
+        if (index === 5) assert.rejects(client.append('other', { key: 'used' }), /key-reused/);
+        if (index === 6) assert.rejects(client.append('bad', { w: 0 }), /bad-w/);
+        return client.append(one);
+      });
+      for (const [index, { seq, count }] of (await Promise.all(appends)).entries()) {
+        const own = [all[index] as string | string[]].flat();
+        assert.deepEqual([seq, count], [expected.length + 1, own.length]);
+        expected.push(...own);
+      }
+    }
+    assert.deepEqual((await client.read({ afterMyWrites: true })).messages, expected);
+  });
+
+  it('is not sent again once it is cancelled, and has said that it may have been sent', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    const client = clientOf([master]);
+    const end = new AbortController();
+    let wasSent = false;
+    const onSent = () => {
+      wasSent = true;
+    };
+    holdCalls(t, async () => {
+      if (end.signal.aborted) return;
+      end.abort(new Error('enough'));
+      throw new TypeError('fetch failed');
+    });
+    const cancelled = client.append('a', { signal: end.signal, onSent }).catch(() => wasSent);
+    await client.append('b');
+    assert.deepEqual([await cancelled, await messages(master)], [true, ['b']]);
+  });
+
+  it('lets its program end when all are cancelled', async (t) => {
+    const nodes = JSON.stringify([`${await freePort()}`]);
+    const program = `
+      const { ReplicatedLogClient } = await import('${new URL('../../src/client.ts', import.meta.url)}');
+      const end = new AbortController();
+      const log = new ReplicatedLogClient({ nodes: ${nodes}, onRetry: () => end.abort() });
+      await Promise.allSettled(['a', 'b'].map((text) => log.append(text, { signal: end.signal })));`;
+    const args = ['--import', 'tsx', '--input-type=module', '-e', program];
+    await promisify(execFile)(process.execPath, args, { timeout: DEADLINE_MS, signal: t.signal });
   });
 });
 

@@ -1,7 +1,6 @@
 /**
- * Appends that travel together, each with a key of its own. Where all keys are new they are one step for the log. What becomes
- * of them is told of those that got one place after the other, or of each that is refused, as soon as it would have been known
- * if they had come alone.
+ * Appends that travel together, each with a key of its own. Where all keys are new they are one step for the log. They get
+ * their positions as they arrive, so that later ones do not overtake them; each is answered when it would have been alone.
  */
 import type { Accepted } from '../core/appends.ts';
 import type { WaitEnd, Waiter } from '../core/concerns/write-concern.ts';
@@ -12,7 +11,6 @@ import {
   sliceMessages,
 } from '../core/log/messages.ts';
 import type { Master } from '../core/master.ts';
-import type { Refusal } from '../core/refusal.ts';
 import { HttpProblem, problemOf } from '../http/problems.ts';
 import type { Origin } from '../http/trace.ts';
 import { type AppendsBody, tooLarge } from '../wire/append-body.ts';
@@ -20,6 +18,7 @@ import type { AppendsAnswer } from '../wire/appends-answer.ts';
 import { type AppendOptions, restsOnLog } from './append.ts';
 import { receiptOf, statusOf, unheld } from './held-answer.ts';
 import type { NodePort, WaitListener } from './ports.ts';
+import { isElected, isStillMaster } from './still-master.ts';
 
 /** Who has sent such appends. */
 export interface GroupSender {
@@ -49,8 +48,8 @@ class Run implements WaitListener {
     this.#onEnd = onEnd;
   }
 
-  /** Takes the append if it is the next one, and got the place behind this run. */
-  joins(at: number, { seq, isDuplicate, wait }: Accepted, epoch: number): boolean {
+  /** Takes the append of that run if it is the next one, and got the place behind this run. */
+  joins({ at, epoch, place: { seq, isDuplicate, wait } }: Run): boolean {
     const { place } = this;
     if (at !== this.at + this.count || epoch !== this.epoch) return false;
     const isNext = seq === place.seq + this.count && isDuplicate === place.isDuplicate;
@@ -73,8 +72,10 @@ export class AppendGroup {
   readonly #waiting = new Set<Run>();
   /** The master that has taken them; it may be over when a wait ends. */
   #master!: Master;
-  /** Whether anything was told. */
-  #isTold = false;
+  /** Whether refusals wait until a majority has confirmed this master. */
+  #hasDoubts = false;
+  /** Whether all messages are one append. */
+  #isBatch = false;
 
   /** @param deadline when their wait for other nodes ends */
   constructor(port: NodePort, options: AppendOptions, sender: GroupSender, deadline: number) {
@@ -86,19 +87,18 @@ export class AppendGroup {
 
   take(body: AppendsBody): void {
     const { core } = this.#port;
-    const isHere = core.activeMaster !== null && !core.isHandingOver;
+    this.#isBatch = body.keys.length < body.messages.ends.length;
     try {
-      if (isHere && this.#takeAll(body, restsOnLog)) return;
+      if (core.activeMaster !== null && !core.isHandingOver && this.#take(body, false)) return;
     } catch (error) {
       this.#sender.fail(error);
       return;
     }
-    // Only a master that is so still may say what became of a key before, or what the log has.
     const own = { ...body, messages: copyMessages(body.messages) };
     const here = () => {
       // Who has passed them on asks the master then, but not for appends that are refused one by one.
       if (core.activeMaster === null) throw problemOf(core.notMaster(this.#port.now()));
-      if (!this.#takeAll(own)) this.#takeEach(own);
+      this.#take(own, true);
     };
     const turn = new Promise<void>((go) => this.#port.whenHandedOver(go) || go());
     turn
@@ -113,63 +113,81 @@ export class AppendGroup {
   }
 
   /**
-   * Appends them in one step. Returns false if some key was used before, not all may be taken, or `isOpen` says of a refusal
-   * that it is not the last word.
+   * Throws what is said of all. Returns false, and appends nothing, if only a confirmed master may say that.
+   * @param isSure whether a majority has just confirmed this master
    */
-  #takeAll(
-    { messages, keys, w }: AppendsBody,
-    isOpen: (refusal: Refusal) => boolean = () => false,
-  ): boolean {
-    const { defaultW, messageBytesMax } = this.#options;
-    const isNew = (key: string) => this.#port.core.keys.find(key) === undefined;
-    if (new Set(keys).size < keys.length || !keys.every(isNew)) return false;
-    if (messages.ends.some((_, index) => sizeOf(messages, index) > messageBytesMax)) return false;
-    const run = this.#runAt(0);
-    const request = { messages, keys, key: null, w: w ?? defaultW, deadline: this.#deadline };
-    const outcome = this.#port.append(request, run, this.#sender.origin);
-    if (outcome.kind === 'accepted') {
-      run.count = outcome.count;
-      run.epoch = this.#epochAt(outcome.seq);
-      this.#placed(run, outcome);
-      this.#sender.told(this.#waiting.size === 0);
-      return true;
+  #take(body: AppendsBody, isSure: boolean): boolean {
+    const { messages, keys } = body;
+    const tooLarge = this.#tooLarge(messages);
+    if (this.#isBatch && tooLarge !== null) throw tooLarge;
+    if (this.#isBatch || (tooLarge === null && this.#port.core.keys.areNew(keys))) {
+      const run = this.#runAt(0);
+      const keyed = this.#isBatch ? { key: keys[0] as string } : { key: null, keys };
+      const w = body.w ?? this.#options.defaultW;
+      const request = { messages, ...keyed, w, deadline: this.#deadline };
+      const outcome = this.#port.append(request, run, this.#sender.origin);
+      if (outcome.kind === 'accepted') {
+        run.count = keys.length;
+        run.epoch = this.#epochAt(outcome.seq);
+        this.#placed(run, outcome);
+        this.#told();
+        return true;
+      }
+      if (restsOnLog(outcome) && !isSure) return false;
+      // Some may still fit.
+      if (outcome.problem !== 'log-full' || keys.length === 1) throw problemOf(outcome);
     }
-    if (isOpen(outcome) || (outcome.problem === 'log-full' && keys.length > 1)) return false;
-    throw problemOf(outcome);
+    this.#takeEach(body, isSure || !isElected(this.#port));
+    return true;
   }
 
   /** Appends one after the other. */
-  #takeEach({ messages, keys, w }: AppendsBody): void {
+  #takeEach({ messages, keys, w }: AppendsBody, isSure: boolean): void {
     const port = this.#port;
     const concern = w ?? this.#options.defaultW;
     const runs: Run[] = [];
+    const doubts: [at: number, HttpProblem][] = [];
     for (const [at, key] of keys.entries()) {
       const message = sliceMessages(messages, at, at + 1);
       const run = this.#runAt(at);
       const request = { messages: message, key, w: concern, deadline: port.now() };
       const outcome = this.#tooLarge(message) ?? port.append(request, run, this.#sender.origin);
-      if (outcome instanceof HttpProblem || outcome.kind === 'refused') {
-        const problem = outcome instanceof HttpProblem ? outcome : problemOf(outcome);
-        // What concerns the node, and not this append, is said of all.
-        if (problem.status >= 500 && runs.length === 0 && !this.#isTold) throw problem;
-        this.#refuse({ at, count: 1 }, problem);
-        continue;
-      }
-      const epoch = this.#epochAt(outcome.seq);
-      if (runs.at(-1)?.joins(at, outcome, epoch)) continue;
-      run.place = outcome;
-      run.epoch = epoch;
-      runs.push(run);
+      if (outcome instanceof HttpProblem) this.#refuse(at, 1, outcome);
+      else if (outcome.kind === 'accepted') {
+        run.place = outcome;
+        run.epoch = this.#epochAt(outcome.seq);
+        if (!runs.at(-1)?.joins(run)) runs.push(run);
+      } else if (restsOnLog(outcome) && !isSure) doubts.push([at, problemOf(outcome)]);
+      // What concerns the node, and not this append, is said of all.
+      else if (at === 0 && problemOf(outcome).status === 503) throw problemOf(outcome);
+      else this.#refuse(at, 1, problemOf(outcome));
     }
     for (const run of runs) {
       const { place, count } = run;
-      const last = place.seq + count - 1;
-      const waited = port.await(last, concern, this.#deadline, run);
-      // Where too many wait already it is not said when others hold it.
-      const { wait } = waited.kind === 'accepted' ? waited : place;
-      this.#placed(run, { ...place, wait });
+      // A repeat may need a majority, whatever it asks for.
+      const needed = place.isDuplicate && typeof concern === 'number' ? place.w : concern;
+      const waited = port.await(place.seq + count - 1, needed, this.#deadline, run);
+      if (waited.kind === 'accepted') this.#placed(run, { ...place, count, wait: waited.wait });
+      else if (waited.problem !== 'overloaded') this.#placed(run, { ...place, count });
+      else this.#refuse(run.at, count, problemOf({ ...waited, appended: true }));
     }
-    this.#sender.told(this.#waiting.size === 0);
+    if (doubts.length > 0) this.#refuseIfMaster(doubts);
+    this.#told();
+  }
+
+  /** A master that was replaced knows nothing of it, and its log may be old: then these are to be asked again. */
+  async #refuseIfMaster(doubts: readonly (readonly [at: number, HttpProblem])[]): Promise<void> {
+    this.#hasDoubts = true;
+    const isMaster = await isStillMaster(this.#port).catch(() => false);
+    const reason = 'no majority has confirmed that this node is the master';
+    const unsure = problemOf({ kind: 'refused', problem: 'no-master', reason });
+    for (const [at, problem] of doubts) this.#refuse(at, 1, isMaster ? problem : unsure);
+    this.#hasDoubts = false;
+    this.#told();
+  }
+
+  #told(): void {
+    this.#sender.told(this.#waiting.size === 0 && !this.#hasDoubts);
   }
 
   #epochAt(seq: number): number {
@@ -180,15 +198,21 @@ export class AppendGroup {
     return new Run(at, (run, end) => {
       this.#waiting.delete(run);
       this.#end(run, end);
-      this.#sender.told(this.#waiting.size === 0);
+      this.#told();
     });
   }
 
-  #tooLarge(message: PackedMessages): HttpProblem | null {
+  #tooLarge(messages: PackedMessages): HttpProblem | null {
     const { messageBytesMax: limit } = this.#options;
-    if (sizeOf(message, 0) <= limit) return null;
-    const bytes = Buffer.byteLength(JSON.parse(utf8.decode(messageText(message, 0))));
-    return bytes <= limit ? null : tooLarge('the message', bytes, limit);
+    const { ends } = messages;
+    for (let index = 0; index < ends.length; index += 1) {
+      // A message has at most as many bytes as its JSON between the quotes.
+      if ((ends[index] as number) - (ends[index - 1] ?? 0) - '"",'.length <= limit) continue;
+      const bytes = Buffer.byteLength(JSON.parse(utf8.decode(messageText(messages, index))));
+      if (bytes > limit)
+        return tooLarge(this.#isBatch ? `'messages[${index}]'` : 'the message', bytes, limit);
+    }
+    return null;
   }
 
   #placed(run: Run, place: Accepted): void {
@@ -199,28 +223,19 @@ export class AppendGroup {
   }
 
   #end({ at, count, place, epoch }: Run, end: WaitEnd): void {
-    const { seq, isDuplicate, wait } = place;
+    const { isDuplicate, wait } = place;
     // A majority, and all, may be other numbers by now.
     const { w } = typeof wait === 'string' ? place : wait;
-    const receipt = receiptOf(this.#master, { seq, count, w, isDuplicate }, epoch, false);
+    const receipt = receiptOf(this.#master, { ...place, w }, epoch, this.#isBatch);
     if (end === 'holds' || end === 'time-is-up') {
       this.#sender.tell({ at, count, status: statusOf(end, isDuplicate), body: receipt });
-    } else this.#refuse({ at, count }, unheld(this.#port, this.#master, end, receipt));
+    } else this.#refuse(at, count, unheld(this.#port, this.#master, end, receipt));
   }
 
-  #refuse(
-    { at, count }: { readonly at: number; readonly count: number },
-    problem: HttpProblem,
-  ): void {
+  #refuse(at: number, count: number, problem: HttpProblem): void {
     const body = JSON.parse(problem.body(this.#sender.origin.requestId));
-    this.#isTold = true;
     this.#sender.tell({ at, count, status: problem.status, body });
   }
 }
 
 const utf8 = new TextDecoder();
-
-/** The most bytes that this message may have: those of its JSON, without quotes and comma. */
-function sizeOf({ ends }: PackedMessages, index: number): number {
-  return (ends[index] as number) - (ends[index - 1] ?? 0) - '"",'.length;
-}

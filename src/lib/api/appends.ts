@@ -11,15 +11,14 @@ import type { AppendOptions } from './append.ts';
 import { AppendGroup, type GroupSender } from './append-group.ts';
 import { deadlineOf } from './held-answer.ts';
 import { readJsonBody } from './json-body.ts';
-import { passedAppends } from './passed-appends.ts';
+import { PassedAppends } from './passed-appends.ts';
 import type { NodePort } from './ports.ts';
 
 export function appendsRoute(port: NodePort, options: AppendOptions): Route {
   return route('POST', '/appends', 'client', ['application/x-ndjson'], (context) => {
     parseQuery(context.query, []);
-    // Another member passes on what it gets.
     if (context.req.headers['content-type'] === 'application/x-ndjson')
-      return passedAppends(port, options, context);
+      return new PassedAppends(port, options, context).listen();
     const preference = parsePrefer(context.req.headers.prefer);
     readJsonBody(context, APPEND_BODY_BYTES_MAX, "messages=@('Hello'); keys=@('1')", (bytes) => {
       const sender = new AppendsSender(port, options, context);

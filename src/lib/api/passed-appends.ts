@@ -1,17 +1,18 @@
 /**
- * `POST /appends` between nodes: what clients append at another member, in lines of one long body. Those of a line travel
- * together, and are answered as soon as each would have been alone.
+ * `POST /appends` as a long call of a member or a busy program: each line of its body has appends that travel together. They
+ * are answered as soon as each would have been alone.
  */
 
+import { allBodies } from '../http/body.ts';
 import { parsePrefer } from '../http/headers.ts';
-import { PASSED_LINE_BYTES_MAX } from '../http/limits.ts';
+import { APPEND_BODY_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { type RequestContext, STREAMED } from '../http/request-context.ts';
 import { type Origin, parseTrace } from '../http/trace.ts';
 import { afterTurn } from '../http/turn.ts';
+import { type PassedHeaders, readAppendsLine } from '../wire/append-body.ts';
 import { type AppendsAnswer, appendsAnswerLine } from '../wire/appends-answer.ts';
 import { LineSplitter, LineTooLong } from '../wire/lines.ts';
-import { type PassedHeaders, readPassedLine } from '../wire/passed-appends.ts';
 import { asMaster } from './anywhere.ts';
 import type { AppendOptions } from './append.ts';
 import { AppendGroup, type GroupSender } from './append-group.ts';
@@ -19,22 +20,14 @@ import { deadlineOf } from './held-answer.ts';
 import type { NodePort } from './ports.ts';
 import { isElected } from './still-master.ts';
 
-/** How often a blank line tells the member that its appends are still held, in ms. */
+/** How often a blank line tells the sender that its appends are still held, in ms. */
 const PULSE_MS = 1000;
 
-export function passedAppends(
-  port: NodePort,
-  options: AppendOptions,
-  context: RequestContext,
-): void {
-  new PassedAppends(port, options, context).listen();
-}
-
-class PassedAppends {
+export class PassedAppends {
   readonly #port: NodePort;
   readonly #options: AppendOptions;
   readonly #context: RequestContext;
-  readonly #lines = new LineSplitter(PASSED_LINE_BYTES_MAX);
+  readonly #lines = new LineSplitter(APPEND_BODY_BYTES_MAX, allBodies);
   /** Lines that are not answered yet, by the number of the first append in each. */
   readonly #open = new Map<number, AppendGroup>();
   /** How many appends have come. */
@@ -61,6 +54,7 @@ class PassedAppends {
     stopping.addEventListener('abort', onStop);
     res.once('close', () => {
       clearInterval(pulse);
+      this.#lines.clear();
       stopping.removeEventListener('abort', onStop);
       for (const group of this.#open.values()) group.leave();
     });
@@ -78,26 +72,26 @@ class PassedAppends {
     try {
       for (const line of this.#lines.push(chunk)) this.#take(line);
     } catch (error) {
-      const fields = { limit: PASSED_LINE_BYTES_MAX };
+      const fields = { limit: APPEND_BODY_BYTES_MAX };
       const isTooLong = error instanceof LineTooLong;
       this.#context.fail(
         isTooLong ? new HttpProblem('content-too-large', error.message, fields) : error,
       );
     }
-    // A member that reads no answers is not read either.
+    // A sender that reads no answers is not read either.
     if (res.writableNeedDrain) req.pause();
   }
 
   #take(line: Uint8Array): void {
-    const told = readPassedLine(line);
+    const told = readAppendsLine(line);
     if ('left' in told) {
       this.#open.get(told.left)?.leave();
       this.#open.delete(told.left);
-      // So a client learns that the answer comes while its body is still open.
+      // So a sender learns that the answer comes while its body is still open.
       this.#answer('\n');
       return;
     }
-    const { body, headers } = told;
+    const [body, headers = {}] = [told, told.headers];
     const at = this.#count;
     this.#count += body.keys.length;
     const port = this.#port;

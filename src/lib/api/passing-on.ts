@@ -9,13 +9,17 @@ import { PASSED_BODY_BYTES_MAX, READ_WAIT_MS, TIMER_MS_MAX } from '../http/limit
 import { HttpProblem, problemOf } from '../http/problems.ts';
 import { quote } from '../http/quoted-string.ts';
 import { type RequestContext, readyForMore, send } from '../http/request-context.ts';
-import type { SharedAppend } from '../replication/append-stream.ts';
-import { AppendStreams } from '../replication/append-streams.ts';
 import { isDown } from '../replication/down.ts';
-import { callMaster, type MasterAnswer, type PassedRequest } from '../replication/master-call.ts';
+import {
+  answerOf,
+  callMaster,
+  type MasterAnswer,
+  type PassedRequest,
+  type ShortAnswer,
+} from '../replication/master-call.ts';
 import { type AppendBody, writeAppend } from '../wire/append-body.ts';
 import { fieldsOf } from '../wire/fields.ts';
-import { PASSED_HEADERS } from '../wire/passed-appends.ts';
+import { passTogether, type SharedAppend } from './passing-together.ts';
 import { OVER, Period } from './period.ts';
 import type { NodePort } from './ports.ts';
 import { isStillMaster } from './still-master.ts';
@@ -26,17 +30,12 @@ const [PAUSE_MS_MIN, PAUSE_MS_MAX] = [25, 400];
 const ANSWER_MS = 2000;
 /** After how long a master is to say that it still holds a request, in ms at most: `fetch` waits 300 s, some proxies 60. */
 const TURN_MS_MAX = 30_000;
-/** Headers of an answer that are about its connection, or are written anew. */
-const OWN_HEADERS = ['connection', 'keep-alive', 'transfer-encoding', 'date', 'vary'];
 
 /**
  * Refusals of an append by a master that has looked for its key in the log. Any other one says nothing of attempts before
  * it: the master may be about to recover that entry, or be the master no more.
  */
 const SETTLING = [412, 422];
-
-/** The appends of this process that are on their way to a master. */
-const appendStreams = new AppendStreams();
 
 /** An append that is passed on. */
 export interface PassedAppend {
@@ -67,6 +66,8 @@ export class PassingOn {
   /** When it is given up if nobody answers before, in ms. */
   #giveUpAt = 0;
   #mayBeAppended = false;
+  /** The address to which a long call has failed with this append; it may do so again. */
+  #failedCall: string | null = null;
   /** Whether the client has not repeated its append, whoever has. */
   #hidesRepeat: boolean;
 
@@ -113,8 +114,7 @@ export class PassingOn {
       const now = port.now();
       if (now >= this.#giveUpAt) break;
       const ms = Math.min(pauseMs, this.#giveUpAt - now);
-      const pause = new Period(port, this.#asked, this.#context, ms);
-      await new Promise<void>((resolve) => pause.whenOver(resolve));
+      await new Promise<void>((resolve) => this.#period(this.#asked, ms, resolve));
       pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
     }
     if (!res.destroyed) throw this.#unanswered();
@@ -140,13 +140,16 @@ export class PassingOn {
       // A master that nobody confirms does not ask itself.
       if (master === null || port.core.activeMaster !== null) return null;
       const leftMs = Math.max(0, this.#giveUpAt - askedAt);
-      const attempt = this.#attempt(master, leftMs);
+      const shared = this.#shared(master, leftMs);
+      const together = shared && (await this.#askTogether(shared));
+      if (together !== null) return answerOf(master.url, together);
+      const end = new AbortController();
+      // `DELETE /messages` waits for others as long as a read.
+      const waitMs = this.#preference === null ? (turnMs ?? READ_WAIT_MS) : leftMs;
+      const attempt = this.#period(master, waitMs + ANSWER_MS, () => end.abort(OVER));
       let isHeld = false;
       try {
-        const shared = this.#shared(leftMs);
-        const answer = await (shared === null
-          ? callMaster(master, this.#request(leftMs), attempt.asSignal())
-          : appendStreams.call(master, shared, () => this.#request(leftMs), attempt));
+        const answer = await callMaster(master, this.#request(leftMs), end.signal);
         // One that comes soon says that there are fewer nodes than it is to wait for.
         isHeld = answer?.status === 202 && turnMs !== null && port.now() - askedAt >= turnMs / 2;
         if (answer === null || !isHeld) return answer;
@@ -155,45 +158,63 @@ export class PassingOn {
         else this.#hidesRepeat ||= !answer.body.includes('"duplicate"');
       } finally {
         // From now on it takes as long as the client does.
-        attempt.close();
+        const isLost = attempt.close();
         if (this.#preference === null) {
           // Only that counts in which there is no master, or it does not answer.
           const now = port.now();
-          const isWell = isHeld || attempt.isWell;
-          this.#giveUpAt = isWell ? now + this.#patienceMs : this.#giveUpAt + now - askedAt;
-          if (attempt.isLost) this.#giveUpAt -= this.#patienceMs / 2;
+          this.#giveUpAt = isHeld ? now + this.#patienceMs : this.#giveUpAt + now - askedAt;
+          if (isLost) this.#giveUpAt -= this.#patienceMs / 2;
         }
       }
     }
     throw OVER;
   }
 
-  #attempt(master: MasterFacts, leftMs: number): Period {
-    if (this.#preference !== null)
-      return new Period(this.#port, master, this.#context, leftMs + ANSWER_MS);
-    // `DELETE /messages` waits for others as long as a read.
-    const callMs = (this.#turnMs ?? READ_WAIT_MS) + ANSWER_MS;
-    return new Period(this.#port, master, this.#context, TIMER_MS_MAX, callMs);
+  /** A `Period` that also ends when the client leaves. `close` tells whether its time was up. */
+  #period(master: MasterFacts | null, ms: number, onEnd: () => void): { close(): boolean } {
+    const { res } = this.#context;
+    const close = () => {
+      period.close();
+      res.removeListener('close', end);
+      return period.isLost;
+    };
+    const end = () => {
+      close();
+      onEnd();
+    };
+    const period = new Period(this.#port, master, ms, end);
+    res.once('close', end);
+    return { close };
+  }
+
+  async #askTogether(shared: SharedAppend): Promise<ShortAnswer | null> {
+    const askedAt = this.#port.now();
+    try {
+      return await passTogether(shared);
+    } catch (error) {
+      this.#mayBeAppended = true;
+      this.#failedCall = shared.master.url;
+      throw error;
+    } finally {
+      // The master was there meanwhile, or the call would have ended.
+      if (this.#preference === null) this.#giveUpAt += this.#port.now() - askedAt;
+    }
   }
 
   /** What may travel with other appends; null for any other request. */
-  #shared(leftMs: number): SharedAppend | null {
-    const context = this.#context;
-    const { headers } = context.req;
+  #shared(master: MasterFacts, leftMs: number): SharedAppend | null {
+    const [port, context] = [this.#port, this.#context];
     if (this.#append === null || hasCondition(context.req)) return null;
     const { append, key } = this.#append;
     const { messages, isBatch, expectedLength, w } = append;
     const isLarge = messages.bytes.length > PASSED_BODY_BYTES_MAX;
-    if (isBatch || isLarge || expectedLength !== null) return null;
-    const passed: Record<string, string> = {};
-    for (const name of PASSED_HEADERS) {
-      const value = headers[name];
-      if (typeof value === 'string') passed[name] = value;
-    }
+    if (isBatch || isLarge || expectedLength !== null || this.#failedCall === master.url)
+      return null;
+    const isLimited = this.#preference !== null;
     // In tenths of a second, so that those which wait equally long travel together.
-    if (this.#preference !== null) passed.prefer = `wait=${Math.ceil(leftMs / 100) / 10}`;
-    const { authorization } = headers;
-    return { text: messages.bytes, key, w, headers: passed, origin: context, authorization };
+    const prefer = isLimited ? `wait=${Math.ceil(leftMs / 100) / 10}` : undefined;
+    const limitMs = isLimited ? leftMs + ANSWER_MS : TIMER_MS_MAX;
+    return { port, context, master, text: messages.bytes, key, w, prefer, limitMs };
   }
 
   #request(leftMs: number): PassedRequest {
@@ -222,17 +243,11 @@ export class PassingOn {
   }
 
   /** Gives the client the master's answer. */
-  async #tell({ status, headers: all, body }: MasterAnswer): Promise<void> {
+  async #tell({ status, headers, body }: MasterAnswer): Promise<void> {
     const { res } = this.#context;
-    const preference = this.#preference;
-    const isWhole = body instanceof Response;
-    const headers = [...all].flatMap(([name, value]) => {
-      if (OWN_HEADERS.includes(name) || (name === 'content-length' && !isWhole)) return [];
-      if (name !== 'preference-applied') return [name, value];
-      // Without one of the client it was that of this node.
-      return preference === null ? [] : [name, preference.applied];
-    });
-    if (isWhole) {
+    const isApplied = this.#preference !== null && status < 300 && !this.#isStreamed;
+    if (isApplied) headers.push('preference-applied', this.#preference.applied);
+    if (typeof body !== 'string') {
       const left = new AbortController();
       res.once('close', () => left.abort(OVER));
       res.writeHead(status, headers);

@@ -4,13 +4,7 @@ import { withoutQuotes } from '../http/quoted-string.ts';
 import { sendToken } from '../http/token-forms.ts';
 import { sentOnce } from '../replication/sent-once.ts';
 import { tlsProblemOf } from '../replication/tls-problems.ts';
-import {
-  type HeaderValues,
-  NoAnswerError,
-  OtherLogError,
-  ProblemError,
-  problemOf,
-} from './errors.ts';
+import { NoAnswerError, OtherLogError, ProblemError, problemOf } from './errors.ts';
 import { Retries, type RetryOptions } from './retries.ts';
 import { Scope } from './scope.ts';
 import { Wait } from './silence.ts';
@@ -27,20 +21,13 @@ export interface NodeRequest {
   /** With its query. */
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string | ReadableStream<Uint8Array>;
+  readonly body?: string;
   /** Whether the answer is short, and comes in one piece. */
   readonly isShort?: boolean;
   /** The log that it is about; null for any. */
   readonly logId?: string | null;
   /** Called whenever a node may have got it. */
   readonly onSent?: (() => void) | undefined;
-}
-
-/** What becomes of an answer that comes in lines of JSON. What it throws is the failure. */
-export interface LineReader {
-  /** Called when the headers are there. */
-  begin(headers: HeaderValues): void;
-  take(line: unknown, headers: HeaderValues): void;
 }
 
 /** A successful answer whose body is still to be read; the caller must close its scope. */
@@ -71,6 +58,11 @@ export class Caller {
     this.#headers = authorization(options.token);
   }
 
+  /** The value of the header with the token. */
+  get authorization(): string | undefined {
+    return this.#headers.authorization;
+  }
+
   /**
    * Sends a request, and resolves when the headers of the answer are there.
    * @param waitMs how long the node was asked to wait before it answers
@@ -89,9 +81,7 @@ export class Caller {
           signal: scope.signal,
           ...sentOnce(body),
         });
-      const all = { ...this.#headers, ...headers };
-      const answering = sendToken(url, all, send, body instanceof ReadableStream);
-      const response = await scope.within(answering);
+      const response = await scope.within(sendToken(url, { ...this.#headers, ...headers }, send));
       const refusal = response.ok ? null : await refusalIn(response, scope);
       if (refusal === null || OF_THE_LOG.includes(refusal.problem)) requireLog(response, logId);
       if (refusal !== null) throw refusal;
@@ -130,31 +120,6 @@ export class Caller {
   }
 
   /**
-   * Sends a request whose answer comes in lines, each as soon as something is known. Throws as `ask` does.
-   * @param waitMs how long the node was asked to wait before it says more
-   */
-  async askLines(
-    outer: Scope,
-    url: string,
-    request: NodeRequest,
-    reader: LineReader,
-    waitMs: number,
-  ): Promise<void> {
-    const { response, scope } = await this.open(outer, url, request, waitMs);
-    const { headers } = response;
-    try {
-      reader.begin(headers);
-      await textOf(response, scope, waitMs + this.timeoutMs, (line) => {
-        if (line !== '') reader.take(JSON.parse(line), headers);
-      });
-      scope.done();
-    } catch (error) {
-      scope.close();
-      throw noAnswerUnlessProblem(url, error);
-    }
-  }
-
-  /**
    * What paces the attempts of one call at these nodes.
    * @param call the method that goes on until `scope` ends; null if it has a time limit
    */
@@ -164,26 +129,13 @@ export class Caller {
   }
 }
 
-/**
- * The text of an answer; without the lines that `onLine` has got.
- * @param silenceMs how long the node may be silent
- */
-async function textOf(
-  response: Response,
-  scope: Scope,
-  silenceMs: number,
-  onLine?: (line: string) => void,
-): Promise<string> {
+/** The text of an answer, of which no part may take longer than `silenceMs`. */
+async function textOf(response: Response, scope: Scope, silenceMs: number): Promise<string> {
   const decoder = new TextDecoder();
   let text = '';
-  scope.expireIn(silenceMs);
   for await (const chunk of chunksOf(response, scope.signal)) {
     text += decoder.decode(chunk, { stream: true });
     scope.expireIn(silenceMs);
-    if (onLine === undefined) continue;
-    const lines = text.split('\n');
-    text = lines.pop() ?? '';
-    lines.forEach(onLine);
   }
   return text + decoder.decode();
 }
@@ -202,7 +154,7 @@ export function authorization(given: string | undefined): Readonly<Record<string
 }
 
 /** Which log an answer is about; null if the node has none yet, or does not say it, as earlier versions of an entry. */
-export function logIn(headers: HeaderValues): string | null {
+export function logIn(headers: Headers): string | null {
   return headers.get('log-id');
 }
 

@@ -129,11 +129,8 @@ export function moreTelling(before: unknown, now: unknown): unknown {
   return before !== undefined && weightOf(before) > weightOf(now) ? before : now;
 }
 
-/** Headers of an answer, which need not be those of `fetch`. */
-export type HeaderValues = Pick<Headers, 'get'>;
-
 /** The error for an answer with this status and any body. */
-export function problemOf(status: number, headers: HeaderValues, body: string): ProblemError {
+export function problemOf(status: number, headers: Headers, body: string): ProblemError {
   const retryAfterMs = parseRetryAfter(headers.get('retry-after'));
   try {
     const { type, title, status: _, detail, ...fields } = JSON.parse(body);

@@ -77,7 +77,7 @@ export interface WaitOptions extends CallOptions {
 }
 
 export interface AppendOptions extends WaitOptions {
-  /** The idempotency key, 1 to 255 printable ASCII characters; default a random UUID. */
+  /** The idempotency key, 1 to 255 printable ASCII characters; default one that the client makes up. */
   readonly key?: string | undefined;
   /** Append only if the log has so many messages by then; else a ProblemError `length-differs` tells its length. */
   readonly expectedLength?: number | undefined;

@@ -7,7 +7,8 @@ import { HttpProblem } from './problems.ts';
 import type { RequestContext } from './request-context.ts';
 import { afterTurn } from './turn.ts';
 
-const allBodies = new ByteBudget(BODIES_BYTES_MAX);
+/** What all bodies that are arriving may take. */
+export const allBodies = new ByteBudget(BODIES_BYTES_MAX);
 
 /**
  * Calls `onBody` once the whole body has arrived, mostly within this turn of the event loop. The bytes are

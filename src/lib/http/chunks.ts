@@ -24,3 +24,17 @@ export async function* chunksOf(
     cancel();
   }
 }
+
+/** The whole lines of an answer, those of each chunk together. What follows the last newline is dropped. */
+export async function* linesOf(response: Response, signal: AbortSignal): AsyncGenerator<string[]> {
+  const decoder = new TextDecoder();
+  let rest = '';
+  for await (const chunk of chunksOf(response, signal)) {
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
+    rest = lines.pop() as string;
+    if (rest.length > LINE_LENGTH_MAX) throw new Error('a line of the answer has no end');
+    yield lines;
+  }
+}
+
+const LINE_LENGTH_MAX = 1024 * 1024;

@@ -1,76 +1,74 @@
 /**
- * Lets what is sent at the same time travel together, in programs and in nodes. The first goes at once, with all that comes in
- * the same moment; more gathers while that is on its way. So nothing waits for company, and the order is kept.
+ * Lets appends that are made at the same time travel together, in programs and in nodes. The first goes at once, with all that
+ * come in the same moment; more gather while those are on their way. So nothing waits for company, and the order is kept.
  */
+import { BATCH_MESSAGES_MAX } from './limits.ts';
 
-/** Sends these, and returns for how long at most others wait until it has called `onTaken`, in ms. */
-type Send<Item> = (items: Item[], onTaken: () => void) => number;
-/** Runs work when the present moment is over. */
-type Soon = (work: () => void) => void;
+/** Bytes of the appends that travel together; many proxies take a megabyte. A larger one travels alone. */
+const GROUP_BYTES_MAX = 512 * 1024;
 
-/** Kinds that are told apart. */
-const LANES_MAX = 100;
+export interface Gathered {
+  /** About how many bytes it has; Infinity if it must travel alone. */
+  readonly bytes: number;
+}
 
-/** What may travel together has the same name; others do not hold it up. */
-export class Lanes<Item> {
-  readonly #lanes = new Map<string, Gatherer<Item>>();
+/**
+ * Sends these, and returns for how long at most others wait until it has called `onTaken`, in ms.
+ * @param isLast whether no others wait yet
+ */
+type Send<Item> = (items: Item[], onTaken: () => void, isLast: boolean) => number;
+
+/** What waits under one name, in the groups in which it will travel. */
+interface Lane<Item> {
+  readonly groups: Item[][];
+  /** Those of the last group. */
+  bytes: number;
+}
+
+export class Gatherer<Item extends Gathered> {
+  /** Names under which something waits or is on its way. */
+  readonly #lanes = new Map<string, Lane<Item>>();
   readonly #send: Send<Item>;
-  readonly #soon: Soon;
+  readonly #soon: (work: () => void) => void;
 
-  constructor(send: Send<Item>, soon: Soon) {
+  /** @param soon runs work when the present moment is over */
+  constructor(send: Send<Item>, soon: (work: () => void) => void) {
     this.#send = send;
     this.#soon = soon;
   }
 
+  /** What may travel together has the same name; others do not hold it up. */
   add(name: string, item: Item): void {
     let lane = this.#lanes.get(name);
     if (lane === undefined) {
-      // Clients may choose any names.
-      if (this.#lanes.size === LANES_MAX) this.#lanes.clear();
-      lane = new Gatherer(this.#send, this.#soon);
+      lane = { groups: [], bytes: 0 };
       this.#lanes.set(name, lane);
+      this.#soon(() => this.#next(name));
     }
-    lane.add(item);
-  }
-}
-
-class Gatherer<Item> {
-  readonly #send: Send<Item>;
-  readonly #soon: Soon;
-  #waiting: Item[] = [];
-  #isPlanned = false;
-  /** What was sent last and is not taken yet; null if there is none. */
-  #sent: object | null = null;
-  #timer: ReturnType<typeof setTimeout> | undefined;
-
-  constructor(send: Send<Item>, soon: Soon) {
-    this.#send = send;
-    this.#soon = soon;
+    const last = lane.groups.at(-1);
+    lane.bytes += item.bytes;
+    if (last && last.length < BATCH_MESSAGES_MAX && lane.bytes <= GROUP_BYTES_MAX) last.push(item);
+    else {
+      lane.groups.push([item]);
+      lane.bytes = item.bytes;
+    }
   }
 
-  add(item: Item): void {
-    this.#waiting.push(item);
-    if (this.#isPlanned || this.#sent !== null) return;
-    this.#isPlanned = true;
-    this.#soon(() => {
-      this.#isPlanned = false;
-      this.#next();
-    });
-  }
-
-  #next(): void {
-    const items = this.#waiting;
-    if (items.length === 0 || this.#sent !== null) return;
-    this.#waiting = [];
-    const sent = {};
-    this.#sent = sent;
+  #next(name: string): void {
+    const { groups } = this.#lanes.get(name) as Lane<Item>;
+    const items = groups.shift();
+    if (items === undefined) {
+      this.#lanes.delete(name);
+      return;
+    }
+    let isTaken = false;
+    let timer: ReturnType<typeof setTimeout> | undefined;
     const onTaken = () => {
-      if (this.#sent !== sent) return;
-      clearTimeout(this.#timer);
-      this.#sent = null;
-      this.#next();
+      clearTimeout(timer);
+      if (!isTaken) this.#soon(() => this.#next(name));
+      isTaken = true;
     };
-    const patienceMs = this.#send(items, onTaken);
-    if (this.#sent === sent) this.#timer = setTimeout(onTaken, patienceMs);
+    const patienceMs = this.#send(items, onTaken, groups.length === 0);
+    if (!isTaken) timer = setTimeout(onTaken, patienceMs);
   }
 }

@@ -47,9 +47,6 @@ export const JSON_CONTAINERS_MAX = 10_000;
 export const JSON_MEMBERS_MAX = 500_000;
 /** Bytes of the body of an append that a member passes on with others; one with more is passed on alone. */
 export const PASSED_BODY_BYTES_MAX = 4096;
-/** Bytes of the messages that are passed on in one line, and of such a line or its answer with keys and headers. */
-export const PASSED_GROUP_BYTES_MAX = 256 * 1024;
-export const PASSED_LINE_BYTES_MAX = 4 * 1024 * 1024;
 /** After how long a master says that it has taken appends which wait for other nodes, in ms. */
 export const TAKEN_MS = 5;
 /** Bytes of any other body. */

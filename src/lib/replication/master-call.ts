@@ -22,12 +22,25 @@ export interface PassedRequest {
   readonly isStreamed?: boolean;
 }
 
-export interface MasterAnswer {
+/** An answer that is read to its end. Its headers are names and values in turn. */
+export interface ShortAnswer {
   readonly status: number;
-  readonly headers: Iterable<readonly [name: string, value: string]>;
-  /** All of it, of an answer that is no entry; else it is still to be read. */
-  readonly body: string | Response;
+  readonly headers: string[];
+  readonly body: string;
 }
+
+/** The body of an entry, or of appends that travel together, is still to be read. */
+export type MasterAnswer = ShortAnswer | (Omit<ShortAnswer, 'body'> & { readonly body: Response });
+
+/** Headers of an answer that are about its connection, or are written anew. */
+const OWN_HEADERS = [
+  'connection',
+  'keep-alive',
+  'transfer-encoding',
+  'date',
+  'vary',
+  'preference-applied',
+];
 
 /** What a node answers that is not the master, or not for long: another one may take the request. */
 const NO_MASTER = ['not-master', 'no-master', 'fenced', 'shutting-down'];
@@ -51,9 +64,12 @@ export async function callMaster(
       ...sentOnce(body),
     }),
   );
-  const { status, headers: answered } = response;
-  if ((method === 'GET' || isStreamed) && status < 300)
-    return { status, headers: answered, body: response };
+  const { status } = response;
+  const isOpen = (method === 'GET' || isStreamed) && status < 300;
+  const isOwn = (name: string) =>
+    OWN_HEADERS.includes(name) || (name === 'content-length' && !isOpen);
+  const answered = [...response.headers].filter(([name]) => !isOwn(name)).flat();
+  if (isOpen) return { status, headers: answered, body: response };
   const bytes = await readAnswer(response, signal, SMALL_BODY_BYTES_MAX);
   return answerOf(url, { status, headers: answered, body: new TextDecoder().decode(bytes) });
 }
@@ -62,10 +78,7 @@ export async function callMaster(
  * The answer of the node at `url`; null if it is not the master any more, or soon will not be. Throws if it has appended, and
  * if a proxy has answered, which may have passed the request on before it failed.
  */
-export function answerOf(
-  url: string,
-  answer: MasterAnswer & { readonly body: string },
-): MasterAnswer | null {
+export function answerOf(url: string, answer: ShortAnswer): ShortAnswer | null {
   const { status, body } = answer;
   if (status !== 421 && status < 500) return answer;
   const { type = '', appended } = fieldsOf(Buffer.from(body)) ?? {};

@@ -1,14 +1,16 @@
 /**
- * The master's end of a stream: frames go to a secondary, and acks come back. It reports each ack, and at most one
- * failure. Whatever ends it (a refusal, a reset, 5xx, an invalid ack) is a failure to the core; the reason is for people.
+ * The master's end of a stream: one long-lived `fetch`, in whose body frames go to a secondary, and in whose answer acks come
+ * back. Whatever ends it (a refusal, a reset, 5xx, an invalid ack) is a failure to the core; the reason is for people.
  */
 
 import type { Ack } from '../core/protocol.ts';
 import type { StreamFailure } from '../core/replication/cluster.ts';
-import { PEER_ANSWER_BYTES_MAX } from '../http/limits.ts';
+import { chunksOf } from '../http/chunks.ts';
+import { PEER_ANSWER_BYTES_MAX, STREAM_END_MS } from '../http/limits.ts';
 import { parseAck } from '../wire/ack.ts';
-import { PeerRefusal, reasonOf } from './peer-answers.ts';
-import { PeerStream } from './peer-stream.ts';
+import { LineSplitter } from '../wire/lines.ts';
+import { callPeer, PeerRefusal, reasonOf } from './peer-answers.ts';
+import { FrameBody } from './stream-body.ts';
 
 interface StreamHandlers {
   readonly onAck: (ack: Ack) => void;
@@ -18,23 +20,66 @@ interface StreamHandlers {
   readonly onFailed: (failure: StreamFailure) => void;
 }
 
-export class ReplicationStream extends PeerStream {
+export class ReplicationStream {
+  readonly #abort = new AbortController();
+  readonly #body: FrameBody;
+  /** Whether it was closed or aborted, or has failed; then it reports nothing more. */
+  #isOver = false;
+
   /** Opens a stream with the secondary at `url`. */
   constructor(url: string, token: string | null, { onAck, onTaken, onFailed }: StreamHandlers) {
-    super(`${url}/replicate`, {
-      token,
-      lineBytesMax: PEER_ANSWER_BYTES_MAX,
-      onLine: (line) => {
-        const ack = parseAck(line);
+    this.#body = new FrameBody(() => this.#isOver || onTaken());
+    this.#run(url, token, onAck).catch((error: unknown) => {
+      if (this.#isOver) return;
+      this.abort();
+      const problem = error instanceof PeerRefusal ? error.problem : null;
+      const { staleBy = null, isRestarted = false } = problem ?? {};
+      onFailed({ reason: reasonOf(error), staleBy, isRestarted });
+    });
+  }
+
+  /** Sends a frame, given in pieces. */
+  send(pieces: readonly Uint8Array[]): void {
+    if (this.#isOver) return;
+    for (const piece of pieces) this.#body.push(piece);
+  }
+
+  /** Ends the body, upon which the secondary ends its answer. */
+  close(): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#body.close();
+    // A peer that does not end its answer must not keep the connection open.
+    setTimeout(() => this.abort(), STREAM_END_MS).unref();
+  }
+
+  abort(): void {
+    this.#isOver = true;
+    this.#abort.abort();
+  }
+
+  /** Reports acks; rejects when the stream ends for any reason. */
+  async #run(url: string, token: string | null, onAck: (ack: Ack) => void): Promise<never> {
+    const { signal } = this.#abort;
+    const response = await callPeer(`${url}/replicate`, token, signal, {
+      method: 'POST',
+      headers: { 'content-type': 'application/x-ndjson' },
+      body: this.#body.stream,
+      duplex: 'half',
+    });
+    const lines = new LineSplitter(PEER_ANSWER_BYTES_MAX);
+    let bytesSinceAck = 0;
+    for await (const chunk of chunksOf(response, signal)) {
+      bytesSinceAck += chunk.length;
+      for (const line of lines.push(chunk)) {
+        const ack = this.#isOver ? null : parseAck(line);
         if (ack === null) throw new Error('the answer is not an ack');
         onAck(ack);
-      },
-      onTaken,
-      onFailed: (error) => {
-        const problem = error instanceof PeerRefusal ? error.problem : null;
-        const { staleBy = null, isRestarted = false } = problem ?? {};
-        onFailed({ reason: reasonOf(error), staleBy, isRestarted });
-      },
-    });
+        bytesSinceAck = 0;
+      }
+      // Blank lines without an end.
+      if (bytesSinceAck > PEER_ANSWER_BYTES_MAX) throw new Error('the answer is not an ack');
+    }
+    throw new Error('the peer ended the stream');
   }
 }

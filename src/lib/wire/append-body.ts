@@ -12,6 +12,7 @@ import {
   AS_TEXT,
   bad,
   type Fields,
+  fieldsOf,
   isCount,
   isKnownIn,
   isWithin,
@@ -23,7 +24,7 @@ import { findMessages } from './json-messages.ts';
 
 /** What an append asks for; null for what the body does not have. */
 interface Terms {
-  /** Of appends that travel together: that of each message. */
+  /** Of appends that travel together: that of each message, or the one of a batch. */
   readonly keys: readonly string[] | null;
   readonly w: WriteConcern | null;
   /** It is made only while the log has so many messages. */
@@ -39,8 +40,12 @@ export interface AppendBody extends Terms {
 /** Appends that travel together. */
 export type AppendsBody = AppendBody & {
   readonly keys: readonly string[];
-  /** Of those that a member passes on: the headers of their clients, not checked yet. */
-  readonly headers?: unknown;
+  /** On a long call: the headers that concern them. */
+  readonly headers?: PassedHeaders;
+};
+
+export type PassedHeaders = {
+  readonly [Name in 'prefer' | 'traceparent' | 'x-request-id']?: string;
 };
 
 /**
@@ -58,6 +63,24 @@ export function readAppends(bytes: Uint8Array, route: GroupRoute = 'POST /append
   return body as AppendsBody;
 }
 
+/** Reads a line of a long call: appends, or a notice that nobody waits for the line that began with this one. */
+export function readAppendsLine(line: Uint8Array): AppendsBody | { readonly left: number } {
+  // A line of appends is longer.
+  const { left } = (line.length < 32 && fieldsOf(line)) || {};
+  return isCount(left) ? { left } : readAppends(line, 'a line of POST /appends');
+}
+
+/** Writes such a line, of appends whose `text` is the JSON of a message with a comma. */
+export function writeAppendsLine(
+  appends: readonly { readonly text: Uint8Array; readonly key: string }[],
+  w: WriteConcern | null,
+  headers: PassedHeaders,
+): Uint8Array {
+  const texts = Buffer.concat(appends.map(({ text }) => text)).subarray(0, -1);
+  const terms = JSON.stringify({ keys: appends.map(({ key }) => key), w: w ?? undefined, headers });
+  return Buffer.concat([Buffer.from('{"messages":['), texts, Buffer.from(`],${terms.slice(1)}\n`)]);
+}
+
 /** The body of the same append, in bytes of its own. */
 export function writeAppend({
   messages,
@@ -68,7 +91,7 @@ export function writeAppend({
 }: AppendBody): Uint8Array<ArrayBuffer> {
   const texts = messages.bytes.subarray(0, -1);
   const given = {
-    keys: keys ?? undefined,
+    ...(keys !== null && (keys.length < messages.ends.length ? { key: keys[0] } : { keys })),
     w: w ?? undefined,
     expectedLength: expectedLength ?? undefined,
   };
@@ -101,18 +124,19 @@ function plainAppend(
   return { ...termsIn(fields), ...own, messages: found.pack(), isBatch: isList };
 }
 
-/** What only appends that travel together have; they are so many. */
-function groupIn(fields: Fields, count: number) {
-  const keys = keysIn(fields, count);
-  return Object.hasOwn(fields, 'headers') ? { keys, headers: fields.headers } : { keys };
-}
-
-/** The keys of so many appends. */
-function keysIn({ keys }: Fields, count: number): readonly string[] {
-  const isKey = (key: unknown) => typeof key === 'string' && isIdempotencyKey(key);
-  if (Array.isArray(keys) && keys.length === count && keys.every(isKey)) return keys;
-  const rule = "'keys' must be a list with one key for each message, of 1 to 255 printable ASCII";
-  throw new HttpProblem('bad-idempotency-key', rule);
+/** What only appends that travel together have; their messages are so many. */
+function groupIn(fields: Fields, count: number): Pick<AppendsBody, 'keys' | 'headers'> {
+  const { key, keys = [key], headers = {} } = fields;
+  const isKey = (one: unknown) => typeof one === 'string' && isIdempotencyKey(one);
+  const isOneOfBoth = Object.hasOwn(fields, 'key') !== Object.hasOwn(fields, 'keys');
+  const wanted = key === undefined ? count : 1;
+  if (!isOneOfBoth || !Array.isArray(keys) || keys.length !== wanted || !keys.every(isKey)) {
+    const rule = "'keys' must be a list with one key for each message, or 'key' that of a batch";
+    throw new HttpProblem('bad-idempotency-key', `${rule}; a key is 1 to 255 printable ASCII`);
+  }
+  if (Object.values(requireObject(headers)).every((one) => typeof one === 'string'))
+    return { keys, headers: headers as PassedHeaders };
+  throw bad("'headers' must map names to texts");
 }
 
 function termsIn(fields: Fields): Omit<Terms, 'keys'> {

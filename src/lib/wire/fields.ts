@@ -84,8 +84,8 @@ export const AS_TEXT = 'send its JSON as a string: JSON.stringify, json.dumps, o
 /** Which fields the body of each route may have; between nodes also others. */
 const BODIES = {
   'POST /messages': ['message', 'messages', 'w', 'expectedLength'],
-  'POST /appends': ['messages', 'keys', 'w'],
-  'a line of POST /appends': ['messages', 'keys', 'w', 'headers'],
+  'POST /appends': ['messages', 'keys', 'key', 'w'],
+  'a line of POST /appends': ['messages', 'keys', 'key', 'w', 'headers'],
   'PUT /faults': ['delayMs', 'errorRate', 'errorAfterApplyRate', 'reorder'],
   'POST /handover': ['to'],
   'POST /recovery': ['acceptLoss'],

@@ -180,14 +180,23 @@ function packFrame(messages: unknown): PackedMessages {
 function parseKeys(value: unknown, from: number, count: number): [seq: number, key: string][] {
   if (value === undefined) return [];
   const rule = "a frame's 'keys' must map seqs of the frame, or runs of them, to idempotency keys";
-  const runs = Object.entries(requireObject(value)).map(([name, key]) => {
+  const keys: [number, string][] = [];
+  const bySeq = requireObject(value);
+  // Most often each entry has a key of its own, and then no name has to be read.
+  for (let seq = from; seq < from + count; seq += 1) {
+    const key = bySeq[seq];
+    if (typeof key !== 'string' || !isIdempotencyKey(key)) break;
+    keys.push([seq, key]);
+  }
+  if (keys.length === Object.values(bySeq).length) return keys;
+  keys.length = 0;
+  const runs = Object.entries(bySeq).map(([name, key]) => {
     const [, firstText, lastText = firstText] = SEQS.exec(name) ?? [];
     const [first, last] = [Number(firstText), Number(lastText)];
     const isIn = first >= from && first <= last && last < from + count;
     if (!isIn || typeof key !== 'string' || !isIdempotencyKey(key)) throw bad(rule);
     return { first, last, key };
   });
-  const keys: [number, string][] = [];
   let next = from;
   for (const { first, last, key } of runs.sort((a, b) => a.first - b.first)) {
     // Runs must not overlap, so there are at most as many keys as messages.

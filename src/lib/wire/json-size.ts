@@ -28,7 +28,10 @@ export function isAffordableJson(bytes: Uint8Array): boolean {
 
 /** The place of the quote that closes the string at `start`; the text's end if there is none. */
 export function endOfString(bytes: Uint8Array, start: number): number {
-  for (let quote = bytes.indexOf(QUOTE, start); quote >= 0; ) {
+  // Most names and keys end before `indexOf` would have begun.
+  let at = start;
+  while (at < start + 32 && bytes[at] !== QUOTE) at += 1;
+  for (let quote = bytes[at] === QUOTE ? at : bytes.indexOf(QUOTE, at); quote >= 0; ) {
     let first = quote;
     while (first > start && bytes[first - 1] === BACKSLASH) first -= 1;
     if ((quote - first) % 2 === 0) return quote;

@@ -1,11 +1,13 @@
 /** A member that is not the master passes on what only the master can do, until somebody has done it. */
 import assert from 'node:assert/strict';
 import { createServer, type ServerResponse } from 'node:http';
+import { createInterface } from 'node:readline';
 import { describe, it, type TestContext } from 'node:test';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import type { Refusal } from '../../../src/lib/core/refusal.ts';
 import { PASSED_ON } from '../../../src/lib/replication/master-call.ts';
 import { fakeNode, json, problem, RECEIPT, type Seen } from '../../client/support.ts';
+import { range } from '../../support/range.ts';
 import { openRaw, rawAppend } from '../../support/raw.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { listen } from '../http/listen.ts';
@@ -144,22 +146,6 @@ describe('an append that is passed on', () => {
   it('may be larger than this node takes as a master', async (t) => {
     const { append } = await memberOf(t, says(201, RECEIPT));
     assert.equal((await append({ message: 'a'.repeat(2000) })).status, 201);
-  });
-
-  it('is asked for once over the long call, however long it waits', async (t) => {
-    const waitMs = 20;
-    let asked = 0;
-    const server = createServer((req, res) => {
-      req.on('data', () => {
-        asked += 1;
-        const answer = { at: 0, count: 1, status: 201, headers: [], body: RECEIPT };
-        setTimeout(() => res.write(`${JSON.stringify(answer)}\n`), 10 * waitMs);
-      });
-    });
-    const url = `http://127.0.0.1:${await listen(t, server)}`;
-    const { append } = await memberUnder(t, url, waitMs);
-    assert.equal((await append({ message: 'a' }, { 'idempotency-key': 'k' })).status, 201);
-    assert.equal(asked, 1);
   });
 
   it('waits on for as long as the master says that it holds it', async (t) => {
@@ -302,6 +288,128 @@ describe('an append that is passed on', () => {
     const { append } = await memberOf(t);
     const { status, body } = await append({ message: 'a' }, { prefer: 'wait=0' });
     assert.deepEqual([status, body.reason, body.appended], [503, 'nobody is elected', undefined]);
+  });
+});
+
+describe('appends that a member passes on together', () => {
+  interface Line {
+    readonly at: number;
+    readonly messages: readonly string[];
+    readonly w?: number;
+    readonly headers: object;
+  }
+  type Tell = (status: number, body: object) => void;
+
+  /** A member whose master takes long calls, and answers an append that comes alone as a repeat. */
+  async function calling(
+    t: TestContext,
+    onLine: (line: Line, tell: Tell, res: ServerResponse) => void,
+  ) {
+    const seen = { calls: 0, alone: 0, lines: [] as Line[], left: [] as number[] };
+    const server = createServer((req, res) => {
+      if (req.url !== '/appends') {
+        seen.alone += 1;
+        return json(res, 200, repeated);
+      }
+      seen.calls += 1;
+      let at = 0;
+      createInterface({ input: req })
+        .on('error', () => {})
+        .on('line', (text) => {
+          const line = { ...JSON.parse(text), at };
+          if ('left' in line) return res.headersSent ? seen.left.push(line.left) : res.write('\n');
+          const { length: count } = line.messages;
+          const answer = { at, count, headers: ['Log-Committed', '7'] };
+          at += count;
+          const tell: Tell = (status, body) =>
+            res.write(`${JSON.stringify({ ...answer, status, body })}\n`);
+          if (line.messages[0] === '') return tell(201, { ...RECEIPT, seq: 99 });
+          seen.lines.push(line);
+          return onLine(line, tell, res);
+        });
+    });
+    const member = await memberUnder(
+      t,
+      `http://127.0.0.1:${await listen(t, server)}`,
+      DEADLINE_MS / 2,
+    );
+    /** Waits until the member has a call; appends go alone before. */
+    const called = async () => {
+      const { alone } = seen;
+      await waitFor('a call', async () => (await member.append({ message: '' })).body.seq === 99);
+      seen.alone = alone;
+    };
+    await called();
+    return { ...member, seen, called };
+  }
+
+  it('share one call, and each gets its own receipt', async (t) => {
+    const { append, seen } = await calling(t, ({ at }, tell) => tell(201, { ...RECEIPT, seq: at }));
+    const texts = range(1, 50).map((i) => `${i} "ß"`);
+    const answers = await Promise.all(texts.map((message) => append({ message })));
+    const sent = seen.lines.flatMap(({ messages }) => messages);
+    for (const [index, { status, body, headers }] of answers.entries()) {
+      const seq = sent.indexOf(texts[index] as string) + 1;
+      assert.deepEqual([status, body], [201, { ...RECEIPT, seq }]);
+      assert.deepEqual(
+        [headers.get('location'), headers.get('log-committed')],
+        [`/messages/${seq}`, '7'],
+      );
+    }
+    assert.deepEqual([seen.calls, seen.alone], [1, 0]);
+  });
+
+  it('are in lines of their own if they ask for something else', async (t) => {
+    const { append, seen } = await calling(t, (_, tell) => tell(201, RECEIPT));
+    const waits = append({ message: 'a' }, { prefer: 'wait=0' });
+    await Promise.all([waits, append({ message: 'b', w: 2 }), append({ message: 'c' })]);
+    assert.deepEqual(seen.lines.map(({ messages, w, headers }) => [messages, w, headers]).sort(), [
+      [['a'], undefined, { prefer: 'wait=0' }],
+      [['b'], 2, {}],
+      [['c'], undefined, {}],
+    ]);
+    assert.equal((await waits).headers.get('preference-applied'), 'wait=0');
+  });
+
+  it('get a problem as of their own request', async (t) => {
+    const trimmed = problem(410, 'trimmed', { seq: 5, requestId: 'of the call' });
+    const { append } = await calling(t, (_, tell) => tell(410, trimmed));
+    const { body, headers } = await append({ message: 'a' });
+    assert.deepEqual([body.seq, body.requestId], [5, headers.get('x-request-id')]);
+  });
+
+  it('are asked again when the master steps down, however long they have waited', async (t) => {
+    const { append, seen, clock } = await calling(t, ({ at }, tell) => {
+      clock.aheadMs += DEADLINE_MS;
+      if (at === 1) tell(503, problem(503, 'fenced', { appended: true }));
+      else tell(200, repeated);
+    });
+    const { status, body } = await append({ message: 'a' });
+    assert.deepEqual([status, body, seen.lines.length], [201, RECEIPT, 2]);
+  });
+
+  const failures: Record<string, (res: ServerResponse) => void> = {
+    'breaks off': breaksOff,
+    'has a line that is no answer': (res) => res.write('{"at":0}\n'),
+  };
+  for (const [what, fail] of Object.entries(failures)) {
+    it(`go alone after a call that ${what}, and later ones get another call`, async (t) => {
+      const { append, seen, called } = await calling(t, (_line, _tell, res) => fail(res));
+      assert.deepEqual((await append({ message: 'a' })).body, RECEIPT);
+      await called();
+      assert.deepEqual([seen.calls, seen.alone], [2, 1]);
+    });
+  }
+
+  it('are given up at the master when their clients have left', async (t) => {
+    const { append, seen } = await calling(t, () => {});
+    const leaving = new AbortController();
+    const answer = append({ message: 'a' }, {}, leaving.signal);
+    await waitFor('the append', () => seen.lines.length === 1);
+    leaving.abort();
+    await assert.rejects(answer);
+    await waitFor('the notice', () => seen.left.length === 1);
+    assert.deepEqual(seen.left, [1]);
   });
 });
 

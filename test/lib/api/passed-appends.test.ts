@@ -28,7 +28,7 @@ async function masterOf(t: TestContext) {
     holders: () => ({ acked: ['a'], pending: [] }),
     cancel: (wait: unknown) => cancelled.push(wait),
   };
-  const keys = { find: () => undefined };
+  const keys = { areNew: () => true };
   const facts = { log, keys, length: 1, committed: 1, logId: 'L', logEpoch: 1 };
   const port = {
     core: {
@@ -112,7 +112,7 @@ describe('appends that a member passes on', () => {
   it('stop waiting when all clients of a line have left', async (t) => {
     const { pass, waiting, cancelled } = await masterOf(t);
     const { status, body } = await pass([passed(['a', 'c'], 2), { left: 0 }, { left: 5 }]);
-    assert.deepEqual([status, body, waiting.length, cancelled.length], [200, '', 1, 1]);
+    assert.deepEqual([status, body, waiting.length, cancelled.length], [200, '\n\n', 1, 1]);
   });
 
   it('stop waiting when the member has left', async (t) => {
@@ -133,7 +133,7 @@ describe('appends that a member passes on', () => {
     for (const lines of [['a'], [{}], [older], [unkeyed], [strange]]) {
       assert.equal((await pass(lines)).status, 400);
     }
-    const { status, body } = await pass([passed(['a'.repeat(5_000_000)])]);
-    assert.deepEqual([status, body.limit], [413, 4 * 1024 * 1024]);
+    const { status, body } = await pass([passed(['a'.repeat(17_000_000)])]);
+    assert.deepEqual([status, body.limit], [413, 16 * 1024 * 1024]);
   });
 });

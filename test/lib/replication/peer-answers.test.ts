@@ -3,8 +3,8 @@ import { createServer, type RequestListener } from 'node:http';
 import { describe, it } from 'node:test';
 import { isDown } from '../../../src/lib/replication/down.ts';
 import { askHeartbeat } from '../../../src/lib/replication/heartbeat-client.ts';
-import { type PeerRefusal, readProblem } from '../../../src/lib/replication/peer-answers.ts';
-import { PeerStream } from '../../../src/lib/replication/peer-stream.ts';
+import { readProblem } from '../../../src/lib/replication/peer-answers.ts';
+import { ReplicationStream } from '../../../src/lib/replication/stream-client.ts';
 import { freePort } from '../../support/port.ts';
 import { listen } from '../http/listen.ts';
 
@@ -105,11 +105,13 @@ describe('askHeartbeat', () => {
     const url = `http://127.0.0.1:${port}`;
     const answer = await askHeartbeat(url, token, POLL, LONG_MS);
     assert.equal('reason' in answer && answer.reason, 'HTTP 503');
-    const failed = new Promise((resolve) => {
-      const options = { token, lineBytesMax: 9, onLine() {}, onFailed: resolve };
-      new PeerStream(`${url}/replicate`, options).send([Buffer.from('\n')]);
+    const reason = await new Promise((resolve) => {
+      const onFailed = (failure: { reason: string }) => resolve(failure.reason);
+      new ReplicationStream(url, token, { onAck() {}, onTaken() {}, onFailed }).send([
+        Buffer.from('\n'),
+      ]);
     });
-    assert.equal(((await failed) as PeerRefusal).status, 503);
+    assert.equal(reason, 'HTTP 503');
     assert.equal(seen.at(-1), `/replicate Bearer "${token}"`);
   });
 

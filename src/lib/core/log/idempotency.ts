@@ -176,6 +176,18 @@ export class KeyIndex {
     return undefined;
   }
 
+  /** Whether none of these keys was used, and none is among them twice. */
+  areNew(keys: readonly string[]): boolean {
+    // A `Set` would hash each once more.
+    const seen = new KeyTable(0, keys.length);
+    return keys.every((key, index) => {
+      if (this.find(key) !== undefined) return false;
+      const twin = seen.find(this.#wantedHash, (other) => keys[other] === key);
+      seen.add(index, this.#wantedHash);
+      return twin === undefined;
+    });
+  }
+
   /** The first seq of the keyed append that the entry at `seq` belongs to; `seq` if it has no key. */
   runStart(seq: number): number {
     const run = this.#firstRunEndingAt(seq);

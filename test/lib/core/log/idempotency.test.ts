@@ -112,6 +112,22 @@ describe('KeyIndex: beside a list of entries', () => {
     });
   }
 
+  it('knows whether keys are all new, also where they hash alike', () => {
+    for (const newIndex of Object.values(indices)) {
+      const index = newIndex();
+      index.record('used', 1);
+      const groups = [
+        ['a', 'b', 'c'],
+        ['a', 'used'],
+        ['a', 'b', 'a'],
+      ];
+      assert.deepEqual(
+        groups.map((keys) => index.areNew(keys)),
+        [true, false, false],
+      );
+    }
+  });
+
   it('says the same of 20,000 keys, while they come and while they go', () => {
     const dice = new Dice(1);
     const pair = new Pair(new KeyIndex());
