@@ -6,6 +6,7 @@ import { connections } from './connections.ts';
 import { disk } from './disk.ts';
 import { failover } from './failover.ts';
 import { followers } from './followers.ts';
+import { frontEnds } from './front-ends.ts';
 import { keys } from './keys.ts';
 import { members } from './members.ts';
 import { memory } from './memory.ts';
@@ -41,5 +42,6 @@ export const SCENARIOS: readonly Scenario[] = [
   failover,
   members,
   anywhere,
+  frontEnds,
   retention,
 ];

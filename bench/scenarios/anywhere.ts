@@ -24,6 +24,7 @@ export const anywhere: Scenario = {
       at(master.process.port, AT_MASTER, 1),
       at(other, 'at another member', 1),
       at(master.process.port, AT_MASTER, 64),
+      at(other, 'at another member', 64),
       { ...at(other, 'at all members', 64), ports },
     ];
     const rounds = await alternate(load, targets, settings.times);

@@ -1,0 +1,25 @@
+/** Holds processes to a share of a core each, as if they had slow machines of their own. Needs Linux and root. */
+import { existsSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** Short, so that a process that has used its share does not stand still for long; in µs. */
+const PERIOD_US = 10_000;
+const IS_V2 = existsSync('/sys/fs/cgroup/cgroup.controllers');
+const ROOT = IS_V2 ? '/sys/fs/cgroup' : '/sys/fs/cgroup/cpu';
+
+/** Returns what lets the process go again. Throws where control groups cannot be made. */
+export function holdTo(pid: number, share: number): () => void {
+  const group = join(ROOT, `replicated-log-bench-${pid}`);
+  const quotaUs = Math.round(share * PERIOD_US);
+  const limits = IS_V2
+    ? { 'cpu.max': `${quotaUs} ${PERIOD_US}` }
+    : { 'cpu.cfs_period_us': PERIOD_US, 'cpu.cfs_quota_us': quotaUs };
+  mkdirSync(group);
+  for (const [name, value] of Object.entries({ ...limits, 'cgroup.procs': pid })) {
+    writeFileSync(join(group, name), `${value}`);
+  }
+  return () => {
+    writeFileSync(join(ROOT, 'cgroup.procs'), `${pid}`);
+    rmdirSync(group);
+  };
+}

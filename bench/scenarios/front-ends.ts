@@ -1,0 +1,57 @@
+/** Whether a cluster takes more appends with each node that clients may ask, where nodes do not share their processors. */
+import { startSecondary } from '../measure/cluster.ts';
+import { loadTable, variantOf } from '../measure/load-table.ts';
+import { Members } from '../measure/members.ts';
+import { holdTo } from '../measure/quota.ts';
+import { temporaryDirectory } from '../measure/running.ts';
+import { alternate, appending } from '../measure/targets.ts';
+import { settings } from '../settings.ts';
+import type { Scenario } from './scenario.ts';
+
+const [MEMBERS, READERS, SHARE] = [5, 6, 0.1];
+const AT_MASTER = 'at the master';
+/** Slow nodes must not be taken for dead ones. */
+const PATIENT = { ELECTION_TIMEOUT_MS: 30_000, HEARTBEAT_TIMEOUT_MS: 10_000 };
+
+export const frontEnds: Scenario = {
+  name: 'front-ends',
+  shows: `appends of 100 bytes, w=2, at ${MEMBERS} members and ${READERS} readers that have ${SHARE} of a core each`,
+  async run({ load }) {
+    if (process.getuid?.() !== 0) return { tables: [] };
+    const directory = temporaryDirectory(settings.diskDirectory);
+    const members = await Members.start(MEMBERS, directory, PATIENT);
+    const { process: master, url } = await members.whole();
+    const nodes = members.list.map(({ process }) => process);
+    for (let number = 1; number <= READERS; number += 1) {
+      nodes.push(await startSecondary(number, { NODE_ID: `r${number}`, JOIN: url }));
+    }
+    const ports = nodes.map(({ port }) => port);
+    const server = { port: master.port, pids: { master: master.pid } };
+    const targets = [64, 1024].flatMap((connections) => {
+      const at = (variant: string) =>
+        appending(`${connections} connections`, server, { w: 2, variant, connections });
+      return [at(AT_MASTER), { ...at('at all nodes'), ports }];
+    });
+    // The compiler is done first: with a tenth of a core it would take minutes.
+    await alternate(load, targets, {
+      ...settings.times,
+      rounds: 0,
+      firstMs: 4 * settings.times.firstMs,
+    });
+    const releases = nodes.map(({ pid }) => holdTo(pid, SHARE));
+    try {
+      const { warmUpMs, measureMs } = settings.times;
+      const times = {
+        ...settings.times,
+        rounds: 5,
+        warmUpMs: 8 * warmUpMs,
+        measureMs: 3 * measureMs,
+      };
+      const rounds = await alternate(load, targets, times);
+      const baselines = { 'to the master': variantOf(AT_MASTER) };
+      return { tables: [loadTable(frontEnds.shows, rounds, baselines)] };
+    } finally {
+      for (const release of releases) release();
+    }
+  },
+};
