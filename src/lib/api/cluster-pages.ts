@@ -8,30 +8,24 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { Member } from '../core/election/member-list.ts';
-import { originIn } from '../http/node-address.ts';
+import { isLoopback } from '../http/loopback.ts';
+import { originIn, portOf } from '../http/node-address.ts';
 import type { NodePort } from './ports.ts';
 
 /** How old may be what the master has told of the readers, in ms. */
 const READERS_MS = 5000;
 
-/** Names that mean the browser's own machine. No other ones: a stranger can have `127.example.com`. */
-const THIS_MACHINE = String.raw`localhost|127(?:\.\d{1,3}){3}|\[::1\]`;
-const LOOPBACK_HOST = new RegExp(`^(${THIS_MACHINE})(?::(\\d+))?$`, 'i');
-const LOOPBACK_ORIGIN = new RegExp(`^(https?://)(?:${THIS_MACHINE})(?=:|$)`);
-
 type Request = Pick<IncomingMessage, 'headers' | 'socket'>;
+type Port = Pick<NodePort, 'core' | 'masterFrom' | 'now' | 'readers'>;
 
 export class ClusterPages {
-  readonly #port: Pick<NodePort, 'core' | 'masterFrom' | 'now' | 'readers'>;
+  readonly #port: Port;
   readonly #masterUrl: string | null;
   #readers: readonly Member[] = [];
   #askedAt = Number.NEGATIVE_INFINITY;
 
   /** @param masterUrl where browsers find the page of a fixed master, if somebody has said so */
-  constructor(
-    port: Pick<NodePort, 'core' | 'masterFrom' | 'now' | 'readers'>,
-    masterUrl: string | null = null,
-  ) {
+  constructor(port: Port, masterUrl: string | null = null) {
     this.#port = port;
     this.#masterUrl = masterUrl;
   }
@@ -39,9 +33,9 @@ export class ClusterPages {
   /** Whether the page of another node has sent this, by its `Origin`. */
   hasSent(request: Request): boolean {
     const { origin = '', host = '' } = request.headers;
-    const [, name] = LOOPBACK_HOST.exec(host) ?? [];
+    const name = nameIn(host);
     // A page that was opened at localhost asks a node that is listed at 127.0.0.1.
-    const page = name === undefined ? origin : calledAs(name, origin);
+    const page = isLoopback(name) ? calledAs(name, origin) : origin;
     return this.originsFor(request).includes(page.toLowerCase());
   }
 
@@ -51,9 +45,9 @@ export class ClusterPages {
     const scheme = 'encrypted' in socket ? 'https' : 'http';
     const nodes = originsIn(this.#urls());
     const listed = [...nodes, ...originsIn([this.#masterUrl ?? ''])];
-    const [, name, port = scheme === 'https' ? 443 : 80] = LOOPBACK_HOST.exec(host) ?? [];
-    if (name === undefined) return listed.filter((origin) => !LOOPBACK_ORIGIN.test(origin));
-    const distance = Number(port) - (socket.localPort ?? Number.NaN);
+    const name = nameIn(host);
+    if (!isLoopback(name)) return listed.filter((origin) => !isLoopback(nameIn(origin)));
+    const distance = portOf(`${scheme}://${host}`) - (socket.localPort ?? Number.NaN);
     const moved = nodes.map((origin) => `${scheme}://${name}:${portOf(origin) + distance}`);
     const called = listed.map((origin) => calledAs(name, origin));
     return [...new Set([...listed, ...called, ...originsIn(moved)])];
@@ -92,10 +86,11 @@ function originsIn(urls: readonly string[]): string[] {
 
 /** The origin with this name for this machine, if it is of this machine. */
 function calledAs(name: string, origin: string): string {
-  return origin.replace(LOOPBACK_ORIGIN, `$1${name}`);
+  const own = nameIn(origin);
+  return isLoopback(own) ? origin.replace(own, name) : origin;
 }
 
-function portOf(origin: string): number {
-  const { port, protocol } = new URL(origin);
-  return Number(port || (protocol === 'https:' ? 443 : 80));
+/** The name or address in an origin or a `Host` header. */
+function nameIn(text: string): string {
+  return text.replace(/^https?:\/\/|:\d+$/g, '');
 }

@@ -1,4 +1,6 @@
-/** Whether an address or a name means this machine; an IPv6 address may have the brackets that it has in a URL. */
+import { isIPv4 } from 'node:net';
+
+/** Whether an address (IPv6 also in brackets) or a name means this machine. Anybody can own `127.example.com`. */
 export function isLoopback(host: string): boolean {
-  return host === 'localhost' || /^\[?::1\]?$/.test(host) || /^127\./.test(host);
+  return /^(?:localhost|::1|\[::1\])$/i.test(host) || (isIPv4(host) && host.startsWith('127.'));
 }

@@ -15,6 +15,11 @@ export function originIn(text: string): string | null {
   return isPlain ? new URL(text).origin : null;
 }
 
+/** The port of an origin, also if it is the default one. */
+export function portOf(origin: string): number {
+  return Number(/:(\d+)$/.exec(origin)?.[1] ?? (origin.startsWith('https:') ? 443 : 80));
+}
+
 /** The address that a request comes from, as in a URL. */
 export function hostOf({ socket }: IncomingMessage): string {
   const from = (socket.remoteAddress ?? '').replace(/^::ffff:/, '');

@@ -5,10 +5,10 @@
 import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
 import type { MembersConfig } from '../core/node-ports.ts';
-import { ORIGIN_RULE, originIn } from '../http/node-address.ts';
+import { ORIGIN_RULE, originIn, portOf } from '../http/node-address.ts';
 import { readMasterSettings, readNode } from './config.ts';
 import { readFaultSettings } from './fault-config.ts';
-import { hasPath, type ListedNode, NO_PATH, portOf, readNodes } from './node-list.ts';
+import { hasPath, type ListedNode, NO_PATH, readNodes } from './node-list.ts';
 import { type Environment, Reader } from './reader.ts';
 
 /** Characters of the digest of a list of members. */
@@ -32,7 +32,7 @@ export function readMemberConfig(environment: Environment, isTerminal: boolean) 
   // A member listens where the others look for it.
   const defaults =
     join === null
-      ? { port: own === undefined ? 8080 : portOf(new URL(own.url)), id: () => 'master' }
+      ? { port: own === undefined ? 8080 : portOf(own.url), id: () => 'master' }
       : { port: 8081, id: (port: number) => `${hostname()}-${port}` };
   const node = readNode(reader, defaults, isTerminal);
   const others = members.filter(({ id }) => id !== node.nodeId);

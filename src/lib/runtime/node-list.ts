@@ -1,5 +1,5 @@
 /** Reads lists of nodes from the configuration: `SECONDARIES` and `MEMBERS`. */
-import { isNodeId, NODE_ID_RULE } from '../http/node-address.ts';
+import { isNodeId, NODE_ID_RULE, portOf } from '../http/node-address.ts';
 import { withoutQuotes } from '../http/quoted-string.ts';
 import { isRefusedPort, REFUSED_PORT_RULE } from '../http/refused-ports.ts';
 import type { Reader } from './reader.ts';
@@ -74,7 +74,7 @@ function readListedNode(reader: Reader, name: string, text: string): ListedNode 
     reader.problem(name, hasPath(written) ? NO_PATH : rule, text);
     return null;
   }
-  const port = portOf(url);
+  const port = portOf(url.origin);
   checkPort(reader, name, port);
   if (port === 0) reader.problem(name, 'must not name port 0', text);
   const address = `${url.hostname}:${port}`;
@@ -88,9 +88,4 @@ export const NO_PATH = 'must not have a path behind http://host:port';
 /** Whether this is the URL of something on a node, and not of the node itself. */
 export function hasPath(text: string): boolean {
   return /^https?:\/\/[^\s/?#]+(?:\/\S|[?#])/i.test(text);
-}
-
-/** The port of a URL; its parser leaves out the default one. */
-export function portOf({ port, protocol }: URL): number {
-  return Number(port || (protocol === 'https:' ? 443 : 80));
 }

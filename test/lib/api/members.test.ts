@@ -113,6 +113,9 @@ describe('POST /readers', () => {
     assert.deepEqual([status, open.asked], [401, []]);
     assert.match(headers.get('www-authenticate') ?? '', /^Bearer /);
     assert.match(body.detail, /set CLUSTER_TOKEN on all nodes/);
+    // Anybody can register such a name, and point it anywhere.
+    const named = await open.announce({ ...far, url: 'http://127.example.com:8081' });
+    assert.deepEqual([named.status, open.asked], [401, []]);
     const page = { origin: 'http://elsewhere.example', 'sec-fetch-site': 'cross-site' };
     assert.equal((await open.announce(own, page)).status, 403);
     const closed = await askerOf(t, { outcome: null, clusterToken: 'of nodes' });
