@@ -12,10 +12,10 @@ import { appendsRoute } from './appends.ts';
 import { ClusterPages } from './cluster-pages.ts';
 import { readEntry, readHeldEntry } from './entry.ts';
 import { faultRoutes, secondaryFaultRoutes } from './faults.ts';
+import { handoverAndRecoveryRoutes } from './handover-recovery.ts';
 import { healthRoutes } from './health.ts';
 import { type MasterLength, readIndexRoute } from './linearizable.ts';
 import { membersRoutes } from './members.ts';
-import { membershipRoutes } from './membership.ts';
 import { listRoute, trimRoute } from './messages.ts';
 import { openapiRoute } from './openapi.ts';
 import { eitherPageRoute, pageRoute, type StartedBy, secondaryPageRoute } from './page.ts';
@@ -79,7 +79,7 @@ export function nodeRoutes(
     ...healthRoutes(port, nodeId, master && onTimeMsOf(master.heartbeat)),
     ...(hasMaster ? replicationRoutes(port) : []),
     ...(hasMaster && faultInjection ? faultRoutes(port) : []),
-    ...(isMember ? [...membershipRoutes(port), readIndexRoute(port)] : []),
+    ...(isMember ? [...handoverAndRecoveryRoutes(port), readIndexRoute(port)] : []),
   ];
 }
 

@@ -11,7 +11,7 @@ import { readJsonBody } from './json-body.ts';
 import type { NodePort } from './ports.ts';
 
 /** The routes of an operator; they require `CLUSTER_TOKEN`. */
-export function membershipRoutes(port: NodePort): Route[] {
+export function handoverAndRecoveryRoutes(port: NodePort): Route[] {
   return [
     route('POST', '/handover', 'cluster', JSON_ONLY, (context) => {
       readFields(context, 'POST /handover', "to='b'", ({ to }) => handOver(port, context, to));
