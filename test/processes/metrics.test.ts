@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { METRIC_NAMES } from '../../src/lib/runtime/metrics/metrics.ts';
-import { append, appended, frameOf, replicate, request } from '../support/client.ts';
+import { append, appended, frameOf, put, replicate, request } from '../support/client.ts';
 import { type RunningNode, startCluster, startSecondary } from '../support/local.ts';
 import type { Member } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
@@ -78,6 +78,18 @@ describe('GET /metrics', () => {
     assert((await of('replication_sent_bytes_total{secondary="s1"}')) > 0);
     leaving.abort();
     await waiting;
+  });
+
+  it('gives the lag of a secondary as the age of the first message that it lacks', async (t) => {
+    const { master, secondaries } = await startCluster(t, { count: 1 });
+    await put(`${secondaries[0]?.url}/faults`, { delayMs: 60_000 });
+    const lag = () => seriesOf(master, 'replicated_log_secondary_lag_seconds{secondary="s1"}');
+    const before = Date.now();
+    await appended(master, { message: 'a', w: 1 });
+    await waitFor('the lag to grow', async () => (await lag()) > 0.1);
+    await appended(master, { message: 'b', w: 1 });
+    const seconds = await lag();
+    assert(seconds > 0.1 && seconds <= (Date.now() - before) / 1000, `${seconds}`);
   });
 
   it('counts what a secondary gets', async (t) => {

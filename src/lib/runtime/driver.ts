@@ -402,9 +402,7 @@ export class NodeDriver implements NodePort {
   #flush(): void {
     this.#isFlushing = false;
     if (this.stopping.aborted) return;
-    const now = this.now();
-    this.#counts.grown(this.core.length, now);
-    this.core.master?.flush(now);
+    this.core.master?.flush(this.now());
     this.after();
   }
 }

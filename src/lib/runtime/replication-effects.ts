@@ -73,7 +73,7 @@ export class ReplicationEffects implements NodeEffects {
     const { id, url } = this.#peer(secondary);
     const master = this.#master;
     this.#logger.debug('stream-opened', { secondary: id });
-    this.#counts.opened(id);
+    this.#counts.of(id).opened += 1;
     const opened = new ReplicationStream(url, this.#settings.clusterToken, {
       onAck: (ack) => {
         master.acked(secondary, stream, ack, this.#host.now(), Math.random());
@@ -96,7 +96,7 @@ export class ReplicationEffects implements NodeEffects {
       this.#logger.debug('frame-sent', { secondary: id, ...placeOf(from, to), from, to });
     }
     const line = this.#lineOf(frame);
-    this.#counts.sent(id, sumOfLengths(line));
+    this.#counts.of(id).sentBytes += sumOfLengths(line);
     this.#streams.get(secondary)?.send(line);
   }
 
@@ -163,7 +163,8 @@ export class ReplicationEffects implements NodeEffects {
   }
 
   logEvent(event: LogEvent): void {
-    this.#counts.counted(event);
+    if (event.event === 'replication-failed')
+      this.#counts.of(String(event.fields.secondary)).failed += 1;
     this.#logger.logEvent(event);
   }
 

@@ -144,7 +144,7 @@ const OF_MASTERS: Metrics<MasterView> = {
   ],
   replicated_log_secondary_lag_seconds: [
     'How old the first message is that it has not; grows while it is Unhealthy.',
-    each((health, { counts, now }) => counts.lagSeconds(health, now)),
+    each(lagSeconds),
   ],
   replicated_log_replication_attempts_total: [
     'Streams that were opened, and attempts that failed.',
@@ -196,6 +196,23 @@ const OF_MEMBERS: Metrics<NodeView> = {
     ({ node, now }) => node.withoutMasterMs(now) / 1000,
   ],
 };
+
+/**
+ * The age of the first entry that a secondary lacks. An Unhealthy one may have lost everything since it was heard, so its
+ * lag grows. Null if it was never heard and there is nothing to lack.
+ */
+function lagSeconds(
+  { status, length, lag, lastSeenMsAgo }: SecondaryHealth,
+  { node: { log } }: NodeView,
+): number | null {
+  const first = Math.max(length + 1, log.start);
+  // Entries of earlier versions have no time; they are older than this process.
+  const since = () => log.timeAt(first) || STARTED_AT * 1000;
+  const missingMs = lag === 0 || first > log.length ? 0 : Math.max(0, Date.now() - since());
+  if (status !== 'Unhealthy') return missingMs / 1000;
+  if (lastSeenMsAgo === null && lag === 0) return null;
+  return Math.max(missingMs, lastSeenMsAgo ?? 0) / 1000;
+}
 
 /** 1 for the word that holds now, and 0 for the others. */
 function oneOf(label: string, words: readonly string[], now: string, labels = {}): Sample[] {
