@@ -26,7 +26,8 @@ export function faultRoutes(port: NodePort): Route[] {
     }),
     route('PUT', '/faults', 'client', JSON_ONLY, (context) => {
       readFaults(context, (faults) => {
-        port.setFaults(faults);
+        port.core.secondary.setFaults(faults);
+        port.tick();
         send(context);
       });
     }),

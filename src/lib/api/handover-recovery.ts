@@ -1,20 +1,24 @@
 /** What an operator asks of a member of a cluster that elects its master: `POST /handover` and `POST /recovery`. */
+import type { HandoverEnd } from '../core/election/handover.ts';
+import type { MasterFacts } from '../core/node-ports.ts';
 import { readBody } from '../http/body.ts';
 import { isBrowser } from '../http/foreign-pages.ts';
 import { SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
-import { HttpProblem, problemOf } from '../http/problems.ts';
+import { HttpProblem } from '../http/problems.ts';
 import { parseQuery } from '../http/query.ts';
 import { type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
 import { type BodyOf, bad, type Fields, parseJson, requireObject } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
-import type { NodePort } from './ports.ts';
+import { type NodePort, requireMaster } from './ports.ts';
 
 /** The routes of an operator; they require `CLUSTER_TOKEN`. */
 export function handoverAndRecoveryRoutes(port: NodePort): Route[] {
   return [
     route('POST', '/handover', 'cluster', JSON_ONLY, (context) => {
-      readFields(context, 'POST /handover', "to='b'", ({ to }) => handOver(port, context, to));
+      readFields(context, 'POST /handover', "to='b'", ({ to }) =>
+        answerHandover(port, context, to),
+      );
     }),
     route('POST', '/recovery', 'cluster', JSON_ONLY, (context) => {
       readFields(context, 'POST /recovery', 'acceptLoss=$true', ({ acceptLoss }) =>
@@ -48,18 +52,26 @@ function hasContent(headers: { readonly [name: string]: unknown }): boolean {
 }
 
 /** 200 with the new master and its epoch; 503 `handover-failed` if it does not come about in time. */
-async function handOver(port: NodePort, context: RequestContext, to: unknown): Promise<void> {
+async function answerHandover(port: NodePort, context: RequestContext, to: unknown): Promise<void> {
   const { core } = port;
   const ids = (core.members ?? []).map(({ id }) => id);
   if (to !== undefined && !ids.includes(to as string)) {
     throw bad(`'to' must be a member: ${ids.join(', ')}`);
   }
-  if (core.role !== 'master') throw problemOf(core.notMaster(port.now()));
+  requireMaster(port);
   const here = core.masterAt(port.now());
-  const outcome = here?.id === to ? here : await port.handOver((to as string | undefined) ?? null);
+  const outcome = here?.id === to ? here : await handOver(port, (to as string | undefined) ?? null);
   if (typeof outcome === 'string') throw new HttpProblem('handover-failed', outcome);
   const { id: master, epoch } = outcome as { id: string; epoch: number };
   sendJson(context.res, 200, JSON.stringify({ master, epoch }));
+}
+
+/** Lets the master hand over to this member, or to the best one. */
+export function handOver(port: NodePort, to: string | null): Promise<HandoverEnd> {
+  return new Promise((resolve) => {
+    port.core.handOver(to, port.now(), resolve);
+    port.tick();
+  });
 }
 
 /** 200 with this node as the master and its epoch; 503 `not-recovered` if it could not take over. */
@@ -69,7 +81,10 @@ async function recover(
   acceptLoss: unknown,
 ): Promise<void> {
   if (acceptLoss !== true) throw bad("'acceptLoss' must be true: messages may be lost");
-  const outcome = await port.acceptLoss();
+  const outcome = await new Promise<MasterFacts | string>((resolve) => {
+    port.core.acceptLoss(port.now(), Math.random, resolve);
+    port.after();
+  });
   if (typeof outcome === 'string') throw new HttpProblem('not-recovered', outcome);
   sendJson(context.res, 200, JSON.stringify({ master: outcome.id, epoch: outcome.epoch }));
 }

@@ -10,7 +10,7 @@ import { HttpProblem, problemOf } from '../http/problems.ts';
 import { parseQuery, positiveParameter } from '../http/query.ts';
 import { type HeaderList, type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
-import type { NodePort, ReadPort } from './ports.ts';
+import { type NodePort, type ReadPort, requireMaster } from './ports.ts';
 
 /**
  * Asks the master, to `timeoutMs` at the longest, how long its log is now, which it confirms first. Rejects with an
@@ -18,14 +18,14 @@ import type { NodePort, ReadPort } from './ports.ts';
  */
 export type MasterLength = (timeoutMs: number) => Promise<number>;
 
-/** How long a read waits, and the header that says which preference was applied. */
-export interface PreferredWait {
+/** How long a request waits, and the header that says which preference was applied. */
+interface PreferredWait {
   readonly waitMs: number;
   readonly deadline: number;
   readonly applied: HeaderList;
 }
 
-/** The wait of a read that has come now: what it prefers, or `READ_WAIT_MS`. */
+/** The wait of a request that has come now: what it prefers, or `READ_WAIT_MS`. */
 export function readWait(port: ReadPort, { req }: RequestContext): PreferredWait {
   const preference = parsePrefer(req.headers.prefer);
   const waitMs = preference?.waitMs ?? READ_WAIT_MS;
@@ -33,17 +33,15 @@ export function readWait(port: ReadPort, { req }: RequestContext): PreferredWait
   return { waitMs, deadline: port.now() + waitMs, applied };
 }
 
-/** The length that a linearizable read must show, and how long it waits for that. */
-export interface Confirmed extends PreferredWait {
-  readonly length: number;
-}
-
-/** Confirms a read that has come now; rejects with 503 `not-linearizable` if that takes too long. */
+/**
+ * Confirms a read that has come now: the length that it must show, and how long it waits for that. Rejects with 503
+ * `not-linearizable` if that takes too long.
+ */
 export async function confirm(
   port: NodePort,
   masterLength: MasterLength | null,
   context: RequestContext,
-): Promise<Confirmed> {
+): Promise<PreferredWait & { readonly length: number }> {
   const wait = readWait(port, context);
   if (port.core.role === 'master') {
     return { length: await confirmHere(port, wait.deadline, context), ...wait };
@@ -62,10 +60,12 @@ async function confirmHere(
   { res }: RequestContext,
 ): Promise<number> {
   const { length } = port.core;
+  const master = requireMaster(port);
   const end = await new Promise<ConfirmEnd>((resolve, reject) => {
-    const wait = port.confirmRead(deadline, resolve);
-    if (typeof wait === 'function') res.once('close', wait);
-    else reject(problemOf(wait));
+    const wait = master.confirmRead(deadline, port.now(), resolve);
+    port.after();
+    if ('kind' in wait) reject(problemOf(wait));
+    else res.once('close', () => master.cancelRead(wait));
   });
   if (end === 'confirmed') return length;
   if (end === 'stopping') throw new HttpProblem('shutting-down', 'this node is stopping');
@@ -81,9 +81,7 @@ async function confirmHere(
 export function readIndexRoute(port: NodePort): Route {
   return route('GET', '/read-index', 'cluster', JSON_ONLY, async (context) => {
     const waitMs = positiveParameter(parseQuery(context.query, ['waitMs']), 'waitMs', READ_WAIT_MS);
-    const { core } = port;
-    if (core.role !== 'master') throw problemOf(core.notMaster(port.now()));
     const length = await confirmHere(port, port.now() + waitMs, context);
-    sendJson(context.res, 200, JSON.stringify({ length, epoch: core.epoch }));
+    sendJson(context.res, 200, JSON.stringify({ length, epoch: port.core.epoch }));
   });
 }

@@ -2,8 +2,8 @@
 
 import { type Member, type MemberList, memberListOf } from '../core/election/member-list.ts';
 import type { MasterFacts } from '../core/node-ports.ts';
-import { parsePrefer } from '../http/headers.ts';
-import { READ_WAIT_MS, SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
+import type { Refusal } from '../core/refusal.ts';
+import { SMALL_BODY_BYTES_MAX, TIMER_MS_MAX } from '../http/limits.ts';
 import { isLoopback } from '../http/loopback.ts';
 import {
   callerAt,
@@ -19,7 +19,8 @@ import { type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
 import { bad, isCount, isPeerName, parseJson, requireObject } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
-import type { NodePort } from './ports.ts';
+import { readWait } from './linearizable.ts';
+import { type NodePort, requireMaster } from './ports.ts';
 import { isStillMaster } from './still-master.ts';
 
 /** What a node says that wants to be a reader. */
@@ -72,25 +73,37 @@ async function membersOf(port: NodePort): Promise<object> {
 /** 200 with the list once a majority of it has it; 202 if it is written, and that is not certain yet. */
 async function changeMembers(
   port: NodePort,
-  { req, res }: RequestContext,
+  context: RequestContext,
   id: string,
   isMember: boolean,
 ): Promise<void> {
   const { core } = port;
-  const preference = parsePrefer(req.headers.prefer);
+  const { waitMs, applied } = readWait(port, context);
   // A reader knows that the master is fixed when it has heard one that names no members.
   const isFixed = core.memberList === null || (core.members === null && core.hasHeardMaster);
   if (isFixed) throw problemOf({ kind: 'refused', problem: 'fixed-members' });
   if (core.activeMaster !== null) await isStillMaster(port);
-  if (core.activeMaster === null) throw problemOf(core.notMaster(port.now()));
-  const left = new AbortController();
-  res.once('close', () => left.abort());
-  const waitMs = preference?.waitMs ?? READ_WAIT_MS;
-  const outcome = await port.changeMembers(id, isMember, waitMs, left.signal);
-  if ('kind' in outcome) throw problemOf(outcome);
-  const applied = preference === null ? [] : ['Preference-Applied', preference.applied];
-  const body = JSON.stringify(await membersOf(port));
-  sendJson(res, outcome.isCertain ? 200 : 202, body, applied);
+  const master = requireMaster(port);
+  const outcome = await new Promise<Refusal | 200 | 202>((resolve) => {
+    const onEnd = (end: MemberList | Refusal) => {
+      clearTimeout(timer);
+      resolve('kind' in end ? end : 200);
+    };
+    const request = { id, isMember, onEnd };
+    const giveUp = () => {
+      clearTimeout(timer);
+      resolve(master.giveUpChange(request) ?? 202);
+    };
+    // Even with `wait=0` the master needs a round of answers to know which disks are there.
+    const timer = setTimeout(giveUp, Math.min(Math.max(waitMs, port.answerMs), TIMER_MS_MAX));
+    // The change of a client that has left would block all others.
+    context.res.once('close', giveUp);
+    const refusal = master.changeMembers(request, port.now());
+    if (refusal !== null) onEnd(refusal);
+    port.tick();
+  });
+  if (typeof outcome !== 'number') throw problemOf(outcome);
+  sendJson(context.res, outcome, JSON.stringify(await membersOf(port)), applied);
 }
 
 /**
@@ -120,20 +133,26 @@ async function join(
     throw new HttpProblem('unauthorized', detail);
   }
   const isTold = list === undefined;
-  let problem = await port.join(address, bootId, isTold);
+  let reason = await whyUnreachable(port, address, bootId);
   // A member may listen at another port than its own list says.
-  if (typeof problem === 'string' && !isTold && number > 0 && address.url !== caller) {
+  if (reason !== null && !isTold && number > 0 && address.url !== caller) {
     address = { id, url: caller };
-    problem = await port.join(address, bootId, isTold);
+    reason = await whyUnreachable(port, address, bootId);
   }
-  if (typeof problem === 'string') throw new HttpProblem('not-reachable', problem, { ...address });
-  if (problem !== null) throw problemOf(problem);
-  const { id: name, epoch } = master;
-  sendJson(
-    res,
-    200,
-    JSON.stringify({ joined: true, master: { id: name, epoch }, reader: address }),
-  );
+  if (reason !== null) throw new HttpProblem('not-reachable', reason, { ...address });
+  const refused = requireMaster(port).join(address, port.now(), isTold);
+  port.tick();
+  if (refused !== null) throw problemOf(refused);
+  const joined = { joined: true, master: { id: master.id, epoch: master.epoch }, reader: address };
+  sendJson(res, 200, JSON.stringify(joined));
+}
+
+/** Null if this run of that node answers at its address. */
+async function whyUnreachable(port: NodePort, { id, url }: Member, bootId: string) {
+  const answer = await port.look(url);
+  if ('reason' in answer) return `${url} does not answer this node: ${answer.reason}`;
+  const isIt = answer.nodeId === id && answer.bootId === bootId;
+  return isIt ? null : `at ${url} another node answers, ${answer.nodeId}`;
 }
 
 /** Where a secondary hears a master that is fixed, of which it knows no more; null if this is none, or hears nobody. */

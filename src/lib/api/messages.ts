@@ -6,7 +6,7 @@
 import { type ReadConcern, shownTo } from '../core/concerns/read-concern.ts';
 import { startAt } from '../core/log/epochs.ts';
 import type { Log } from '../core/log/log.ts';
-import { matchesEtag, parsePrefer, requireConditions } from '../http/headers.ts';
+import { matchesEtag, requireConditions } from '../http/headers.ts';
 import { READ_WAIT_MS } from '../http/limits.ts';
 import { HttpProblem, problemOf } from '../http/problems.ts';
 import {
@@ -29,7 +29,7 @@ import {
   writeList,
 } from './message-writers.ts';
 import { newestSeq } from './newest.ts';
-import type { LogView, NodePort, ReadPort } from './ports.ts';
+import { type LogView, type NodePort, type ReadPort, requireMaster } from './ports.ts';
 
 const [JSON_LIST, NDJSON, EVENTS] = [
   'application/json',
@@ -115,9 +115,6 @@ async function list(
   }
 }
 
-/** How long the request waits for available secondaries that still need some of the messages, in ms. */
-const TRIM_WAIT_MS = 5000;
-
 /**
  * Answers with where the log begins then: at N, or before that if not all of it is committed. 202 if an available
  * secondary still needs some of the messages when the wait ends; they go later.
@@ -132,17 +129,25 @@ export function trimRoute(port: NodePort): Route {
         "'before' is missing: DELETE /messages?before=N lets seqs below N go",
       );
     }
-    const preference = parsePrefer(context.req.headers.prefer);
-    const deadline = port.now() + (preference?.waitMs ?? TRIM_WAIT_MS);
+    const { deadline, applied } = readWait(port, context);
     if (port.core.activeMaster !== null) requireConditions(context.req, logEtags(port.core));
-    const outcome = await port.trim(before, deadline);
-    if (typeof outcome !== 'number') throw problemOf(outcome);
+    const wanted = await trimmed(port, before, deadline);
     const { start } = port.core.log;
-    const headers = context.logHeaders();
-    if (preference !== null) headers.push('Preference-Applied', preference.applied);
-    sendJson(context.res, start < outcome ? 202 : 200, JSON.stringify({ start }), headers);
+    const headers = [...context.logHeaders(), ...applied];
+    sendJson(context.res, start < wanted ? 202 : 200, JSON.stringify({ start }), headers);
   };
   return { ...route('DELETE', '/messages', 'client', JSON_ONLY, trim), isConditional: true };
+}
+
+/** Resolves when the messages before `seq` are gone, or at the deadline: with where the log will begin in the end. */
+function trimmed(port: NodePort, seq: number, deadline: number): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const outcome = requireMaster(port).askTrim(seq, deadline, port.now(), () =>
+      resolve(outcome as number),
+    );
+    if (typeof outcome !== 'number') reject(problemOf(outcome));
+    port.tick();
+  });
 }
 
 /** The read concern of a request, in any case; 400 `bad-request` if there is no such. */

@@ -4,13 +4,14 @@ import type { ReadEnd } from '../core/concerns/read-barrier.ts';
 import type { ReadConcern } from '../core/concerns/read-concern.ts';
 import type { ConfirmEnd } from '../core/concerns/read-index.ts';
 import type { WaitEnd, Waiter, WriteConcern } from '../core/concerns/write-concern.ts';
-import type { HandoverEnd } from '../core/election/handover.ts';
-import type { Member, MemberList } from '../core/election/member-list.ts';
+import type { Member } from '../core/election/member-list.ts';
+import type { Master } from '../core/master.ts';
 import type { Node } from '../core/node.ts';
 import type { MasterFacts } from '../core/node-ports.ts';
+import type { Heartbeat } from '../core/protocol.ts';
 import type { Refusal } from '../core/refusal.ts';
 import type { Role } from '../core/role.ts';
-import type { Faults } from '../core/secondary.ts';
+import { problemOf } from '../http/problems.ts';
 import type { Origin } from '../http/trace.ts';
 import type { ReplicationPort } from '../replication/stream-route.ts';
 
@@ -40,29 +41,25 @@ export interface WaitListener {
   over(end: WaitEnd): void;
 }
 
-/** What the routes of a node need. What its role does not allow is refused. */
+/** What the routes of a node need. A route may call the core itself; `after` or `tick` must follow a call that changes it. */
 export interface NodePort extends ReadPort, ReplicationPort {
   readonly core: Node;
   /** Where the master may be reached that was heard last, by the connection that it has come on; null if it does not say. */
   readonly masterFrom: string | null;
   /** Aborts when the node stops. */
   readonly stopping: AbortSignal;
+  /** How long a node may take to answer the master, in ms. */
+  readonly answerMs: number;
+  /** Wakes the clients whose wait is over, and sets the timer for the core's next deadline. */
+  after(): void;
+  /** The same, but first lets the core do all that is due. */
+  tick(): void;
   /** The body of `GET /metrics`. */
   metrics(): string;
   append(request: AppendRequest, listener: WaitListener, origin: Origin): Accepted | Refusal;
   await(seq: number, w: WriteConcern, deadline: number, listener: WaitListener): Accepted | Refusal;
-  /**
-   * Calls `onEnd` once, perhaps at once, when a linearizable read that has come now may be answered, or why it cannot.
-   * Returns what cancels the wait, or why this node cannot tell.
-   */
-  confirmRead(deadline: number, onEnd: (end: ConfirmEnd) => void): Refusal | (() => void);
   /** Calls `onEnd` once, perhaps at once, when a majority has said that this node is the master still, or why none has. */
   confirmMaster(deadline: number, onEnd: (end: ConfirmEnd) => void): Refusal | null;
-  /**
-   * A client wants the messages before `seq` to go. Resolves, when they are gone or `deadline` has come, with where the log
-   * will begin in the end, or with why this node cannot do that.
-   */
-  trim(seq: number, deadline: number): Promise<number | Refusal>;
   /** While the master hands over: calls `onEnd` once when that is over, and returns true; else false. */
   whenHandedOver(onEnd: () => void): boolean;
   /**
@@ -70,24 +67,15 @@ export interface NodePort extends ReadPort, ReplicationPort {
    * what cancels that.
    */
   whenMasterChanges(known: MasterFacts | null, onChange: () => void): () => void;
-  setFaults(faults: Partial<Faults>): void;
-  handOver(to: string | null): Promise<HandoverEnd>;
-  acceptLoss(): Promise<MasterFacts | string>;
   /** The nodes that have the log and count for nothing; none if no master tells. */
   readers(): Promise<readonly Member[]>;
-  /**
-   * Makes a node a member, or a reader. Resolves with the list once it is written, and whether a majority of it has it, or
-   * with why that cannot be, after `waitMs` at the latest, or when `left` aborts.
-   */
-  changeMembers(
-    id: string,
-    isMember: boolean,
-    waitMs: number,
-    left: AbortSignal,
-  ): Promise<{ readonly list: MemberList; readonly isCertain: boolean } | Refusal>;
-  /**
-   * The node that answers at this address with this `bootId` wants the log. Resolves with null if it gets it, with a few words
-   * if this node cannot reach it, or with another reason.
-   */
-  join(address: Member, bootId: string, isTold: boolean): Promise<Refusal | string | null>;
+  /** Asks who answers at this address; changes nothing there. */
+  look(url: string): Promise<Heartbeat | { readonly reason: string }>;
+}
+
+/** The master of this node; throws 421 `not-master` or 503 `no-master` if the node has another role. */
+export function requireMaster(port: NodePort): Master {
+  const { activeMaster } = port.core;
+  if (activeMaster === null) throw problemOf(port.core.notMaster(port.now()));
+  return activeMaster;
 }

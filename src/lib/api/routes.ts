@@ -10,7 +10,7 @@ import { anywhere } from './anywhere.ts';
 import { APPENDS_GO_TO_THE_MASTER, type AppendOptions, append } from './append.ts';
 import { appendsRoute } from './appends.ts';
 import { ClusterPages } from './cluster-pages.ts';
-import { readEntry, readHeldEntry } from './entry.ts';
+import { readEntry } from './entry.ts';
 import { faultRoutes, secondaryFaultRoutes } from './faults.ts';
 import { handoverAndRecoveryRoutes } from './handover-recovery.ts';
 import { healthRoutes } from './health.ts';
@@ -68,9 +68,7 @@ export function nodeRoutes(
       port,
       waitMs,
       route('GET', '/messages/{}', 'client', JSON_ONLY, (context) =>
-        master !== null
-          ? readHeldEntry(port, masterLength, context)
-          : readEntry(port, masterLength, context),
+        readEntry(port, masterLength, master !== null, context),
       ),
     ),
     route('GET', '/metrics', 'client', ['text/plain'], (context) => sendMetrics(port, context)),

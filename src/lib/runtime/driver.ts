@@ -1,8 +1,9 @@
 /**
- * Runs the core of a node, whatever its role: gives it the time, wakes it when it wants, takes in what clients and other
- * nodes ask, and keeps the readers that wait. It decides nothing.
+ * Connects the core of a node to the world, and decides nothing. It brings the core requests and the time, does the I/O
+ * that the core asks for, and reports how that ended. After each such step `after` wakes the clients that wait.
  */
 import { performance } from 'node:perf_hooks';
+import { handOver } from '../api/handover-recovery.ts';
 import type { NodePort, WaitListener } from '../api/ports.ts';
 import type { Accepted, AppendRequest } from '../core/appends.ts';
 import { ReadBarrier, type ReadEnd } from '../core/concerns/read-barrier.ts';
@@ -14,19 +15,23 @@ import {
   type Waiter,
   type WriteConcern,
 } from '../core/concerns/write-concern.ts';
-import type { HandoverEnd } from '../core/election/handover.ts';
 import type { Member, MemberList } from '../core/election/member-list.ts';
 import type { Replica } from '../core/log/replica.ts';
+import type { Master } from '../core/master.ts';
 import { Node } from '../core/node.ts';
-import type { MasterFacts, NodeConfig } from '../core/node-ports.ts';
-import type { Frame, Heartbeat, HeartbeatRequest } from '../core/protocol.ts';
-import type { Refusal } from '../core/refusal.ts';
-import type { Faults, FrameAnswer } from '../core/secondary.ts';
-import { TIMER_MS_MAX } from '../http/limits.ts';
+import type { MasterFacts, NodeConfig, NodeEffects } from '../core/node-ports.ts';
+import type { Frame, Heartbeat, HeartbeatRequest, OutgoingFrame } from '../core/protocol.ts';
+import { type LogEvent, placeOf, type Refusal } from '../core/refusal.ts';
+import type { FrameAnswer } from '../core/secondary.ts';
+import { sumOfLengths } from '../http/request-context.ts';
 import type { Origin } from '../http/trace.ts';
+import { fetchLog } from '../replication/fetch-client.ts';
+import { askHeartbeat } from '../replication/heartbeat-client.ts';
 import { leaveConnection } from '../replication/peer-fetch.ts';
 import { askReaders } from '../replication/readers-client.ts';
+import { ReplicationStream } from '../replication/stream-client.ts';
 import type { Asker } from '../replication/stream-route.ts';
+import { encodeFrame } from '../wire/frame.ts';
 import { Alarm } from './alarm.ts';
 import { AppendLog } from './append-log.ts';
 import type { Logger } from './logger.ts';
@@ -34,8 +39,10 @@ import { LoopDelay } from './metrics/loop-delay.ts';
 import { MasterCounts } from './metrics/master-counts.ts';
 import { metricsPage } from './metrics/metrics.ts';
 import { OtherClusters } from './other-clusters.ts';
-import { ReplicationEffects, type ReplicationSettings } from './replication-effects.ts';
 import { Traces } from './traces.ts';
+
+/** A frame with more bytes is encoded again for each secondary. */
+const KEPT_BYTES_MAX = 1024 * 1024;
 
 export interface DriverConfig {
   readonly core: NodeConfig;
@@ -44,13 +51,11 @@ export interface DriverConfig {
   readonly faultRandom?: () => number;
 }
 
-export class NodeDriver implements NodePort {
+export class NodeDriver implements NodePort, NodeEffects {
   readonly core: Node;
   readonly #logger: Logger;
-  readonly #faultRandom: () => number;
-  readonly #effects: ReplicationEffects;
+  readonly #config: DriverConfig;
   readonly #otherClusters: OtherClusters;
-  readonly #nodeId: string;
   readonly #delay = new LoopDelay();
   readonly #counts: MasterCounts;
   readonly #traces = new Traces();
@@ -60,6 +65,9 @@ export class NodeDriver implements NodePort {
     () => this.now(),
     () => this.tick(),
   );
+  readonly #streams = new Map<number, ReplicationStream>();
+  /** The frame that was encoded last. */
+  #last: { readonly name: string; readonly line: readonly Uint8Array[] } = { name: '', line: [] };
   /** Whether this turn of the event loop ends with a flush. */
   #isFlushing = false;
   #onDrained: (() => void) | null = null;
@@ -68,8 +76,7 @@ export class NodeDriver implements NodePort {
   /** Who waits for another master, and which one each knows. */
   readonly #forMaster = new Map<() => void, MasterFacts | null>();
   #onStreamEnd = (): void => {};
-  /** How long a node may take to answer the master, in ms. */
-  readonly #answerMs: number;
+  readonly answerMs: number;
 
   /** The port at which this node listens; 0 until it does. */
   port = 0;
@@ -80,15 +87,11 @@ export class NodeDriver implements NodePort {
     const master = config.core.master && { ...config.core.master, isVerbose };
     const core = { ...config.core, master, isVerbose };
     this.#logger = logger;
-    this.#faultRandom = config.faultRandom ?? Math.random;
-    this.#nodeId = core.nodeId;
+    this.#config = config;
     this.#counts = new MasterCounts(master?.secondaries ?? []);
-    const settings = settingsOf(config);
-    this.#answerMs = settings.heartbeatTimeoutMs;
-    this.#effects = new ReplicationEffects(this, settings, logger, this.#counts, this.#traces);
-    const look = (url: string) => this.#effects.look(url);
-    this.#otherClusters = new OtherClusters(core.nodeId, look, logger);
-    this.core = new Node(core, this.#effects, replica);
+    this.answerMs = master?.heartbeat.timeoutMs ?? 0;
+    this.#otherClusters = new OtherClusters(core.nodeId, (url) => this.look(url), logger);
+    this.core = new Node(core, this, replica);
   }
 
   /** Aborts when the node stops. */
@@ -125,7 +128,7 @@ export class NodeDriver implements NodePort {
         log?.ended(outcome, outcome.wait, master, 0);
       }
     }
-    this.flushSoon();
+    this.#flushSoon();
     return outcome;
   }
 
@@ -158,33 +161,12 @@ export class NodeDriver implements NodePort {
     this.#readers.cancel(waiter);
   }
 
-  confirmRead(deadline: number, onEnd: (end: ConfirmEnd) => void): Refusal | (() => void) {
-    const now = this.now();
-    const { activeMaster: master } = this.core;
-    if (master === null) return this.core.notMaster(now);
-    const wait = master.confirmRead(deadline, now, onEnd);
-    this.after();
-    if ('kind' in wait) return wait;
-    return () => master.cancelRead(wait);
-  }
-
   confirmMaster(deadline: number, onEnd: (end: ConfirmEnd) => void): Refusal | null {
     const now = this.now();
     const { activeMaster: master } = this.core;
     const wait = master?.confirmMaster(deadline, now, onEnd) ?? this.core.notMaster(now);
     this.after();
     return 'kind' in wait ? wait : null;
-  }
-
-  trim(seq: number, deadline: number): Promise<number | Refusal> {
-    const now = this.now();
-    const { activeMaster: master } = this.core;
-    if (master === null) return Promise.resolve(this.core.notMaster(now));
-    return new Promise((resolve) => {
-      const outcome = master.askTrim(seq, deadline, now, () => resolve(outcome));
-      if (typeof outcome !== 'number') resolve(outcome);
-      this.tick();
-    });
   }
 
   whenHandedOver(onEnd: () => void): boolean {
@@ -199,7 +181,7 @@ export class NodeDriver implements NodePort {
   }
 
   metrics(): string {
-    const [nodeId, delay, counts] = [this.#nodeId, this.#delay, this.#counts];
+    const [nodeId, delay, counts] = [this.#config.core.nodeId, this.#delay, this.#counts];
     return metricsPage({ nodeId, node: this.core, delay, counts, now: this.now() });
   }
 
@@ -223,8 +205,8 @@ export class NodeDriver implements NodePort {
   }
 
   receive(frame: Frame, onAnswer: (answer: FrameAnswer) => void): void {
-    const draws = [this.#faultRandom(), this.#faultRandom()] as const;
-    this.core.receive(frame, draws, this.now(), onAnswer);
+    const { faultRandom = Math.random } = this.#config;
+    this.core.receive(frame, [faultRandom(), faultRandom()], this.now(), onAnswer);
     this.after();
   }
 
@@ -245,25 +227,6 @@ export class NodeDriver implements NodePort {
     });
   }
 
-  setFaults(faults: Partial<Faults>): void {
-    this.core.secondary.setFaults(faults);
-    this.tick();
-  }
-
-  handOver(to: string | null): Promise<HandoverEnd> {
-    return new Promise((resolve) => {
-      this.core.handOver(to, this.now(), resolve);
-      this.tick();
-    });
-  }
-
-  acceptLoss(): Promise<MasterFacts | string> {
-    return new Promise((resolve) => {
-      this.core.acceptLoss(this.now(), Math.random, resolve);
-      this.after();
-    });
-  }
-
   async readers(): Promise<readonly Member[]> {
     const now = this.now();
     const { activeMaster } = this.core;
@@ -272,51 +235,111 @@ export class NodeDriver implements NodePort {
     return master === null ? [] : askReaders(master.url);
   }
 
-  changeMembers(
-    id: string,
-    isMember: boolean,
-    waitMs: number,
-    left: AbortSignal,
-  ): Promise<{ readonly list: MemberList; readonly isCertain: boolean } | Refusal> {
-    const { activeMaster: master } = this.core;
-    if (master === null) return Promise.resolve(this.core.notMaster(this.now()));
-    return new Promise((resolve) => {
-      const onEnd = (end: MemberList | Refusal) => {
-        clearTimeout(timer);
-        resolve('kind' in end ? end : { list: end, isCertain: true });
-      };
-      const request = { id, isMember, onEnd };
-      const giveUp = () => {
-        clearTimeout(timer);
-        const list = this.core.memberList as MemberList;
-        resolve(master.giveUpChange(request) ?? { list, isCertain: false });
-      };
-      // Who does not want to wait is answered as well once the master knows which disks are there.
-      const timer = setTimeout(giveUp, Math.min(Math.max(waitMs, this.#answerMs), TIMER_MS_MAX));
-      // Nobody else could change anything until then.
-      left.addEventListener('abort', giveUp);
-      const refusal = master.changeMembers(request, this.now());
-      if (refusal !== null) onEnd(refusal);
-      this.tick();
+  look(url: string): ReturnType<typeof askHeartbeat> {
+    const poll = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
+    return askHeartbeat(url, this.#config.clusterToken, poll, this.answerMs);
+  }
+
+  // --- what the core asks for --------------------------------------------------------------------
+
+  /** The master that asks. It gets the outcome too, even if the node has another master by then, or none. */
+  get #master(): Master {
+    return this.core.master as Master;
+  }
+
+  #peer(secondary: number): Member {
+    return this.#master.addressOf(secondary) as Member;
+  }
+
+  openStream(secondary: number, stream: number): void {
+    const { id, url } = this.#peer(secondary);
+    const master = this.#master;
+    this.#logger.debug('stream-opened', { secondary: id });
+    this.#counts.of(id).opened += 1;
+    const opened = new ReplicationStream(url, this.#config.clusterToken, {
+      onAck: (ack) => {
+        master.acked(secondary, stream, ack, this.now(), Math.random());
+        this.#flushSoon();
+      },
+      onTaken: () => master.advanced(secondary, stream, this.now()),
+      onFailed: (failure) => {
+        master.streamFailed(secondary, stream, failure, this.now(), Math.random());
+        this.after();
+      },
+    });
+    this.#streams.set(secondary, opened);
+  }
+
+  sendFrame(secondary: number, frame: OutgoingFrame): void {
+    const { from, to } = frame;
+    const { id } = this.#peer(secondary);
+    // A frame without messages compares logs, or tells what is committed.
+    if (this.#logger.isVerbose && from <= to) {
+      this.#logger.debug('frame-sent', { secondary: id, ...placeOf(from, to), from, to });
+    }
+    const line = this.#lineOf(frame);
+    this.#counts.of(id).sentBytes += sumOfLengths(line);
+    this.#streams.get(secondary)?.send(line);
+  }
+
+  /** Most frames go to several secondaries in a row. */
+  #lineOf(frame: OutgoingFrame): readonly Uint8Array[] {
+    const { epochs, logId, epoch, from, to, committed, log } = frame;
+    const name = epochs === null ? `${logId} ${epoch} ${from} ${to} ${committed} ${log.start}` : '';
+    if (name !== '' && name === this.#last.name) return this.#last.line;
+    const line = encodeFrame(frame, this.#traces.within(from, to));
+    // A line is a view of the log, and keeps that part of it from being freed.
+    if (sumOfLengths(line) <= KEPT_BYTES_MAX) this.#last = { name, line };
+    return line;
+  }
+
+  closeStream(secondary: number): void {
+    this.#streams.get(secondary)?.close();
+    this.#streams.delete(secondary);
+  }
+
+  abortStream(secondary: number): void {
+    this.#streams.get(secondary)?.abort();
+    this.#streams.delete(secondary);
+  }
+
+  askHeartbeat(secondary: number, request: HeartbeatRequest, timeoutMs: number): void {
+    const { url } = this.#peer(secondary);
+    const master = this.#master;
+    const told = this.port === 0 ? request : { ...request, port: this.port };
+    askHeartbeat(url, this.#config.clusterToken, told, timeoutMs).then((answer) => {
+      const now = this.now();
+      if ('reason' in answer) master.heartbeatMissed(secondary, answer.reason, answer.isDown, now);
+      else if (!master.heartbeatAnswered(secondary, answer, now)) leaveConnection(url);
+      this.after();
     });
   }
 
-  /** Asks who answers at this address, on a connection of its own. */
-  look(url: string): ReturnType<ReplicationEffects['look']> {
-    leaveConnection(url);
-    return this.#effects.look(url);
+  fetchLog(secondary: number, fetch: number, from: number): void {
+    const { url, id } = this.#peer(secondary);
+    const { clusterToken, core } = this.#config;
+    const timeoutMs = core.master?.recoveryTimeoutMs ?? 0;
+    const master = this.#master;
+    this.#logger.info('fetching-log', { secondary: id, from });
+    const onFrame = (frame: Frame) => master.fetched(fetch, frame);
+    fetchLog(url, clusterToken, from, timeoutMs, onFrame).then((reason) => {
+      master.fetchOver(fetch, reason, this.now());
+      this.after();
+    });
   }
 
-  async join(address: Member, bootId: string, isTold: boolean): Promise<Refusal | string | null> {
-    const answer = await this.#effects.look(address.url);
-    if ('reason' in answer) return `${address.url} does not answer this node: ${answer.reason}`;
-    if (answer.nodeId !== address.id || answer.bootId !== bootId)
-      return `at ${address.url} another node answers, ${answer.nodeId}`;
-    const { activeMaster: master } = this.core;
-    if (master === null) return this.core.notMaster(this.now());
-    const refusal = master.join(address, this.now(), isTold);
-    this.tick();
-    return refusal;
+  probe(member: string, url: string): void {
+    this.look(url).then((outcome) => {
+      if ('nodeId' in outcome && outcome.nodeId !== member) leaveConnection(url);
+      this.core.probed(member, outcome, this.now(), Math.random());
+      this.after();
+    });
+  }
+
+  logEvent(event: LogEvent): void {
+    if (event.event === 'replication-failed')
+      this.#counts.of(String(event.fields.secondary)).failed += 1;
+    this.#logger.logEvent(event);
   }
 
   // --- time --------------------------------------------------------------------------------------
@@ -341,7 +364,7 @@ export class NodeDriver implements NodePort {
     await new Promise<void>((resolve) => {
       if (!this.whenHandedOver(resolve)) resolve();
     });
-    if (this.core.mayHandOver) await this.handOver(null);
+    if (this.core.mayHandOver) await handOver(this, null);
     this.core.stop(this.now(), graceMs);
     await new Promise<void>((resolve) => {
       this.#onDrained = resolve;
@@ -356,17 +379,16 @@ export class NodeDriver implements NodePort {
     this.#onStreamEnd();
     this.#readers.stop();
     this.#alarm.clear();
-    this.#effects.close();
+    for (const secondary of this.#streams.keys()) this.abortStream(secondary);
   }
 
-  protected tick(): void {
+  tick(): void {
     const now = this.now();
     this.core.tick(now, Math.random);
     this.#readers.expire(now);
     this.after();
   }
 
-  /** Must follow every call that may change the core: wakes those who wait, and sets the alarm for its next deadline. */
   after(): void {
     // An answer of another node may come after the end.
     if (this.stopping.aborted) return;
@@ -392,7 +414,7 @@ export class NodeDriver implements NodePort {
    * Tells the core at the end of this turn of the event loop that there may be something to send; at once if a single
    * client waits, which will send nothing more until it is answered. When a frame leaves is up to `linger.ts`.
    */
-  flushSoon(): void {
+  #flushSoon(): void {
     if (this.#isFlushing) return;
     this.#isFlushing = true;
     if (this.core.master?.waiting === 1) this.#flush();
@@ -405,13 +427,4 @@ export class NodeDriver implements NodePort {
     this.core.master?.flush(this.now());
     this.after();
   }
-}
-
-function settingsOf({ core, clusterToken }: DriverConfig): ReplicationSettings {
-  const { master } = core;
-  return {
-    clusterToken,
-    recoveryTimeoutMs: master?.recoveryTimeoutMs ?? 0,
-    heartbeatTimeoutMs: master?.heartbeat.timeoutMs ?? 0,
-  };
 }

@@ -4,6 +4,7 @@
  * from. It hears of either, and corrects its address or steps down.
  */
 import type { Called, MembersConfig } from '../core/node-ports.ts';
+import { leaveConnection } from '../replication/peer-fetch.ts';
 import type { NodeDriver } from './driver.ts';
 
 /** Runs until the node stops. */
@@ -38,6 +39,7 @@ async function callMaster(driver: NodeDriver, isLost: boolean): Promise<Called |
   const { id, bootId } = master;
   let problem: string | null = null;
   for (const at of new Set([url, isLost && masterFrom !== null ? masterFrom : url])) {
+    leaveConnection(at);
     const answer = await driver.look(at);
     if ('bootId' in answer && answer.bootId === bootId)
       return { id, bootId, url: at, problem: null };

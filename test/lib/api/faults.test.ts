@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { faultRoutes, secondaryFaultRoutes } from '../../../src/lib/api/faults.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
-import { type Faults, Secondary } from '../../../src/lib/core/secondary.ts';
+import { Secondary } from '../../../src/lib/core/secondary.ts';
 import { put, request } from '../../support/client.ts';
 import { serve } from './serve.ts';
 
@@ -25,8 +25,7 @@ const portOf = (core: object) => ({ core, now: () => 0 }) as { core: object } as
 describe('the faults of a secondary', () => {
   it('name `reorder` only while it is on, for older nodes do not know it', async (t) => {
     const secondary = new Secondary({ nodeId: 's1', bootId: 'B', faults: NO_FAULTS }, () => {});
-    const setFaults = (faults: Partial<Faults>) => secondary.setFaults(faults);
-    const port = { core: { secondary }, setFaults } as unknown as NodePort;
+    const port = { core: { secondary }, tick: () => {} } as unknown as NodePort;
     const url = await serve(t, faultRoutes(port));
     const master = await serve(
       t,

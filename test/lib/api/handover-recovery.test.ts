@@ -15,15 +15,17 @@ async function post(
   headers: Record<string, string> = body === null ? {} : { 'content-type': 'application/json' },
 ) {
   const asked: unknown[] = [];
-  const port = {
-    core: { role: 'master', members: MEMBERS, masterAt: () => A },
-    now: () => 0,
-    handOver: async (to: string | null) => {
+  const core = {
+    activeMaster: {},
+    members: MEMBERS,
+    masterAt: () => A,
+    handOver: (to: string | null, _now: number, onEnd: (master: object) => void) => {
       asked.push({ to });
-      return B;
+      onEnd(B);
     },
     acceptLoss: () => asked.push('acceptLoss'),
   };
+  const port = { core, now: () => 0, tick: () => {} };
   const ask = await serveRoutes(t, port, () => Promise.resolve(0));
   const sent = body === null ? {} : { body };
   return { ...(await ask(path, { method: 'POST', headers, ...sent })), asked };

@@ -26,7 +26,9 @@ class FakePort {
     log.append(packMessages(['A', 'B', 'C', 'D', 'E']), { epoch: 1, writer: 'w' });
     const notMaster = (): Refusal => ({ kind: 'refused', problem: 'no-master', reason: null });
     const facts = { logId: 'L', logEpoch: 1, epoch: 1, length: 5, committed: 3 };
-    const activeMaster = role === 'master' ? { log, holders: () => ({}) } : null;
+    const confirmRead: unknown = this.confirmRead.bind(this);
+    const master = { confirmRead, cancelRead: () => {}, holders: () => ({}) };
+    const activeMaster = role === 'master' ? master : null;
     this.core = { ...facts, log, role, notMaster, activeMaster };
   }
 
@@ -34,12 +36,12 @@ class FakePort {
     return this.#now;
   }
 
-  confirmRead(deadline: number, onEnd: (end: ConfirmEnd) => void): Refusal | (() => void) {
+  confirmRead(deadline: number, _now: number, onEnd: (end: ConfirmEnd) => void): object {
     this.asked.push(deadline - this.#now);
     const { confirmation } = this;
     if (typeof confirmation !== 'string') return confirmation;
     setImmediate(onEnd, confirmation);
-    return () => {};
+    return {};
   }
 
   awaitShown(_seq: number, deadline: number, onEnd: (end: ReadEnd) => void): object {
@@ -51,6 +53,7 @@ class FakePort {
   }
 
   cancelRead(): void {}
+  after(): void {}
 }
 
 async function serve(

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { membersRoutes } from '../../../src/lib/api/members.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
+import type { SeatRequest } from '../../../src/lib/core/electorate.ts';
 import { request } from '../../support/client.ts';
 import { serve } from './serve.ts';
 
@@ -11,14 +12,19 @@ const LIST = { epoch: 4, version: 2, members: [{ id: 'a', url: 'http://a:1', dis
 const READER = { id: 'r', url: 'http://r:1' };
 
 /** A master, unless `core` says otherwise, that keeps what it is asked for. */
-function fakePort(asked: unknown[][], core: object = {}, outcome: unknown = { isCertain: true }) {
-  const answer = (...what: unknown[]) => {
-    asked.push(what);
-    return Promise.resolve(outcome);
+function fakePort(asked: unknown[][], core: object = {}) {
+  const activeMaster = {
+    changeMembers: ({ id, isMember, onEnd }: SeatRequest) => {
+      asked.push([id, isMember]);
+      onEnd({ ...LIST, logId: 'L', writer: 'w' });
+      return null;
+    },
+    giveUpChange: () => null,
+    join: () => null,
   };
   return {
     core: {
-      ...{ activeMaster: {}, memberList: LIST, members: LIST.members, hasHeardMaster: true },
+      ...{ activeMaster, memberList: LIST, members: LIST.members, hasHeardMaster: true },
       ...{ epoch: 4, fixedMembers: [], masterAt: () => A },
       notMaster: () => ({ kind: 'refused', problem: 'not-master', master: A }),
       ...core,
@@ -30,22 +36,25 @@ function fakePort(asked: unknown[][], core: object = {}, outcome: unknown = { is
     },
     otherCluster: () => null,
     readers: async () => [{ ...READER, status: 'Healthy' }],
-    changeMembers: (id: string, isMember: boolean, waitMs: number) => answer(id, isMember, waitMs),
-    join: answer,
+    look: async (url: string) => {
+      asked.push([url]);
+      return { nodeId: 'r-1', bootId: 'B' };
+    },
+    answerMs: 1000,
+    tick: () => {},
   } as unknown as NodePort;
 }
 
 interface Fake {
   readonly core?: object;
-  readonly outcome?: unknown;
   readonly clusterToken?: string;
 }
 
 /** Asks a node with these routes; `asked` has what it was told to do. */
-async function askerOf(t: TestContext, { core, outcome, clusterToken }: Fake = {}) {
+async function askerOf(t: TestContext, { core, clusterToken }: Fake = {}) {
   const asked: unknown[][] = [];
   const hasToken = clusterToken !== undefined;
-  const url = await serve(t, membersRoutes(fakePort(asked, core, outcome), hasToken), {
+  const url = await serve(t, membersRoutes(fakePort(asked, core), hasToken), {
     apiToken: 'of clients',
     clusterToken: clusterToken ?? null,
   });
@@ -83,7 +92,7 @@ describe('/members', () => {
     assert.deepEqual([asked, open.asked], [[], []]);
     const headers = { authorization: 'Bearer of nodes' };
     assert.equal((await ask('PUT', '/members/d%3A1', headers)).status, 200);
-    assert.deepEqual(asked, [['d:1', true, 5000]]);
+    assert.deepEqual(asked, [['d:1', true]]);
   });
 });
 
@@ -91,7 +100,7 @@ describe('POST /readers', () => {
   const own = { id: 'r-1', bootId: 'B', port: 8081 };
 
   it('takes the address that it comes from, or the one that it names', async (t) => {
-    const { announce, asked } = await askerOf(t, { outcome: null });
+    const { announce, asked } = await askerOf(t);
     const { status, body } = await announce({ ...own, later: true });
     const reader = { id: 'r-1', url: 'http://127.0.0.1:8081' };
     assert.deepEqual(
@@ -100,15 +109,16 @@ describe('POST /readers', () => {
     );
     await announce({ ...own, secure: true });
     await announce({ id: 'r-1', bootId: 'B', url: 'HTTP://LocalHost:80/' });
-    assert.deepEqual(
-      asked.map(([address]) => (address as typeof reader).url),
-      ['http://127.0.0.1:8081', 'https://127.0.0.1:8081', 'http://localhost'],
-    );
+    assert.deepEqual(asked.flat(), [
+      'http://127.0.0.1:8081',
+      'https://127.0.0.1:8081',
+      'http://localhost',
+    ]);
   });
 
   it('works without a token within one machine alone', async (t) => {
     const far = { id: 'r-1', bootId: 'B', url: 'http://10.0.0.7:8081' };
-    const open = await askerOf(t, { outcome: null });
+    const open = await askerOf(t);
     const { status, headers, body } = await open.announce(far);
     assert.deepEqual([status, open.asked], [401, []]);
     assert.match(headers.get('www-authenticate') ?? '', /^Bearer /);
@@ -118,7 +128,7 @@ describe('POST /readers', () => {
     assert.deepEqual([named.status, open.asked], [401, []]);
     const page = { origin: 'http://elsewhere.example', 'sec-fetch-site': 'cross-site' };
     assert.equal((await open.announce(own, page)).status, 403);
-    const closed = await askerOf(t, { outcome: null, clusterToken: 'of nodes' });
+    const closed = await askerOf(t, { clusterToken: 'of nodes' });
     assert.equal((await closed.announce(own)).status, 401);
     const token = { authorization: 'Bearer of nodes' };
     assert.equal((await closed.announce(far, token)).status, 200);
@@ -134,7 +144,7 @@ describe('POST /readers', () => {
     ),
   ];
   it('refuses what is no name or address of a node', async (t) => {
-    const { announce, asked } = await askerOf(t, { outcome: null });
+    const { announce, asked } = await askerOf(t);
     for (const body of bad) {
       const { status } = await announce(body);
       assert.deepEqual([status, asked], [400, []], JSON.stringify(body));
