@@ -169,30 +169,3 @@ describe('a node with TLS_CERT_FILE', () => {
     await waitFor('an answer', () => good.text.includes('200 OK'));
   });
 });
-
-describe('a master that sends tokens', () => {
-  it('warns once of those that can be read on the way', async (t) => {
-    const start = async (environment: Record<string, string>) => {
-      const node = await startMaster(t, [], { QUORUM_APPEND: false, ...environment });
-      return node;
-    };
-    const SECONDARIES =
-      'a=http://127.0.0.1:1234,b=http://[::1]:1234,c=http://localhost:1234,d=https://d.invalid:1234,e=http://e.invalid:1234';
-    const tokens = { CLUSTER_TOKEN: 'x'.repeat(16), API_TOKEN: 'sesame' };
-    const warned = await start({ SECONDARIES, ...tokens });
-    const [line, ...others] = warned.events('tokens-in-plain-http');
-    assert.deepEqual(
-      [line?.level, line?.tokens, line?.to],
-      ['warn', ['CLUSTER_TOKEN'], ['e=http://e.invalid:1234']],
-    );
-    assert.deepEqual(others, []);
-    const passesOn = await start({ SECONDARIES, ...tokens, FAULT_INJECTION: 'true' });
-    const [both] = passesOn.events('tokens-in-plain-http');
-    assert.deepEqual(both?.tokens, ['CLUSTER_TOKEN', 'API_TOKEN']);
-    const quiet = [
-      await start({ SECONDARIES }),
-      await start({ ...tokens, SECONDARIES: SECONDARIES.replace(/,e=.*/, '') }),
-    ];
-    for (const node of quiet) assert.deepEqual(node.events('tokens-in-plain-http'), []);
-  });
-});

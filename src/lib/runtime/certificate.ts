@@ -85,79 +85,46 @@ function pairOf(
   return ['TLS_KEY_FILE', 'must hold the key of the first certificate in TLS_CERT_FILE', keyFile];
 }
 
-/** The certificate of this node, kept up to date with its files. */
-export class NodeCertificate {
-  readonly #files: CertificateFiles;
-  readonly #logger: Logger;
-  #current: Certificate;
-  #onNew: (certificate: Certificate) => void = () => {};
-  /** What the files held at the last look, and when they were judged last. */
-  #seen: string;
-  #judged: string;
-
-  constructor(files: CertificateFiles, logger: Logger) {
-    this.#files = files;
-    this.#logger = logger;
-    this.#current = files.certificate;
-    this.#seen = textOf(this.#current);
-    this.#judged = this.#seen;
-    this.#tell();
-  }
-
-  get current(): Certificate {
-    return this.#current;
-  }
-
-  /** Until when it is valid, in seconds of Unix time. */
-  get expiresAt(): number {
-    return Date.parse(new X509Certificate(this.#current.cert).validTo) / 1000;
-  }
-
-  /** Calls `use` with each new certificate; if it throws, the old one stays. */
-  onNew(use: (certificate: Certificate) => void): void {
-    this.#onNew = use;
-  }
-
-  /** Looks at the files every few seconds. */
-  keepRenewed(): void {
-    setInterval(() => this.look(false), LOOK_MS).unref();
-  }
-
-  /**
-   * Reads the files, and uses what they hold if it is new. They are not written in the same moment; so unless somebody
-   * has asked for this look, a change counts when the next one finds the same.
-   */
-  async look(isAsked: boolean): Promise<void> {
-    const { certFile, keyFile } = this.#files;
-    const [cert, key] = await Promise.all([
-      readFile(certFile).catch(codeOf),
-      readFile(keyFile).catch(codeOf),
-    ]);
+/**
+ * Logs the certificate, and looks at its files every few seconds. Calls `use` with each new pair; if that throws, the old
+ * one stays. Returns the function that looks, for SIGHUP.
+ */
+export function keepRenewed(
+  { certFile, keyFile, certificate }: CertificateFiles,
+  logger: Logger,
+  use: (certificate: Certificate) => void,
+): (isAsked: boolean) => Promise<void> {
+  // What the files held at the last look, and when they were judged last.
+  let seen = textOf(certificate);
+  let judged = seen;
+  const look = async (isAsked: boolean) => {
+    const read = (file: string) => readFile(file).catch(codeOf);
+    const [cert, key] = await Promise.all([read(certFile), read(keyFile)]);
     const found = textOf({ cert, key });
-    const isSettled = found === this.#seen;
-    this.#seen = found;
-    if (!isAsked && (!isSettled || found === this.#judged)) return;
-    this.#judged = found;
+    // The two files are not written in the same moment, so a change counts when the next look finds the same.
+    const isSettled = found === seen;
+    seen = found;
+    if (!isAsked && (!isSettled || found === judged)) return;
+    judged = found;
     try {
       const pair = pairOf(certFile, keyFile, cert, key);
       if (!('cert' in pair)) throw new Error(pair.slice(0, 2).join(' '));
-      this.#onNew(pair);
-      this.#current = pair;
-      this.#tell();
+      use(pair);
+      logCertificate(logger, pair);
     } catch (error) {
-      const { message: reason } = error as Error;
-      this.#logger.error('certificate-refused', { reason, certFile, keyFile });
+      logger.error('certificate-refused', { reason: (error as Error).message, certFile, keyFile });
     }
-  }
+  };
+  logCertificate(logger, certificate);
+  setInterval(look, LOOK_MS, false).unref();
+  return look;
+}
 
-  #tell(): void {
-    const { subjectAltName: names } = new X509Certificate(this.#current.cert);
-    const isOver = this.expiresAt * 1000 < Date.now();
-    this.#logger.log(isOver ? 'warn' : 'info', isOver ? 'certificate-expired' : 'certificate', {
-      names,
-      validTo: new Date(this.expiresAt * 1000).toISOString(),
-    });
-  }
+function logCertificate(logger: Logger, { cert }: Certificate): void {
+  const { subjectAltName: names, validTo } = new X509Certificate(cert);
+  const fields = { names, validTo: new Date(validTo).toISOString() };
+  if (Date.parse(validTo) < Date.now()) logger.warn('certificate-expired', fields);
+  else logger.info('certificate', fields);
 }
 
 function textOf({ cert, key }: { readonly cert: Content; readonly key: Content }): string {

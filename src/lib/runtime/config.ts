@@ -4,29 +4,23 @@
 
 import type { WriteConcern } from '../core/concerns/write-concern.ts';
 import type { MasterConfig } from '../core/master-ports.ts';
+import type { Faults } from '../core/secondary.ts';
 import { readCertificateFiles } from './certificate.ts';
-import { readFaultSettings } from './fault-config.ts';
-import {
-  checkNodeId,
-  checkPort,
-  hasPath,
-  itemsOf,
-  type ListedNode,
-  NO_PATH,
-  readNodes,
-} from './node-list.ts';
+import { checkNodeId, checkPort, hasPath, itemsOf, NO_PATH, readNodes } from './node-list.ts';
 import { readDataDirectory } from './paths.ts';
 import { type Environment, Reader } from './reader.ts';
-import { CLUSTER_TOKEN_LENGTH_MIN } from './settings.ts';
+import { CLUSTER_TOKEN_LENGTH_MIN, type SettingName } from './settings.ts';
 
 /** sysexits.h EX_CONFIG. */
 export const EXIT_CONFIG = 78;
+
+export const NO_FAULTS: Faults = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 
 /** The settings of every node. */
 export type NodeConfig = Readonly<ReturnType<typeof readNode>>;
 
 /** The core's configuration as a master, without the names that each incarnation draws at its start. */
-type MasterCore = Omit<
+export type MasterCore = Omit<
   MasterConfig,
   'writer' | 'newLogId' | 'election' | 'isElection' | 'handover' | 'handedOverBy'
 >;
@@ -36,7 +30,10 @@ export function readMasterConfig(environment: Environment, isTerminal: boolean) 
   const reader = new Reader(environment);
   const node = readNode(reader, { port: 8080, id: () => 'master' }, isTerminal);
   const secondaries = readNodes(reader, 'SECONDARIES');
-  checkSecondaries(reader, secondaries, node.nodeId);
+  const namesake = secondaries.find(({ id }) => id === node.nodeId);
+  if (namesake !== undefined) {
+    reader.problem('SECONDARIES', `must not use the master's own NODE_ID as a name`, namesake.text);
+  }
   // Invalid entries of SECONDARIES count as well, so that one problem does not cause another.
   const nodes = itemsOf(reader, 'SECONDARIES').length + 1;
   const peers = secondaries.map(({ id, url }) => ({ id, url }));
@@ -54,6 +51,12 @@ export function readMasterSettings(
   nodes: number,
   defaultW: WriteConcern,
 ) {
+  const [suspectedAfterMisses, unhealthyAfterMisses] = readOrdered(
+    reader,
+    'SUSPECTED_AFTER_MISSES',
+    'UNHEALTHY_AFTER_MISSES',
+  );
+  const [backoffBaseMs, backoffMaxMs] = readOrdered(reader, 'BACKOFF_BASE_MS', 'BACKOFF_MAX_MS');
   const core: MasterCore = {
     nodeId,
     secondaries,
@@ -62,14 +65,11 @@ export function readMasterSettings(
       intervalMs: reader.value('HEARTBEAT_INTERVAL_MS'),
       timeoutMs: reader.value('HEARTBEAT_TIMEOUT_MS'),
     },
-    failureDetector: {
-      suspectedAfterMisses: reader.value('SUSPECTED_AFTER_MISSES'),
-      unhealthyAfterMisses: reader.value('UNHEALTHY_AFTER_MISSES'),
-    },
+    failureDetector: { suspectedAfterMisses, unhealthyAfterMisses },
     recoveryTimeoutMs: reader.value('RECOVERY_TIMEOUT_MS'),
     replicationTimeoutMs: reader.value('REPLICATION_TIMEOUT_MS'),
-    backoffBaseMs: reader.value('BACKOFF_BASE_MS'),
-    backoffMaxMs: reader.value('BACKOFF_MAX_MS'),
+    backoffBaseMs,
+    backoffMaxMs,
     logBytesMax: reader.value('MAX_LOG_BYTES'),
     retention: {
       messages: reader.value('RETAIN_MESSAGES'),
@@ -79,15 +79,8 @@ export function readMasterSettings(
     waitingMax: reader.value('MAX_WAITING'),
     readerGoneMs: reader.value('READER_GONE_MS'),
   };
-  const settings = {
-    core,
-    defaultW: readDefaultW(reader, nodes, defaultW),
-    /** Whether it passes faults on to its secondaries. */
-    faultInjection: reader.value('FAULT_INJECTION'),
-    messageBytesMax: reader.value('MAX_MESSAGE_BYTES'),
-  };
-  checkOrder(reader, core);
-  return settings;
+  const messageBytesMax = reader.value('MAX_MESSAGE_BYTES');
+  return { core, defaultW: readDefaultW(reader, nodes, defaultW), messageBytesMax };
 }
 
 /** The configuration of a secondary. Throws a `ConfigError` with every problem. */
@@ -99,7 +92,7 @@ export function readSecondaryConfig(environment: Environment, isTerminal: boolea
     const rule = 'must be http://host:port, where browsers reach the master';
     reader.problem('MASTER_URL', hasPath(masterUrl) ? NO_PATH : rule, masterUrl);
   }
-  return reader.finish({ ...node, masterUrl, ...readFaultSettings(reader) });
+  return reader.finish({ ...node, masterUrl, ...readFaults(reader, node.faultInjection) });
 }
 
 /** The settings of every node; the defaults are those of its kind. */
@@ -127,6 +120,7 @@ export function readNode(
     logLevel: reader.value('LOG_LEVEL'),
     logFormat: reader.value('LOG_FORMAT', isTerminal ? 'pretty' : 'json'),
     startedBy: reader.value('STARTED_BY'),
+    faultInjection: reader.value('FAULT_INJECTION'),
   };
 }
 
@@ -141,31 +135,20 @@ function readDefaultW(reader: Reader, nodes: number, fallback: WriteConcern): Wr
   return w;
 }
 
-function checkSecondaries(
-  reader: Reader,
-  secondaries: readonly ListedNode[],
-  masterId: string,
-): void {
-  for (const { id, text } of secondaries) {
-    if (id !== masterId) continue;
-    reader.problem('SECONDARIES', `must not use the master's own NODE_ID as a name`, text);
-  }
+/** The artificial faults of a node that takes frames. The seed is null for a random one. */
+export function readFaults(reader: Reader, isInjected: boolean) {
+  const faults: Faults = {
+    delayMs: reader.value('FAULT_DELAY_MS'),
+    errorRate: reader.value('FAULT_ERROR_RATE'),
+    errorAfterApplyRate: reader.value('FAULT_ERROR_AFTER_APPLY_RATE'),
+    ...(reader.value('FAULT_REORDER') ? { reorder: true } : {}),
+  };
+  return { faults: isInjected ? faults : NO_FAULTS, faultSeed: reader.value('FAULT_SEED') };
 }
 
-function checkOrder(reader: Reader, core: MasterCore): void {
-  const { suspectedAfterMisses, unhealthyAfterMisses } = core.failureDetector;
-  if (suspectedAfterMisses > unhealthyAfterMisses) {
-    reader.problem(
-      'UNHEALTHY_AFTER_MISSES',
-      `must be at least SUSPECTED_AFTER_MISSES, which is ${suspectedAfterMisses}`,
-      String(unhealthyAfterMisses),
-    );
-  }
-  if (core.backoffBaseMs > core.backoffMaxMs) {
-    reader.problem(
-      'BACKOFF_MAX_MS',
-      `must be at least BACKOFF_BASE_MS, which is ${core.backoffBaseMs}`,
-      String(core.backoffMaxMs),
-    );
-  }
+/** Two numbers, of which the second must not be smaller. */
+function readOrdered(reader: Reader, lower: SettingName, upper: SettingName): [number, number] {
+  const [low, high] = [Number(reader.value(lower)), Number(reader.value(upper))];
+  if (low > high) reader.problem(upper, `must be at least ${lower}, which is ${low}`, String(high));
+  return [low, high];
 }

@@ -3,6 +3,7 @@
  * member that it knows. So does a member that was removed, is started at another address, or gets no log. It does so
  * until a master sends it heartbeats, and again when its stream has ended or none has come for a while.
  */
+import type { Node } from '../core/node.ts';
 import { announce, type JoinOutcome, type ReaderNames } from '../replication/join-client.ts';
 import type { NodeDriver } from './driver.ts';
 import type { Logger } from './logger.ts';
@@ -13,10 +14,10 @@ const [PAUSE_MS_MIN, PAUSE_MS_MAX] = [50, 500];
 /** A member that has had no master for so many time-outs announces itself, too. */
 const MISSED = 5;
 
-export interface JoinConfig {
+interface JoinConfig {
   /** The nodes that it was told to join; none for a member, which announces itself only once it may be none any more. */
   readonly urls: readonly string[];
-  readonly reader: Omit<ReaderNames, 'port'>;
+  readonly reader: ReaderNames;
   readonly clusterToken: string | null;
   /** Without a heartbeat for so long it announces itself again, in ms. */
   readonly silenceMs: number;
@@ -26,11 +27,10 @@ export interface JoinConfig {
 export async function keepJoined(
   driver: NodeDriver,
   config: JoinConfig,
-  port: number,
   logger: Logger,
 ): Promise<void> {
   const { stopping, core } = driver;
-  const joining = new Joining(driver, config, port, logger);
+  const announceToAll = announcer(core, config, logger);
   const begunAt = driver.now();
   let heardAt = begunAt;
   let pauseMs = PAUSE_MS_MAX;
@@ -43,54 +43,42 @@ export async function keepJoined(
     const isMissed = driver.now() - heardAt > MISSED * config.silenceMs;
     const isWanted = config.urls.length > 0 || core.role === 'reader' || isLeftOut;
     const isAlone = isMissed || (isWanted && !core.hasHeardWithin(config.silenceMs, driver.now()));
-    if (isAlone) await joining.announce();
+    if (isAlone) await announceToAll();
     pauseMs = isAlone ? Math.min(2 * pauseMs, PAUSE_MS_MAX) : PAUSE_MS_MIN;
     if (!stopping.aborted) await driver.streamEnd(isAlone ? pauseMs : PAUSE_MS_MAX);
   }
 }
 
-class Joining {
-  readonly #driver: NodeDriver;
-  readonly #config: JoinConfig;
-  readonly #reader: ReaderNames;
-  readonly #logger: Logger;
-  /** What was logged last of each address: an outcome is news once. */
-  readonly #said = new Map<string, string>();
-
-  constructor(driver: NodeDriver, config: JoinConfig, port: number, logger: Logger) {
-    this.#driver = driver;
-    this.#config = config;
-    this.#reader = { ...config.reader, port };
-    this.#logger = logger;
-  }
-
-  /** Asks one node after the other, until the master sends its log. */
-  async announce(): Promise<void> {
-    const known = this.#driver.core.members?.map(({ url }) => url) ?? [];
-    for (const url of new Set([...this.#config.urls, ...known])) {
-      if (url === this.#reader.url) continue;
-      const isTold = this.#config.urls.includes(url);
-      const outcome = await this.#ask(url, isTold);
-      if (!('master' in outcome)) continue;
-      if (outcome.isJoined) return;
-      const next = await this.#ask(outcome.url, isTold);
-      if ('master' in next && next.isJoined) return;
-    }
-  }
-
+/** Returns a function that asks one node after the other, until the master sends its log. */
+function announcer(
+  core: Node,
+  { urls, reader, clusterToken, silenceMs }: JoinConfig,
+  logger: Logger,
+) {
+  /** What was logged last of each address, so that each outcome is logged once. */
+  const said = new Map<string, string>();
   /** @param isTold whether this node was told to join there, whichever cluster that is */
-  async #ask(at: string, isTold: boolean): Promise<JoinOutcome> {
-    const { clusterToken, silenceMs } = this.#config;
-    const { memberList: list } = this.#driver.core;
-    const reader = isTold || list === null ? this.#reader : { ...this.#reader, list };
-    const outcome = await announce(at, clusterToken, reader, silenceMs);
+  const ask = async (at: string, isTold: boolean): Promise<JoinOutcome> => {
+    const { memberList: list } = core;
+    const names = isTold || list === null ? reader : { ...reader, list };
+    const outcome = await announce(at, clusterToken, names, silenceMs);
     const isFailed = 'reason' in outcome;
     if (!isFailed && !outcome.isJoined) return outcome;
     const fields = isFailed ? { at, reason: outcome.reason } : { at, master: outcome.master };
-    const said = JSON.stringify(fields);
-    if (said !== this.#said.get(at))
-      this.#logger[isFailed ? 'warn' : 'info'](isFailed ? 'not-joined' : 'joined', fields);
-    this.#said.set(at, said);
+    const text = JSON.stringify(fields);
+    if (text !== said.get(at))
+      logger[isFailed ? 'warn' : 'info'](isFailed ? 'not-joined' : 'joined', fields);
+    said.set(at, text);
     return outcome;
-  }
+  };
+  return async (): Promise<void> => {
+    const known = core.members?.map(({ url }) => url) ?? [];
+    for (const url of new Set([...urls, ...known])) {
+      if (url === reader.url) continue;
+      const isTold = urls.includes(url);
+      let outcome = await ask(url, isTold);
+      if ('master' in outcome && !outcome.isJoined) outcome = await ask(outcome.url, isTold);
+      if ('master' in outcome && outcome.isJoined) return;
+    }
+  };
 }

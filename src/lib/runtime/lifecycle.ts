@@ -6,14 +6,13 @@ import { Replica } from '../core/log/replica.ts';
 import { isLoopback } from '../http/loopback.ts';
 import { createServer, type NodeServer, type Route, useCertificate } from '../http/server.ts';
 import { isSystemError } from '../storage/disk.ts';
-import { NodeCertificate } from './certificate.ts';
+import { keepRenewed } from './certificate.ts';
 import { EXIT_CONFIG, type NodeConfig } from './config.ts';
 import type { NodeDriver } from './driver.ts';
 import { Logger } from './logger.ts';
 import { type NodeStorage, storageOrExit } from './node-storage.ts';
 import { printableJson } from './printable.ts';
 import { drawHashKey } from './random.ts';
-import { ConfigError } from './reader.ts';
 import { handleSignals, obeyNohup } from './signals.ts';
 import { keepYoungObjectsApart } from './young-objects.ts';
 
@@ -24,15 +23,10 @@ const LAST_LINES_MS = 1000;
 /** sysexits.h EX_SOFTWARE. */
 const EXIT_DEFECT = 70;
 
-/** Reads the configuration; prints each problem on stderr and exits with 78 if there are any. */
-export function configOrExit<Settings>(read: () => Settings): Settings {
-  try {
-    return read();
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
-    for (const problem of error.problems) process.stderr.write(`configuration: ${problem}\n`);
-    process.exit(EXIT_CONFIG);
-  }
+/** Prints each problem on stderr, and exits with 78. */
+export function exitMisconfigured(...problems: string[]): never {
+  for (const problem of problems) process.stderr.write(`configuration: ${problem}\n`);
+  process.exit(EXIT_CONFIG);
 }
 
 /** The parts of a process that depend on its role. */
@@ -44,7 +38,7 @@ export interface NodeRole {
   /** Further fields of the log line `listening`. */
   readonly facts: object;
   /** Called when the node listens, with its port. */
-  readonly onListening?: (port: number) => void;
+  readonly onListening: (port: number) => void;
 }
 
 /** Starts a node: opens its storage, begins its role, and serves the routes until a signal stops the process. */
@@ -55,8 +49,6 @@ export async function startNode(
   keepYoungObjectsApart();
   const logger = new Logger(config.nodeId, config.logLevel, config.logFormat);
   const survive = endOnDefects(logger);
-  const certificate = config.tls === null ? null : new NodeCertificate(config.tls, logger);
-  certificate?.keepRenewed();
   obeyNohup();
   const storage = await storageOrExit(config, logger, () => driver.synced());
   const replica = new Replica(storage.journal, storage.restored, drawHashKey());
@@ -66,13 +58,14 @@ export async function startNode(
     routes,
     isPermittedPage: (req) => pages.hasSent(req),
     logger,
-    certificate: certificate?.current ?? null,
+    certificate: config.tls?.certificate ?? null,
   });
-  certificate?.onNew((newPair) => useCertificate(node.server, newPair));
-  obeySignals(node, logger, driver, storage, certificate);
+  const look =
+    config.tls && keepRenewed(config.tls, logger, (pair) => useCertificate(node.server, pair));
+  obeySignals(node, logger, driver, storage, () => look?.(true));
   listen(node, config, logger, facts, (port) => {
     survive();
-    onListening?.(port);
+    onListening(port);
   });
   driver.start();
 }
@@ -90,8 +83,7 @@ function listen(
     // An address that this machine does not have is an error of the configuration; an address in use is not.
     if (error.code !== 'EADDRINUSE' && error.code !== 'EACCES') {
       const problem = `HOST must be an address of this machine (${error.code})`;
-      process.stderr.write(`configuration: ${problem}; got ${printableJson(host)}\n`);
-      process.exit(EXIT_CONFIG);
+      exitMisconfigured(`${problem}; got ${printableJson(host)}`);
     }
     logger.error('listen-failed', { host, port, reason: error.message });
     process.exit(1);
@@ -118,7 +110,7 @@ function obeySignals(
   logger: Logger,
   driver: NodeDriver,
   storage: NodeStorage,
-  certificate: NodeCertificate | null,
+  renew: () => void,
 ): void {
   const stop = async (signal: NodeJS.Signals) => {
     logger.info('stopping', { signal });
@@ -144,7 +136,7 @@ function obeySignals(
   handleSignals({
     stop: (signal) => stop(signal).then(() => exit(0), fail),
     endNow: () => process.exit(1),
-    renew: () => certificate?.look(true),
+    renew,
   });
 }
 

@@ -6,8 +6,7 @@ import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
 import type { MembersConfig } from '../core/node-ports.ts';
 import { ORIGIN_RULE, originIn, portOf } from '../http/node-address.ts';
-import { readMasterSettings, readNode } from './config.ts';
-import { readFaultSettings } from './fault-config.ts';
+import { type MasterCore, readFaults, readMasterSettings, readNode } from './config.ts';
 import { hasPath, type ListedNode, NO_PATH, readNodes } from './node-list.ts';
 import { type Environment, Reader } from './reader.ts';
 
@@ -39,6 +38,11 @@ export function readMemberConfig(environment: Environment, isTerminal: boolean) 
   const nodes = join === null ? Math.max(1, members.length) : Number.POSITIVE_INFINITY;
   const master = readMasterSettings(reader, node.nodeId, others, nodes, 'majority');
   const timeoutMs = reader.value('ELECTION_TIMEOUT_MS');
+  const secondaries = reader.text('SECONDARIES');
+  if (secondaries !== null) {
+    const rule = `must not be set together with ${join === null ? 'MEMBERS' : 'JOIN'}`;
+    reader.problem('SECONDARIES', rule, secondaries);
+  }
   if (join === null) checkMembers(reader, own !== undefined);
   if (!master.core.quorumAppend) {
     reader.problem('QUORUM_APPEND', 'must be true with MEMBERS or JOIN', 'false');
@@ -52,7 +56,7 @@ export function readMemberConfig(environment: Environment, isTerminal: boolean) 
     timeoutMs,
     heartbeatIntervalMs: core.heartbeat.intervalMs,
   };
-  const faults = readFaultSettings(reader);
+  const faults = readFaults(reader, node.faultInjection);
   return reader.finish({ ...node, ...master, ...faults, core, election, membersText, join });
 }
 
@@ -61,10 +65,6 @@ function readJoin(reader: Reader, named: readonly ListedNode[], isNamed: boolean
   const url = readOrigin(reader, 'JOIN');
   const advertised = readOrigin(reader, 'ADVERTISE_URL');
   if (isNamed || reader.text('JOIN') === null) return null;
-  const secondaries = reader.text('SECONDARIES');
-  if (secondaries !== null) {
-    reader.problem('SECONDARIES', 'must not be set together with JOIN', secondaries);
-  }
   const urls = [url ?? [], ...named.map((one) => one.url)].flat();
   return { urls: [...new Set(urls)], advertised };
 }
@@ -84,25 +84,17 @@ function textOf(members: readonly ListedNode[]): string {
 }
 
 function checkMembers(reader: Reader, isListed: boolean): void {
-  const listed = reader.text('MEMBERS') ?? '';
-  const secondaries = reader.text('SECONDARIES');
-  if (secondaries !== null) {
-    reader.problem('SECONDARIES', 'must not be set together with MEMBERS', secondaries);
-  }
   if (reader.text('DATA_DIR') === null) {
     reader.problem('DATA_DIR', 'must be set with MEMBERS: a member must remember its promises', '');
   }
   if (!isListed) {
-    const rule = `must be a name in MEMBERS, which is ${listed}`;
+    const rule = `must be a name in MEMBERS, which is ${reader.text('MEMBERS')}`;
     reader.problem('NODE_ID', rule, reader.text('NODE_ID') ?? '');
   }
 }
 
 /** Heartbeats are so frequent, and nobody is waited for so long, that the election time-out leaves room for some. */
-function withinTimeout<Core extends ReturnType<typeof readMasterSettings>['core']>(
-  core: Core,
-  timeoutMs: number,
-): Core {
+function withinTimeout(core: MasterCore, timeoutMs: number): MasterCore {
   const within = (ms: number, part: number) =>
     Math.max(1, Math.min(ms, Math.floor(timeoutMs / part)));
   return {

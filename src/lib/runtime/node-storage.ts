@@ -18,15 +18,11 @@ const NOWHERE: NodeStorage = { journal: MEMORY, restored: null, close: async () 
 
 /** Opens `DATA_DIR`, if it is set. Calls `onSynced` whenever more of the log is durable. */
 export async function storageOrExit(
-  {
-    dataDir,
-    dataDirMeant,
-    fsync,
-    membersText = null,
-  }: NodeConfig & { readonly membersText?: string | null },
+  config: NodeConfig & { readonly membersText?: string },
   logger: Logger,
   onSynced: () => void,
 ): Promise<NodeStorage> {
+  const { dataDir, dataDirMeant, fsync, membersText = null } = config;
   if (dataDir === null) return NOWHERE;
   try {
     const storage = await openStorage(dataDir, {

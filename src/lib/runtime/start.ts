@@ -1,70 +1,69 @@
 /** A node from its environment, and the process that runs it: a master, a secondary, or a member that may be either. */
 import { randomInt, randomUUID } from 'node:crypto';
 import { ClusterPages } from '../api/cluster-pages.ts';
-import { nodeRoutes, type RoutesOptions } from '../api/routes.ts';
+import { nodeRoutes } from '../api/routes.ts';
+import type { Member } from '../core/election/member-list.ts';
 import type { Replica } from '../core/log/replica.ts';
 import { callDirectly } from '../http/direct-calls.ts';
 import { isLoopback } from '../http/loopback.ts';
 import { nameIn } from '../replication/peer-fetch.ts';
 import { askMasterLength } from '../replication/read-index-client.ts';
 import { codeOf } from '../storage/disk.ts';
-import { EXIT_CONFIG, type NodeConfig, readMasterConfig, readSecondaryConfig } from './config.ts';
-import { type DriverConfig, NodeDriver } from './driver.ts';
+import { NO_FAULTS, readMasterConfig, readSecondaryConfig } from './config.ts';
+import { NodeDriver } from './driver.ts';
 import { nodeHelp } from './help/variables.ts';
-import { type JoinConfig, keepJoined } from './joining.ts';
-import { configOrExit, endFailedStart, type NodeRole, startNode } from './lifecycle.ts';
+import { keepJoined } from './joining.ts';
+import { endFailedStart, exitMisconfigured, type NodeRole, startNode } from './lifecycle.ts';
 import type { Logger } from './logger.ts';
 import { keepCallingMaster } from './master-calls.ts';
 import { isMember, readMemberConfig } from './member-config.ts';
 import { printableJson } from './printable.ts';
 import { seededRandom } from './random.ts';
+import { ConfigError } from './reader.ts';
 import { provideThreads } from './threads.ts';
 
 type Environment = NodeJS.ProcessEnv;
-type ProcessConfig = NodeConfig & {
-  readonly faultInjection: boolean;
-  readonly membersText?: string;
-};
-
-/** A node as its environment describes it. */
-export interface DescribedNode {
-  readonly config: ProcessConfig;
-  /** Those that it calls. */
-  readonly peers: readonly { readonly id: string; readonly url: string }[];
-  /** Begins its role. */
-  readonly begin: (logger: Logger, replica: Replica) => NodeRole;
-}
+type Kind = 'master' | 'secondary';
+type Config = ReturnType<typeof readConfig>;
 
 /** How many election time-outs a request waits for a master, unless its client prefers another wait. */
 const ELECTIONS_WAITED = 3;
-
-const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 
 /**
  * Starts the node that the environment describes; `kind` counts without `MEMBERS` only. The only argument is `--help`,
  * which prints the variables.
  */
 export async function startFrom(
-  kind: 'master' | 'secondary',
+  kind: Kind,
   env: Environment,
   args: readonly string[] = [],
 ): Promise<void> {
   if (args.length > 0) await tellVariables(args);
   // A proxy would be sent the token of the cluster, and would hold back frames.
   callDirectly('*');
-  const { config, peers, begin } = configOrExit(() => describe(kind, env, process.stdout.isTTY));
-  provideThreads(peers.filter(({ url }) => nameIn(url) !== null).length, env);
-  await startNode(config, begin).catch(endFailedStart);
+  try {
+    const { config, begin } = describe(kind, env, process.stdout.isTTY);
+    const peers = config.core?.secondaries ?? [];
+    provideThreads(peers.filter(({ url }) => nameIn(url) !== null).length, env);
+    await startNode(config, begin);
+  } catch (error) {
+    if (error instanceof ConfigError) exitMisconfigured(...error.problems);
+    endFailedStart(error);
+  }
 }
 
 /** The node that the environment describes; throws a `ConfigError` with all that is wrong with it. */
-export function describe(
-  kind: 'master' | 'secondary',
-  env: Environment,
-  isTerminal = false,
-): DescribedNode {
-  if (isMember(env)) return describeMember(env, isTerminal);
-  return kind === 'master' ? describeMaster(env, isTerminal) : describeSecondary(env, isTerminal);
+export function describe(kind: Kind, env: Environment, isTerminal = false) {
+  const config = readConfig(kind, env, isTerminal);
+  return { config, begin: (logger: Logger, replica: Replica) => begin(config, logger, replica) };
+}
+
+/** The settings of any kind of node. Those that this kind does not have are null. */
+function readConfig(kind: Kind, env: Environment, isTerminal: boolean) {
+  const others = { core: null, election: null, join: null, masterUrl: null, faultSeed: null };
+  if (isMember(env)) return { ...others, ...readMemberConfig(env, isTerminal) };
+  if (kind === 'secondary') return { ...others, ...readSecondaryConfig(env, isTerminal) };
+  return { ...others, faults: NO_FAULTS, ...readMasterConfig(env, isTerminal) };
 }
 
 /** Ends the process: with the help, or because what was given would not be obeyed. */
@@ -78,80 +77,57 @@ async function tellVariables([first]: readonly string[]): Promise<void> {
     process.exit(0);
   }
   const rule = 'settings are environment variables, not arguments (--help lists them)';
-  process.stderr.write(`configuration: ${rule}; got ${printableJson(first)}\n`);
-  process.exit(EXIT_CONFIG);
+  exitMisconfigured(`${rule}; got ${printableJson(first)}`);
 }
 
-function describeMaster(env: Environment, isTerminal: boolean): DescribedNode {
-  const config = readMasterConfig(env, isTerminal);
-  const { secondaries, heartbeat } = config.core;
-  const master = { ...config.core, newLogId: randomUUID() };
-  const core = { ...identityOf(config), faults: NO_FAULTS, master, election: null };
-  const options = { ...config, master: { ...config, heartbeat }, masterLength: null };
-  return nodeOf(config, { core, clusterToken: config.clusterToken }, () => options, {
-    secondaries: secondaries.map(({ id, url }) => `${id}=${url}`),
-  });
-}
-
-function describeSecondary(env: Environment, isTerminal: boolean): DescribedNode {
-  const config = readSecondaryConfig(env, isTerminal);
-  const { faults, faultInjection, clusterToken } = config;
+function begin(config: Config, logger: Logger, replica: Replica): NodeRole {
+  const { nodeId, clusterToken, election, join, faults } = config;
+  const bootId = randomUUID();
   const faultSeed = config.faultSeed ?? randomInt(2 ** 32);
-  const core = { ...identityOf(config), faults, master: null, election: null };
-  const driver = { core, clusterToken, faultRandom: seededRandom(faultSeed) };
-  const options = { ...config, master: null, masterLength: null };
-  return nodeOf(config, driver, () => options, {
-    bootId: core.bootId,
-    ...(faultInjection ? { faults, faultSeed } : {}),
-  });
-}
+  const master = config.core && { ...config.core, newLogId: randomUUID() };
+  const core = { nodeId, bootId, drawWriter, faults, master, election };
+  const faultRandom = seededRandom(faultSeed);
+  const driver = new NodeDriver({ core, clusterToken, faultRandom }, logger, replica);
+  warnOfPlainTokens(logger, config);
 
-function describeMember(env: Environment, isTerminal: boolean): DescribedNode {
-  const config = readMemberConfig(env, isTerminal);
-  const { faults, faultInjection, clusterToken, election, core: settings, join } = config;
-  const faultSeed = config.faultSeed ?? randomInt(2 ** 32);
-  const master = { ...settings, newLogId: randomUUID() };
-  const core = { ...identityOf(config), faults, master, election };
-  const driver = { core, clusterToken, faultRandom: seededRandom(faultSeed) };
-  const own = election.members.find(({ id }) => id === config.nodeId);
-  const advertised = join === null ? (own?.url ?? null) : join.advertised;
-  const joinConfig = {
-    urls: join?.urls ?? [],
-    reader: {
-      id: config.nodeId,
-      bootId: core.bootId,
-      secure: config.tls !== null,
-      ...(advertised === null ? {} : { url: advertised }),
-    },
-    clusterToken,
-    silenceMs: election.timeoutMs,
-  };
-  const optionsFor = (node: NodeDriver) => ({
+  const pages = new ClusterPages(driver, config.masterUrl);
+  const electionWaitMs = election && ELECTIONS_WAITED * election.timeoutMs;
+  const options = {
     ...config,
-    master: {
-      ...config,
-      heartbeat: settings.heartbeat,
-      electionWaitMs: ELECTIONS_WAITED * election.timeoutMs,
-    },
-    masterLength: (timeoutMs: number) => askMasterLength(node, clusterToken, timeoutMs),
-  });
-  return nodeOf(
-    config,
-    driver,
-    optionsFor,
-    {
-      bootId: core.bootId,
-      ...(join === null ? {} : { join: join.urls }),
-      members: election.members.map(({ id, url }) => `${id}=${url}`),
-      ...(faultInjection ? { faults, faultSeed } : {}),
-    },
-    joinConfig,
-  );
+    master: config.core && { ...config, heartbeat: config.core.heartbeat, electionWaitMs },
+    masterLength: election && ((ms: number) => askMasterLength(driver, clusterToken, ms)),
+  };
+  const facts =
+    master !== null && election === null
+      ? { secondaries: master.secondaries.map(asListed) }
+      : {
+          bootId,
+          join: join?.urls,
+          members: election?.members.map(asListed),
+          ...(config.faultInjection ? { faults, faultSeed } : {}),
+        };
+  const onListening = (port: number) => {
+    driver.port = port;
+    if (election === null) return;
+    keepCallingMaster(driver, election);
+    const url =
+      join === null ? election.members.find(({ id }) => id === nodeId)?.url : join.advertised;
+    const reader = {
+      id: nodeId,
+      bootId,
+      secure: config.tls !== null,
+      port,
+      ...(url ? { url } : {}),
+    };
+    const urls = join?.urls ?? [];
+    keepJoined(driver, { urls, reader, clusterToken, silenceMs: election.timeoutMs }, logger);
+  };
+  return { driver, routes: nodeRoutes(driver, options, pages), pages, facts, onListening };
 }
 
-/** The names of this run of a node. */
-function identityOf({ nodeId }: NodeConfig) {
-  return { nodeId, bootId: randomUUID(), drawWriter };
+/** A node as `SECONDARIES` and `MEMBERS` list it. */
+function asListed({ id, url }: Member): string {
+  return `${id}=${url}`;
 }
 
 /**
@@ -163,15 +139,11 @@ function drawWriter(): string {
 }
 
 /** Warns of tokens that this node sends where others can read them on the way. */
-function warnOfPlainTokens(
-  logger: Logger,
-  { clusterToken, apiToken, faultInjection }: ProcessConfig,
-  peers: readonly { readonly id: string; readonly url: string }[],
-): void {
+function warnOfPlainTokens(logger: Logger, config: Config): void {
+  const { clusterToken, apiToken, faultInjection } = config;
+  const peers = config.core?.secondaries ?? [];
   const isReadable = ({ protocol, hostname }: URL) => protocol === 'http:' && !isLoopback(hostname);
-  const to = peers
-    .filter(({ url }) => isReadable(new URL(url)))
-    .map(({ id, url }) => `${id}=${url}`);
+  const to = peers.filter(({ url }) => isReadable(new URL(url))).map(asListed);
   const tokens = [
     ...(clusterToken === null ? [] : ['CLUSTER_TOKEN']),
     // A master sends it when it passes faults on.
@@ -180,28 +152,4 @@ function warnOfPlainTokens(
   if (to.length === 0 || tokens.length === 0) return;
   const advice = 'who reads the network reads the tokens: use https:// between machines';
   logger.warn('tokens-in-plain-http', { tokens, to, advice });
-}
-
-function nodeOf(
-  config: ProcessConfig,
-  driverConfig: DriverConfig,
-  optionsFor: (driver: NodeDriver) => RoutesOptions,
-  facts: object,
-  join: JoinConfig | null = null,
-): DescribedNode {
-  const { master, election } = driverConfig.core;
-  const peers = master?.secondaries ?? [];
-  const begin = (logger: Logger, replica: Replica) => {
-    const driver = new NodeDriver(driverConfig, logger, replica);
-    warnOfPlainTokens(logger, config, peers);
-    const onListening = (port: number) => {
-      driver.port = port;
-      if (election !== null) keepCallingMaster(driver, election);
-      if (join !== null) keepJoined(driver, join, port, logger);
-    };
-    const options = optionsFor(driver);
-    const pages = new ClusterPages(driver, options.masterUrl);
-    return { driver, routes: nodeRoutes(driver, options, pages), pages, facts, onListening };
-  };
-  return { config, peers, begin };
 }

@@ -1,10 +1,11 @@
 /** The certificate of a node: which files are refused, and when new ones are used. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, rmSync, writeFileSync } from 'node:fs';
+import { X509Certificate } from 'node:crypto';
+import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import type { Certificate } from '../../../src/lib/http/server.ts';
-import { NodeCertificate, readCertificateFiles } from '../../../src/lib/runtime/certificate.ts';
+import { keepRenewed, readCertificateFiles } from '../../../src/lib/runtime/certificate.ts';
 import { Logger } from '../../../src/lib/runtime/logger.ts';
 import { Reader } from '../../../src/lib/runtime/reader.ts';
 import { Authority } from '../../support/certificates.ts';
@@ -55,9 +56,9 @@ describe('TLS_CERT_FILE and TLS_KEY_FILE', () => {
 });
 
 /** A certificate whose files the test changes; its log, and what the server was given. */
-function watched(t: TestContext, days?: number) {
+function watched(t: TestContext, use = (_: Certificate) => {}) {
   const authority = new Authority(t);
-  const { certFile, keyFile } = authority.issue('node', 'DNS:old.test', days);
+  const { certFile, keyFile } = authority.issue('node', 'DNS:old.test');
   const { files } = read(pairOf(certFile, keyFile));
   const log: Record<string, unknown>[] = [];
   const logger = new Logger('n', 'info', 'json', (line, onWritten) => {
@@ -66,45 +67,47 @@ function watched(t: TestContext, days?: number) {
   });
   const used: Certificate[] = [];
   assert(files !== null);
-  const certificate = new NodeCertificate(files, logger);
-  certificate.onNew((pair) => used.push(pair));
+  // Only the test looks at the files.
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  const look = keepRenewed(files, logger, (pair) => {
+    use(pair);
+    used.push(pair);
+  });
   const next = authority.issue('next', 'DNS:new.test');
   const events = () => log.map(({ event }) => event);
-  return { certificate, certFile, keyFile, next, log, used, events };
+  return { look, certFile, keyFile, next, log, used, events };
 }
 
-describe('NodeCertificate', () => {
+describe('the certificate of a node', () => {
   it('tells for whom it is, and until when', (t) => {
-    const { certificate, log } = watched(t);
+    const { certFile, log } = watched(t);
     const { level, event, names, validTo } = log[0] ?? {};
     assert.deepEqual([level, event, names], ['info', 'certificate', 'DNS:old.test']);
-    assert.equal(Date.parse(validTo as string) / 1000, certificate.expiresAt);
-    assert(certificate.expiresAt * 1000 > Date.now());
+    const { validTo: inFile } = new X509Certificate(readFileSync(certFile));
+    assert.equal(validTo, new Date(inFile).toISOString());
   });
 
   it('uses files that have changed once both have, and tells it once', async (t) => {
-    const { certificate, certFile, keyFile, next, used, events } = watched(t);
-    const look = () => certificate.look(false);
-    for (let i = 0; i < 3; i += 1) await look();
+    const { look, certFile, keyFile, next, used, events } = watched(t);
+    for (let i = 0; i < 3; i += 1) await look(false);
     copyFileSync(next.certFile, certFile);
-    await look();
+    await look(false);
     copyFileSync(next.keyFile, keyFile);
-    await look();
+    await look(false);
     assert.deepEqual([used.length, events().length], [0, 1], 'half a change is none');
-    for (let i = 0; i < 3; i += 1) await look();
+    for (let i = 0; i < 3; i += 1) await look(false);
     assert.equal(used.length, 1);
-    assert.equal(certificate.current, used[0]);
+    assert.deepEqual(used[0]?.cert, readFileSync(next.certFile));
     assert.deepEqual(events(), ['certificate', 'certificate']);
   });
 
   it('keeps the old one when the new files cannot be used, and says so once', async (t) => {
-    const { certificate, certFile, next, log, used } = watched(t);
-    const { current } = certificate;
+    const { look, certFile, next, log, used } = watched(t);
     copyFileSync(next.certFile, certFile);
-    for (let i = 0; i < 4; i += 1) await certificate.look(false);
+    for (let i = 0; i < 4; i += 1) await look(false);
     rmSync(certFile);
-    for (let i = 0; i < 4; i += 1) await certificate.look(false);
-    assert.deepEqual([used, certificate.current], [[], current]);
+    for (let i = 0; i < 4; i += 1) await look(false);
+    assert.deepEqual(used, []);
     const refused = log.slice(1).map(({ level, event, reason }) => `${level} ${event} ${reason}`);
     assert.deepEqual(refused, [
       `error certificate-refused ${otherKey}`,
@@ -113,26 +116,24 @@ describe('NodeCertificate', () => {
   });
 
   it('answers at once, and always, when it is asked to look', async (t) => {
-    const { certificate, certFile, keyFile, next, used, events } = watched(t);
+    const { look, certFile, keyFile, next, used, events } = watched(t);
     copyFileSync(next.certFile, certFile);
-    await certificate.look(true);
+    await look(true);
     copyFileSync(next.keyFile, keyFile);
-    await certificate.look(true);
-    await certificate.look(true);
+    await look(true);
+    await look(true);
     assert.equal(events().join(), 'certificate,certificate-refused,certificate,certificate');
     assert.equal(used.length, 2);
   });
 
   it('keeps the old one when the server cannot change it', async (t) => {
-    const { certificate, certFile, keyFile, next, log } = watched(t);
-    const { current } = certificate;
-    certificate.onNew(() => {
+    const { look, certFile, keyFile, next, log, used } = watched(t, () => {
       throw new Error('restart it');
     });
     copyFileSync(next.certFile, certFile);
     copyFileSync(next.keyFile, keyFile);
-    await certificate.look(true);
-    assert.equal(certificate.current, current);
+    await look(true);
+    assert.deepEqual(used, []);
     assert.deepEqual([log[1]?.event, log[1]?.reason], ['certificate-refused', 'restart it']);
   });
 });

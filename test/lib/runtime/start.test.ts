@@ -1,0 +1,30 @@
+/** What a node says before it calls anybody. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { Replica } from '../../../src/lib/core/log/replica.ts';
+import { Logger } from '../../../src/lib/runtime/logger.ts';
+import { describe } from '../../../src/lib/runtime/start.ts';
+
+/** The lines of a master that is made, and never started. */
+function warningsOf(environment: Record<string, string>): string[] {
+  const lines: string[] = [];
+  const logger = new Logger('m', 'warn', 'json', (line) => {
+    const { level, event, tokens, to } = JSON.parse(line);
+    lines.push(`${level} ${event} ${tokens} ${to}`);
+  });
+  describe('master', environment).begin(logger, new Replica());
+  return lines;
+}
+
+it('a master warns once of tokens that can be read on the way', () => {
+  const safe = 'http://127.0.0.1:81,http://[::1]:81,http://localhost:81,https://d.invalid:81';
+  const plain = 'e=http://e.invalid:81,f=http://127.invalid:81';
+  const SECONDARIES = `${safe},${plain}`;
+  const tokens = { CLUSTER_TOKEN: 'x'.repeat(16), API_TOKEN: 'sesame' };
+  const warning = (names: string) => [`warn tokens-in-plain-http ${names} ${plain}`];
+  assert.deepEqual(warningsOf({ SECONDARIES, ...tokens }), warning('CLUSTER_TOKEN'));
+  const passesOn = { SECONDARIES, ...tokens, FAULT_INJECTION: 'true' };
+  assert.deepEqual(warningsOf(passesOn), warning('CLUSTER_TOKEN,API_TOKEN'));
+  assert.deepEqual(warningsOf({ SECONDARIES }), []);
+  assert.deepEqual(warningsOf({ SECONDARIES: safe, ...tokens }), []);
+});
