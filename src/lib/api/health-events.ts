@@ -13,7 +13,7 @@ import type { RequestContext } from '../http/request-context.ts';
 import { beginEvents } from './message-events.ts';
 import type { ReadPort } from './ports.ts';
 
-/** How many watchers get an event in one turn of the event loop. */
+/** How many watchers get an event before other requests have their turn. */
 const TOLD_AT_ONCE = 128;
 const COMMENT = Buffer.from(':\n\n');
 
@@ -28,25 +28,15 @@ interface Body {
   readonly readers?: readonly Moving[];
 }
 
-interface Watcher {
-  readonly res: ServerResponse;
-  /** The version of the body that it was sent last. */
-  version: number;
-}
-
 export class HealthFeed {
   readonly #port: Pick<ReadPort, 'now' | 'awaitShown'>;
   readonly #health: () => Body;
   readonly #onTimeMs: number;
-  readonly #watchers = new Set<Watcher>();
-  /** The watchers that were not sent the newest body yet. */
-  readonly #behind = new Set<Watcher>();
-  #isRunning = false;
-  /** The last body, and when it was sent; null before the first. */
-  #told: { readonly body: Body; readonly at: number } | null = null;
+  /** Each watcher, and which `#event` it has had. */
+  readonly #watchers = new Map<ServerResponse, Buffer>();
+  /** The newest change. */
   #event: Buffer = COMMENT;
-  #version = 0;
-  #commentAt = 0;
+  #isRunning = false;
 
   /**
    * @param health computes the body of `GET /health`
@@ -66,26 +56,30 @@ export class HealthFeed {
   follow(context: RequestContext): void {
     if (!beginEvents(context)) return;
     const { res } = context;
-    const watcher = { res, version: this.#version };
     res.write(eventOf(this.#health()));
-    this.#watchers.add(watcher);
-    res.once('close', () => this.#forget(watcher));
+    this.#watchers.set(res, this.#event);
+    res.once('close', () => this.#watchers.delete(res));
     if (!this.#isRunning) void this.#run();
   }
 
   async #run(): Promise<void> {
     this.#isRunning = true;
-    this.#told = null;
     try {
-      this.#look();
+      let told = { body: this.#health(), at: this.#port.now() };
+      let commentAt = told.at + HEALTH_COMMENT_MS;
       let pauseMs = HEALTH_POLL_MS;
       while ((await this.#pause(pauseMs)) && this.#watchers.size > 0) {
-        const workMs = await this.#tell(this.#look());
-        pauseMs = Math.max(HEALTH_POLL_MS, HEALTH_PAUSE_FACTOR * workMs);
+        const [body, now] = [this.#health(), this.#port.now()];
+        const hasNews = isNews(told.body, body, now - told.at, this.#onTimeMs);
+        if (hasNews) [told, this.#event] = [{ body, at: now }, eventOf(body)];
+        const isForAll = hasNews || now >= commentAt;
+        if (isForAll) commentAt = now + HEALTH_COMMENT_MS;
+        await this.#tell(isForAll);
+        pauseMs = Math.max(HEALTH_POLL_MS, HEALTH_PAUSE_FACTOR * (this.#port.now() - now));
       }
     } finally {
       this.#isRunning = false;
-      for (const { res } of this.#watchers) if (!res.destroyed) res.end();
+      for (const res of this.#watchers.keys()) if (!res.destroyed) res.end();
     }
   }
 
@@ -99,61 +93,17 @@ export class HealthFeed {
     });
   }
 
-  /** Computes the body; returns whether to send it, a comment, or nothing. */
-  #look(): 'news' | 'comment' | null {
-    const now = this.#port.now();
-    const body = this.#health();
-    const last = this.#told;
-    if (last !== null && !isNews(last.body, body, now - last.at, this.#onTimeMs)) {
-      if (now < this.#commentAt) return null;
-      this.#commentAt = now + HEALTH_COMMENT_MS;
-      return 'comment';
+  /** Sends the newest change to those that lack it; if `isForAll`, a comment to the others. */
+  async #tell(isForAll: boolean): Promise<void> {
+    let count = 0;
+    for (const [res, had] of this.#watchers) {
+      // A slow reader gets the current state later, not the backlog.
+      if ((had === this.#event && !isForAll) || res.writableNeedDrain) continue;
+      res.write(had === this.#event ? COMMENT : this.#event);
+      this.#watchers.set(res, this.#event);
+      count += 1;
+      if (count % TOLD_AT_ONCE === 0) await turn();
     }
-    if (last !== null) {
-      this.#version += 1;
-      this.#event = eventOf(body);
-    }
-    this.#told = { body, at: now };
-    this.#commentAt = now + HEALTH_COMMENT_MS;
-    return 'news';
-  }
-
-  /** Sends to all watchers, or without news only to those that are behind. Returns how long that took, in ms. */
-  async #tell(what: 'news' | 'comment' | null): Promise<number> {
-    const whom = [...(what === null ? this.#behind : this.#watchers)];
-    let workMs = 0;
-    for (let from = 0; from < whom.length; from += TOLD_AT_ONCE) {
-      if (from > 0) await turn();
-      const begun = this.#port.now();
-      for (const watcher of whom.slice(from, from + TOLD_AT_ONCE)) {
-        this.#write(watcher, what === 'comment');
-      }
-      workMs += this.#port.now() - begun;
-    }
-    return workMs;
-  }
-
-  #forget(watcher: Watcher): void {
-    this.#watchers.delete(watcher);
-    this.#behind.delete(watcher);
-  }
-
-  #write(watcher: Watcher, withComment: boolean): void {
-    const { res, version } = watcher;
-    if (res.destroyed) {
-      this.#forget(watcher);
-      return;
-    }
-    const isBehind = version !== this.#version;
-    // A slow reader gets the current state, not the backlog.
-    if (res.writableNeedDrain) {
-      if (isBehind) this.#behind.add(watcher);
-      return;
-    }
-    if (isBehind) res.write(this.#event);
-    else if (withComment) res.write(COMMENT);
-    watcher.version = this.#version;
-    this.#behind.delete(watcher);
   }
 }
 
