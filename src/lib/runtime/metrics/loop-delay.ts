@@ -1,64 +1,48 @@
 /**
- * How late the event loop is. Quantiles are those of the last minutes, so that an alert fires while it is late; sum and
- * count are those since the start. Two monitors run at the same time, and in turn one of them begins anew.
+ * How late the event loop is. Quantiles are those of the last minute or two, so that an alert fires while it is late; sum
+ * and count are those since the start.
  */
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
+import type { Sample } from '../../wire/exposition.ts';
 
-/** What is told was measured for so long at least, and twice as long at most where it is asked for often, in ms. */
+/** How often the delay is measured, in ms. */
+export const RESOLUTION_MS = 20;
+/** The monitor begins anew at the first read after so long, in ms. */
 const WINDOW_MS = 60_000;
+const QUANTILES = [0.5, 0.9, 0.99];
 
-type Monitor = Pick<IntervalHistogram, 'count' | 'mean' | 'percentile' | 'reset'>;
+type Monitor = Pick<IntervalHistogram, 'count' | 'mean' | 'percentile' | 'reset' | 'enable'>;
 
 export class LoopDelay {
-  /** How often it is measured, in ms. */
-  static readonly resolutionMs = 20;
-  /** What is told, and what will be told next. */
-  #monitors: readonly [Monitor, Monitor];
-  readonly #now: () => number;
-  #turnedAt: number;
-  /** What was measured before the first monitor began, in seconds. */
-  #before = { sum: 0, count: 0 };
+  readonly #monitor: Monitor;
+  /** When the last window ended, its quantiles, and sum and count until then. */
+  #before = { at: 0, quantiles: [0, 0, 0], sum: 0, count: 0 };
 
-  constructor(create: () => Monitor = startMonitor, now = () => performance.now()) {
-    this.#monitors = [create(), create()];
-    this.#now = now;
-    this.#turnedAt = now();
+  constructor(monitor: Monitor = monitorEventLoopDelay({ resolution: RESOLUTION_MS })) {
+    this.#monitor = monitor;
+    monitor.enable();
   }
 
-  /** The summary of now, in seconds. */
-  read(): { quantile(q: number): number; sum: number; count: number } {
-    if (this.#now() - this.#turnedAt >= WINDOW_MS) this.#turn();
-    const [monitor] = this.#monitors;
-    const { sum, count } = totalOf(monitor);
-    return {
-      quantile: (q) => seconds(monitor.percentile(q * 100)),
-      sum: this.#before.sum + sum,
-      count: this.#before.count + count,
-    };
+  /** The summary, in seconds. Each quantile is the larger one of this window and the last. */
+  samples(now: number): Sample[] {
+    const [monitor, before] = [this.#monitor, this.#before];
+    const quantiles = QUANTILES.map((q) => seconds(monitor.percentile(q * 100)));
+    const sum = before.sum + seconds(monitor.mean) * monitor.count;
+    const count = before.count + monitor.count;
+    if (now - before.at >= WINDOW_MS) {
+      this.#before = { at: now, quantiles, sum, count };
+      monitor.reset();
+    }
+    const larger = (i: number) => Math.max(quantiles[i] as number, before.quantiles[i] as number);
+    return [
+      ...QUANTILES.map((quantile, i): Sample => [larger(i), { quantile }]),
+      [sum, {}, '_sum'],
+      [count, {}, '_count'],
+    ];
   }
-
-  #turn(): void {
-    const [told, next] = this.#monitors;
-    const [older, newer] = [totalOf(told), totalOf(next)];
-    const { sum, count } = this.#before;
-    this.#before = { sum: sum + older.sum - newer.sum, count: count + older.count - newer.count };
-    told.reset();
-    this.#monitors = [next, told];
-    this.#turnedAt = this.#now();
-  }
-}
-
-function startMonitor(): Monitor {
-  const monitor = monitorEventLoopDelay({ resolution: LoopDelay.resolutionMs });
-  monitor.enable();
-  return monitor;
-}
-
-function totalOf({ count, mean }: Monitor): { sum: number; count: number } {
-  return { sum: count > 0 ? seconds(mean) * count : 0, count };
 }
 
 /** The monitor measures the time between two samples; the delay is what exceeds the resolution. */
 function seconds(nanoseconds: number): number {
-  return Math.max(0, nanoseconds / 1e6 - LoopDelay.resolutionMs) / 1000 || 0;
+  return Math.max(0, nanoseconds / 1e6 - RESOLUTION_MS) / 1000 || 0;
 }

@@ -7,7 +7,7 @@ import { ROLES } from '../../core/node-ports.ts';
 import { STATUSES } from '../../core/replication/failure-detector.ts';
 import type { SecondaryHealth } from '../../core/replication/secondary-health.ts';
 import { exposed, type Sample } from '../../wire/exposition.ts';
-import { LoopDelay } from './loop-delay.ts';
+import { type LoopDelay, RESOLUTION_MS } from './loop-delay.ts';
 import type { MasterCounts } from './master-counts.ts';
 
 const { version } = JSON.parse(
@@ -81,15 +81,8 @@ const OF_EVERY_NODE: Metrics<NodeView> = {
     () => STARTED_AT,
   ],
   nodejs_eventloop_delay_seconds: [
-    `How late the event loop was, looked at every ${LoopDelay.resolutionMs} ms.`,
-    ({ delay }) => {
-      const { quantile, sum, count } = delay.read();
-      return [
-        ...[0.5, 0.9, 0.99].map((q): Sample => [quantile(q), { quantile: q }]),
-        [sum, {}, '_sum'],
-        [count, {}, '_count'],
-      ];
-    },
+    `How late the event loop was, looked at every ${RESOLUTION_MS} ms.`,
+    ({ delay, now }) => delay.samples(now),
     'summary',
   ],
 };
