@@ -93,8 +93,8 @@ export class Logger {
     try {
       line = text(fields);
     } catch {
-      // A line of the log must never end what it tells of.
-      line = text(described(fields));
+      // Logging must not throw, not even for a bigint or a cycle.
+      line = text({ fields: inspect(fields, { customInspect: false }) });
     }
     this.#output(`${line}\n`);
   }
@@ -124,25 +124,8 @@ export class Logger {
 /** The fields as `name=value`. A text with control characters is written as JSON, so that it cannot forge a line. */
 function pretty(fields: Fields): string {
   const isPlain = (value: unknown) => typeof value === 'string' && !/\p{Cc}/u.test(value);
-  return defined(fields)
+  return Object.entries(fields)
+    .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `  ${name}=${isPlain(value) ? value : printableJson(value)}`)
     .join('');
-}
-
-/** The fields that have a value; JSON leaves out the others by itself. */
-function defined(fields: Fields): [name: string, value: unknown][] {
-  return Object.entries(fields).filter(([, value]) => value !== undefined);
-}
-
-/** The fields with a description in place of each value for which JSON has no word, such as a bigint or a cycle. */
-function described(fields: Fields): Fields {
-  const inWords = (value: unknown) => {
-    try {
-      printableJson(value);
-      return value;
-    } catch {
-      return inspect(value, { customInspect: false });
-    }
-  };
-  return Object.fromEntries(defined(fields).map(([name, value]) => [name, inWords(value)]));
 }

@@ -30,14 +30,14 @@ describe('Logger', () => {
   });
 
   it('writes lines for people on a terminal', () => {
-    const fields = { name: 'a b', length: 3, missing: ['s1'], none: null };
+    const fields = { name: 'a b', length: 3, missing: ['s1'], none: null, unset: undefined };
     const lines = logged('info', 'pretty', (logger) => logger.warn('acked', fields));
     assert.deepEqual(lines, [
       '12:30:15.007 warn  s1  acked  name=a b  length=3  missing=["s1"]  none=null\n',
     ]);
   });
 
-  it('leaves out what is not defined, and describes what JSON has no word for', () => {
+  it('describes what JSON has no word for', () => {
     const cycle: Record<string, unknown> = {};
     cycle.self = cycle;
     const unsayable = {
@@ -51,10 +51,8 @@ describe('Logger', () => {
       assert.equal(line.indexOf('\n'), line.length - 1, 'one line');
       return line;
     };
-    const { none, size, n, ...others } = JSON.parse(write('json'));
-    assert.deepEqual([none, size, n], [undefined, '5n', 1]);
-    assert.match(others.cycle, /Circular/);
-    assert.match(write('pretty'), / {2}event {2}size=5n {2}cycle=.*Circular.* {2}n=1\n$/);
+    assert.match(JSON.parse(write('json')).fields, /size: 5n.*Circular.*n: 1/s);
+    assert.match(write('pretty'), / {2}event {2}fields=.*size: 5n.*Circular.*n: 1/);
   });
 
   const all = ['debug', 'info', 'warn', 'error'] as const;
