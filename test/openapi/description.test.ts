@@ -12,6 +12,7 @@ import { nodeRoutes } from '../../src/lib/api/routes.ts';
 import { PROBLEMS } from '../../src/lib/http/problems.ts';
 import type { Route } from '../../src/lib/http/server.ts';
 import { readPart } from '../../src/lib/http/static-answer.ts';
+import { MASTER } from '../lib/api/served-routes.ts';
 import { request } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 import { startMembers } from '../support/members.ts';
@@ -20,15 +21,6 @@ import { checkContent, checkValue } from './responses.ts';
 import { generated } from './source.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-
-const MASTER = {
-  defaultW: 'all',
-  messageBytesMax: 1,
-  apiToken: null,
-  clusterToken: null,
-  secondaries: [],
-  heartbeat: { intervalMs: 1, timeoutMs: 1 },
-} as const;
 
 /** All operations, in a form in which routes and document can be compared. */
 function described(node: string): string[] {

@@ -7,7 +7,8 @@ import { type HeaderList, type RequestContext, sendJson } from '../http/request-
 import { parseWText } from '../wire/append-body.ts';
 import { deadlineOf, HeldAnswer } from './held-answer.ts';
 import type { MasterLength } from './linearizable.ts';
-import { entryJson, passReadConcern, readConcernIn, requireSeq } from './messages.ts';
+import { entryJson } from './message-writers.ts';
+import { passReadConcern, readConcernIn, requireSeq } from './messages.ts';
 import { type NodePort, requireMaster } from './ports.ts';
 
 /**

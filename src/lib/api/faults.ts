@@ -35,11 +35,14 @@ export function faultRoutes(port: NodePort): Route[] {
 }
 
 /** Reads the body of `PUT /faults`; 400 or 415 if it is invalid. */
-function readFaults(context: RequestContext, onFaults: (faults: Partial<Faults>) => void): void {
+function readFaults(
+  context: RequestContext,
+  onFaults: (faults: Partial<Faults>) => void | Promise<void>,
+): void {
   parseQuery(context.query, []);
-  readJsonBody(context, SMALL_BODY_BYTES_MAX, 'delayMs=2000', (body) => {
-    onFaults(parseFaults(parseJson(body)));
-  });
+  readJsonBody(context, SMALL_BODY_BYTES_MAX, 'delayMs=2000', (body) =>
+    onFaults(parseFaults(parseJson(body))),
+  );
 }
 
 /**
@@ -59,9 +62,7 @@ export function secondaryFaultRoutes(port: NodePort, apiToken: string | null): R
     }),
     route('PUT', path, 'client', JSON_ONLY, (context) => {
       addressOf(context, port);
-      readFaults(context, (faults) => {
-        passOn(context, faults).catch((error: unknown) => context.fail(error));
-      });
+      readFaults(context, (faults) => passOn(context, faults));
     }),
   ];
 }

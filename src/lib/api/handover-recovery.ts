@@ -1,7 +1,6 @@
 /** What an operator asks of a member of a cluster that elects its master: `POST /handover` and `POST /recovery`. */
 import type { HandoverEnd } from '../core/election/handover.ts';
 import type { MasterFacts } from '../core/node-ports.ts';
-import { readBody } from '../http/body.ts';
 import { isBrowser } from '../http/foreign-pages.ts';
 import { SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
@@ -15,16 +14,16 @@ import { type NodePort, requireMaster } from './ports.ts';
 /** The routes of an operator; they require `CLUSTER_TOKEN`. */
 export function handoverAndRecoveryRoutes(port: NodePort): Route[] {
   return [
-    route('POST', '/handover', 'cluster', JSON_ONLY, (context) => {
+    route('POST', '/handover', 'cluster', JSON_ONLY, (context) =>
       readFields(context, 'POST /handover', "to='b'", ({ to }) =>
         answerHandover(port, context, to),
-      );
-    }),
-    route('POST', '/recovery', 'cluster', JSON_ONLY, (context) => {
+      ),
+    ),
+    route('POST', '/recovery', 'cluster', JSON_ONLY, (context) =>
       readFields(context, 'POST /recovery', 'acceptLoss=$true', ({ acceptLoss }) =>
         recover(port, context, acceptLoss),
-      );
-    }),
+      ),
+    ),
   ];
 }
 
@@ -34,21 +33,16 @@ function readFields(
   route: BodyOf,
   example: string,
   onFields: (fields: Fields) => Promise<void>,
-): void {
+): void | Promise<void> {
   const { req, query } = context;
   parseQuery(query, []);
-  const onBody = (body: Uint8Array) => {
-    const fields = body.length === 0 ? {} : requireObject(parseJson(body), route);
-    onFields(fields).catch((error: unknown) => context.fail(error));
-  };
-  const hasBody = req.headers['content-length'] !== '0' && hasContent(req.headers);
+  const { 'content-length': length, 'transfer-encoding': coding } = req.headers;
+  const hasBody = coding !== undefined || (length ?? '0') !== '0';
   // A foreign web page may send a POST without a body. JSON it may not send.
-  if (hasBody || isBrowser(req)) readJsonBody(context, SMALL_BODY_BYTES_MAX, example, onBody);
-  else readBody(context, SMALL_BODY_BYTES_MAX, onBody);
-}
-
-function hasContent(headers: { readonly [name: string]: unknown }): boolean {
-  return headers['content-length'] !== undefined || headers['transfer-encoding'] !== undefined;
+  if (!hasBody && !isBrowser(req)) return onFields({});
+  readJsonBody(context, SMALL_BODY_BYTES_MAX, example, (body) =>
+    onFields(body.length === 0 ? {} : requireObject(parseJson(body), route)),
+  );
 }
 
 /** 200 with the new master and its epoch; 503 `handover-failed` if it does not come about in time. */

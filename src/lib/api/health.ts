@@ -12,48 +12,43 @@ import { isElected, isStillMaster } from './still-master.ts';
 export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | null): Route[] {
   const health = () => healthOf(port, nodeId);
   const feed = new HealthFeed(port, health, onTimeMs ?? undefined);
-  const send = ({ res, query }: RequestContext, body: () => object) => {
-    parseQuery(query, []);
-    sendJson(res, 200, JSON.stringify(body()), ['Cache-Control', 'no-store']);
-  };
-  const ok = () => ({ status: 'ok' });
+  const ok = ({ res }: RequestContext) => sendJson(res, 200, '{"status":"ok"}');
   return [
     route('GET', '/health', 'open', [...JSON_ONLY, 'text/event-stream'], (context) => {
-      if (context.mediaType !== 'text/event-stream') return send(context, health);
       parseQuery(context.query, []);
-      return feed.follow(context);
+      if (context.mediaType === 'text/event-stream') feed.follow(context);
+      else sendJson(context.res, 200, JSON.stringify(health()));
     }),
-    route('GET', '/livez', 'open', JSON_ONLY, (context) => send(context, ok)),
-    route('GET', '/readyz', 'open', JSON_ONLY, async ({ res, query }) => {
-      const role = parseQuery(query, ['role']).get('role')?.toLowerCase() ?? null;
-      // Two may say so for a moment, if the former one does not ask.
-      const mayBeReplaced = port.core.activeMaster !== null && isElected(port);
-      if (role === 'master' && mayBeReplaced) await isStillMaster(port);
-      const problem = unreadiness(port, role);
-      if (problem !== null) throw problem;
-      sendJson(res, 200, JSON.stringify(ok()), ['Cache-Control', 'no-store']);
+    route('GET', '/livez', 'open', JSON_ONLY, (context) => {
+      parseQuery(context.query, []);
+      ok(context);
+    }),
+    route('GET', '/readyz', 'open', JSON_ONLY, async (context) => {
+      const role = parseQuery(context.query, ['role']).get('role')?.toLowerCase() ?? null;
+      if (role !== null && role !== 'master')
+        throw new HttpProblem('bad-request', "'role' must be master");
+      // Otherwise a master that was replaced would say for a moment that it is ready, as the new one does.
+      if (role !== null && port.core.activeMaster !== null && isElected(port))
+        await isStillMaster(port);
+      requireReady(port, role !== null);
+      ok(context);
     }),
   ];
 }
 
-/** Why the node should get no traffic of this kind now; null if it should. */
-function unreadiness(port: NodePort, role: string | null): HttpProblem | null {
+/** Throws 503 if the node should get no traffic now, or none that is for the master. */
+function requireReady(port: NodePort, asMaster: boolean): void {
   const { core, stopping } = port;
-  if (role !== null && role !== 'master') {
-    throw new HttpProblem('bad-request', "'role' must be master");
-  }
   if (core.role === 'master') {
-    const refusal = core.isHandingOver ? handingOver() : core.writeRefusal(port.now());
-    return refusal instanceof HttpProblem || refusal === null ? refusal : problemOf(refusal);
+    if (core.isHandingOver)
+      throw new HttpProblem('not-ready', 'this master is handing over to another member');
+    const refusal = core.writeRefusal(port.now());
+    if (refusal !== null) throw problemOf(refusal);
+    return;
   }
-  if (role === 'master') return new HttpProblem('not-ready', 'this node is not the master');
-  if (stopping.aborted) return new HttpProblem('shutting-down', 'this node is stopping');
-  const { lack } = core;
-  return lack === null ? null : new HttpProblem('not-ready', lack);
-}
-
-function handingOver(): HttpProblem {
-  return new HttpProblem('not-ready', 'this master is handing over to another member');
+  if (asMaster) throw new HttpProblem('not-ready', 'this node is not the master');
+  if (stopping.aborted) throw new HttpProblem('shutting-down', 'this node is stopping');
+  if (core.lack !== null) throw new HttpProblem('not-ready', core.lack);
 }
 
 /** The body of `GET /health`. */

@@ -11,7 +11,7 @@ import { inUtf8 } from '../wire/fields.ts';
 import { isUnquoted } from '../wire/json-mistakes.ts';
 
 /**
- * Calls `onBody` with the whole body as `readBody` does; 415 if it is not of type JSON.
+ * Calls `onBody` with the whole body as `readBody` does, and answers with what it throws or rejects with; 415 if it is not of type JSON.
  *
  * @param example the fields of a good body, as PowerShell writes them
  */
@@ -19,7 +19,7 @@ export function readJsonBody(
   context: RequestContext,
   bytesMax: number,
   example: string,
-  onBody: (bytes: Uint8Array) => void,
+  onBody: (bytes: Uint8Array) => void | Promise<void>,
 ): void {
   try {
     requireContentType(context.req, 'application/json');
@@ -35,7 +35,7 @@ export function readJsonBody(
   }
   readBody(context, bytesMax, (bytes) => {
     try {
-      onBody(inUtf8(bytes));
+      onBody(inUtf8(bytes))?.catch((error: unknown) => context.fail(error));
     } catch (problem) {
       throw withLine(problem, bytes, context, example);
     }

@@ -23,18 +23,6 @@ import { readWait } from './linearizable.ts';
 import { type NodePort, requireMaster } from './ports.ts';
 import { isStillMaster } from './still-master.ts';
 
-/** What a node says that wants to be a reader. */
-export interface Announcement {
-  readonly id: string;
-  readonly bootId: string;
-  /** Where it is reached; null: where the announcement comes from, at this port. */
-  readonly url: string | null;
-  readonly port: number;
-  readonly isSecure: boolean;
-  /** The members that it knows; undefined if it was told to join here. */
-  readonly list: MemberList | undefined;
-}
-
 /** @param hasClusterToken whether nodes need a token; without one readers of other machines are refused */
 export function membersRoutes(port: NodePort, hasClusterToken: boolean): Route[] {
   const change = (isMember: boolean) => (context: RequestContext) => {
@@ -50,11 +38,9 @@ export function membersRoutes(port: NodePort, hasClusterToken: boolean): Route[]
     route('DELETE', '/members/{}', 'cluster', JSON_ONLY, change(false)),
     route('POST', '/readers', 'cluster', JSON_ONLY, (context) => {
       parseQuery(context.query, []);
-      readJsonBody(context, SMALL_BODY_BYTES_MAX, "id='r1'; bootId='1'; port=8081", (body) => {
-        join(port, context, announcementIn(body), hasClusterToken).catch((error: unknown) =>
-          context.fail(error),
-        );
-      });
+      readJsonBody(context, SMALL_BODY_BYTES_MAX, "id='r1'; bootId='1'; port=8081", (body) =>
+        join(port, context, announcementIn(body), hasClusterToken),
+      );
     }),
   ];
 }
@@ -113,7 +99,7 @@ async function changeMembers(
 async function join(
   port: NodePort,
   { req, res }: RequestContext,
-  { id, bootId, url, port: number, isSecure, list }: Announcement,
+  { id, bootId, url, port: number, isSecure, list }: ReturnType<typeof announcementIn>,
   hasClusterToken: boolean,
 ): Promise<void> {
   const { core } = port;
@@ -161,8 +147,11 @@ function fixedMaster({ core, masterFrom }: NodePort): MasterFacts | null {
   return isKnown ? { id: 'master', url: masterFrom, epoch: core.epoch } : null;
 }
 
-/** Throws 400 for what `NODE_ID`, `PORT` and `ADVERTISE_URL` cannot be: lists of members go in headers. */
-function announcementIn(body: Uint8Array): Announcement {
+/**
+ * What a node says that wants to be a reader. Without `url` it is reached where it calls from; without `list` it was told to
+ * join here. Throws 400 for what `NODE_ID`, `PORT` and `ADVERTISE_URL` cannot be: lists of members go in headers.
+ */
+function announcementIn(body: Uint8Array) {
   const fields = requireObject(parseJson(body));
   const { id, bootId, url = null, port = 0, secure = false } = fields;
   if (typeof id !== 'string' || !isNodeId(id)) throw bad(`'id' ${NODE_ID_RULE}`);

@@ -10,7 +10,7 @@ import type { LogPosition, Reset } from '../core/log/log-position.ts';
 import { TAIL_COMMENT_MS } from '../http/limits.ts';
 import { type HeaderList, type RequestContext, STREAMED } from '../http/request-context.ts';
 import { eventIdAt, ID_DIGESTS, parseEventId } from '../wire/event-id.ts';
-import { eventForm, writeEntries } from './message-writers.ts';
+import { writeEntries } from './message-writers.ts';
 import type { LogView, ReadPort } from './ports.ts';
 
 /**
@@ -53,7 +53,6 @@ export async function tail(
   const begin = typeof start === 'function' ? await lateStart(res, start) : start;
   if (begin === null) return;
   const follower = new Follower(core, () => shownTo(core, concern), begin, ID_DIGESTS, concern);
-  const form = eventForm((seq) => eventIdAt(core, seq));
   if (isFleeting) {
     // Many readers take each empty line for the end of an entry: this id belongs to the first one, if there is any now.
     const { next, last } = follower;
@@ -69,7 +68,7 @@ export async function tail(
     if (next <= shown && from > shown) follower.told(shown);
     else if (from <= shown) {
       const range = { from, to: Math.min(shown, from + left - 1) };
-      const last = await writeEntries(res, core.log, range, form);
+      const last = await writeEntries(res, core.log, range, (seq) => eventIdAt(core, seq));
       follower.told(last);
       left -= last - from + 1;
     } else {

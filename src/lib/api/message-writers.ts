@@ -45,33 +45,13 @@ export async function writeList(res: ServerResponse, log: Log, range: Range): Pr
   if (!res.destroyed) res.end(LIST_END);
 }
 
-/** The ASCII text before and after the JSON text of each entry. */
-export interface EntryForm {
-  readonly before: (seq: number) => EntryHead;
-  readonly after: string;
-}
+/**
+ * Makes entries events of `text/event-stream` with these ids; without it each is a line of NDJSON. The log's JSON has no
+ * line ends, so an entry is one `data` line.
+ */
+type IdOf = (seq: number) => EventId;
 
-interface EntryHead {
-  /** The seq stands between each two parts. */
-  readonly parts: readonly string[];
-  /** The last seq with the same parts. */
-  readonly last: number;
-}
-
-/** NDJSON: a line `{"seq":1,"message":"a"}` for each entry. */
-export const LINE: EntryForm = {
-  before: () => ({ parts: ['{"seq":', ',"message":'], last: Number.POSITIVE_INFINITY }),
-  after: '}\n',
-};
-
-/** An event of `text/event-stream` for each entry. The log's JSON has no line ends, so its text is one `data` line. */
-export function eventForm(idOf: (seq: number) => EventId): EntryForm {
-  const before = (seq: number) => {
-    const { rest, last } = idOf(seq);
-    return { parts: ['id: ', `${rest}\ndata: {"seq":`, ',"message":'], last };
-  };
-  return { before, after: '}\n\n' };
-}
+const [LINE_END, EVENT_END] = [Buffer.from('}\n'), Buffer.from('}\n\n')];
 
 /**
  * Writes entries, and stops when the log is cut meanwhile: written entries may then no longer be in it. Stops as well
@@ -82,7 +62,7 @@ export async function writeEntries(
   res: ServerResponse,
   log: Log,
   { from, to }: Range,
-  form: EntryForm,
+  idOf?: IdOf,
 ): Promise<number> {
   const { cuts } = log;
   let seq = from;
@@ -90,7 +70,7 @@ export async function writeEntries(
     const most = Math.min(to, seq + ENTRIES_CHUNK_MAX - 1);
     const last = log.pageEnd(seq, most, ENTRIES_CHUNK_BYTES);
     res.cork();
-    for (const piece of encodeEntries(log, { from: seq, to: last }, form)) res.write(piece);
+    for (const piece of encodeEntries(log, { from: seq, to: last }, idOf)) res.write(piece);
     res.uncork();
     seq = last + 1;
     await readyForMore(res);
@@ -98,20 +78,19 @@ export async function writeEntries(
   return seq - 1;
 }
 
-/** Encodes the entries in this form as one copied piece; a single large entry stays a view of the log. */
-export function encodeEntries(log: Log, { from, to }: Range, form: EntryForm): Uint8Array[] {
-  const after = Buffer.from(form.after);
+/** Encodes the entries as one copied piece; a single large entry stays a view of the log. */
+export function encodeEntries(log: Log, { from, to }: Range, idOf?: IdOf): Uint8Array[] {
+  const after = idOf === undefined ? LINE_END : EVENT_END;
   const textBytes = log.sliceBytes(from, to);
   if (from === to && textBytes > ENTRIES_CHUNK_BYTES) {
-    const { parts } = timed(form.before(from), log, from, to);
-    return [Buffer.from(parts.join(String(from))), log.textAt(from), after];
+    return [new Head(log, from, to, idOf).bytes, log.textAt(from), after];
   }
   const heads: Head[] = [];
   let around = 0;
   for (let seq = from; seq <= to; ) {
-    const head = new Head(timed(form.before(seq), log, seq, to), seq);
+    const head = new Head(log, seq, to, idOf);
     heads.push(head);
-    around += (Math.min(head.last, to) - seq + 1) * (head.bytes.length + after.length);
+    around += (head.last - seq + 1) * (head.bytes.length + after.length);
     seq = head.last + 1;
   }
   const bytes = Buffer.allocUnsafe(textBytes + around);
@@ -122,7 +101,7 @@ export function encodeEntries(log: Log, { from, to }: Range, form: EntryForm): U
     length += part.length;
   };
   for (const head of heads) {
-    for (; seq <= to && seq <= head.last; seq += 1) {
+    for (; seq <= head.last; seq += 1) {
       put(head.bytes);
       put(log.textAt(seq));
       put(after);
@@ -132,18 +111,17 @@ export function encodeEntries(log: Log, { from, to }: Range, form: EntryForm): U
   return [bytes.subarray(0, length)];
 }
 
-/** With the time of the entry as the member before its message, if it has one. */
-function timed(head: EntryHead, log: Log, seq: number, to: number): EntryHead {
-  const last = Math.min(head.last, log.sameTimeEnd(seq, to));
+/** What stands between the seq of an entry and its text: its time, if it has one, in RFC 3339. */
+function afterSeq(log: Log, seq: number): string {
   const time = log.timeAt(seq);
-  if (time === 0) return { ...head, last };
-  const parts = [...head.parts.slice(0, -1), `,"time":"${timeText(time)}"${head.parts.at(-1)}`];
-  return { parts, last };
+  return time === 0 ? ',"message":' : `,"time":"${new Date(time).toISOString()}","message":`;
 }
 
-/** The time of an entry for clients: RFC 3339, in UTC, with ms. */
-export function timeText(time: number): string {
-  return new Date(time).toISOString();
+/** `{"seq":3,"message":"Msg3",...}` in pieces; `more` has further members. */
+export function entryJson(log: Log, seq: number, more: object = {}): Uint8Array[] {
+  const rest = JSON.stringify(more).slice(1);
+  const end = rest === '}' ? rest : `,${rest}`;
+  return [Buffer.from(`{"seq":${seq}${afterSeq(log, seq)}`), log.textAt(seq), Buffer.from(end)];
 }
 
 const NINE = 0x39;
@@ -152,17 +130,19 @@ const ZERO = 0x30;
 /** The bytes before an entry. The seq is incremented in them, which is much cheaper than a new text for each entry. */
 class Head {
   readonly bytes: Buffer;
-  /** The last seq for which they are valid: the next one has other parts, or one digit more. */
+  /** The last seq for which they are valid: the next one may have another time or id, or one digit more. */
   readonly last: number;
   /** Where the digits of the seq end. */
   readonly #ends: number[] = [];
 
-  constructor({ parts, last }: EntryHead, seq: number) {
+  constructor(log: Log, seq: number, to: number, idOf?: IdOf) {
+    const id = idOf?.(seq);
+    const before = id === undefined ? ['{"seq":'] : ['id: ', `${id.rest}\ndata: {"seq":`];
     const digits = String(seq);
-    this.bytes = Buffer.from(parts.join(digits), 'latin1');
-    this.last = Math.min(last, 10 ** digits.length - 1);
+    this.bytes = Buffer.from([...before, afterSeq(log, seq)].join(digits), 'latin1');
+    this.last = Math.min(id?.last ?? to, log.sameTimeEnd(seq, to), 10 ** digits.length - 1);
     let end = 0;
-    for (const part of parts.slice(0, -1)) {
+    for (const part of before) {
       end += part.length + digits.length;
       this.#ends.push(end);
     }

@@ -5,7 +5,6 @@
 
 import { type ReadConcern, shownTo } from '../core/concerns/read-concern.ts';
 import { startAt } from '../core/log/epochs.ts';
-import type { Log } from '../core/log/log.ts';
 import { matchesEtag, requireConditions } from '../http/headers.ts';
 import { READ_WAIT_MS } from '../http/limits.ts';
 import { HttpProblem, problemOf } from '../http/problems.ts';
@@ -20,14 +19,7 @@ import { type HeaderList, type RequestContext, sendJson } from '../http/request-
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
 import { confirm, type MasterLength, readWait } from './linearizable.ts';
 import { awaitShown, resumeAfter, tail } from './message-events.ts';
-import {
-  LINE,
-  listBytes,
-  type Range,
-  timeText,
-  writeEntries,
-  writeList,
-} from './message-writers.ts';
+import { listBytes, type Range, writeEntries, writeList } from './message-writers.ts';
 import { newestSeq } from './newest.ts';
 import { type LogView, type NodePort, type ReadPort, requireMaster } from './ports.ts';
 
@@ -38,18 +30,13 @@ const [JSON_LIST, NDJSON, EVENTS] = [
 ] as const;
 
 /** `GET /messages`: the shown log or a page of it, streamed; events go on with new entries. */
-export function listRoute(
-  port: NodePort,
-  masterLength: MasterLength | null = null,
-  otherMethods?: string,
-): Route {
+export function listRoute(port: NodePort, masterLength: MasterLength | null = null): Route {
   const types = [JSON_LIST, NDJSON, EVENTS];
   const served = route('GET', '/messages', 'client', types, (context) => {
     context.log = port.core;
     return list(port, masterLength, context);
   });
-  const whole = { ...served, isConditional: true };
-  return otherMethods === undefined ? whole : { ...whole, otherMethods };
+  return { ...served, isConditional: true };
 }
 
 async function list(
@@ -67,7 +54,7 @@ async function list(
   const from = positiveParameter(parameters, 'from', 0);
   const newest = countParameter(parameters, 'last');
   const since = timeParameter(parameters, 'since');
-  if ([from > 0, newest !== null, since !== null].filter((isGiven) => isGiven).length > 1) {
+  if ([from || null, newest, since].filter((value) => value !== null).length > 1) {
     throw new HttpProblem('bad-range', "'from', 'last' and 'since' exclude each other");
   }
   const resumed = mediaType === EVENTS ? resumeAfter(req, parameters.get('lastEventId')) : null;
@@ -200,7 +187,7 @@ async function page(
   if (req.method === 'HEAD') res.end();
   else if (isList) await writeList(res, view.log, range);
   else {
-    const last = await writeEntries(res, view.log, range, LINE);
+    const last = await writeEntries(res, view.log, range);
     // An incomplete answer must not look complete.
     if (last < range.to) res.destroy();
     else if (!res.destroyed) res.end();
@@ -309,17 +296,4 @@ export function requireSeq(view: LogView, text: string, concern: ReadConcern): n
   const of = concern === 'local' ? '' : `, of which ${committed} are known to be committed`;
   const detail = `there is no such message; the log has ${length}${of}`;
   throw new HttpProblem('not-found', detail, { length });
-}
-
-/** `{"seq":3,"message":"Msg3",...}` in pieces; `more` has further members. */
-export function entryJson(log: Log, seq: number, more: object = {}): Uint8Array[] {
-  const rest = JSON.stringify(more).slice(1);
-  const separator = rest === '}' ? '' : ',';
-  const time = log.timeAt(seq);
-  const timePart = time === 0 ? '' : `"time":"${timeText(time)}",`;
-  return [
-    Buffer.from(`{"seq":${seq},${timePart}"message":`),
-    log.textAt(seq),
-    Buffer.from(`${separator}${rest}`),
-  ];
 }

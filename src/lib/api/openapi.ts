@@ -9,7 +9,6 @@ export const DESCRIPTION_FILE = new URL('openapi.json', import.meta.url);
 
 /** The route of `GET /openapi.json`. */
 export function openapiRoute(): Route {
-  const type = 'application/json';
   const text = `${JSON.stringify(JSON.parse(readPart(DESCRIPTION_FILE)), null, 2)}\n`;
-  return staticRoute({ path: '/openapi.json', mediaType: type, contentType: type, text });
+  return staticRoute('/openapi.json', 'application/json', text);
 }

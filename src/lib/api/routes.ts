@@ -18,7 +18,7 @@ import { type MasterLength, readIndexRoute } from './linearizable.ts';
 import { membersRoutes } from './members.ts';
 import { listRoute, trimRoute } from './messages.ts';
 import { openapiRoute } from './openapi.ts';
-import { eitherPageRoute, pageRoute, type StartedBy, secondaryPageRoute } from './page.ts';
+import { pageRoute } from './page.ts';
 import type { NodePort } from './ports.ts';
 
 export interface RoutesOptions {
@@ -32,7 +32,7 @@ export interface RoutesOptions {
   /** Where a reader announces itself, which is at the master if that is fixed; null for other nodes. */
   readonly join?: { readonly urls: readonly string[] } | null;
   /** What starts and stops the nodes, for the page. */
-  readonly startedBy?: StartedBy;
+  readonly startedBy?: string;
   /** The port that the node was configured with, for the page. */
   readonly port?: number;
   /** What a node that may be the master needs; null for a secondary for good. */
@@ -41,9 +41,7 @@ export interface RoutesOptions {
   readonly masterLength: MasterLength | null;
 }
 
-export interface MasterOptions extends AppendOptions {
-  /** The token of clients; null for none. */
-  readonly apiToken: string | null;
+interface MasterOptions extends AppendOptions {
   /** The token of nodes and operators; null for none. */
   readonly clusterToken: string | null;
   readonly heartbeat: HeartbeatConfig;
@@ -58,18 +56,22 @@ export function nodeRoutes(
   const { nodeId, faultInjection, master, masterLength } = options;
   const isMember = masterLength !== null;
   const hasMaster = master === null || isMember;
-  const waitMs = master?.electionWaitMs ?? null;
-  const otherMethods = master === null ? APPENDS_GO_TO_THE_MASTER : undefined;
+  const entry = (context: RequestContext) =>
+    readEntry(port, masterLength, master !== null, context);
   return [
     pageOf(port, options, pages),
-    ...(master === null ? [] : masterRoutes(port, master, faultInjection)),
-    listRoute(port, masterLength, otherMethods),
+    ...(master === null ? [] : masterRoutes(port, master)),
+    ...(master !== null && faultInjection
+      ? secondaryFaultRoutes(port, options.apiToken ?? null)
+      : []),
+    {
+      ...listRoute(port, masterLength),
+      ...(master === null && { otherMethods: APPENDS_GO_TO_THE_MASTER }),
+    },
     anywhere(
       port,
-      waitMs,
-      route('GET', '/messages/{}', 'client', JSON_ONLY, (context) =>
-        readEntry(port, masterLength, master !== null, context),
-      ),
+      master?.electionWaitMs ?? null,
+      route('GET', '/messages/{}', 'client', JSON_ONLY, entry),
     ),
     route('GET', '/metrics', 'client', ['text/plain'], (context) => sendMetrics(port, context)),
     openapiRoute(),
@@ -82,13 +84,12 @@ export function nodeRoutes(
 }
 
 /** What a node has that is the master, or may become it. */
-function masterRoutes(port: NodePort, master: MasterOptions, faultInjection: boolean): Route[] {
+function masterRoutes(port: NodePort, master: MasterOptions): Route[] {
   const appends = (context: RequestContext) => append(port, master, context);
   return [
     { ...route('POST', '/messages', 'client', JSON_ONLY, appends), isConditional: true },
     appendsRoute(port, master),
     anywhere(port, master.electionWaitMs ?? null, trimRoute(port)),
-    ...(faultInjection ? secondaryFaultRoutes(port, master.apiToken) : []),
   ];
 }
 
@@ -96,24 +97,27 @@ function masterRoutes(port: NodePort, master: MasterOptions, faultInjection: boo
 function pageOf(node: NodePort, options: RoutesOptions, pages: ClusterPages): Route {
   const { apiToken = null, masterUrl = null, join = null, port = 0, startedBy = 'other' } = options;
   const { master, masterLength, faultInjection } = options;
-  const needsToken = apiToken !== null;
-  const originsFor = pages.originsFor.bind(pages);
-  const where = join === null ? { masterUrl } : { masterUrl: join.urls[0] ?? null, port };
-  const secondaryPage = () => secondaryPageRoute({ needsToken, startedBy, originsFor, ...where });
+  const pageWith = (setup: Record<string, string | number>) => {
+    const token = apiToken === null ? 'none' : 'needed';
+    return pageRoute({ token, 'started-by': startedBy, ...setup }, (req) => pages.originsFor(req));
+  };
+  // A reader knows the master by its address for nodes, from which the page derives the one for browsers by the port.
+  const where = { 'master-url': join?.urls[0] ?? masterUrl ?? '', port: join === null ? 0 : port };
+  const secondaryPage = () => pageWith({ cluster: 'secondary', ...where });
   if (master === null) return secondaryPage();
-  const masterPage = pageRoute({
-    faultInjection,
-    isElected: masterLength !== null,
-    needsToken,
-    needsClusterToken: master.clusterToken !== null,
-    onTimeMs: onTimeMsOf(master.heartbeat),
-    defaultW: master.defaultW,
-    startedBy,
+  const masterPage = pageWith({
+    faults: faultInjection ? 'on' : 'off',
+    cluster: masterLength === null ? 'classic' : 'elected',
+    'cluster-token': master.clusterToken === null ? 'none' : 'needed',
+    'on-time-ms': onTimeMsOf(master.heartbeat),
+    'default-w': master.defaultW,
     port,
-    originsFor,
   });
   if (join === null) return masterPage;
-  return eitherPageRoute(() => node.core.members !== null, masterPage, secondaryPage());
+  const readerPage = secondaryPage();
+  const handle = (context: RequestContext) =>
+    (node.core.members === null ? readerPage : masterPage).handle(context);
+  return { ...masterPage, handle };
 }
 
 /** The largest `lastSeenMsAgo` of a secondary that answers its heartbeats in time. */

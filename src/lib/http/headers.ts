@@ -68,13 +68,19 @@ export interface WaitPreference {
  */
 export function parsePrefer(header: string | string[] | undefined): WaitPreference | null {
   if (header === undefined) return null;
-  const names = splitList([header].flat().join(',').toLowerCase()).map((name) => name.trim());
+  const text = [header].flat().join(',').toLowerCase();
+  const names = (text.match(PREFERENCE) ?? []).map((name) => name.trim());
   const wait = names.find((name) => WAIT.test(name));
   // Programs write their number for no limit.
   if (wait !== undefined && !/=\s*infinity$/.test(wait)) return parseWait(wait.replace(WAIT, ''));
   return names.includes('respond-async') ? { waitMs: 0, applied: 'respond-async' } : null;
 }
 
+/**
+ * A preference or a parameter; a separator inside a quoted string does not count (RFC 9110, 5.6.4). No preference has a
+ * parameter that matters here, so `return=minimal; wait=5` is read as it was meant.
+ */
+const PREFERENCE = /(?:[^,;"]|"(?:[^"\\]|\\.)*"?)+/g;
 /** The name `wait`, and not one that only begins like it (RFC 9110, 5.6.2). */
 const WAIT = /^wait(?![\w!#$%&'*+.^`|~-])/;
 /** As good as no limit; each number up to it has an exact text. */
@@ -90,26 +96,6 @@ function parseWait(text: string): WaitPreference {
   const ms = Math.round(Number(number) * (unit === 'ms' ? 1 : 1000));
   const waitMs = Math.min(ms, WAIT_MS_MAX);
   return { waitMs, applied: `wait=${waitMs / 1000}` };
-}
-
-/**
- * The preferences and their parameters; a separator inside a quoted string does not count (RFC 9110, 5.6.4). No preference
- * has a parameter that matters here, so `return=minimal; wait=5` is read as it was meant.
- */
-function splitList(text: string): string[] {
-  const parts: string[] = [];
-  let start = 0;
-  let isQuoted = false;
-  for (let i = 0; i < text.length; i += 1) {
-    const letter = text[i];
-    if (letter === '"') isQuoted = !isQuoted;
-    else if (letter === '\\' && isQuoted) i += 1;
-    else if ((letter === ',' || letter === ';') && !isQuoted) {
-      parts.push(text.slice(start, i));
-      start = i + 1;
-    }
-  }
-  return [...parts, text.slice(start)];
 }
 
 /** Reads `Idempotency-Key`, quoted or not; null if there is none. 400 if it is invalid. */

@@ -8,26 +8,18 @@ import type { IncomingMessage } from 'node:http';
 import { matchesEtag, requireConditions } from './headers.ts';
 import { parseQuery } from './query.ts';
 import { type HeaderList, type RequestContext, send } from './request-context.ts';
-import type { Route } from './server.ts';
+import { type Route, route } from './server.ts';
 
-interface StaticAnswer {
-  readonly path: string;
-  /** The media type that is matched against `Accept`. */
-  readonly mediaType: string;
-  readonly contentType: string;
-  readonly text: string;
-  /** Further headers. They may differ between requests: the entity tag stands for them as well, so no cache keeps old ones. */
-  readonly headersFor?: (req: IncomingMessage) => HeaderList;
-}
-
-/** The route; it requires no token. */
-export function staticRoute({
-  path,
-  mediaType,
-  contentType,
-  text,
-  headersFor = () => [],
-}: StaticAnswer): Route {
+/**
+ * The route; it requires no token.
+ * @param headersFor further headers, which may differ between requests; the entity tag covers them too
+ */
+export function staticRoute(
+  path: string,
+  contentType: string,
+  text: string,
+  headersFor = (_: IncomingMessage): HeaderList => [],
+): Route {
   const textDigest = digest(text, 'base64url');
   const handle = ({ req, res, query }: RequestContext) => {
     parseQuery(query, []);
@@ -38,14 +30,8 @@ export function staticRoute({
     if (matchesEtag(req.headers['if-none-match'], etag)) res.writeHead(304, always).end();
     else send(res, 200, text, ['Content-Type', contentType, ...always]);
   };
-  return {
-    method: 'GET',
-    path,
-    access: 'open',
-    produces: [mediaType],
-    handle,
-    isConditional: true,
-  };
+  const mediaType = contentType.replace(/;.*/, '');
+  return { ...route('GET', path, 'open', [mediaType], handle), isConditional: true };
 }
 
 /** The SHA-256 of a text. */

@@ -95,15 +95,6 @@ describe('the pages of a cluster', () => {
   });
 });
 
-const PAGE = {
-  faultInjection: false,
-  needsToken: false,
-  isElected: true,
-  needsClusterToken: false,
-  onTimeMs: 1,
-  defaultW: 1,
-} as const;
-
 /** A node of a cluster whose two others have the next ports; `at` gives the origin so many ports further. */
 async function serveNode(t: TestContext, token: string | null = null) {
   let port = 0;
@@ -125,7 +116,7 @@ async function serveNode(t: TestContext, token: string | null = null) {
     res.writeHead(200, ['Content-Type', 'text/event-stream']).end();
   };
   const routes = [
-    pageRoute({ ...PAGE, originsFor: (req) => pages.originsFor(req) }),
+    pageRoute({}, (req) => pages.originsFor(req)),
     ...(['client', 'cluster'] as const).flatMap((who) => [
       route('GET', `/${who}`, who, JSON_ONLY, answer),
       route('POST', `/${who}`, who, JSON_ONLY, answer),
@@ -227,7 +218,7 @@ describe('the policy of the page', () => {
   it('has no origin that it cannot name, or that would mean more', async (t) => {
     const odd = ['http://*:80', 'http://x;script-src:80', 'http://x,y', 'http://[::1]:80'];
     const originsFor = () => ['http://a:80', ...odd, 'http://a_b', 'https://b.example'];
-    const url = await serve(t, [pageRoute({ ...PAGE, originsFor })]);
+    const url = await serve(t, [pageRoute({}, originsFor)]);
     const policy = `${(await send(url, {})).headers['content-security-policy']}`;
     assert.match(policy, / connect-src 'self' http:\/\/a:80 https:\/\/b\.example;/);
   });

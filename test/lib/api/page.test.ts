@@ -5,24 +5,13 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Script } from 'node:vm';
-import {
-  eitherPageRoute,
-  type PageOptions,
-  pageRoute,
-  secondaryPageRoute,
-} from '../../../src/lib/api/page.ts';
-import type { Route } from '../../../src/lib/http/server.ts';
+import type { NodePort } from '../../../src/lib/api/ports.ts';
+import { nodeRoutes, type RoutesOptions } from '../../../src/lib/api/routes.ts';
 import { request } from '../../support/client.ts';
 import { serve } from './serve.ts';
+import { MASTER, ROUTES } from './served-routes.ts';
 
-const PLAIN: PageOptions = {
-  faultInjection: false,
-  needsToken: false,
-  isElected: false,
-  needsClusterToken: false,
-  onTimeMs: 2500,
-  defaultW: 'all',
-};
+const masterLength = () => Promise.resolve(0);
 
 /** What is defined at the top of a module. */
 const DEFINED = /^(?:async )?(?:const|let|function\*?|class) (\w+|\{[^}]*\})/gm;
@@ -34,8 +23,11 @@ const globals = readFileSync(library, 'utf8').matchAll(/^declare (?:var|function
 const ofBrowsers = new Set([...globals].map(([, name]) => name));
 
 /** Serves a page, without asking for the token of clients. */
-const open = (t: TestContext, route: Route = pageRoute(PLAIN)) =>
-  serve(t, [route], { apiToken: 'secret' });
+function open(t: TestContext, options: Partial<RoutesOptions> = {}, core: object = {}) {
+  Object.assign(core, { activeMaster: { readers: () => [] }, fixedMembers: [] });
+  const port = { core, now: () => 0 } as unknown as NodePort;
+  return serve(t, nodeRoutes(port, { ...ROUTES, ...options }), { apiToken: 'secret' });
+}
 
 function inside(html: string, name: string): string {
   return new RegExp(`<${name}[^>]*>([^]*?)</${name}>`).exec(html)?.[1] ?? '';
@@ -59,21 +51,16 @@ describe('GET /', () => {
     assert.doesNotMatch(body, / (src|href|style|on\w+)="(?!data:|#)/);
   });
 
-  for (const [what, route] of [
-    ['a master', pageRoute(PLAIN)],
-    ['a secondary', secondaryPageRoute({ needsToken: false, masterUrl: null })],
-  ] as const) {
-    it(`joins the modules of ${what}: each name is defined once, and none hides one of browsers`, async (t) => {
-      const script = inside((await request(await open(t, route))).body, 'script');
-      // A block of strict code takes no name twice, and neither imports nor exports.
-      new Script(`'use strict'; {${script}}`);
-      const defined = [...script.matchAll(DEFINED)];
-      const names = defined.flatMap(([, name = '']) => name.match(/\w+/g) ?? []);
-      assert.ok(names.length > 100);
-      const hidden = names.filter((name) => ofBrowsers.has(name));
-      assert.deepEqual(hidden, []);
-    });
-  }
+  it('joins its modules: each name is defined once, and none hides one of browsers', async (t) => {
+    const script = inside((await request(await open(t))).body, 'script');
+    // A block of strict code takes no name twice, and neither imports nor exports.
+    new Script(`'use strict'; {${script}}`);
+    const defined = [...script.matchAll(DEFINED)];
+    const names = defined.flatMap(([, name = '']) => name.match(/\w+/g) ?? []);
+    assert.ok(names.length > 100);
+    const hidden = names.filter((name) => ofBrowsers.has(name));
+    assert.deepEqual(hidden, []);
+  });
 
   it('is sent once, and then only if it is another one', async (t) => {
     const url = await open(t);
@@ -84,45 +71,40 @@ describe('GET /', () => {
     assert.deepEqual([again.status, again.body], [304, '']);
     const head = await request(url, { method: 'HEAD' });
     assert.deepEqual([head.status, head.headers.get('etag'), head.body], [200, etag, '']);
-    const other = await request(await open(t, pageRoute({ ...PLAIN, needsToken: true })));
+    const other = await request(await open(t, { apiToken: 'secret' }));
     assert.notEqual(other.headers.get('etag'), etag);
   });
 
   it('knows what is open on this node, and whether a master is elected', async (t) => {
-    const openHere = { faultInjection: true, needsToken: true, needsClusterToken: true };
-    const started = { isElected: true, defaultW: 2, startedBy: 'make', port: 8080 } as const;
-    const pages: [options: Partial<PageOptions>, attributes: string][] = [
+    const master = { ...MASTER, defaultW: 2, clusterToken: 'secret' };
+    const started = { master, masterLength, startedBy: 'make', port: 8080 };
+    const pages: [options: Partial<RoutesOptions>, attributes: string][] = [
       [
         {},
-        'data-faults="off" data-token="none" data-cluster="classic" data-cluster-token="none" data-on-time-ms="2500" data-default-w="all" data-started-by="other" data-port="0"',
+        'token="none" started-by="other" faults="off" cluster="classic" cluster-token="none" on-time-ms="2500" default-w="majority" port="0"',
       ],
       [
-        { ...openHere, ...started },
-        'data-faults="on" data-token="needed" data-cluster="elected" data-cluster-token="needed" data-on-time-ms="2500" data-default-w="2" data-started-by="make" data-port="8080"',
+        { faultInjection: true, apiToken: 'secret', ...started },
+        'token="needed" started-by="make" faults="on" cluster="elected" cluster-token="needed" on-time-ms="2500" default-w="2" port="8080"',
+      ],
+      [
+        { master: null, masterUrl: 'http://m', port: 1 },
+        'token="none" started-by="other" cluster="secondary" master-url="http://m" port="0"',
       ],
     ];
     for (const [options, attributes] of pages) {
-      const { body } = await request(await open(t, pageRoute({ ...PLAIN, ...options })));
-      const [, found] = /<html [^>]*?(data-faults=[^>]*)>/.exec(body) ?? [];
-      assert.equal(found, attributes);
+      const { body } = await request(await open(t, options));
+      const [, found = ''] = /<html [^>]*?(data-token=[^>]*)>/.exec(body) ?? [];
+      assert.equal(found.replaceAll('data-', ''), attributes);
     }
   });
 
   it('is of what a reader may become, at each request', async (t) => {
-    let mayBeMaster = false;
-    const secondary = secondaryPageRoute({
-      needsToken: false,
-      masterUrl: 'http://m:8080',
-      port: 1,
-    });
-    const master = pageRoute({ ...PLAIN, isElected: true });
-    const url = await open(
-      t,
-      eitherPageRoute(() => mayBeMaster, master, secondary),
-    );
+    const core: { members: [] | null } = { members: null };
+    const url = await open(t, { masterLength, join: { urls: ['http://m:8080'] }, port: 1 }, core);
     const first = await request(url);
-    assert.match(first.body, /data-cluster="secondary" data-master-url="http:\/\/m:8080"/);
-    mayBeMaster = true;
+    assert.match(first.body, /"secondary" data-master-url="http:\/\/m:8080" data-port="1"/);
+    core.members = [];
     const headers = { 'if-none-match': first.headers.get('etag') ?? '' };
     const { status, body } = await request(url, { headers });
     assert.equal(status, 200);

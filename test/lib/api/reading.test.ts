@@ -1,11 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import {
-  type EntryForm,
-  encodeEntries,
-  eventForm,
-  LINE,
-} from '../../../src/lib/api/message-writers.ts';
+import { encodeEntries } from '../../../src/lib/api/message-writers.ts';
 import { listRoute } from '../../../src/lib/api/messages.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
 import type { ReadEnd } from '../../../src/lib/core/concerns/read-barrier.ts';
@@ -43,15 +38,15 @@ describe('entries as lines and events', () => {
       const from = dice.integer(1, texts.length);
       const to = dice.integer(from, texts.length);
       const part = texts.slice(from - 1, to);
-      const written = (form: EntryForm) =>
-        Buffer.concat(encodeEntries(log, { from, to }, form)).toString();
-      assert.equal(written(LINE), linesOf(part, from));
+      const written = (idOf?: Parameters<typeof encodeEntries>[2]) =>
+        Buffer.concat(encodeEntries(log, { from, to }, idOf)).toString();
+      assert.equal(written(), linesOf(part, from));
       const idOf = (seq: number) => ({ rest: `-${seq >>> 2}`, last: seq | 3 });
       const expected = part.map((message, i) => {
         const seq = from + i;
         return `id: ${seq}-${seq >>> 2}\ndata: ${JSON.stringify({ seq, message })}\n\n`;
       });
-      assert.equal(written(eventForm(idOf)), expected.join(''));
+      assert.equal(written(idOf), expected.join(''));
     }
   });
 });

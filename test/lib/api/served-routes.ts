@@ -6,14 +6,15 @@ import { nodeRoutes } from '../../../src/lib/api/routes.ts';
 import { type Answer, type RequestOptions, request } from '../../support/client.ts';
 import { serve } from './serve.ts';
 
-const MASTER = {
+export const MASTER = {
   defaultW: 'majority',
   messageBytesMax: 1000,
-  apiToken: null,
   clusterToken: null,
-  secondaries: [],
   heartbeat: { intervalMs: 1000, timeoutMs: 1000 },
 } as const;
+
+/** The options of a fixed master. */
+export const ROUTES = { nodeId: 'a', faultInjection: false, master: MASTER, masterLength: null };
 
 export type Ask = ((path: string, init?: RequestOptions) => Promise<Answer>) & {
   readonly url: string;
@@ -27,8 +28,7 @@ export async function serveRoutes(
   electionWaitMs: number | null = null,
 ): Promise<Ask> {
   const routes = nodeRoutes(port as NodePort, {
-    nodeId: 'a',
-    faultInjection: false,
+    ...ROUTES,
     master: masterLength === null ? null : { ...MASTER, electionWaitMs },
     masterLength,
   });
