@@ -11,7 +11,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { HEALTH_COMMENT_MS, HEALTH_PAUSE_FACTOR, HEALTH_POLL_MS } from '../http/limits.ts';
 import type { RequestContext } from '../http/request-context.ts';
 import { beginEvents } from './message-events.ts';
-import type { ReadPort } from './ports.ts';
+import type { NodePort } from './ports.ts';
 
 /** How many watchers get an event before other requests have their turn. */
 const TOLD_AT_ONCE = 128;
@@ -29,7 +29,7 @@ interface Body {
 }
 
 export class HealthFeed {
-  readonly #port: Pick<ReadPort, 'now' | 'awaitShown'>;
+  readonly #port: Pick<NodePort, 'now' | 'awaitShown'>;
   readonly #health: () => Body;
   readonly #onTimeMs: number;
   /** Each watcher, and which `#event` it has had. */
@@ -43,7 +43,7 @@ export class HealthFeed {
    * @param onTimeMs the largest `lastSeenMsAgo` of a secondary that answers its heartbeats in time
    */
   constructor(
-    port: Pick<ReadPort, 'now' | 'awaitShown'>,
+    port: Pick<NodePort, 'now' | 'awaitShown'>,
     health: () => Body,
     onTimeMs = Number.POSITIVE_INFINITY,
   ) {

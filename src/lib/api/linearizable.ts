@@ -10,7 +10,7 @@ import { HttpProblem, problemOf } from '../http/problems.ts';
 import { parseQuery, positiveParameter } from '../http/query.ts';
 import { type HeaderList, type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
-import { type NodePort, type ReadPort, requireMaster } from './ports.ts';
+import { type NodePort, requireMaster } from './ports.ts';
 
 /**
  * Asks the master, to `timeoutMs` at the longest, how long its log is now, which it confirms first. Rejects with an
@@ -26,7 +26,7 @@ interface PreferredWait {
 }
 
 /** The wait of a request that has come now: what it prefers, or `READ_WAIT_MS`. */
-export function readWait(port: ReadPort, { req }: RequestContext): PreferredWait {
+export function readWait(port: NodePort, { req }: RequestContext): PreferredWait {
   const preference = parsePrefer(req.headers.prefer);
   const waitMs = preference?.waitMs ?? READ_WAIT_MS;
   const applied = preference === null ? [] : ['Preference-Applied', preference.applied];

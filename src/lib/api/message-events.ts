@@ -11,7 +11,7 @@ import { TAIL_COMMENT_MS } from '../http/limits.ts';
 import { type HeaderList, type RequestContext, STREAMED } from '../http/request-context.ts';
 import { eventIdAt, ID_DIGESTS, parseEventId } from '../wire/event-id.ts';
 import { writeEntries } from './message-writers.ts';
-import type { LogView, ReadPort } from './ports.ts';
+import type { LogView, NodePort } from './ports.ts';
 
 /**
  * Where a reader with this `Last-Event-ID` goes on; null without the header. Stand-ins for `EventSource` that cannot set a
@@ -42,7 +42,7 @@ interface TailRequest {
 
 /** Answers with events until `limit` entries were sent, the reader is gone, or the node stops. */
 export async function tail(
-  port: ReadPort,
+  port: NodePort,
   context: RequestContext,
   { start, limit, concern, since, isFleeting }: TailRequest,
   headers: HeaderList,
@@ -120,9 +120,9 @@ export function beginEvents({ req, res }: RequestContext, headers: HeaderList = 
   return true;
 }
 
-/** Like `ReadPort.awaitShown`; also resolves when the reader disconnects. */
+/** Like `NodePort.awaitShown`; also resolves when the reader disconnects. */
 export function awaitShown(
-  port: ReadPort,
+  port: NodePort,
   res: ServerResponse,
   seq: number,
   deadline: number,

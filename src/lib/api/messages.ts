@@ -21,7 +21,7 @@ import { confirm, type MasterLength, readWait } from './linearizable.ts';
 import { awaitShown, resumeAfter, tail } from './message-events.ts';
 import { listBytes, type Range, writeEntries, writeList } from './message-writers.ts';
 import { newestSeq } from './newest.ts';
-import { type LogView, type NodePort, type ReadPort, requireMaster } from './ports.ts';
+import { type LogView, type NodePort, requireMaster } from './ports.ts';
 
 const [JSON_LIST, NDJSON, EVENTS] = [
   'application/json',
@@ -244,7 +244,7 @@ async function newestIn(
  * if that takes too long.
  */
 async function passBarrier(
-  port: ReadPort,
+  port: NodePort,
   context: RequestContext,
   minSeq: number,
   concern: ReadConcern,
@@ -267,7 +267,7 @@ async function passBarrier(
  * of `late` after the deadline, and with 503 `shutting-down` if the node stops.
  */
 async function requireShown(
-  port: ReadPort,
+  port: NodePort,
   { res }: RequestContext,
   { seq, concern, deadline }: { seq: number; concern: ReadConcern; deadline: number },
   late: () => HttpProblem,

@@ -18,9 +18,14 @@ import type { ReplicationPort } from '../replication/stream-route.ts';
 /** The log that a node shows. */
 export type LogView = Pick<Role, 'log' | 'logId' | 'logEpoch' | 'length' | 'committed'>;
 
-/** What the routes that read the log need. */
-export interface ReadPort {
-  readonly core: LogView;
+/** What is called once and later, when a wait for a write concern ends. */
+export interface WaitListener {
+  over(end: WaitEnd): void;
+}
+
+/** What the routes of a node need. A route may call the core itself; `after` or `tick` must follow a call that changes it. */
+export interface NodePort extends ReplicationPort {
+  readonly core: Node;
   /** The time on the core's clock, in ms. */
   now(): number;
   /**
@@ -34,20 +39,8 @@ export interface ReadPort {
     concern?: ReadConcern,
   ): Waiter | null;
   cancelRead(waiter: Waiter): void;
-}
-
-/** What is called once and later, when a wait for a write concern ends. */
-export interface WaitListener {
-  over(end: WaitEnd): void;
-}
-
-/** What the routes of a node need. A route may call the core itself; `after` or `tick` must follow a call that changes it. */
-export interface NodePort extends ReadPort, ReplicationPort {
-  readonly core: Node;
   /** Where the master may be reached that was heard last, by the connection that it has come on; null if it does not say. */
   readonly masterFrom: string | null;
-  /** Aborts when the node stops. */
-  readonly stopping: AbortSignal;
   /** How long a node may take to answer the master, in ms. */
   readonly answerMs: number;
   /** Wakes the clients whose wait is over, and sets the timer for the core's next deadline. */

@@ -143,15 +143,12 @@ export function unmetCondition(
   etags: readonly string[],
 ): HttpProblem | null {
   const isRead = method === 'GET' || method === 'HEAD';
-  const isUnmet = {
-    'if-match': (value: string) => !etags.some((etag) => namesEtag(value, etag)),
-    'if-none-match': (value: string) =>
-      !isRead && (etags.length === 0 || etags.some((etag) => matchesEtag(value, etag))),
-    'if-unmodified-since': () => !isRead,
-  };
   const name = CONDITIONS.find((one) => {
     const value = headers[one];
-    return value !== undefined && isUnmet[one](value);
+    if (value === undefined) return false;
+    if (one === 'if-match') return !etags.some((etag) => namesEtag(value, etag));
+    if (isRead || one === 'if-unmodified-since') return !isRead;
+    return etags.length === 0 || etags.some((etag) => matchesEtag(value, etag));
   });
   if (name === undefined) return null;
   const why =

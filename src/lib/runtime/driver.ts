@@ -51,6 +51,10 @@ export interface DriverConfig {
   readonly faultRandom?: () => number;
 }
 
+export function isSameMaster(a: MasterFacts | null, b: MasterFacts | null): boolean {
+  return a?.id === b?.id && a?.epoch === b?.epoch;
+}
+
 export class NodeDriver implements NodePort, NodeEffects {
   readonly core: Node;
   readonly #logger: Logger;
@@ -70,17 +74,15 @@ export class NodeDriver implements NodePort, NodeEffects {
   #last: { readonly name: string; readonly line: readonly Uint8Array[] } = { name: '', line: [] };
   /** Whether this turn of the event loop ends with a flush. */
   #isFlushing = false;
-  #onDrained: (() => void) | null = null;
-  /** Who waits for the end of a handover. */
-  #afterHandover: (() => void)[] = [];
-  /** Who waits for another master, and which one each knows. */
-  readonly #forMaster = new Map<() => void, MasterFacts | null>();
-  #onStreamEnd = (): void => {};
+  /** What to call once its condition holds. A condition is given the master that this node knows. */
+  readonly #waiting = new Map<() => void, (master: MasterFacts | null) => boolean>();
   readonly answerMs: number;
 
   /** The port at which this node listens; 0 until it does. */
   port = 0;
   masterFrom: string | null = null;
+  /** How many streams of masters to this node have ended. */
+  streamsEnded = 0;
 
   constructor(config: DriverConfig, logger: Logger, replica: Replica) {
     const { isVerbose } = logger;
@@ -171,13 +173,13 @@ export class NodeDriver implements NodePort, NodeEffects {
 
   whenHandedOver(onEnd: () => void): boolean {
     if (!this.core.isHandingOver) return false;
-    this.#afterHandover.push(onEnd);
+    this.#waiting.set(onEnd, () => !this.core.isHandingOver);
     return true;
   }
 
   whenMasterChanges(known: MasterFacts | null, onChange: () => void): () => void {
-    this.#forMaster.set(onChange, known);
-    return () => this.#forMaster.delete(onChange);
+    this.#waiting.set(onChange, (master) => !isSameMaster(master, known));
+    return () => this.#waiting.delete(onChange);
   }
 
   metrics(): string {
@@ -212,19 +214,8 @@ export class NodeDriver implements NodePort, NodeEffects {
 
   streamEnded(): void {
     this.core.streamEnded(this.now());
+    this.streamsEnded += 1;
     this.after();
-    this.#onStreamEnd();
-  }
-
-  /** Resolves when a stream of a master ends, after `ms` at the latest. For one who waits at a time. */
-  streamEnd(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, ms);
-      this.#onStreamEnd = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
   }
 
   async readers(): Promise<readonly Member[]> {
@@ -361,22 +352,31 @@ export class NodeDriver implements NodePort, NodeEffects {
    */
   async drain(graceMs: number): Promise<void> {
     // Who has asked for a handover before is answered first.
-    await new Promise<void>((resolve) => {
-      if (!this.whenHandedOver(resolve)) resolve();
-    });
+    await this.until(() => !this.core.isHandingOver);
     if (this.core.mayHandOver) await handOver(this, null);
     this.core.stop(this.now(), graceMs);
-    await new Promise<void>((resolve) => {
-      this.#onDrained = resolve;
-      this.after();
+    await this.until(() => this.core.isDrained);
+  }
+
+  /** Resolves once `holds` is true after a step of the core, when the node stops, or after `ms`. */
+  until(holds: (master: MasterFacts | null) => boolean, ms?: number): Promise<void> {
+    return new Promise((resolve) => {
+      const end = () => {
+        clearTimeout(timer);
+        this.#waiting.delete(end);
+        resolve();
+      };
+      const timer = ms === undefined ? undefined : setTimeout(end, ms);
+      this.#waiting.set(end, holds);
+      if (this.stopping.aborted) end();
+      else this.after();
     });
   }
 
   /** Ends every stream and every reader's wait, and the alarm. The core is not run again. */
   close(): void {
     this.#stop.abort();
-    for (const onChange of this.#forMaster.keys()) onChange();
-    this.#onStreamEnd();
+    for (const wake of this.#waiting.keys()) wake();
     this.#readers.stop();
     this.#alarm.clear();
     for (const secondary of this.#streams.keys()) this.abortStream(secondary);
@@ -394,20 +394,13 @@ export class NodeDriver implements NodePort, NodeEffects {
     if (this.stopping.aborted) return;
     this.#readers.shows(this.core, this.core.log.revision);
     this.#alarm.setBy(Math.min(this.core.nextWakeAt(), this.#readers.nextDeadline));
-    if (this.#afterHandover.length > 0 && !this.core.isHandingOver) {
-      for (const onEnd of this.#afterHandover.splice(0)) onEnd();
-    }
-    if (this.#forMaster.size > 0) this.#tellOfMaster();
-    if (this.#onDrained !== null && this.core.isDrained) this.#onDrained();
-  }
-
-  #tellOfMaster(): void {
+    if (this.#waiting.size === 0) return;
     const master = this.core.masterAt(this.now());
-    for (const [onChange, known] of this.#forMaster) {
-      if (known?.id === master?.id && known?.epoch === master?.epoch) continue;
-      this.#forMaster.delete(onChange);
-      onChange();
-    }
+    const due: (() => void)[] = [];
+    for (const [wake, holds] of this.#waiting) if (holds(master)) due.push(wake);
+    // All leave the list first, for each may append, and so come here again.
+    for (const wake of due) this.#waiting.delete(wake);
+    for (const wake of due) wake();
   }
 
   /**

@@ -45,7 +45,8 @@ export async function keepJoined(
     const isAlone = isMissed || (isWanted && !core.hasHeardWithin(config.silenceMs, driver.now()));
     if (isAlone) await announceToAll();
     pauseMs = isAlone ? Math.min(2 * pauseMs, PAUSE_MS_MAX) : PAUSE_MS_MIN;
-    if (!stopping.aborted) await driver.streamEnd(isAlone ? pauseMs : PAUSE_MS_MAX);
+    const ended = driver.streamsEnded;
+    await driver.until(() => driver.streamsEnded > ended, isAlone ? pauseMs : PAUSE_MS_MAX);
   }
 }
 

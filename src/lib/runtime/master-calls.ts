@@ -5,7 +5,7 @@
  */
 import type { Called, MembersConfig } from '../core/node-ports.ts';
 import { leaveConnection } from '../replication/peer-fetch.ts';
-import type { NodeDriver } from './driver.ts';
+import { isSameMaster, type NodeDriver } from './driver.ts';
 
 /** Runs until the node stops. */
 export async function keepCallingMaster(
@@ -21,7 +21,9 @@ export async function keepCallingMaster(
     const hasFailed = called !== null && called.problem !== null;
     if (called !== null && (isLost || !hasFailed)) driver.core.called(called);
     failsSince = hasFailed ? (failsSince ?? driver.now()) : null;
-    await nextMaster(driver, hasFailed ? heartbeatIntervalMs : timeoutMs);
+    const known = driver.core.masterAt(driver.now());
+    const pauseMs = hasFailed ? heartbeatIntervalMs : timeoutMs;
+    await driver.until((master) => !isSameMaster(master, known), pauseMs);
   }
 }
 
@@ -46,17 +48,4 @@ async function callMaster(driver: NodeDriver, isLost: boolean): Promise<Called |
     problem ??= 'reason' in answer ? answer.reason : `another node answers, ${answer.nodeId}`;
   }
   return { id, bootId, url, problem };
-}
-
-/** Resolves when there is another master, after `ms` at the latest. */
-function nextMaster(driver: NodeDriver, ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    const end = () => {
-      clearTimeout(timer);
-      cancel();
-      resolve();
-    };
-    const timer = setTimeout(end, ms);
-    const cancel = driver.whenMasterChanges(driver.core.masterAt(driver.now()), end);
-  });
 }
