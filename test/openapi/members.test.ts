@@ -1,10 +1,9 @@
 /** Every answer of a member is as it is described: `request` holds each against the description. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { startElected } from '../processes/elections-support.ts';
+import { newDirectory } from '../processes/support.ts';
 import { type Answer, append, health, request, setFaults } from '../support/client.ts';
 import { startCluster, startSecondary } from '../support/cluster.ts';
 import { type Member, startMembers } from '../support/members.ts';
@@ -42,20 +41,9 @@ function idsOf({ members, readers }: Record<string, { readonly id: string }[]>):
   });
 }
 
-async function startCalm(t: TestContext) {
-  // When all are told to stop at once, the master waits for a successor until the time-out.
-  const started: Member[] = [];
-  t.after(() => Promise.all(started.map((member) => member.kill())));
-  const members = await startMembers(t, 3, CALM);
-  started.push(...members.list);
-  const master = await members.whole();
-  const [other, last] = members.others(master) as [Member, Member];
-  return { master, other, last };
-}
-
 describe('a member', () => {
   it('answers clients as described, in each role', async (t) => {
-    const { master, other, last } = await startCalm(t);
+    const [, master, other, last] = await startElected(t, CALM);
     await is('201 ok', append(master, { message: 'a' }));
     for (const node of [master, other, last]) {
       assert.equal((await health(node)).master.url, master.url);
@@ -73,7 +61,7 @@ describe('a member', () => {
   });
 
   it('answers operators and other members as described', async (t) => {
-    const { master, other } = await startCalm(t);
+    const [, master, other] = await startElected(t, CALM);
     await is('200 ok', request(`${master.url}/read-index?waitMs=5000`));
     await is('400 bad-range', request(`${master.url}/read-index?waitMs=0`));
     await is('421 not-master', request(`${other.url}/read-index`));
@@ -118,9 +106,8 @@ describe('a member', () => {
 
 describe('members that come and go', () => {
   it('are told and changed as described', async (t) => {
-    const { master, other, last } = await startCalm(t);
-    const directory = mkdtempSync(join(tmpdir(), 'reader-'));
-    t.after(() => rmSync(directory, { recursive: true, force: true }));
+    const [, master, other, last] = await startElected(t, CALM);
+    const directory = newDirectory(t);
     const disk = { FAULT_INJECTION: true, DATA_DIR: directory };
     const reader = await startSecondary(t, { ...CALM, ...disk, NODE_ID: 'd', JOIN: other.url });
     const fleeting = await startSecondary(t, { ...CALM, NODE_ID: 'r', JOIN: master.url });

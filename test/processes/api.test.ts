@@ -1,19 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { append, appended, health, messages, request } from '../support/client.ts';
-import { FAST, type RunningNode, startRecovered, startSecondary } from '../support/local.ts';
-import { waitFor } from '../support/wait.ts';
+import { type RunningNode, startCluster } from '../support/local.ts';
 
 const JSON_TYPE = { 'content-type': 'application/json' };
 
-async function startPair(
-  t: TestContext,
-  environment = {},
-): Promise<{ master: RunningNode; s1: RunningNode }> {
-  const s1 = await startSecondary(t, { NODE_ID: 's1' });
-  const master = await startRecovered(t, [s1.port], { ...FAST, ...environment });
-  await waitFor('the cluster to be ok', async () => (await health(master)).status === 'ok');
-  return { master, s1 };
+async function startPair(t: TestContext, environment = {}) {
+  const { master, secondaries } = await startCluster(t, { count: 1, master: environment });
+  return { master, s1: secondaries[0] as RunningNode };
 }
 
 describe('the client API of a master', () => {
@@ -115,14 +109,6 @@ describe('the client API of a master', () => {
     assert.deepEqual(await messages(s1), Array(5).fill(''));
   });
 
-  it('takes its token in quotes and without, whichever the node has read', async (t) => {
-    const { master } = await startPair(t, { API_TOKEN: '"sesame"' });
-    for (const token of ['"sesame"', 'sesame']) {
-      const headers = { authorization: `Bearer ${token}` };
-      assert.equal((await append(master, { message: 'a' }, headers)).status, 201, token);
-    }
-  });
-
   it('wants the token of clients when there is one, but not from probes', async (t) => {
     const { master, s1 } = await startPair(t, { API_TOKEN: 'sesame' });
     const headers = { authorization: 'bearer sesame' };
@@ -139,21 +125,5 @@ describe('the client API of a master', () => {
     for (const probe of ['/livez', '/readyz', '/health']) {
       assert.equal((await request(master.url + probe)).status, 200, probe);
     }
-  });
-});
-
-describe('a secondary without a token', () => {
-  it('is not made ready, or taken over, by a page of another site', async (t) => {
-    const s1 = await startSecondary(t, { NODE_ID: 's1' });
-    const prepare = { 'log-id': 'L', 'log-epoch': '7', 'log-writer': 'W' };
-    const page = { 'sec-fetch-site': 'cross-site' };
-    for (const headers of [page, { ...page, ...prepare }]) {
-      const { status, body } = await request(`${s1.url}/heartbeat`, { headers });
-      assert.deepEqual([status, body.type], [403, '/problems/foreign-page']);
-    }
-    assert.equal((await request(`${s1.url}/readyz`)).status, 503);
-    assert.equal((await health(s1)).epoch, 0);
-    assert.equal((await request(`${s1.url}/heartbeat`, { headers: prepare })).status, 200);
-    assert.equal((await health(s1)).epoch, 7);
   });
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { append, appended, put, request } from '../support/client.ts';
 import { startMaster, startSecondary } from '../support/cluster.ts';
-import { startCalmMembers } from './elections-support.ts';
+import { startElected } from './elections-support.ts';
 
 const UNMET = '/problems/precondition-failed';
 const PAST = 'Thu, 01 Jan 1970 00:00:00 GMT';
@@ -74,10 +74,7 @@ describe('a condition', () => {
   });
 
   it('is passed on to the master', async (t) => {
-    const members = await startCalmMembers(t);
-    const master = await members.whole();
-    const [b] = members.others(master);
-    assert(b !== undefined);
+    const [, master, b] = await startElected(t);
     const { headers } = await request(`${b.url}/messages?readConcern=linearizable`);
     const ifMatch = { 'if-match': `${headers.get('etag')}` };
     await appended(master, { message: 'a' });

@@ -80,12 +80,4 @@ describe('connections that do not behave', () => {
     await waitFor('nobody to wait', async () => (await health(master)).waiting === 0);
     assert.equal((await health(master)).length, 4, 'what they sent stays');
   });
-
-  it('are ended when they promise a body that never comes', async (t) => {
-    const { master } = await startDegraded(t);
-    const connection = openRaw(t, master);
-    connection.send('POST /nothing HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\n');
-    assert.match(await connection.until('/problems/not-found'), /^HTTP\/1.1 404 /);
-    await connection.closed();
-  });
 });

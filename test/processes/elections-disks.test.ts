@@ -7,8 +7,11 @@ import { NodeProcess } from '../support/cluster.ts';
 import { allShow, DiskCluster, kill } from '../support/disk-cluster.ts';
 import { ELECTION, type Member } from '../support/members.ts';
 import { missing, OldRelease } from '../support/old-release.ts';
+import { freePort } from '../support/port.ts';
+import { urlAt } from '../support/transport.ts';
 import { waitFor } from '../support/wait.ts';
-import { startCalmMembers } from './elections-support.ts';
+import { startCalmMembers, startElected } from './elections-support.ts';
+import { allHave } from './support.ts';
 
 const TOKEN = 'the-token-of-members';
 
@@ -23,9 +26,7 @@ function recover({ url }: Member, body: object) {
 describe('a member whose disk was wiped', () => {
   it('is refilled and read, counts for no w until it is admitted, and counts then', async (t) => {
     // Nobody is elected in this test, however long a member is paused.
-    const members = await startCalmMembers(t, { ELECTION_TIMEOUT_MS: 15_000 });
-    const master = await members.whole();
-    const [wiped, other] = members.others(master) as [Member, Member];
+    const [members, master, wiped, other] = await startElected(t, { ELECTION_TIMEOUT_MS: 15_000 });
     assert.equal((await append(master, { messages: ['one', 'two'], w: 3 })).status, 201);
     await wiped.kill();
     wiped.wipe();
@@ -59,9 +60,7 @@ describe('a member whose disk was wiped', () => {
 
 describe('a member that was removed', () => {
   it('comes back as a reader, though its disk was wiped and MEMBERS still names it', async (t) => {
-    const members = await startCalmMembers(t);
-    const master = await members.whole();
-    const removed = members.others(master).at(-1) as Member;
+    const [members, master, , removed] = await startElected(t);
     await appended(master, { message: 'one', w: 3 });
     await removed.kill();
     removed.wipe();
@@ -105,15 +104,11 @@ describe('POST /recovery', () => {
     assert.equal((await recover(asked, { acceptLoss: true })).status, 200);
     const master = await members.whole();
     assert.equal((await append(master, { message: 'three', w: 2 })).body.seq, 3);
-    await allShow(members.list, 3);
-    for (const member of members.list) {
-      assert.deepEqual(await messages(member), ['one', 'two', 'three']);
-    }
+    await allHave(members.list, ['one', 'two', 'three']);
   });
 
   it('takes over with who answers, when two disks of three are lost', async (t) => {
-    const members = await startCalmMembers(t, { CLUSTER_TOKEN: TOKEN });
-    const master = await members.whole();
+    const [members, master] = await startElected(t, { CLUSTER_TOKEN: TOKEN });
     await appended(master, { message: 'one', w: 3 });
     const withMaster = await recover(master, { acceptLoss: true });
     assert.deepEqual([withMaster.status, withMaster.body.type], [503, '/problems/not-recovered']);
@@ -130,10 +125,6 @@ describe('POST /recovery', () => {
     };
     await waitFor('the one that has the log to say whom it needs', isBlocked);
     assert.equal((await append(kept, { message: 'x' })).status, 503);
-    for (const body of [{}, { acceptLoss: false }, { acceptLoss: 'true' }, { accept: true }]) {
-      assert.equal((await recover(kept, body)).status, 400, JSON.stringify(body));
-    }
-    assert.equal((await health(kept)).master, null, 'a bad request changes nothing');
 
     const { status, body } = await recover(kept, { acceptLoss: true });
     assert.deepEqual([status, body.master], [200, kept.id]);
@@ -155,13 +146,12 @@ describe('POST /recovery', () => {
 describe('another list of members', () => {
   const listOf = (members: readonly Member[]) =>
     members.map(({ id, url }) => `${id}=${url}`).join(',');
-  const MORE = 'd=http://127.0.0.1:1234';
 
   it('than the one beside the log says only where members are reached', async (t) => {
     const members = await startCalmMembers(t);
     const [a, b] = members.list as [Member, Member, Member];
     await appended(await members.whole(), { message: 'one', w: 3 });
-    const longer = `${listOf(members.list)},${MORE}`;
+    const longer = `${listOf(members.list)},d=${urlAt(await freePort())}`;
     for (const [list, isWiped] of [
       [longer, false],
       [listOf([a, b]), false],

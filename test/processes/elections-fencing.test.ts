@@ -6,25 +6,25 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { append, health, messages, request, setFaults } from '../support/client.ts';
 import { allShow } from '../support/disk-cluster.ts';
-import type { Member, Members } from '../support/members.ts';
+import type { Member } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
-import { startCalmMembers } from './elections-support.ts';
+import { startElected } from './elections-support.ts';
+import { allHave, untilHealth } from './support.ts';
 
 const KEY = { 'idempotency-key': '"once"' };
 
 /** A master with one message on all members, and two others. */
-async function started(t: TestContext): Promise<[Members, Member, Member, Member]> {
-  const members = await startCalmMembers(t);
-  const old = await members.whole();
-  assert.equal((await append(old, { message: 'first', w: 3 })).status, 201);
-  return [members, old, ...(members.others(old) as [Member, Member])];
+async function started(t: TestContext) {
+  const elected = await startElected(t);
+  assert.equal((await append(elected[1], { message: 'first', w: 3 })).status, 201);
+  return elected;
 }
 
 /** A keyed append for which the master waits, and which is on its disk; resolves with the promise of its answer. */
 async function waiting(master: Member, w: number) {
   const answer = append(master, { message: 'late', w }, KEY);
   answer.catch(() => {}); // A failure is reported where it is awaited.
-  await waitFor('a client that waits', async () => (await health(master)).waiting === 1);
+  await untilHealth(master, { waiting: 1 });
   await waitFor('the entry to be on disk', async () => {
     return (await request(`${master.url}/messages/2`)).body.acked.includes(master.id);
   });
@@ -73,12 +73,7 @@ describe('a master that hangs and wakes', () => {
     assert.deepEqual([again.status, again.body.seq], [201, 2]);
     assert(again.body.epoch > 1);
     await members.whole();
-    await waitFor('what nobody else had to be cut off', async () => {
-      return (await health(old)).discarded === 1;
-    });
-    await allShow(members.list, 2);
-    for (const member of members.list) {
-      assert.deepEqual(await messages(member), ['first', 'late'], member.id);
-    }
+    await untilHealth(old, { discarded: 1 });
+    await allHave(members.list, ['first', 'late']);
   });
 });

@@ -4,9 +4,9 @@ import { describe, it } from 'node:test';
 import { append, appended, health, messages } from '../support/client.ts';
 import { allShow } from '../support/disk-cluster.ts';
 import { startSecondary } from '../support/local.ts';
-import type { Member } from '../support/members.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
-import { startCalmMembers } from './elections-support.ts';
+import { startElected } from './elections-support.ts';
+import { allHave } from './support.ts';
 
 const TOKEN = 'the-token-of-members';
 
@@ -15,9 +15,7 @@ const UNHURRIED = { ELECTION_TIMEOUT_MS: 15_000, HEARTBEAT_TIMEOUT_MS: 5000 };
 
 describe('POST /handover', () => {
   it('makes the member that it names the master, and loses nothing', async (t) => {
-    const members = await startCalmMembers(t, { ...UNHURRIED, CLUSTER_TOKEN: TOKEN });
-    const old = await members.whole();
-    const [, target] = members.others(old) as [Member, Member];
+    const [members, old, , target] = await startElected(t, { ...UNHURRIED, CLUSTER_TOKEN: TOKEN });
     const before = await Promise.all(
       Array.from({ length: 20 }, (_, at) => append(old, { message: `m${at}` })),
     );
@@ -52,8 +50,7 @@ describe('POST /handover', () => {
   });
 
   it('is noticed by readers as soon as the stream of the old master ends', async (t) => {
-    const members = await startCalmMembers(t, UNHURRIED);
-    const old = await members.whole();
+    const [members, old] = await startElected(t, UNHURRIED);
     // In silence it would look for another master only after this test.
     const patient = { ELECTION_TIMEOUT_MS: 10 * DEADLINE_MS };
     const reader = await startSecondary(t, { ...patient, NODE_ID: 'r', JOIN: old.url });
@@ -65,9 +62,7 @@ describe('POST /handover', () => {
   });
 
   it('fails when the member that it names hangs; appends wait meanwhile, and are made', async (t) => {
-    const members = await startCalmMembers(t);
-    const master = await members.whole();
-    const [target] = members.others(master) as [Member];
+    const [members, master, target] = await startElected(t);
     target.pause();
     let overAt = Number.POSITIVE_INFINITY;
     const handover = members.handOver(master, target).finally(() => {
@@ -86,15 +81,13 @@ describe('POST /handover', () => {
     target.wake();
     assert.equal(await members.whole(), master);
     assert.equal((await health(master)).epoch, 1);
-    await allShow(members.list, 1);
-    for (const member of members.list) assert.deepEqual(await messages(member), ['meanwhile']);
+    await allHave(members.list, ['meanwhile']);
   });
 });
 
 describe('a master that is told to stop', () => {
   it('hands over first, and ends with 0', async (t) => {
-    const members = await startCalmMembers(t, UNHURRIED);
-    const old = await members.whole();
+    const [members, old] = await startElected(t, UNHURRIED);
     await appended(old, { message: 'one' });
     assert.equal(await old.stop(), 0);
     const [over] = old.process.events('handover-over');
@@ -106,9 +99,7 @@ describe('a master that is told to stop', () => {
   });
 
   it('first answers who has asked it to hand over', async (t) => {
-    const members = await startCalmMembers(t);
-    const old = await members.whole();
-    const [target] = members.others(old) as [Member];
+    const [members, old, target] = await startElected(t);
     target.pause();
     const handover = members.handOver(old, target);
     await waitFor('the handover to begin', () => old.process.events('handing-over')[0]);
@@ -119,8 +110,7 @@ describe('a master that is told to stop', () => {
   });
 
   it('ends with 0 though nobody can take over', async (t) => {
-    const members = await startCalmMembers(t);
-    const old = await members.whole();
+    const [members, old] = await startElected(t);
     await Promise.all(members.others(old).map((other) => other.kill()));
     assert.equal(await old.stop(), 0);
   });

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { READ_WAIT_MS } from '../../src/lib/http/limits.ts';
 import { append, appended, request } from '../support/client.ts';
 import type { Member } from '../support/members.ts';
-import { startCalmMembers } from './elections-support.ts';
+import { startCalmMembers, startElected } from './elections-support.ts';
 
 function read({ url }: Member, headers: Record<string, string> = {}) {
   return request(`${url}/messages?readConcern=linearizable`, { headers });
@@ -25,14 +25,15 @@ describe('a linearizable read', () => {
       await members.handOver(master);
       master = await members.master();
     }
-    const { headers } = await read(master, { prefer: 'wait=3' });
-    assert.equal(headers.get('preference-applied'), 'wait=3');
+    for (const member of members.list) {
+      const { headers } = await read(member, { prefer: 'wait=3' });
+      assert.equal(headers.get('preference-applied'), 'wait=3');
+    }
   });
 
   it('gives up in time while the master hangs; the next master confirms it', async (t) => {
     // Time enough to ask while it is still taken for the master.
-    const members = await startCalmMembers(t, { ELECTION_TIMEOUT_MS: 6000 });
-    const master = await members.whole();
+    const [members, master] = await startElected(t, { ELECTION_TIMEOUT_MS: 6000 });
     await appended(master, { message: 'one', w: 3 });
     master.pause();
     const beganAt = performance.now();
@@ -57,8 +58,7 @@ describe('a linearizable read', () => {
   });
 
   it('is not answered by a master whom nobody answers', async (t) => {
-    const members = await startCalmMembers(t, { ELECTION_TIMEOUT_MS: 6000 });
-    const master = await members.whole();
+    const [members, master] = await startElected(t, { ELECTION_TIMEOUT_MS: 6000 });
     await appended(master, { message: 'one', w: 3 });
     for (const other of members.others(master)) other.pause();
     const { status, body } = await read(master, { prefer: 'wait=1' });

@@ -5,7 +5,8 @@ import { append, appended, health, messages, request } from '../support/client.t
 import { allShow } from '../support/disk-cluster.ts';
 import type { Member } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
-import { startCalmMembers } from './elections-support.ts';
+import { startCalmMembers, startElected } from './elections-support.ts';
+import { allHave } from './support.ts';
 
 /** Waits for no master. */
 const AT_ONCE = { prefer: 'wait=0' };
@@ -54,8 +55,7 @@ describe('the first start of members', () => {
 
 describe('a master that is killed', () => {
   it('is replaced, and follows when it comes back', async (t) => {
-    const members = await startCalmMembers(t);
-    const old = await members.whole();
+    const [members, old] = await startElected(t);
     const first = await append(old, { message: 'one' });
     assert.deepEqual([first.status, first.body.w, first.body.epoch], [201, 2, 1]);
 
@@ -74,14 +74,11 @@ describe('a master that is killed', () => {
     assert.equal(await members.whole(), next, 'who comes back disturbs nobody');
     const { role, epoch } = await health(old);
     assert.deepEqual([role, epoch], ['secondary', second.body.epoch]);
-    await allShow(members.list, 2);
-    for (const member of members.list) assert.deepEqual(await messages(member), ['one', 'two']);
+    await allHave(members.list, ['one', 'two']);
   });
 
   it('leaves a member alone that knows of no master, and takes no appends', async (t) => {
-    const members = await startCalmMembers(t);
-    const old = await members.whole();
-    const [other, alone] = members.others(old) as [Member, Member];
+    const [members, old, other, alone] = await startElected(t);
     await appended(old, { message: 'one' });
     await allShow([alone], 1);
     await Promise.all([old.kill(), other.kill()]);

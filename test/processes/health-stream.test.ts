@@ -58,13 +58,27 @@ describe('/secondaries/{id}/faults on the master', () => {
     const { master, secondaries } = await startCluster(t, { master: { FAULT_INJECTION: true } });
     const url = `${master.url}/secondaries/s2/faults`;
     assert.deepEqual((await request(url)).body, NONE);
-    const set = await put(url, { delayMs: 70, errorRate: 0.25 });
-    assert.deepEqual([set.status, set.body], [200, { ...NONE, delayMs: 70, errorRate: 0.25 }]);
-    const direct = (node: RunningNode) => request(`${node.url}/faults`);
-    assert.deepEqual((await direct(secondaries[1] as RunningNode)).body, set.body);
-    assert.deepEqual((await direct(secondaries[0] as RunningNode)).body, NONE);
-    assert.equal((await put(url, { delayMs: '1' })).status, 400);
-    assert.equal((await put(url, { speed: 1 })).status, 400);
+    const direct = async (node?: RunningNode) => (await request(`${node?.url}/faults`)).body;
+    const set = { ...NONE, delayMs: 70, errorRate: 0.25 };
+    // `reorder` is named only while it is on, for older nodes do not know it.
+    const steps = [
+      [{}, NONE],
+      [{ reorder: true }, { ...NONE, reorder: true }],
+      [
+        { delayMs: 70, errorRate: 0.25 },
+        { ...set, reorder: true },
+      ],
+      [{ reorder: false }, set],
+    ] as const;
+    for (const [changes, faults] of steps) {
+      const { status, body } = await put(url, changes);
+      assert.deepEqual([status, body, await direct(secondaries[1])], [200, faults, faults]);
+    }
+    assert.deepEqual(await direct(secondaries[0]), NONE);
+    for (const bad of [{ delayMs: '1' }, { speed: 1 }, { reorder: 1 }]) {
+      assert.equal((await put(url, bad)).status, 400);
+      assert.equal((await put(`${secondaries[0]?.url}/faults`, bad)).status, 400);
+    }
     const wrong = await request(`${master.url}/secondaries/s3/faults`);
     assert.deepEqual([wrong.status, wrong.body.type], [404, '/problems/not-found']);
     assert.match(wrong.body.detail, /s1, s2/);

@@ -5,9 +5,8 @@ import { describe, it } from 'node:test';
 import { METRIC_NAMES } from '../../src/lib/runtime/metrics/metrics.ts';
 import { append, appended, frameOf, put, replicate, request } from '../support/client.ts';
 import { type RunningNode, startCluster, startSecondary } from '../support/local.ts';
-import type { Member } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
-import { startCalmMembers } from './elections-support.ts';
+import { startElected } from './elections-support.ts';
 
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 const skip = hasPromtool ? false : 'promtool is not installed';
@@ -112,9 +111,7 @@ describe('GET /metrics', () => {
   });
 
   it('tells of a member what it is, whom it follows, and how often it was elected', async (t) => {
-    const members = await startCalmMembers(t);
-    const old = await members.whole();
-    const [target, other] = members.others(old) as [Member, Member];
+    const [members, old, target, other] = await startElected(t);
     const all = [...METRIC_NAMES.all, ...METRIC_NAMES.ofMembers].sort();
     assert.deepEqual(await namesAt(...members.list), all);
     assert.equal(await seriesOf(old, 'replicated_log_role{role="master"}'), 1);

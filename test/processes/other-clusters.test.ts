@@ -10,6 +10,7 @@ import { ELECTION, Member, type Members, startMembers } from '../support/members
 import { freePorts } from '../support/port.ts';
 import { urlAt } from '../support/transport.ts';
 import { waitFor } from '../support/wait.ts';
+import { newDirectory } from './support.ts';
 
 /** Three members at free ports, not started; `MEMBERS` names `strange` for the last one, if it is given. */
 async function newMembers(t: TestContext, ids: readonly string[], strange: string | null = null) {
@@ -75,8 +76,7 @@ describe('a test cluster on copies of a disk', () => {
     const members = await startMembers(t);
     const master = await members.whole();
     const [source, removed] = members.others(master) as [Member, Member];
-    const directory = mkdtempSync(join(tmpdir(), 'member-d-'));
-    t.after(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = newDirectory(t);
     const disk = { ...ELECTION, DATA_DIR: directory, NODE_ID: 'd', JOIN: master.url };
     const d = await startSecondary(t, disk);
     for (const [method, id] of [

@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { describe, it } from 'node:test';
 import {
   append,
@@ -26,6 +24,7 @@ import {
 import { between } from '../support/log-times.ts';
 import { freePort } from '../support/port.ts';
 import { waitFor } from '../support/wait.ts';
+import { newDirectory, untilHealth } from './support.ts';
 
 describe('the next master', () => {
   it('has every message, on another port, under the next epoch; keys still append once', async (t) => {
@@ -131,8 +130,8 @@ describe('an old master that is still alive', () => {
     assert.equal((await append(old, { message: 'a' })).status, 201);
     await setFaults(s2, { errorRate: 1 });
     const waiting = append(old, { message: 'b', w: 3 });
-    await waitFor('it to wait', async () => (await health(old)).waiting === 1);
-    await waitFor('s1 to have it', async () => (await health(s1)).length === 2);
+    await untilHealth(old, { waiting: 1 });
+    await untilHealth(s1, { length: 2 });
     const { epoch } = await health(old);
 
     const next = await startRecovered(t, [s1.port, s2.port], FAST);
@@ -211,8 +210,7 @@ describe('a master that starts with no memory waits for those who remember', () 
   });
 
   it('and with a disk need not wait: what it has itself counts', async (t) => {
-    const directory = mkdtempSync(`${tmpdir()}/master-`);
-    t.after(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = newDirectory(t);
     const disk = { DATA_DIR: directory };
     const { master: old, secondaries } = await startCluster(t, { master: disk });
     const [s1, s2] = secondaries as [RunningNode, RunningNode];

@@ -1,11 +1,21 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
 import { acks, frameOf, health, messages, replicate, request } from '../support/client.ts';
 import * as processes from '../support/cluster.ts';
 import { startSecondary } from '../support/local.ts';
 import { stoppedAtOnce } from '../support/log-times.ts';
-import { openRaw, RawConnection } from '../support/raw.ts';
+import { openRaw } from '../support/raw.ts';
 import { waitFor } from '../support/wait.ts';
+
+/** Begins a stream with these pieces, and waits for the ack of the first message. */
+async function openStream(t: TestContext, node: { readonly port: number }, ...pieces: string[]) {
+  const head = 'POST /replicate HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-ndjson\r\n';
+  const all = [`${JSON.stringify(frameOf(1, 'a'))}\n`, ...pieces];
+  const chunks = all.map((text) => `${text.length.toString(16)}\r\n${text}\r\n`).join('');
+  const connection = openRaw(t, node).send(`${head}Transfer-Encoding: chunked\r\n\r\n${chunks}`);
+  await connection.until('"length":1');
+  return connection;
+}
 
 describe('POST /replicate on a secondary', () => {
   it('speaks the protocol to a single curl with one line', async (t) => {
@@ -102,13 +112,7 @@ describe('POST /replicate on a secondary', () => {
 
   it('forgets the torn last line of a stream that broke', async (t) => {
     const node = await startSecondary(t);
-    const connection = new RawConnection(node.port);
-    const head = 'POST /replicate HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-ndjson\r\n';
-    const line = JSON.stringify(frameOf(1, 'a'));
-    const torn = JSON.stringify(frameOf(2, 'b'));
-    const chunk = (text: string) => `${text.length.toString(16)}\r\n${text}\r\n`;
-    connection.send(`${head}Transfer-Encoding: chunked\r\n\r\n${chunk(`${line}\n`)}${chunk(torn)}`);
-    await connection.until('"length":1');
+    const connection = await openStream(t, node, JSON.stringify(frameOf(2, 'b')));
     connection.destroy();
     await waitFor('it to settle', async () => (await health(node)).length === 1);
     await replicate(node, [frameOf(2, 'c')]);
@@ -117,13 +121,7 @@ describe('POST /replicate on a secondary', () => {
 
   it('ends its streams at once when it stops', async (t) => {
     const node = await processes.startSecondary(t);
-    const connection = openRaw(t, node);
-    const line = `${JSON.stringify(frameOf(1, 'a'))}\n`;
-    const head = 'POST /replicate HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-ndjson\r\n';
-    connection.send(
-      `${head}Transfer-Encoding: chunked\r\n\r\n${line.length.toString(16)}\r\n${line}\r\n`,
-    );
-    await connection.until('"length":1');
+    const connection = await openStream(t, node);
     assert.equal(await node.stop(), 0);
     await connection.closed();
     assert(stoppedAtOnce(node), 'it does not wait for the master to go');

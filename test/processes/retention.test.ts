@@ -7,6 +7,7 @@ import { DiskCluster, kill } from '../support/disk-cluster.ts';
 import { follow } from '../support/events.ts';
 import { type RunningNode, startCluster } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
+import { untilHealth } from './support.ts';
 
 const TEN = Array.from({ length: 10 }, (_, i) => `m${i + 1}`);
 
@@ -17,9 +18,7 @@ function trim(node: { readonly url: string }, before: number) {
 /** Waits until the log of each of these nodes begins there. */
 async function allBeginAt(nodes: readonly { readonly url: string }[], start: number) {
   for (const node of nodes) {
-    await waitFor(`${node.url} to begin at ${start}`, async () => {
-      return (await health(node)).start === start;
-    });
+    await untilHealth(node, { start });
   }
 }
 
@@ -100,7 +99,7 @@ describe('RETAIN_MESSAGES', () => {
     const master = await cluster.master({ RETAIN_MESSAGES: 5 });
     await appended(master, { message: 'c', w: 2 });
     const held = together(master, 'all');
-    await waitFor('them to wait', async () => (await health(master)).waiting === 1);
+    await untilHealth(master, { waiting: 1 });
     for (let i = 0; i < 3; i += 1) await appended(master, { messages: TEN, w: 2 });
     const [line, ...others] = (await (await held).text()).trimEnd().split('\n');
     const { at, count, status, body } = JSON.parse(line as string);
@@ -121,7 +120,7 @@ describe('RETAIN_MESSAGES', () => {
       return (await health(master)).secondaries[1].status === 'Unhealthy';
     });
     const held = append(master, { message: 'for all', w: 'all' });
-    await waitFor('it to wait', async () => (await health(master)).waiting === 1);
+    await untilHealth(master, { waiting: 1 });
     for (let i = 0; i < 3; i += 1) await appended(master, { messages: TEN, w: 2 });
     const { status, body } = await held;
     assert.deepEqual(
@@ -133,7 +132,7 @@ describe('RETAIN_MESSAGES', () => {
     const again = await cluster.secondary('s2');
     await allBeginAt([again], 38);
     const kept = [...TEN.slice(6), 'keyed'];
-    await waitFor('s2 to catch up', async () => (await health(again)).length === 42);
+    await untilHealth(again, { length: 42 });
     assert.deepEqual(await messages(again), kept);
     const [restarted] = again.events('log-restarted');
     assert.deepEqual([restarted?.level, restarted?.start], ['warn', 38]);

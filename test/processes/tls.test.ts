@@ -60,10 +60,8 @@ describe('a node with TLS_CERT_FILE', () => {
 
   it('is called by its name or address, and the certificate must be for it', async (t) => {
     const [authority, stranger] = [new Authority(t), new Authority(t)];
-    const start = async (id: string, environment = {}) => {
-      const node = await startSecondary(t, { NODE_ID: id, ...environment });
-      return node.port;
-    };
+    const start = async (id: string, environment = {}) =>
+      (await startSecondary(t, { NODE_ID: id, ...environment })).port;
     const byName = speaking(authority.issue('by-name', 'DNS:localhost'));
     const past = speaking(authority.issue('past', 'IP:127.0.0.1', 0));
     const unknown = speaking(stranger.issue());

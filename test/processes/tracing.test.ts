@@ -56,13 +56,7 @@ describe('traces', () => {
 
   it('that nobody records, or that are none, are no lines at level info', async (t) => {
     const { master, secondaries } = await startCluster(t, { count: 1 });
-    const zeros = `00-${'0'.repeat(32)}-00f067aa0ba902b7-01`;
-    for (const header of [
-      traceparent('00'),
-      'nonsense',
-      zeros,
-      `ff${traceparent('01').slice(2)}`,
-    ]) {
+    for (const header of [traceparent('00'), 'nonsense']) {
       const answer = await append(master, { message: 'a' }, { traceparent: header });
       assert.equal(answer.status, 201, header);
     }

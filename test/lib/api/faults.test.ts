@@ -1,10 +1,10 @@
-/** `/faults` of a secondary, and the same through its master. */
+/** To which nodes `/secondaries/{id}/faults` passes a request on. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { faultRoutes, secondaryFaultRoutes } from '../../../src/lib/api/faults.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
 import { Secondary } from '../../../src/lib/core/secondary.ts';
-import { put, request } from '../../support/client.ts';
+import { request } from '../../support/client.ts';
 import { serve } from './serve.ts';
 
 const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
@@ -23,28 +23,6 @@ function masterOf(secondaries: readonly Address[], readers: readonly Address[] =
 const portOf = (core: object) => ({ core, now: () => 0 }) as { core: object } as NodePort;
 
 describe('the faults of a secondary', () => {
-  it('name `reorder` only while it is on, for older nodes do not know it', async (t) => {
-    const secondary = new Secondary({ nodeId: 's1', bootId: 'B', faults: NO_FAULTS }, () => {});
-    const port = { core: { secondary }, tick: () => {} } as unknown as NodePort;
-    const url = await serve(t, faultRoutes(port));
-    const master = await serve(
-      t,
-      secondaryFaultRoutes(portOf(masterOf([{ id: 's1', url }])), null),
-    );
-    for (const faults of [`${url}/faults`, `${master}/secondaries/s1/faults`]) {
-      const change = async (changes: object) => {
-        const { status, body } = await put(faults, changes);
-        assert.deepEqual([status, await (await fetch(faults)).json()], [200, body]);
-        return body;
-      };
-      assert.deepEqual(await change({}), NO_FAULTS);
-      assert.deepEqual(await change({ reorder: true }), { ...NO_FAULTS, reorder: true });
-      assert.deepEqual(await change({ delayMs: 5 }), { ...NO_FAULTS, delayMs: 5, reorder: true });
-      assert.deepEqual(await change({ reorder: false, delayMs: 0 }), NO_FAULTS);
-      assert.equal((await put(faults, { reorder: 1 })).status, 400);
-    }
-  });
-
   it('are reached through any node that knows it, as members and readers come and go', async (t) => {
     const secondary = new Secondary({ nodeId: 's1', bootId: 'B', faults: NO_FAULTS }, () => {});
     const url = await serve(t, faultRoutes({ core: { secondary } } as unknown as NodePort));

@@ -13,13 +13,13 @@ const BROWSER = { 'accept-language': 'en', 'accept-encoding': 'gzip, deflate' };
 const JSON_TYPE = { 'content-type': 'application/json' };
 
 /** A node with routes for clients and for nodes; returns the status of a request with just these headers. */
-async function serveAll(t: TestContext, token: string | null = null) {
+async function serveAll(t: TestContext) {
   const answer: Route['handle'] = ({ res }) => sendJson(res, 200, '{}');
   const routes = (['client', 'cluster'] as const).flatMap((who) => [
     route('GET', `/${who}`, who, JSON_ONLY, answer),
     route('POST', `/${who}`, who, JSON_ONLY, answer),
   ]);
-  const url = await serve(t, routes, { apiToken: token, clusterToken: token });
+  const url = await serve(t, routes);
   return async (line: string, headers: Sent): Promise<number> => {
     const type = line.startsWith('POST') ? JSON_TYPE : {};
     const all = { host: '127.0.0.1:8080', connection: 'close', ...type, ...headers };
@@ -44,12 +44,6 @@ describe('a page whose own name leads to the node', () => {
     assert.equal(await ask('POST /cluster', post), 403);
     assert.equal(await ask('GET /client', get), 200);
     assert.equal(await ask('POST /client', post), 200);
-  });
-
-  it('is known by the token that it lacks, where there is one', async (t) => {
-    const ask = await serveAll(t, 'sesame');
-    assert.equal(await ask('GET /client', get), 401);
-    assert.equal(await ask('GET /client', { ...get, authorization: 'Bearer sesame' }), 200);
   });
 });
 

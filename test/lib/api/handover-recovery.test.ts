@@ -46,11 +46,6 @@ describe('POST /handover', () => {
     });
   }
 
-  it('to the master itself changes nothing', async (t) => {
-    const { status, body, asked } = await post(t, '/handover', '{"to":"a"}');
-    assert.deepEqual([status, body, asked], [200, { master: 'a', epoch: 4 }, []]);
-  });
-
   it('refuses another media type, a body that is too large, and a query', async (t) => {
     const text = { 'content-type': 'text/plain' };
     assert.equal((await post(t, '/handover', '{}', text)).status, 415);
@@ -70,7 +65,13 @@ describe('POST /handover', () => {
 
 const BAD = {
   '/handover': ['"to":"c"', '"to":null', '"to":1', '"to":["b"]', '"too":"b"', '"to'],
-  '/recovery': ['', '"acceptLoss":false', '"acceptLoss":1', '"acceptLoss":true,"to":"b"'],
+  '/recovery': [
+    '',
+    '"acceptLoss":false',
+    '"acceptLoss":1',
+    '"acceptLoss":"true"',
+    '"acceptLoss":true,"to":"b"',
+  ],
 };
 for (const [path, fields] of Object.entries(BAD)) {
   it(`POST ${path} refuses what it does not know`, async (t) => {

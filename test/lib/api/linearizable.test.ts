@@ -1,7 +1,6 @@
 /** Reads with `readConcern=linearizable`, and `GET /read-index`: when they are answered, and how they are refused. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { MasterLength } from '../../../src/lib/api/linearizable.ts';
 import type { ReadEnd } from '../../../src/lib/core/concerns/read-barrier.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
@@ -9,9 +8,7 @@ import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { Refusal } from '../../../src/lib/core/refusal.ts';
 import { type Ask, serveRoutes } from './served-routes.ts';
 
-type Role = 'master' | 'secondary';
-
-/** A node of the messages A to E, of which A to C are committed at first. */
+/** A master of the messages A to E, of which A to C are committed at first. */
 class FakePort {
   readonly core;
   /** Deadlines of the reads that were to be confirmed. */
@@ -21,15 +18,13 @@ class FakePort {
   committing: readonly [count: number, end: ReadEnd] = [1, 'holds'];
   #now = 100;
 
-  constructor(role: Role) {
+  constructor() {
     const log = new Log();
     log.append(packMessages(['A', 'B', 'C', 'D', 'E']), { epoch: 1, writer: 'w' });
-    const notMaster = (): Refusal => ({ kind: 'refused', problem: 'no-master', reason: null });
     const facts = { logId: 'L', logEpoch: 1, epoch: 1, length: 5, committed: 3 };
     const confirmRead: unknown = this.confirmRead.bind(this);
-    const master = { confirmRead, cancelRead: () => {}, holders: () => ({}) };
-    const activeMaster = role === 'master' ? master : null;
-    this.core = { ...facts, log, role, notMaster, activeMaster };
+    const activeMaster = { confirmRead, cancelRead: () => {}, holders: () => ({}) };
+    this.core = { ...facts, log, role: 'master', activeMaster };
   }
 
   now(): number {
@@ -56,13 +51,9 @@ class FakePort {
   after(): void {}
 }
 
-async function serve(
-  t: TestContext,
-  role: Role,
-  masterLength: MasterLength | null = () => assert.fail('it asks nobody'),
-): Promise<{ readonly port: FakePort; readonly ask: Ask }> {
-  const port = new FakePort(role);
-  return { port, ask: await serveRoutes(t, port, masterLength) };
+async function serve(t: TestContext) {
+  const port = new FakePort();
+  return { port, ask: await serveRoutes(t, port, () => assert.fail('it asks nobody')) };
 }
 
 const LIST = '/messages?readConcern=linearizable';
@@ -73,7 +64,7 @@ const problemOf = async (answer: ReturnType<Ask>) => {
 
 describe('readConcern=linearizable on the master', () => {
   it('shows all that was there when the request came, once it is committed', async (t) => {
-    const { port, ask } = await serve(t, 'master');
+    const { port, ask } = await serve(t);
     const { status, body, headers } = await ask(LIST);
     assert.deepEqual([status, body], [200, ['A', 'B', 'C', 'D', 'E']]);
     assert.equal(headers.get('log-committed'), '5');
@@ -92,7 +83,7 @@ describe('readConcern=linearizable on the master', () => {
   ];
   for (const [end, status, problem] of refusals) {
     it(`is refused with ${problem} after ${JSON.stringify(end)}`, async (t) => {
-      const { port, ask } = await serve(t, 'master');
+      const { port, ask } = await serve(t);
       port.confirmation = end;
       for (const path of [LIST, '/messages/1?readConcern=linearizable', '/read-index']) {
         assert.deepEqual(await problemOf(ask(path)), [status, problem], path);
@@ -101,7 +92,7 @@ describe('readConcern=linearizable on the master', () => {
   }
 
   it('is refused where what was there is not committed in time, or the node stops', async (t) => {
-    const { port, ask } = await serve(t, 'master');
+    const { port, ask } = await serve(t);
     port.committing = [1, 'time-is-up'];
     const { status, body } = await ask(LIST);
     assert.deepEqual([status, body.type], [503, '/problems/not-linearizable']);
@@ -111,24 +102,9 @@ describe('readConcern=linearizable on the master', () => {
   });
 });
 
-describe('readConcern=linearizable on another member', () => {
-  it('shows what the master has confirmed, once it is committed here', async (t) => {
-    const asked: number[] = [];
-    const { port, ask } = await serve(t, 'secondary', (timeoutMs) => {
-      asked.push(timeoutMs);
-      return Promise.resolve(4);
-    });
-    const { body, headers } = await ask(LIST, { headers: { prefer: 'wait=2' } });
-    assert.deepEqual(body, ['A', 'B', 'C', 'D']);
-    assert.equal(headers.get('preference-applied'), 'wait=2');
-    assert.equal((await ask('/messages/4?readConcern=linearizable')).body.message, 'D');
-    assert.deepEqual([asked, port.asked], [[2000, 5000], []]);
-  });
-});
-
 describe('GET /read-index', () => {
   it('tells the length when the request came, and the epoch', async (t) => {
-    const { port, ask } = await serve(t, 'master');
+    const { port, ask } = await serve(t);
     assert.deepEqual((await ask('/read-index')).body, { length: 5, epoch: 1 });
     assert.equal((await ask('/read-index?waitMs=70')).status, 200);
     assert.deepEqual(port.asked, [5000, 70]);

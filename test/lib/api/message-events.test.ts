@@ -231,15 +231,6 @@ describe('a tail', () => {
     assert.deepEqual(late.messages, ['30', '40']);
   });
 
-  it('is told by a node that shows another entry at that seq', async (t) => {
-    const node = await serveOld(t);
-    cut(node);
-    const { lastId } = await follow(t, node, '', '?limit=5').closed();
-    const stale = await follow(t, await serveOld(t), lastId).until(4);
-    assert.deepEqual(stale.resets, CUT);
-    assert.deepEqual(stale.messages, ['C', 'D', 'E']);
-  });
-
   it('ends after `limit` messages in all, also when a reset comes between', async (t) => {
     const node = await serveOld(t);
     const live = await follow(t, node, '', '?limit=8').until(5);

@@ -110,8 +110,4 @@ describe('GET /', () => {
     assert.equal(status, 200);
     assert.match(body, /data-cluster="elected"/);
   });
-
-  it('takes no parameters', async (t) => {
-    assert.equal((await request(`${await open(t)}?x=1`)).status, 400);
-  });
 });

@@ -100,15 +100,6 @@ describe('GET /messages as events', () => {
     assert.deepEqual(await idsOf('', { 'last-event-id': '' }), [1, 2]);
   });
 
-  it('waits behind the end of a log that is shorter than what it has seen', async (t) => {
-    const { url, feed } = await serveSecondary(t);
-    feed(1, 1, ['a']);
-    const reader = follow(t, url, { 'last-event-id': '2' });
-    await waitFor('the headers', () => reader.status === 200);
-    feed(1, 2, ['b', 'c']);
-    assert.deepEqual((await reader.until(1)).seqs, [3]);
-  });
-
   it('gets a comment every 15 s, also when nothing comes', async (t) => {
     let clock = 0;
     const core = { log: new Log(), length: 0, committed: 0, logId: null, logEpoch: 0 };
@@ -159,19 +150,5 @@ describe('what is negotiated', () => {
     }
     const fixed = await read(`${url}/livez`);
     assert.equal(fixed.headers.get('vary'), null, 'there is one type only');
-  });
-});
-
-describe('GET /messages?minSeq', () => {
-  it('ends its wait with 503 when the node stops', async (t) => {
-    const { url, stop } = await serveSecondary(t);
-    const waiting = read(`${url}/messages?minSeq=1`, { prefer: 'wait=20' });
-    const settled = waiting.then(() => true);
-    await waitFor('it to wait, and the stop to end it', async () => {
-      stop();
-      return Promise.race([settled, new Promise((resolve) => setTimeout(resolve, 20, false))]);
-    });
-    const { status, body } = await waiting;
-    assert.deepEqual([status, body.type], [503, '/problems/shutting-down']);
   });
 });

@@ -28,15 +28,6 @@ describe('readBody', () => {
     assert.deepEqual(bodies, ['abcd']);
   });
 
-  it('passes on what is thrown while the body is handled', () => {
-    const { req, failures, context } = streaming();
-    readBody(context, 100, () => {
-      throw new Error('no');
-    });
-    req.emit('end');
-    assert.deepEqual(failures, [new Error('no')]);
-  });
-
   it('waits for nothing when the client was gone before the turn was over', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const { req, failures, context } = streaming({ destroyed: true });

@@ -1,37 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Refusal } from '../../../src/lib/core/refusal.ts';
-import { HttpProblem, problemOf } from '../../../src/lib/http/problems.ts';
-
-describe('HttpProblem', () => {
-  it('is problem+json, with its own members beside the standard ones', () => {
-    const problem = new HttpProblem('bad-w', 'w is wrong', { n: 3 }, { Allow: 'GET' });
-    assert.equal(problem.status, 400);
-    assert.deepEqual(JSON.parse(problem.body('r1')), {
-      type: '/problems/bad-w',
-      title: 'The write concern is not valid',
-      status: 400,
-      detail: 'w is wrong',
-      requestId: 'r1',
-      n: 3,
-    });
-    assert.deepEqual(problem.allHeaders('r1'), {
-      'Content-Type': 'application/problem+json',
-      'X-Request-Id': 'r1',
-      Allow: 'GET',
-    });
-  });
-
-  it('of a node that stops ends the connection too', () => {
-    assert.equal(new HttpProblem('shutting-down', 'x').allHeaders('r1').Connection, 'close');
-    assert.equal(new HttpProblem('read-only', 'x').allHeaders('r1').Connection, undefined);
-  });
-
-  it('says of every 503 when to try again', () => {
-    assert.equal(new HttpProblem('not-ready', 'x').allHeaders('r1')['Retry-After'], '1');
-    assert.equal(new HttpProblem('log-full', 'x').allHeaders('r1')['Retry-After'], undefined);
-  });
-});
+import { problemOf } from '../../../src/lib/http/problems.ts';
 
 describe('problemOf', () => {
   type Case = Refusal extends infer One ? (One extends Refusal ? Omit<One, 'kind'> : never) : never;

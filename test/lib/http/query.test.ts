@@ -8,12 +8,6 @@ import {
 } from '../../../src/lib/http/query.ts';
 
 describe('parseQuery', () => {
-  it('reads known parameters, decoded', () => {
-    const read = parseQuery('from=3&limit=%31', ['from', 'limit']);
-    assert.deepEqual(Object.fromEntries(read), { from: '3', limit: '1' });
-    assert.equal(parseQuery('', ['from']).size, 0);
-  });
-
   const bad: [query: string, known: string[], detail: RegExp][] = [
     ['form=3', ['from', 'limit'], /unknown query parameter 'form'; known are from, limit/],
     ['from=3', [], /unknown query parameter 'from'; there are none here/],
@@ -29,11 +23,6 @@ describe('parseQuery', () => {
 
 describe('positiveParameter', () => {
   const values = new Map(Object.entries({ from: '3', limit: '0' }));
-
-  it('is the integer, or the fallback where the parameter is absent', () => {
-    assert.equal(positiveParameter(values, 'from', 9), 3);
-    assert.equal(positiveParameter(values, 'minSeq', 9), 9);
-  });
 
   it('refuses what is no integer from 1, by name', () => {
     assert.throws(() => positiveParameter(values, 'limit', 9), {

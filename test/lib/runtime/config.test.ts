@@ -185,11 +185,10 @@ describe('the configuration of a master', () => {
     });
   }
 
-  it('reports all problems at once', () => {
-    const environment = { PORT: 'x', HOST: 'a/b', SUSPECTED_AFTER_MISSES: '4' };
-    const problems = problemsOf(readMasterConfig, environment);
-    assert.equal(problems.length, 3);
-    assert.match(problems.join(), /UNHEALTHY_AFTER_MISSES must be at least SUSPECTED_AFTER_MISSES/);
+  it('refuses to call a secondary Unhealthy before it is Suspected', () => {
+    assert.deepEqual(problemsOf(readMasterConfig, { SUSPECTED_AFTER_MISSES: '4' }), [
+      'UNHEALTHY_AFTER_MISSES must be at least SUSPECTED_AFTER_MISSES, which is 4; got "3"',
+    ]);
   });
 
   it('never repeats a token in a problem', () => {

@@ -1,10 +1,9 @@
-/** Every event that the sources log can be written in both formats, whatever its fields hold. */
+/** Every event that the sources log has a well-formed name and fields, and is there if the documentation explains it. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { type LogFormat, Logger } from '../../../src/lib/runtime/logger.ts';
 
 const SOURCES = fileURLToPath(new URL('../../../src/lib/', import.meta.url));
 /** The rooms of a node; the page and the client have events of another kind. */
@@ -29,10 +28,6 @@ function eventsInSources(): Map<string, string[]> {
   return events;
 }
 
-/** What a field may hold when something is missing. */
-const MISSING = [undefined, null, '', [], [undefined], {}];
-const ODD = ['a b', 'a\nb', 0, Number.NaN, 1n, new Error()];
-
 describe('the events of a node', () => {
   const events = eventsInSources();
 
@@ -51,27 +46,12 @@ describe('the events of a node', () => {
     for (const event of explained) assert(events.has(event), event);
   });
 
-  for (const format of ['json', 'pretty'] satisfies LogFormat[]) {
-    it(`can all be written as ${format}`, () => {
-      const lines: string[] = [];
-      const logger = new Logger('n', 'debug', format, (line, onWritten) => {
-        lines.push(line);
-        onWritten();
-      });
-      for (const [event, names] of events) {
-        assert.match(event, /^[a-z]+(-[a-z]+)*$/);
-        for (const name of names) {
-          assert(!['time', 'level', 'node', 'event'].includes(name), `${event} hides ${name}`);
-        }
-        for (const value of [...MISSING, ...ODD]) {
-          const fields = Object.fromEntries(['any', ...names].map((name) => [name, value]));
-          logger.info(event, fields);
-          const line = lines.pop() ?? '';
-          assert.match(line, /^[^\n]+\n$/);
-          if (format === 'json') assert.equal(JSON.parse(line).event, event);
-          else assert(line.includes(` info  n  ${event}`), line);
-        }
+  it('have names in lower case, and no field that hides one of every line', () => {
+    for (const [event, names] of events) {
+      assert.match(event, /^[a-z]+(-[a-z]+)*$/);
+      for (const name of names) {
+        assert(!['time', 'level', 'node', 'event'].includes(name), `${event} hides ${name}`);
       }
-    });
-  }
+    }
+  });
 });

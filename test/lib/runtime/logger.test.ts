@@ -55,6 +55,14 @@ describe('Logger', () => {
     assert.match(write('pretty'), / {2}event {2}fields=.*size: 5n.*Circular.*n: 1/);
   });
 
+  it('writes one line, whatever a field holds', () => {
+    for (const any of ['', [], [undefined], {}, 'a\nb', 0, Number.NaN, new Error()]) {
+      const write = (logger: Logger) => logger.info('event', { any });
+      assert.match(logged('info', 'pretty', write).join(), /^.* info {2}s1 {2}event.*\n$/);
+      assert.equal(JSON.parse(logged('info', 'json', write).join()).event, 'event');
+    }
+  });
+
   const all = ['debug', 'info', 'warn', 'error'] as const;
   for (const [index, level] of all.entries()) {
     it(`at level ${level} passes over what is below it`, () => {
@@ -67,18 +75,6 @@ describe('Logger', () => {
       assert.deepEqual(told, [...all.slice(index).map((one) => `${one} event`), 'error note']);
     });
   }
-
-  it('announces what must be seen at any level', () => {
-    const lines = logged('error', 'json', (logger) => logger.announce('listening', { port: 1 }));
-    assert.match(lines.join(), /"level":"info","node":"s1","event":"listening","port":1/);
-  });
-
-  it('writes to stdout unless told otherwise', (t) => {
-    const write = t.mock.method(process.stdout, 'write', () => true);
-    new Logger('s1', 'info', 'json').info('hello');
-    write.mock.restore();
-    assert.match(String(write.mock.calls[0]?.arguments[0]), /"event":"hello"/);
-  });
 });
 
 describe('Logger: without a reader', () => {

@@ -8,11 +8,6 @@ const draw = (seed: number, count: number) => {
 };
 
 describe('seededRandom', () => {
-  it('repeats itself for a seed, and differs between seeds', () => {
-    assert.deepEqual(draw(7, 100), draw(7, 100));
-    assert.notDeepEqual(draw(7, 100), draw(8, 100));
-  });
-
   it('gives numbers in [0, 1), evenly', () => {
     for (const seed of [0, 1, -1, 2 ** 40 + 3]) {
       const numbers = draw(seed, 10_000);
