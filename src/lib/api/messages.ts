@@ -66,8 +66,13 @@ async function list(
   const wait = minSeq > 0 || isNewestPage ? readWait(port, context) : null;
   if (wait !== null) {
     const { deadline } = wait;
-    const seq = isNewestPage ? await newestIn(port, context, concern, deadline) : 0;
-    await passBarrier(port, context, Math.max(seq, minSeq), concern, deadline);
+    const seq = Math.max(
+      minSeq,
+      isNewestPage ? await newestIn(port, context, concern, deadline) : 0,
+    );
+    await requireShown(port, context, { seq, concern, deadline }, () =>
+      notCaughtUp(core, seq, concern),
+    );
   }
   if (res.destroyed) return;
   // Where the log begins and ends is as it is when the answer begins.
@@ -239,26 +244,19 @@ async function newestIn(
   throw new HttpProblem('not-caught-up', detail, { length, minSeq: length + 1 });
 }
 
-/**
- * Waits until the node shows `minSeq`, so that a client can read its own writes at any node; 503 `not-caught-up`
- * if that takes too long.
- */
-async function passBarrier(
-  port: NodePort,
-  context: RequestContext,
+/** 503 for a reader that has waited for `minSeq`, as one does to read its own writes at any node. */
+function notCaughtUp(
+  { length, committed }: LogView,
   minSeq: number,
   concern: ReadConcern,
-  deadline: number,
-): Promise<void> {
-  await requireShown(port, context, { seq: minSeq, concern, deadline }, () => {
-    const { length, committed } = port.core;
-    const isLocal = concern === 'local';
-    const what = isLocal
-      ? `shows ${length}`
-      : `knows ${committed} to be committed of its ${length}`;
-    const detail = `this node ${what} messages, not yet seq ${minSeq}; try again, or another node`;
-    const more = isLocal ? {} : { committed };
-    return new HttpProblem('not-caught-up', detail, { length, minSeq, ...more });
+): HttpProblem {
+  const isLocal = concern === 'local';
+  const what = isLocal ? `shows ${length}` : `knows ${committed} to be committed of its ${length}`;
+  const detail = `this node ${what} messages, not yet seq ${minSeq}; try again, or another node`;
+  return new HttpProblem('not-caught-up', detail, {
+    length,
+    minSeq,
+    ...(isLocal ? {} : { committed }),
   });
 }
 

@@ -23,15 +23,11 @@ export function readFilePath(reader: Reader, name: string): string | null {
   return readPath(reader, name, existsSync)?.path ?? null;
 }
 
-interface DataDirectory {
-  /** The directory of the log, by its absolute path; null for a log in memory. */
-  readonly dataDir: string | null;
-  /** What `DATA_DIR` means, if an earlier release has taken it literally and `dataDir` is therefore another directory. */
-  readonly dataDirMeant: string | null;
-}
-
-/** Reads `DATA_DIR`. */
-export function readDataDirectory(reader: Reader): DataDirectory {
+/**
+ * The directory of the log, by its absolute path; null for a log in memory. `dataDirMeant` is what `DATA_DIR` means, if an
+ * earlier release has taken it literally and `dataDir` is therefore another directory.
+ */
+export function readDataDirectory(reader: Reader) {
   const { path = null, meant = null } = readPath(reader, 'DATA_DIR', holdsLog) ?? {};
   const dataDirMeant = meant === path ? null : meant;
   if (dataDirMeant !== null && holdsLog(dataDirMeant)) {
@@ -41,17 +37,8 @@ export function readDataDirectory(reader: Reader): DataDirectory {
   return { dataDir: path, dataDirMeant };
 }
 
-interface NamedPath {
-  readonly path: string;
-  /** The same, unless the literal path is in use; null if it is, and means nothing else. */
-  readonly meant: string | null;
-}
-
-function readPath(
-  reader: Reader,
-  name: string,
-  isInUse: (path: string) => boolean,
-): NamedPath | null {
+/** `meant` differs from `path` if the literal path is in use; it is null if the text can mean nothing else. */
+function readPath(reader: Reader, name: string, isInUse: (path: string) => boolean) {
   const written = reader.written(name);
   if (written === null) return null;
   const literal = resolve(written);

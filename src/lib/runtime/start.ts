@@ -43,8 +43,8 @@ export async function startFrom(
   callDirectly('*');
   try {
     const { config, begin } = describe(kind, env, process.stdout.isTTY);
-    const peers = config.core?.secondaries ?? [];
-    provideThreads(peers.filter(({ url }) => nameIn(url) !== null).length, env);
+    const named = config.core?.secondaries.filter(({ url }) => nameIn(url) !== null) ?? [];
+    provideThreads(named.length, env);
     await startNode(config, begin);
   } catch (error) {
     if (error instanceof ConfigError) exitMisconfigured(...error.problems);

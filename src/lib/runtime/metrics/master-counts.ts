@@ -3,20 +3,13 @@ import type { Accepted } from '../../core/appends.ts';
 import type { WaitEnd } from '../../core/concerns/write-concern.ts';
 import { Histogram } from './histogram.ts';
 
-/** The counters of one secondary. */
-interface StreamCounts {
-  opened: number;
-  failed: number;
-  sentBytes: number;
-}
-
 export class MasterCounts {
   /** At index `w - 1`: the appends that asked for `w` nodes. */
   readonly durations: Histogram[];
   messages = 0;
   duplicates = 0;
   /** By the names of secondaries and readers. */
-  readonly #attempts = new Map<string, StreamCounts>();
+  readonly #attempts = new Map<string, { opened: number; failed: number; sentBytes: number }>();
 
   constructor(secondaries: readonly { readonly id: string }[]) {
     this.durations = Array.from({ length: 1 + secondaries.length }, () => new Histogram());
@@ -35,7 +28,7 @@ export class MasterCounts {
     this.durations[w - 1]?.observe(ms / 1000);
   }
 
-  of(secondary: string): StreamCounts {
+  of(secondary: string) {
     const counts = this.#attempts.get(secondary) ?? { opened: 0, failed: 0, sentBytes: 0 };
     this.#attempts.set(secondary, counts);
     return counts;
