@@ -3,11 +3,10 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { METRIC_NAMES } from '../../src/lib/runtime/metrics/metrics.ts';
-import { append, appended, frameOf, replicate, request } from '../support/client.ts';
+import { append, appended, frameOf, put, replicate, request } from '../support/client.ts';
 import { type RunningNode, startCluster, startSecondary } from '../support/local.ts';
-import type { Member } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
-import { startCalmMembers } from './elections-support.ts';
+import { startElected } from './elections-support.ts';
 
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 const skip = hasPromtool ? false : 'promtool is not installed';
@@ -80,6 +79,18 @@ describe('GET /metrics', () => {
     await waiting;
   });
 
+  it('gives the lag of a secondary as the age of the first message that it lacks', async (t) => {
+    const { master, secondaries } = await startCluster(t, { count: 1 });
+    await put(`${secondaries[0]?.url}/faults`, { delayMs: 60_000 });
+    const lag = () => seriesOf(master, 'replicated_log_secondary_lag_seconds{secondary="s1"}');
+    const before = Date.now();
+    await appended(master, { message: 'a', w: 1 });
+    await waitFor('the lag to grow', async () => (await lag()) > 0.1);
+    await appended(master, { message: 'b', w: 1 });
+    const seconds = await lag();
+    assert(seconds > 0.1 && seconds <= (Date.now() - before) / 1000, `${seconds}`);
+  });
+
   it('counts what a secondary gets', async (t) => {
     const s = await startSecondary(t);
     for (const frame of [frameOf(1, 'a', 'b'), frameOf(2, 'b', 'c'), frameOf(9, 'z')]) {
@@ -100,9 +111,7 @@ describe('GET /metrics', () => {
   });
 
   it('tells of a member what it is, whom it follows, and how often it was elected', async (t) => {
-    const members = await startCalmMembers(t);
-    const old = await members.whole();
-    const [target, other] = members.others(old) as [Member, Member];
+    const [members, old, target, other] = await startElected(t);
     const all = [...METRIC_NAMES.all, ...METRIC_NAMES.ofMembers].sort();
     assert.deepEqual(await namesAt(...members.list), all);
     assert.equal(await seriesOf(old, 'replicated_log_role{role="master"}'), 1);

@@ -60,10 +60,8 @@ describe('a node with TLS_CERT_FILE', () => {
 
   it('is called by its name or address, and the certificate must be for it', async (t) => {
     const [authority, stranger] = [new Authority(t), new Authority(t)];
-    const start = async (id: string, environment = {}) => {
-      const node = await startSecondary(t, { NODE_ID: id, ...environment });
-      return node.port;
-    };
+    const start = async (id: string, environment = {}) =>
+      (await startSecondary(t, { NODE_ID: id, ...environment })).port;
     const byName = speaking(authority.issue('by-name', 'DNS:localhost'));
     const past = speaking(authority.issue('past', 'IP:127.0.0.1', 0));
     const unknown = speaking(stranger.issue());
@@ -167,32 +165,5 @@ describe('a node with TLS_CERT_FILE', () => {
     const good = open(t, node.port, authority);
     good.socket.write(GET);
     await waitFor('an answer', () => good.text.includes('200 OK'));
-  });
-});
-
-describe('a master that sends tokens', () => {
-  it('warns once of those that can be read on the way', async (t) => {
-    const start = async (environment: Record<string, string>) => {
-      const node = await startMaster(t, [], { QUORUM_APPEND: false, ...environment });
-      return node;
-    };
-    const SECONDARIES =
-      'a=http://127.0.0.1:1234,b=http://[::1]:1234,c=http://localhost:1234,d=https://d.invalid:1234,e=http://e.invalid:1234';
-    const tokens = { CLUSTER_TOKEN: 'x'.repeat(16), API_TOKEN: 'sesame' };
-    const warned = await start({ SECONDARIES, ...tokens });
-    const [line, ...others] = warned.events('tokens-in-plain-http');
-    assert.deepEqual(
-      [line?.level, line?.tokens, line?.to],
-      ['warn', ['CLUSTER_TOKEN'], ['e=http://e.invalid:1234']],
-    );
-    assert.deepEqual(others, []);
-    const passesOn = await start({ SECONDARIES, ...tokens, FAULT_INJECTION: 'true' });
-    const [both] = passesOn.events('tokens-in-plain-http');
-    assert.deepEqual(both?.tokens, ['CLUSTER_TOKEN', 'API_TOKEN']);
-    const quiet = [
-      await start({ SECONDARIES }),
-      await start({ ...tokens, SECONDARIES: SECONDARIES.replace(/,e=.*/, '') }),
-    ];
-    for (const node of quiet) assert.deepEqual(node.events('tokens-in-plain-http'), []);
   });
 });

@@ -10,8 +10,8 @@ import type { LogPosition, Reset } from '../core/log/log-position.ts';
 import { TAIL_COMMENT_MS } from '../http/limits.ts';
 import { type HeaderList, type RequestContext, STREAMED } from '../http/request-context.ts';
 import { eventIdAt, ID_DIGESTS, parseEventId } from '../wire/event-id.ts';
-import { eventForm, writeEntries } from './message-writers.ts';
-import type { LogView, ReadPort } from './ports.ts';
+import { writeEntries } from './message-writers.ts';
+import type { LogView, NodePort } from './ports.ts';
 
 /**
  * Where a reader with this `Last-Event-ID` goes on; null without the header. Stand-ins for `EventSource` that cannot set a
@@ -42,7 +42,7 @@ interface TailRequest {
 
 /** Answers with events until `limit` entries were sent, the reader is gone, or the node stops. */
 export async function tail(
-  port: ReadPort,
+  port: NodePort,
   context: RequestContext,
   { start, limit, concern, since, isFleeting }: TailRequest,
   headers: HeaderList,
@@ -53,7 +53,6 @@ export async function tail(
   const begin = typeof start === 'function' ? await lateStart(res, start) : start;
   if (begin === null) return;
   const follower = new Follower(core, () => shownTo(core, concern), begin, ID_DIGESTS, concern);
-  const form = eventForm((seq) => eventIdAt(core, seq));
   if (isFleeting) {
     // Many readers take each empty line for the end of an entry: this id belongs to the first one, if there is any now.
     const { next, last } = follower;
@@ -69,7 +68,7 @@ export async function tail(
     if (next <= shown && from > shown) follower.told(shown);
     else if (from <= shown) {
       const range = { from, to: Math.min(shown, from + left - 1) };
-      const last = await writeEntries(res, core.log, range, form);
+      const last = await writeEntries(res, core.log, range, (seq) => eventIdAt(core, seq));
       follower.told(last);
       left -= last - from + 1;
     } else {
@@ -121,9 +120,9 @@ export function beginEvents({ req, res }: RequestContext, headers: HeaderList = 
   return true;
 }
 
-/** Like `ReadPort.awaitShown`; also resolves when the reader disconnects. */
+/** Like `NodePort.awaitShown`; also resolves when the reader disconnects. */
 export function awaitShown(
-  port: ReadPort,
+  port: NodePort,
   res: ServerResponse,
   seq: number,
   deadline: number,

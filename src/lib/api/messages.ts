@@ -5,8 +5,7 @@
 
 import { type ReadConcern, shownTo } from '../core/concerns/read-concern.ts';
 import { startAt } from '../core/log/epochs.ts';
-import type { Log } from '../core/log/log.ts';
-import { matchesEtag, parsePrefer, requireConditions } from '../http/headers.ts';
+import { matchesEtag, requireConditions } from '../http/headers.ts';
 import { READ_WAIT_MS } from '../http/limits.ts';
 import { HttpProblem, problemOf } from '../http/problems.ts';
 import {
@@ -20,16 +19,9 @@ import { type HeaderList, type RequestContext, sendJson } from '../http/request-
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
 import { confirm, type MasterLength, readWait } from './linearizable.ts';
 import { awaitShown, resumeAfter, tail } from './message-events.ts';
-import {
-  LINE,
-  listBytes,
-  type Range,
-  timeText,
-  writeEntries,
-  writeList,
-} from './message-writers.ts';
+import { listBytes, type Range, writeEntries, writeList } from './message-writers.ts';
 import { newestSeq } from './newest.ts';
-import type { LogView, NodePort, ReadPort } from './ports.ts';
+import { type LogView, type NodePort, requireMaster } from './ports.ts';
 
 const [JSON_LIST, NDJSON, EVENTS] = [
   'application/json',
@@ -38,18 +30,13 @@ const [JSON_LIST, NDJSON, EVENTS] = [
 ] as const;
 
 /** `GET /messages`: the shown log or a page of it, streamed; events go on with new entries. */
-export function listRoute(
-  port: NodePort,
-  masterLength: MasterLength | null = null,
-  otherMethods?: string,
-): Route {
+export function listRoute(port: NodePort, masterLength: MasterLength | null = null): Route {
   const types = [JSON_LIST, NDJSON, EVENTS];
   const served = route('GET', '/messages', 'client', types, (context) => {
     context.log = port.core;
     return list(port, masterLength, context);
   });
-  const whole = { ...served, isConditional: true };
-  return otherMethods === undefined ? whole : { ...whole, otherMethods };
+  return { ...served, isConditional: true };
 }
 
 async function list(
@@ -67,7 +54,7 @@ async function list(
   const from = positiveParameter(parameters, 'from', 0);
   const newest = countParameter(parameters, 'last');
   const since = timeParameter(parameters, 'since');
-  if ([from > 0, newest !== null, since !== null].filter((isGiven) => isGiven).length > 1) {
+  if ([from || null, newest, since].filter((value) => value !== null).length > 1) {
     throw new HttpProblem('bad-range', "'from', 'last' and 'since' exclude each other");
   }
   const resumed = mediaType === EVENTS ? resumeAfter(req, parameters.get('lastEventId')) : null;
@@ -79,8 +66,13 @@ async function list(
   const wait = minSeq > 0 || isNewestPage ? readWait(port, context) : null;
   if (wait !== null) {
     const { deadline } = wait;
-    const seq = isNewestPage ? await newestIn(port, context, concern, deadline) : 0;
-    await passBarrier(port, context, Math.max(seq, minSeq), concern, deadline);
+    const seq = Math.max(
+      minSeq,
+      isNewestPage ? await newestIn(port, context, concern, deadline) : 0,
+    );
+    await requireShown(port, context, { seq, concern, deadline }, () =>
+      notCaughtUp(core, seq, concern),
+    );
   }
   if (res.destroyed) return;
   // Where the log begins and ends is as it is when the answer begins.
@@ -115,9 +107,6 @@ async function list(
   }
 }
 
-/** How long the request waits for available secondaries that still need some of the messages, in ms. */
-const TRIM_WAIT_MS = 5000;
-
 /**
  * Answers with where the log begins then: at N, or before that if not all of it is committed. 202 if an available
  * secondary still needs some of the messages when the wait ends; they go later.
@@ -132,17 +121,25 @@ export function trimRoute(port: NodePort): Route {
         "'before' is missing: DELETE /messages?before=N lets seqs below N go",
       );
     }
-    const preference = parsePrefer(context.req.headers.prefer);
-    const deadline = port.now() + (preference?.waitMs ?? TRIM_WAIT_MS);
+    const { deadline, applied } = readWait(port, context);
     if (port.core.activeMaster !== null) requireConditions(context.req, logEtags(port.core));
-    const outcome = await port.trim(before, deadline);
-    if (typeof outcome !== 'number') throw problemOf(outcome);
+    const wanted = await trimmed(port, before, deadline);
     const { start } = port.core.log;
-    const headers = context.logHeaders();
-    if (preference !== null) headers.push('Preference-Applied', preference.applied);
-    sendJson(context.res, start < outcome ? 202 : 200, JSON.stringify({ start }), headers);
+    const headers = [...context.logHeaders(), ...applied];
+    sendJson(context.res, start < wanted ? 202 : 200, JSON.stringify({ start }), headers);
   };
   return { ...route('DELETE', '/messages', 'client', JSON_ONLY, trim), isConditional: true };
+}
+
+/** Resolves when the messages before `seq` are gone, or at the deadline: with where the log will begin in the end. */
+function trimmed(port: NodePort, seq: number, deadline: number): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const outcome = requireMaster(port).askTrim(seq, deadline, port.now(), () =>
+      resolve(outcome as number),
+    );
+    if (typeof outcome !== 'number') reject(problemOf(outcome));
+    port.tick();
+  });
 }
 
 /** The read concern of a request, in any case; 400 `bad-request` if there is no such. */
@@ -195,7 +192,7 @@ async function page(
   if (req.method === 'HEAD') res.end();
   else if (isList) await writeList(res, view.log, range);
   else {
-    const last = await writeEntries(res, view.log, range, LINE);
+    const last = await writeEntries(res, view.log, range);
     // An incomplete answer must not look complete.
     if (last < range.to) res.destroy();
     else if (!res.destroyed) res.end();
@@ -247,26 +244,19 @@ async function newestIn(
   throw new HttpProblem('not-caught-up', detail, { length, minSeq: length + 1 });
 }
 
-/**
- * Waits until the node shows `minSeq`, so that a client can read its own writes at any node; 503 `not-caught-up`
- * if that takes too long.
- */
-async function passBarrier(
-  port: ReadPort,
-  context: RequestContext,
+/** 503 for a reader that has waited for `minSeq`, as one does to read its own writes at any node. */
+function notCaughtUp(
+  { length, committed }: LogView,
   minSeq: number,
   concern: ReadConcern,
-  deadline: number,
-): Promise<void> {
-  await requireShown(port, context, { seq: minSeq, concern, deadline }, () => {
-    const { length, committed } = port.core;
-    const isLocal = concern === 'local';
-    const what = isLocal
-      ? `shows ${length}`
-      : `knows ${committed} to be committed of its ${length}`;
-    const detail = `this node ${what} messages, not yet seq ${minSeq}; try again, or another node`;
-    const more = isLocal ? {} : { committed };
-    return new HttpProblem('not-caught-up', detail, { length, minSeq, ...more });
+): HttpProblem {
+  const isLocal = concern === 'local';
+  const what = isLocal ? `shows ${length}` : `knows ${committed} to be committed of its ${length}`;
+  const detail = `this node ${what} messages, not yet seq ${minSeq}; try again, or another node`;
+  return new HttpProblem('not-caught-up', detail, {
+    length,
+    minSeq,
+    ...(isLocal ? {} : { committed }),
   });
 }
 
@@ -275,7 +265,7 @@ async function passBarrier(
  * of `late` after the deadline, and with 503 `shutting-down` if the node stops.
  */
 async function requireShown(
-  port: ReadPort,
+  port: NodePort,
   { res }: RequestContext,
   { seq, concern, deadline }: { seq: number; concern: ReadConcern; deadline: number },
   late: () => HttpProblem,
@@ -304,17 +294,4 @@ export function requireSeq(view: LogView, text: string, concern: ReadConcern): n
   const of = concern === 'local' ? '' : `, of which ${committed} are known to be committed`;
   const detail = `there is no such message; the log has ${length}${of}`;
   throw new HttpProblem('not-found', detail, { length });
-}
-
-/** `{"seq":3,"message":"Msg3",...}` in pieces; `more` has further members. */
-export function entryJson(log: Log, seq: number, more: object = {}): Uint8Array[] {
-  const rest = JSON.stringify(more).slice(1);
-  const separator = rest === '}' ? '' : ',';
-  const time = log.timeAt(seq);
-  const timePart = time === 0 ? '' : `"time":"${timeText(time)}",`;
-  return [
-    Buffer.from(`{"seq":${seq},${timePart}"message":`),
-    log.textAt(seq),
-    Buffer.from(`${separator}${rest}`),
-  ];
 }

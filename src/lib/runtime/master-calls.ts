@@ -4,7 +4,8 @@
  * from. It hears of either, and corrects its address or steps down.
  */
 import type { Called, MembersConfig } from '../core/node-ports.ts';
-import type { NodeDriver } from './driver.ts';
+import { leaveConnection } from '../replication/peer-fetch.ts';
+import { isSameMaster, type NodeDriver } from './driver.ts';
 
 /** Runs until the node stops. */
 export async function keepCallingMaster(
@@ -20,7 +21,9 @@ export async function keepCallingMaster(
     const hasFailed = called !== null && called.problem !== null;
     if (called !== null && (isLost || !hasFailed)) driver.core.called(called);
     failsSince = hasFailed ? (failsSince ?? driver.now()) : null;
-    await nextMaster(driver, hasFailed ? heartbeatIntervalMs : timeoutMs);
+    const known = driver.core.masterAt(driver.now());
+    const pauseMs = hasFailed ? heartbeatIntervalMs : timeoutMs;
+    await driver.until((master) => !isSameMaster(master, known), pauseMs);
   }
 }
 
@@ -38,23 +41,11 @@ async function callMaster(driver: NodeDriver, isLost: boolean): Promise<Called |
   const { id, bootId } = master;
   let problem: string | null = null;
   for (const at of new Set([url, isLost && masterFrom !== null ? masterFrom : url])) {
+    leaveConnection(at);
     const answer = await driver.look(at);
     if ('bootId' in answer && answer.bootId === bootId)
       return { id, bootId, url: at, problem: null };
     problem ??= 'reason' in answer ? answer.reason : `another node answers, ${answer.nodeId}`;
   }
   return { id, bootId, url, problem };
-}
-
-/** Resolves when there is another master, after `ms` at the latest. */
-function nextMaster(driver: NodeDriver, ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    const end = () => {
-      clearTimeout(timer);
-      cancel();
-      resolve();
-    };
-    const timer = setTimeout(end, ms);
-    const cancel = driver.whenMasterChanges(driver.core.masterAt(driver.now()), end);
-  });
 }

@@ -1,11 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import {
-  type EntryForm,
-  encodeEntries,
-  eventForm,
-  LINE,
-} from '../../../src/lib/api/message-writers.ts';
+import { encodeEntries } from '../../../src/lib/api/message-writers.ts';
 import { listRoute } from '../../../src/lib/api/messages.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
 import type { ReadEnd } from '../../../src/lib/core/concerns/read-barrier.ts';
@@ -43,15 +38,15 @@ describe('entries as lines and events', () => {
       const from = dice.integer(1, texts.length);
       const to = dice.integer(from, texts.length);
       const part = texts.slice(from - 1, to);
-      const written = (form: EntryForm) =>
-        Buffer.concat(encodeEntries(log, { from, to }, form)).toString();
-      assert.equal(written(LINE), linesOf(part, from));
+      const written = (idOf?: Parameters<typeof encodeEntries>[2]) =>
+        Buffer.concat(encodeEntries(log, { from, to }, idOf)).toString();
+      assert.equal(written(), linesOf(part, from));
       const idOf = (seq: number) => ({ rest: `-${seq >>> 2}`, last: seq | 3 });
       const expected = part.map((message, i) => {
         const seq = from + i;
         return `id: ${seq}-${seq >>> 2}\ndata: ${JSON.stringify({ seq, message })}\n\n`;
       });
-      assert.equal(written(eventForm(idOf)), expected.join(''));
+      assert.equal(written(idOf), expected.join(''));
     }
   });
 });
@@ -105,15 +100,6 @@ describe('GET /messages as events', () => {
     assert.deepEqual(await idsOf('', { 'last-event-id': '' }), [1, 2]);
   });
 
-  it('waits behind the end of a log that is shorter than what it has seen', async (t) => {
-    const { url, feed } = await serveSecondary(t);
-    feed(1, 1, ['a']);
-    const reader = follow(t, url, { 'last-event-id': '2' });
-    await waitFor('the headers', () => reader.status === 200);
-    feed(1, 2, ['b', 'c']);
-    assert.deepEqual((await reader.until(1)).seqs, [3]);
-  });
-
   it('gets a comment every 15 s, also when nothing comes', async (t) => {
     let clock = 0;
     const core = { log: new Log(), length: 0, committed: 0, logId: null, logEpoch: 0 };
@@ -164,19 +150,5 @@ describe('what is negotiated', () => {
     }
     const fixed = await read(`${url}/livez`);
     assert.equal(fixed.headers.get('vary'), null, 'there is one type only');
-  });
-});
-
-describe('GET /messages?minSeq', () => {
-  it('ends its wait with 503 when the node stops', async (t) => {
-    const { url, stop } = await serveSecondary(t);
-    const waiting = read(`${url}/messages?minSeq=1`, { prefer: 'wait=20' });
-    const settled = waiting.then(() => true);
-    await waitFor('it to wait, and the stop to end it', async () => {
-      stop();
-      return Promise.race([settled, new Promise((resolve) => setTimeout(resolve, 20, false))]);
-    });
-    const { status, body } = await waiting;
-    assert.deepEqual([status, body.type], [503, '/problems/shutting-down']);
   });
 });
