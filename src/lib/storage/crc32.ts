@@ -8,7 +8,7 @@ import * as zlib from 'node:zlib';
 const NATIVE_FROM_BYTES = 320;
 
 /** That of CRC-32, without its highest power; the highest bit is the lowest power. */
-export const POLYNOMIAL = 0xedb88320;
+const POLYNOMIAL = 0xedb88320;
 
 const BY_0 = new Int32Array(256);
 const BY_1 = new Int32Array(256);
@@ -23,11 +23,6 @@ for (let byte = 0; byte < 256; byte += 1) {
 shiftTable(BY_0, BY_1);
 shiftTable(BY_1, BY_2);
 shiftTable(BY_2, BY_3);
-
-/** What a sum becomes by a byte that is zero, before and after the inversions of CRC-32. */
-export function crcBehindZero(sum: number): number {
-  return (BY_0[sum & 255] as number) ^ (sum >>> 8);
-}
 
 /** The checksum of `bytes[start..end - 1]` as an unsigned 32-bit number. */
 export function crc32(bytes: Uint8Array, start: number, end: number): number {
@@ -60,6 +55,7 @@ function word(bytes: Uint8Array, at: number): number {
 /** Fills the table for a byte that is followed by one byte more than that of `from`. */
 function shiftTable(from: Int32Array, to: Int32Array): void {
   for (let byte = 0; byte < 256; byte += 1) {
-    to[byte] = crcBehindZero(from[byte] as number);
+    const sum = from[byte] as number;
+    to[byte] = (BY_0[sum & 255] as number) ^ (sum >>> 8);
   }
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
 import type { StorageError } from '../../../src/lib/storage/disk.ts';
-import { LineReader } from '../../../src/lib/storage/reading/line-reader.ts';
+import { linesOf } from '../../../src/lib/storage/reading/line-reader.ts';
 import { type FileEnd, readFile } from '../../../src/lib/storage/reading/reader.ts';
 import { RestoredLog } from '../../../src/lib/storage/reading/restored-log.ts';
 import { isInDepth } from '../../support/depth.ts';
@@ -31,7 +31,7 @@ function read(bytes: Buffer, chunkBytes = 64, lineBytesMax = 1e9): Loaded {
     return bytes.copy(into, offset, at, at + room);
   };
   const disk = diskWith({ readSync: readSync as typeof fs.readSync });
-  const lines = new LineReader(disk, 0, Buffer.alloc(chunkBytes), lineBytesMax);
+  const lines = linesOf(disk, 0, Buffer.alloc(chunkBytes), lineBytesMax);
   const restored = new RestoredLog();
   return { restored, ...readFile(lines, 'FILE', restored) };
 }
@@ -257,7 +257,7 @@ describe('a large log', () => {
     const readSync = () => {
       throw new TypeError('a fault');
     };
-    const lines = new LineReader(diskWith({ readSync }), 0, Buffer.alloc(64));
+    const lines = linesOf(diskWith({ readSync }), 0, Buffer.alloc(64));
     assert.throws(() => readFile(lines, 'FILE', new RestoredLog()), TypeError);
   });
 

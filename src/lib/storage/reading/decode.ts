@@ -21,7 +21,7 @@ import {
 } from '../record.ts';
 import { rareText } from '../record-buffer.ts';
 
-type Decoded =
+export type Decoded =
   | { readonly kind: 'entry'; readonly entry: EntryRecord }
   | { readonly kind: 'rare'; readonly record: RareRecord }
   | { readonly kind: 'broken' | 'odd'; readonly problem: string };

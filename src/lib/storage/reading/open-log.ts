@@ -6,7 +6,7 @@ import { type Directory, type SegmentName, segmentFile } from '../directory.ts';
 import { codeOf, EXIT_CANNOT_WRITE, EXIT_IO, isFull, StorageError } from '../disk.ts';
 import { LogFile } from '../log-file.ts';
 import { type Segment, Segments } from '../segments.ts';
-import { LineReader } from './line-reader.ts';
+import { linesOf } from './line-reader.ts';
 import { damageOf, type FileEnd, readFile } from './reader.ts';
 import { RestoredLog } from './restored-log.ts';
 
@@ -104,7 +104,7 @@ class LogOpener {
     const path = this.#directory.pathOf(segmentFile(name));
     const fd = this.#openFile(path);
     try {
-      readFile(new LineReader(disk, fd, Buffer.allocUnsafeSlow(HEADER_BYTES)), path, header, 1);
+      readFile(linesOf(disk, fd, this.#buffer.subarray(0, HEADER_BYTES)), path, header, 1);
     } finally {
       disk.closeSync(fd);
     }
@@ -128,7 +128,7 @@ class LogOpener {
     let end: FileEnd;
     let file: LogFile;
     try {
-      end = readFile(new LineReader(disk, fd, this.#buffer), path, this.#restored);
+      end = readFile(linesOf(disk, fd, this.#buffer), path, this.#restored);
       file = isUnsure ? this.#renewed(name, fd, end.end) : new LogFile(disk, fd, end.end);
     } catch (error) {
       disk.closeSync(fd);

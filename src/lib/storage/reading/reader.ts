@@ -2,12 +2,10 @@
  * Reads a file of a log at the start of a node. A crash may leave an incomplete end, which is dropped: it was never
  * acknowledged. Damage anywhere else means that acknowledged entries are lost or wrong, so the node must not start.
  */
-
 import { TextScanner } from '../../core/log/text-scanner.ts';
 import { codeOf, EXIT_DAMAGED, EXIT_IO, isSystemError, StorageError } from '../disk.ts';
-import { decodeRecord, endsWithRecord } from './decode.ts';
-import { EntryRuns } from './entry-runs.ts';
-import { type LineReader, LineTooLongError } from './line-reader.ts';
+import { type Decoded, decodeRecord, endsWithRecord } from './decode.ts';
+import { type Line, LineTooLongError } from './line-reader.ts';
 import type { RestoredLog } from './restored-log.ts';
 
 /** Which bytes of a file count, and which a crash left incomplete. */
@@ -32,129 +30,72 @@ const HEADER_START = Buffer.from('{"format":"replicated-log/');
  * @param lineCount how many records to read; the first is the header
  */
 export function readFile(
-  lines: LineReader,
+  lines: Iterable<Line>,
   path: string,
   restored: RestoredLog,
   lineCount = Number.POSITIVE_INFINITY,
 ): FileEnd {
-  restored.beginFile();
+  /** Where the next line begins. */
+  let offset = 0;
+  let number = 0;
+  /** Behind the last whole record that is not in the middle of an append. */
+  const valid = { end: 0, length: 0 };
+  /** What is wrong with the first line that is not whole. It is damage only if a whole record follows. */
+  let torn: StorageError | null = null;
+  let scanner: TextScanner | undefined;
+  const damage = (problem: string) => {
+    const where = `line ${number}, byte ${offset}, where seq ${restored.nextSeq} should follow`;
+    return damageOf(path, `damaged at ${where}: ${problem}`);
+  };
+  restored.hasHeader = false;
   try {
-    return new LogReader(lines, path, restored).read(lineCount);
+    for (const line of lines) {
+      const { bytes, start, end, hasNewline } = line;
+      number += 1;
+      if (start === 0) scanner = new TextScanner(bytes);
+      const decoded = decodeRecord(bytes, start, end, scanner);
+      if (torn !== null) {
+        if (endsWithRecord(bytes, start, end)) throw torn;
+      } else if (decoded.kind === 'broken' || !hasNewline) {
+        torn = damage(
+          decoded.kind === 'broken' ? decoded.problem : 'it does not end with a newline',
+        );
+        const isForeign = !restored.hasHeader && !isTornHeader(line);
+        if (isForeign || endsWithRecord(bytes, start + 1, end)) throw torn;
+      } else {
+        const problem = add(decoded, bytes, restored);
+        if (problem !== null) throw damage(problem);
+      }
+      offset += end - start + (hasNewline ? 1 : 0);
+      if (torn === null && !restored.isUnfinished) {
+        valid.end = offset;
+        valid.length = restored.nextSeq - 1;
+        if (number === lineCount) break;
+      }
+    }
   } catch (error) {
-    const where = `${path}: byte ${lines.nextOffset}`;
+    const where = `${path}: byte ${offset}`;
     if (error instanceof LineTooLongError) {
-      const problem = 'a line begins that is longer than any record';
-      throw damageOf(where, problem);
+      throw damageOf(where, 'a line begins that is longer than any record');
     }
     if (!isSystemError(error)) throw error;
     throw new StorageError(EXIT_IO, `${where}: cannot be read: ${codeOf(error)}`);
   }
+  restored.flush();
+  if (restored.isUnfinished) restored.truncate(valid.length);
+  return { end: valid.end, droppedBytes: offset - valid.end };
 }
 
-class LogReader {
-  readonly #lines: LineReader;
-  readonly #path: string;
-  readonly #restored: RestoredLog;
-  /** The present buffer of `#lines`, and what reads it. */
-  #bytes: Buffer;
-  #scanner: TextScanner;
-  /** Null until an entry may follow: a header is read without. */
-  #runs: EntryRuns | null = null;
-  #end = 0;
-  /** The beginning of an append of which not all entries have been read; null if there is none. */
-  #unfinished: { offset: number; seq: number } | null = null;
+/** Adds a whole line to the log; returns its problem, or null. */
+function add(decoded: Decoded, bytes: Buffer, restored: RestoredLog): string | null {
+  if (decoded.kind === 'entry') return restored.addEntry(decoded.entry, bytes);
+  return decoded.kind === 'rare' ? restored.add(decoded.record) : decoded.problem;
+}
 
-  constructor(lines: LineReader, path: string, restored: RestoredLog) {
-    this.#lines = lines;
-    this.#bytes = lines.bytes;
-    this.#scanner = new TextScanner(lines.bytes);
-    this.#path = path;
-    this.#restored = restored;
-  }
-
-  read(lineCount: number): FileEnd {
-    const lines = this.#lines;
-    while (lines.number < lineCount && lines.next()) {
-      const broken = this.#take();
-      if (broken !== null) {
-        this.#refuseUnlessTorn(broken);
-        break;
-      }
-      this.#takeRun();
-      this.#end = lines.nextOffset;
-    }
-    return this.#finish();
-  }
-
-  /** Takes the current line. Returns its problem if a crash may have caused it, else null; throws for other damage. */
-  #take(): string | null {
-    const { bytes, start, end, hasNewline, offset } = this.#lines;
-    if (this.#bytes !== bytes) {
-      this.#bytes = bytes;
-      this.#scanner = new TextScanner(bytes);
-      this.#runs = null;
-    }
-    const decoded = decodeRecord(bytes, start, end, this.#scanner);
-    if (decoded.kind === 'broken') return decoded.problem;
-    if (!hasNewline) return 'it does not end with a newline';
-    if ('problem' in decoded) throw this.#damage(decoded.problem);
-    const { nextSeq } = this.#restored;
-    const problem =
-      'entry' in decoded
-        ? this.#restored.addEntry(decoded.entry, bytes)
-        : this.#restored.add(decoded.record);
-    if (problem !== null) throw this.#damage(problem);
-    if (!this.#restored.isUnfinished) this.#unfinished = null;
-    else this.#unfinished ??= { offset, seq: nextSeq };
-    return null;
-  }
-
-  /** Takes the entries that follow and were read from the file already, if they are as most entries are. */
-  #takeRun(): void {
-    const lines = this.#lines;
-    const { writer, isUnfinished, nextSeq } = this.#restored;
-    if (writer === null || isUnfinished) return;
-    this.#runs ??= new EntryRuns(this.#bytes, this.#scanner);
-    const run = this.#runs.read(lines.nextStart, lines.filledEnd, nextSeq, writer.epoch);
-    if (run === null) return;
-    this.#restored.addRun(run.messages);
-    lines.pass(run.messages.ends.length, run.end);
-  }
-
-  /** Reads on to the end behind a broken line; throws if a whole record follows, which no crash leaves behind. */
-  #refuseUnlessTorn(problem: string): void {
-    const lines = this.#lines;
-    const damage = this.#damage(problem);
-    let isDamaged = !this.#restored.hasHeader && !this.#isTornHeader();
-    isDamaged ||= endsWithRecord(lines.bytes, lines.start + 1, lines.end);
-    while (!isDamaged && lines.next()) {
-      isDamaged = endsWithRecord(lines.bytes, lines.start, lines.end);
-    }
-    if (isDamaged) throw damage;
-  }
-
-  /** Whether the line is the beginning of our header. Any other file is not ours, and must not be emptied as torn. */
-  #isTornHeader(): boolean {
-    const { bytes, start, end, hasNewline } = this.#lines;
-    const begun = bytes.subarray(start, Math.min(end, start + HEADER_START.length));
-    return !hasNewline && begun.equals(HEADER_START.subarray(0, begun.length));
-  }
-
-  #finish(): FileEnd {
-    const restored = this.#restored;
-    restored.flush();
-    if (this.#unfinished !== null) {
-      this.#end = this.#unfinished.offset;
-      restored.truncate(this.#unfinished.seq - 1);
-    }
-    return { end: this.#end, droppedBytes: this.#lines.nextOffset - this.#end };
-  }
-
-  #damage(problem: string): StorageError {
-    const { number, offset } = this.#lines;
-    const where = `line ${number}, byte ${offset}, where seq ${this.#restored.nextSeq} should follow`;
-    return damageOf(this.#path, `damaged at ${where}: ${problem}`);
-  }
+/** Whether the line is the beginning of our header. Any other file is not ours, and must not be emptied as torn. */
+function isTornHeader({ bytes, start, end, hasNewline }: Line): boolean {
+  const begun = bytes.subarray(start, Math.min(end, start + HEADER_START.length));
+  return !hasNewline && begun.equals(HEADER_START.subarray(0, begun.length));
 }
 
 /** The error for a log that must not be served because of this file. */

@@ -7,7 +7,7 @@ import type { LengthAt } from '../../core/log/ages.ts';
 import { startsKept } from '../../core/log/epochs.ts';
 import { KeyIndex } from '../../core/log/idempotency.ts';
 import { Log } from '../../core/log/log.ts';
-import type { PackedMessages, TimeRun } from '../../core/log/messages.ts';
+import type { TimeRun } from '../../core/log/messages.ts';
 import { type Ballot, EPOCH_MAX, NO_BALLOT, newerBallot } from '../../core/recovery/ballot.ts';
 import {
   type CompleteRecord,
@@ -28,16 +28,23 @@ const NO_HEADER = 'the file does not begin with its format';
 export class RestoredLog {
   readonly log = new Log();
   readonly keys = new KeyIndex([randomInt(2 ** 32), randomInt(2 ** 32)]);
-  #logId: string | null = null;
-  #start = 1;
-  #firstSeq = 1;
-  #hasHeader = false;
-  #ballot: Ballot = NO_BALLOT;
-  #complete: CompleteRecord | null = null;
-  #wasCut = false;
+  /** Null before the first header. */
+  logId: string | null = null;
+  /** Where the log begins as its records say; that is before `log.start` if files are missing. */
+  start = 1;
+  /** The first seq of which there are files; larger than `start` if some are missing. */
+  firstSeq = 1;
+  /** Whether the header of the present file was read. */
+  hasHeader = false;
+  ballot: Ballot = NO_BALLOT;
+  /** The last record that says that the node is complete; null if there is none. */
+  complete: CompleteRecord | null = null;
+  /** Whether entries were ever cut off this log. */
+  wasCut = false;
   /** The writer of the next entry; null if a writer record must come before it. */
-  #writer: Ballot | null = null;
-  #times: LengthAt[] = [];
+  writer: Ballot | null = null;
+  /** How long the log was when it had been open for how long, in ms. */
+  readonly times: LengthAt[] = [];
   /** The key of an append whose entries are not all there yet. */
   #unfinishedKey: string | null = null;
   #batch = new Uint8Array(0);
@@ -45,49 +52,6 @@ export class RestoredLog {
   /** The time of the next entry; 0 for none. */
   #time = 0;
   #batchTimes: TimeRun[] = [];
-
-  /** Null before the first header. */
-  get logId(): string | null {
-    return this.#logId;
-  }
-
-  /** Where the log begins as its records say; that is before `log.start` if files are missing. */
-  get start(): number {
-    return this.#start;
-  }
-
-  /** The first seq of which there are files; larger than `start` if some are missing. */
-  get firstSeq(): number {
-    return this.#firstSeq;
-  }
-
-  /** Whether the header of the present file was read. */
-  get hasHeader(): boolean {
-    return this.#hasHeader;
-  }
-
-  get ballot(): Ballot {
-    return this.#ballot;
-  }
-
-  /** The last record that says that the node is complete; null if there is none. */
-  get complete(): CompleteRecord | null {
-    return this.#complete;
-  }
-
-  /** Whether entries were ever cut off this log. */
-  get wasCut(): boolean {
-    return this.#wasCut;
-  }
-
-  /** How long the log was when it had been open for how long, in ms. */
-  get times(): readonly LengthAt[] {
-    return this.#times;
-  }
-
-  get writer(): Ballot | null {
-    return this.#writer;
-  }
 
   /** Whether the last entry needs the next one, which belongs to the same append. */
   get isUnfinished(): boolean {
@@ -99,16 +63,11 @@ export class RestoredLog {
     return this.log.length + this.#ends.length + 1;
   }
 
-  /** The next record is the first of another file. */
-  beginFile(): void {
-    this.#hasHeader = false;
-  }
-
   /** Adds an entry whose text is in `bytes`; returns its problem, or null. */
   addEntry({ seq, epoch, key, more, textStart, textEnd }: EntryRecord, bytes: Uint8Array) {
-    if (!this.#hasHeader) return NO_HEADER;
+    if (!this.hasHeader) return NO_HEADER;
     if (seq !== this.nextSeq) return `it has seq ${seq}`;
-    if (epoch !== this.#writer?.epoch) return `no record before it says who wrote epoch ${epoch}`;
+    if (epoch !== this.writer?.epoch) return `no record before it says who wrote epoch ${epoch}`;
     if (this.#unfinishedKey !== null && key !== this.#unfinishedKey) {
       return `the append with key ${JSON.stringify(this.#unfinishedKey)} is not complete before it`;
     }
@@ -118,33 +77,27 @@ export class RestoredLog {
     return null;
   }
 
-  /** Adds entries without keys that begin at `nextSeq` and were written by `writer`. */
-  addRun(messages: PackedMessages): void {
-    this.flush();
-    this.log.append({ ...messages, times: [[0, this.#time]] }, this.#writer as Ballot);
-  }
-
   /** Adds any other record; returns its problem, or null. */
   add(record: RareRecord): string | null {
     if ('format' in record) {
-      if (this.#hasHeader) return 'a file begins only once';
+      if (this.hasHeader) return 'a file begins only once';
       if (!('firstSeq' in record)) return this.#beginOld(record.format, record.logId);
       return this.#begin(record);
     }
-    if (!this.#hasHeader) return NO_HEADER;
+    if (!this.hasHeader) return NO_HEADER;
     if (this.#unfinishedKey !== null) {
       return `the append with key ${JSON.stringify(this.#unfinishedKey)} is not complete before it`;
     }
     const epoch = 'ballot' in record ? record.ballot.epoch : 'epoch' in record ? record.epoch : 0;
     if (epoch > EPOCH_MAX) return tooLate(epoch);
-    if ('ballot' in record) this.#ballot = newerBallot(this.#ballot, record.ballot);
-    else if ('complete' in record) this.#complete = record;
+    if ('ballot' in record) this.ballot = newerBallot(this.ballot, record.ballot);
+    else if ('complete' in record) this.complete = record;
     else if ('start' in record) return this.#trim(record.start);
     else if ('time' in record) this.#setTime(record.time);
-    else if ('openMs' in record) this.#times.push({ length: this.nextSeq - 1, at: record.openMs });
+    else if ('openMs' in record) this.times.push({ length: this.nextSeq - 1, at: record.openMs });
     else if ('from' in record) return this.#write(record, record.from);
     else {
-      this.#wasCut = true;
+      this.wasCut = true;
       return this.#cut(record.cut);
     }
     return null;
@@ -155,7 +108,7 @@ export class RestoredLog {
     const { length } = this.#ends;
     if (length === 0) return;
     const bytes = this.#batch.subarray(0, this.#ends[length - 1]);
-    this.log.append({ bytes, ends: this.#ends, times: this.#batchTimes }, this.#writer as Ballot);
+    this.log.append({ bytes, ends: this.#ends, times: this.#batchTimes }, this.writer as Ballot);
     this.#ends = [];
     this.#batchTimes = [];
   }
@@ -165,8 +118,8 @@ export class RestoredLog {
     this.flush();
     this.log.truncate(length);
     this.keys.truncate(length);
-    const lasting = this.#times.findLastIndex((one) => one.length <= length) + 1;
-    for (const { at } of this.#times.splice(lasting)) this.#times.push({ length, at });
+    const lasting = this.times.findLastIndex((one) => one.length <= length) + 1;
+    for (const { at } of this.times.splice(lasting)) this.times.push({ length, at });
     this.#unfinishedKey = null;
   }
 
@@ -181,14 +134,14 @@ export class RestoredLog {
     if (format !== FORMAT) return `its format is ${JSON.stringify(format)}, not "${FORMAT}"`;
     if (ballot.epoch > EPOCH_MAX) return tooLate(ballot.epoch);
     this.flush();
-    if (this.#logId === null && firstSeq < 1) return `it says that seq ${firstSeq} follows`;
-    if (this.#logId !== null && logId !== this.#logId) {
+    if (this.logId === null && firstSeq < 1) return `it says that seq ${firstSeq} follows`;
+    if (this.logId !== null && logId !== this.logId) {
       return `it is of the log ${JSON.stringify(logId)}`;
     }
     // Of files that were being removed some may be left, of which a later file has cut off all that they have.
-    if (this.#logId === null || firstSeq < this.log.start) {
-      this.#logId = logId;
-      this.#firstSeq = firstSeq;
+    if (this.logId === null || firstSeq < this.log.start) {
+      this.logId = logId;
+      this.firstSeq = firstSeq;
       this.log.restart({ start: firstSeq, epochs });
       this.keys.restart(firstSeq);
     } else {
@@ -198,11 +151,11 @@ export class RestoredLog {
       const told = JSON.stringify(epochs);
       if (told !== known) return `it follows seq ${firstSeq - 1} of ${told}, not of ${known}`;
     }
-    this.#ballot = newerBallot(this.#ballot, ballot);
-    this.#complete = complete ? { complete, machineRun } : null;
-    this.#wasCut ||= isCut;
-    this.#hasHeader = true;
-    this.#writer = null;
+    this.ballot = newerBallot(this.ballot, ballot);
+    this.complete = complete ? { complete, machineRun } : null;
+    this.wasCut ||= isCut;
+    this.hasHeader = true;
+    this.writer = null;
     this.#time = 0;
     return this.#trim(start);
   }
@@ -220,13 +173,13 @@ export class RestoredLog {
       return `the log is from ${this.log.start} to ${this.nextSeq - 1}, and ends at ${length} for it`;
     }
     this.truncate(length);
-    this.#writer = null;
+    this.writer = null;
     return null;
   }
 
   #trim(start: number): string | null {
     if (start > this.nextSeq) return `it says that the log begins at ${start}`;
-    this.#start = Math.max(this.#start, start);
+    this.start = Math.max(this.start, start);
     this.flush();
     this.log.trim(start);
     this.keys.trim(start);
@@ -236,9 +189,9 @@ export class RestoredLog {
   #write({ epoch, writer }: Ballot, from: number): string | null {
     if (from !== this.nextSeq) return `it says who writes from seq ${from} on`;
     this.flush();
-    this.#writer = { epoch, writer };
-    this.log.beginEpoch(this.#writer);
-    this.#ballot = newerBallot(this.#ballot, this.#writer);
+    this.writer = { epoch, writer };
+    this.log.beginEpoch(this.writer);
+    this.ballot = newerBallot(this.ballot, this.writer);
     return null;
   }
 
