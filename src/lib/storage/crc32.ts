@@ -10,19 +10,19 @@ const NATIVE_FROM_BYTES = 320;
 /** That of CRC-32, without its highest power; the highest bit is the lowest power. */
 const POLYNOMIAL = 0xedb88320;
 
-const BY_0 = new Int32Array(256);
-const BY_1 = new Int32Array(256);
-const BY_2 = new Int32Array(256);
-const BY_3 = new Int32Array(256);
+/** What a byte adds to a sum if no byte follows it, or one, two or three. */
+const BY_0 = tableOf(8);
+const BY_1 = tableOf(16);
+const BY_2 = tableOf(24);
+const BY_3 = tableOf(32);
 
-for (let byte = 0; byte < 256; byte += 1) {
-  let sum = byte;
-  for (let bit = 0; bit < 8; bit += 1) sum = sum & 1 ? POLYNOMIAL ^ (sum >>> 1) : sum >>> 1;
-  BY_0[byte] = sum;
+function tableOf(bits: number): Int32Array {
+  return new Int32Array(256).map((_, byte) => {
+    let sum = byte;
+    for (let bit = 0; bit < bits; bit += 1) sum = sum & 1 ? POLYNOMIAL ^ (sum >>> 1) : sum >>> 1;
+    return sum;
+  });
 }
-shiftTable(BY_0, BY_1);
-shiftTable(BY_1, BY_2);
-shiftTable(BY_2, BY_3);
 
 /** The checksum of `bytes[start..end - 1]` as an unsigned 32-bit number. */
 export function crc32(bytes: Uint8Array, start: number, end: number): number {
@@ -50,12 +50,4 @@ function word(bytes: Uint8Array, at: number): number {
     ((bytes[at + 2] as number) << 16) |
     ((bytes[at + 3] as number) << 24)
   );
-}
-
-/** Fills the table for a byte that is followed by one byte more than that of `from`. */
-function shiftTable(from: Int32Array, to: Int32Array): void {
-  for (let byte = 0; byte < 256; byte += 1) {
-    const sum = from[byte] as number;
-    to[byte] = (BY_0[sum & 255] as number) ^ (sum >>> 8);
-  }
 }

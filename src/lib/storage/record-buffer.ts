@@ -5,7 +5,14 @@
 import type { EntryKeys } from '../core/log/idempotency.ts';
 import { type PackedMessages, timesOf } from '../core/log/messages.ts';
 import { crc32 } from './crc32.ts';
-import { type RareRecord, SEAL_HEAD, SEAL_LENGTH, SEAL_TAIL } from './record.ts';
+import {
+  EMPTY_WRITER,
+  NO_WRITER,
+  type RareRecord,
+  SEAL_HEAD,
+  SEAL_LENGTH,
+  SEAL_TAIL,
+} from './record.ts';
 
 const FIRST_BYTES = 64 * 1024;
 /** A larger buffer is released after use. */
@@ -16,11 +23,6 @@ const HEX_DIGITS = new TextEncoder().encode('0123456789abcdef');
 /** The digits of a number up to 2^31. */
 const DIGITS_MAX = 10;
 const utf8 = new TextEncoder();
-
-/** A record that is no entry, as JSON; an unnamed writer is null on disk. */
-export function rareText(record: RareRecord): string {
-  return JSON.stringify(record, (name, value) => (name === 'writer' ? value || null : value));
-}
 
 export class RecordBuffer {
   #bytes = new Uint8Array(FIRST_BYTES);
@@ -92,7 +94,7 @@ export class RecordBuffer {
   /** Adds a record that is no entry. */
   add(record: RareRecord): void {
     const first = this.#end;
-    this.#addText(rareText(record).slice(0, -1));
+    this.#addText(JSON.stringify(record).replaceAll(EMPTY_WRITER, NO_WRITER).slice(0, -1));
     this.#seal(first);
   }
 

@@ -117,3 +117,5 @@ export const CRC_DIGITS = 8;
 export const SEAL_LENGTH = 18;
 export const SEAL_HEAD = ',"crc":"';
 export const SEAL_TAIL = '"}';
+/** An unnamed writer on disk, and as the core has it. Quotes in a text are escaped, so neither can be part of one. */
+export const [NO_WRITER, EMPTY_WRITER] = ['"writer":null', '"writer":""'];

@@ -4,22 +4,21 @@
  * so a right checksum alone guarantees nothing.
  */
 import { isUtf8 } from 'node:buffer';
-import type { EpochStart } from '../../core/log/epochs.ts';
 import { isIdempotencyKey } from '../../core/log/idempotency.ts';
 import { isTime } from '../../core/log/messages.ts';
 import { NO_TEXT, TextScanner } from '../../core/log/text-scanner.ts';
-import type { Ballot } from '../../core/recovery/ballot.ts';
+import { isCount } from '../../wire/fields.ts';
 import { crc32 } from '../crc32.ts';
 import {
   CRC_DIGITS,
+  EMPTY_WRITER,
   type EntryRecord,
-  type HeaderRecord,
+  NO_WRITER,
   type RareRecord,
   SEAL_HEAD,
   SEAL_LENGTH,
   SEAL_TAIL,
 } from '../record.ts';
-import { rareText } from '../record-buffer.ts';
 
 export type Decoded =
   | { readonly kind: 'entry'; readonly entry: EntryRecord }
@@ -103,78 +102,62 @@ function decodeEntry(
   return { seq, epoch, key, more, textStart, textEnd: end };
 }
 
+/** A test of a value; or the members of an object in their order; or a list of one shape. */
+type Shape = ((value: unknown) => boolean) | { readonly [member: string]: Shape } | [Shape];
+
+const isText = (value: unknown) => typeof value === 'string';
+const isFlag = (value: unknown) => typeof value === 'boolean';
+const isRun = (value: unknown) => value === null || isText(value);
+/** An unnamed writer is null on disk. */
+const isWriter = (value: unknown) => isRun(value) && value !== '';
+const BALLOT = { epoch: isCount, writer: isWriter };
+
+/** All of `RareRecord`, the most frequent first. */
+const RARE_RECORDS: readonly Shape[] = [
+  { time: isTime },
+  { openMs: isCount },
+  { start: isCount },
+  { cut: isCount },
+  { ballot: BALLOT },
+  { ...BALLOT, from: isCount },
+  { complete: (value: unknown) => value === true, machineRun: isRun },
+  { format: isText, logId: isText },
+  {
+    format: isText,
+    logId: isText,
+    firstSeq: isCount,
+    start: isCount,
+    epochs: [{ epoch: isCount, firstSeq: isCount, writer: isWriter }],
+    ballot: BALLOT,
+    complete: isFlag,
+    machineRun: isRun,
+    isCut: isFlag,
+  },
+];
+
 function decodeRare(bytes: Buffer, start: number, end: number): RareRecord | null {
   if (!isUtf8(bytes.subarray(start, end))) return null;
   const text = `${bytes.toString('utf8', start, end)}}`;
-  const record = rareRecordIn(text);
-  return record !== null && rareText(record) === text ? record : null;
-}
-
-function rareRecordIn(text: string): RareRecord | null {
   try {
     const value = JSON.parse(text);
-    return typeof value === 'object' && value !== null ? rareRecordOf(value) : null;
+    const isOurs =
+      RARE_RECORDS.some((shape) => fits(value, shape)) && JSON.stringify(value) === text;
+    if (!isOurs) return null;
+    return text.includes(NO_WRITER) ? JSON.parse(text.replaceAll(NO_WRITER, EMPTY_WRITER)) : value;
   } catch {
     return null;
   }
 }
 
-/** The record with exactly its own members, in their order; null if one has another type. */
-// biome-ignore lint/suspicious/noExplicitAny: a file may hold anything
-function rareRecordOf(value: any): RareRecord | null {
-  const { format, logId, ballot, epoch, writer, from, cut, complete, machineRun } = value;
-  const { start, openMs, time } = value;
-  if (typeof format === 'string') {
-    if (typeof logId !== 'string') return null;
-    return value.firstSeq === undefined ? { format, logId } : headerOf(value);
-  }
-  if (complete !== undefined) {
-    return complete === true && isName(machineRun) ? { complete, machineRun } : null;
-  }
-  if (cut !== undefined) return isCount(cut) ? { cut } : null;
-  if (start !== undefined) return isCount(start) ? { start } : null;
-  if (openMs !== undefined) return isCount(openMs) ? { openMs } : null;
-  if (time !== undefined) return isTime(time) ? { time } : null;
-  if (ballot !== undefined) {
-    return isBallot(ballot) ? { ballot: ballotOf(ballot) } : null;
-  }
-  if (!isCount(epoch) || !isName(writer) || !isCount(from)) return null;
-  return { epoch, writer: writer ?? '', from };
-}
-
-/** The first record of a file, of any format whose name ends with a number above 1. */
-function headerOf(value: HeaderRecord): HeaderRecord | null {
-  const { format, logId, firstSeq, start, epochs, ballot, complete, machineRun, isCut } = value;
-  if (!isCount(firstSeq) || !isCount(start) || !isEpochList(epochs)) return null;
-  if (!isBallot(ballot) || !isName(machineRun)) return null;
-  if (typeof complete !== 'boolean' || typeof isCut !== 'boolean') return null;
-  const known = epochs.map(({ epoch, firstSeq: from, writer }) => {
-    return { epoch, firstSeq: from, writer: writer ?? '' };
-  });
-  const place = { format, logId, firstSeq, start, epochs: known };
-  return { ...place, ballot: ballotOf(ballot), complete, machineRun, isCut };
-}
-
-function isBallot(value: Partial<Ballot> | undefined): value is Ballot {
-  return isCount(value?.epoch) && isName(value.writer);
-}
-
-/** A ballot as the core has it; an unnamed writer is null on disk. */
-function ballotOf({ epoch, writer }: Ballot): Ballot {
-  return { epoch, writer: writer ?? '' };
-}
-
-function isEpochList(value: unknown): value is EpochStart[] {
-  if (!Array.isArray(value)) return false;
-  return value.every((one) => isCount(one?.epoch) && isCount(one.firstSeq) && isName(one.writer));
-}
-
-function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0;
-}
-
-function isName(value: unknown): value is string | null {
-  return value === null || typeof value === 'string';
+function fits(value: unknown, shape: Shape): boolean {
+  if (typeof shape === 'function') return shape(value);
+  if (Array.isArray(shape))
+    return Array.isArray(value) && value.every((one) => fits(one, shape[0]));
+  const [names, members] = [Object.keys(shape), Object.entries(value ?? {})];
+  return (
+    names.length === members.length &&
+    members.every(([name, one], i) => name === names[i] && fits(one, shape[name] as Shape))
+  );
 }
 
 function hasAt(bytes: Uint8Array, at: number, expected: Uint8Array): boolean {
