@@ -10,7 +10,7 @@ import { type Identity, isSame, LogFile, statAt } from './log-file.ts';
 /** The only file of a log in the format before this one. */
 const OLD_NAME = 'log.ndjson';
 /** A file that is being written anew; in that format also a log that was not begun completely. */
-const NEXT_NAME = 'log.ndjson.new';
+export const NEXT_NAME = 'log.ndjson.new';
 const SEGMENT_NAME = /^log-(\d{6,15})-from-(\d{1,16})\.ndjson(\.unsynced)?$/;
 
 /** What the name of a file of the log says. */
@@ -46,10 +46,9 @@ export class Directory {
   readonly isSynced: boolean;
   readonly disk: Disk;
   #identity: Identity | null = null;
-  #lock: Pick<Lock, 'mustHold'> | null = null;
-  /** Files that are being removed. */
-  readonly #leaving: string[] = [];
-  #whenRemoved: (() => void)[] = [];
+  #lock: Lock | null = null;
+  /** Resolves when the files that `removeLater` was given are gone. */
+  removed = Promise.resolve();
 
   constructor(path: string, isSynced: boolean, disk: Disk = DISK) {
     this.path = path;
@@ -63,7 +62,7 @@ export class Directory {
   }
 
   /** Remembers which directory this is, now that this process has locked it. */
-  own(lock: Pick<Lock, 'mustHold'> | null = null): void {
+  own(lock: Lock | null = null): void {
     this.#identity = statAt(this.disk, this.path);
     this.#lock = lock;
   }
@@ -113,11 +112,6 @@ export class Directory {
     }
   }
 
-  /** Removes what a crash has left of a file that was being written anew. */
-  dropNext(): void {
-    this.remove(NEXT_NAME);
-  }
-
   /**
    * Replaces a file by another one of these bytes, which is synced first. Null if there is no room. Throws if it cannot be
    * synced.
@@ -135,7 +129,7 @@ export class Directory {
       return file;
     }
     file.close();
-    this.dropNext();
+    this.remove(NEXT_NAME);
     return null;
   }
 
@@ -191,7 +185,7 @@ export class Directory {
   /** Removes a file, if it is there and can be removed. */
   remove(name: string): void {
     try {
-      this.disk.unlinkSync(`${this.path}/${name}`);
+      this.disk.unlinkSync(this.pathOf(name));
     } catch {
       // A file that stays does no harm.
     }
@@ -199,29 +193,9 @@ export class Directory {
 
   /** Removes files, one after the other: those that stay after a crash have no gap between them. */
   removeLater(name: string): void {
-    this.#leaving.push(name);
-    if (this.#leaving.length === 1) this.#removeNext();
-  }
-
-  #removeNext(): void {
-    const name = this.#leaving[0];
-    if (name === undefined) {
-      for (const resolve of this.#whenRemoved.splice(0)) resolve();
-      return;
-    }
     // A large file takes long to remove. One that stays does no harm: the next start removes it.
-    this.disk.unlink(this.pathOf(name), () => {
-      this.#leaving.shift();
-      this.#removeNext();
-    });
-  }
-
-  /** Resolves when no file is being removed. */
-  removed(): Promise<void> {
-    return new Promise((resolve) => {
-      if (this.#leaving.length > 0) this.#whenRemoved.push(resolve);
-      else resolve();
-    });
+    const unlink = (done: () => void) => this.disk.unlink(this.pathOf(name), () => done());
+    this.removed = this.removed.then(() => new Promise<void>(unlink));
   }
 
   /** Makes the names in the directory durable. */
@@ -238,7 +212,7 @@ export class Directory {
   }
 
   #create(name: string, flags: 'w' | 'wx'): LogFile {
-    return new LogFile(this.disk, this.disk.openSync(`${this.path}/${name}`, flags), 0);
+    return new LogFile(this.disk, this.disk.openSync(this.pathOf(name), flags), 0);
   }
 }
 

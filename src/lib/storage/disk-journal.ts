@@ -2,7 +2,6 @@
  * The journal of a log on disk: turns each change of the core's log into records, and writes them with one write. A
  * change without room does not happen; a failed sync ends the process.
  */
-
 import type { MemberList, MemberStore } from '../core/election/member-list.ts';
 import { type EpochStart, startsKept } from '../core/log/epochs.ts';
 import type { EntryKeys, KeyIndex } from '../core/log/idempotency.ts';
@@ -15,18 +14,14 @@ import { setAside } from './discarded.ts';
 import { isFull } from './disk.ts';
 import { GroupCommit, type SyncOutcome } from './group-commit.ts';
 import type { OpenedLog } from './reading/open-log.ts';
-import { FORMAT, type HeaderRecord } from './record.ts';
+import { FORMAT, type HeaderRecord, type RareRecord } from './record.ts';
 import { RecordBuffer } from './record-buffer.ts';
 import { Reserve } from './reserve.ts';
 import type { Segments } from './segments.ts';
 
-/** A file is followed by the next one once it has so many bytes. */
-export const SEGMENT_FILE_BYTES = 16 * 1024 * 1024;
-
-/** How a journal writes. */
 export interface JournalOptions extends SyncOutcome {
-  /** Replaces `SEGMENT_FILE_BYTES` in tests. */
-  readonly segmentBytes?: number;
+  /** A file is followed by the next one once it has so many bytes. */
+  readonly segmentBytes: number;
 }
 
 export class DiskJournal implements Journal {
@@ -43,7 +38,6 @@ export class DiskJournal implements Journal {
   #ballot: Ballot;
   /** The last writer in the last file; null if the next entry needs a writer record before it. */
   #writer: Ballot | null;
-  #length: number;
   #isComplete: boolean;
   readonly #machineRun: string | null;
   readonly #members: MemberStore | null;
@@ -64,13 +58,12 @@ export class DiskJournal implements Journal {
     const { logId, ballot, writer, log } = restored;
     this.#directory = directory;
     this.#segments = segments;
-    this.#reserve = new Reserve(directory.path, directory.disk);
-    this.#segmentBytes = options.segmentBytes ?? SEGMENT_FILE_BYTES;
+    this.#reserve = new Reserve(directory);
+    this.#segmentBytes = options.segmentBytes;
     this.#fullAt = this.#segmentBytes;
     this.#logId = logId;
     this.#ballot = ballot;
     this.#writer = writer;
-    this.#length = log.length;
     this.#isComplete = isComplete;
     this.#machineRun = machineRun;
     this.#members = members;
@@ -102,11 +95,15 @@ export class DiskJournal implements Journal {
   }
 
   get durableLength(): number {
-    return this.#commit.durableLength;
+    return this.#commit.durable.length;
   }
 
   get durableStart(): number {
-    return this.#commit.durableStart;
+    return this.#commit.durable.start;
+  }
+
+  get #length(): number {
+    return this.#commit.written.length;
   }
 
   /** Begins an empty log in a new file. The files of another log with entries stay under other names. */
@@ -116,23 +113,16 @@ export class DiskJournal implements Journal {
     const hasOther = this.#length > 0 && logId !== this.#logId;
     this.#addHeader({ logId, firstSeq, ...base, ballot, complete: false, isCut: false });
     if (trimmedTime > 0) this.#records.add({ time: trimmedTime });
-    let hasRoom = true;
-    const isDone = this.#try(() => {
-      hasRoom = this.#segments.beginAnew(
-        firstSeq,
-        this.#records.bytes,
-        hasOther ? this.#logId : null,
-      );
-    });
-    if (!isDone || !hasRoom) return false;
+    const keepAs = hasOther ? this.#logId : null;
+    const head = this.#records.bytes;
+    if (!this.#try(() => this.#segments.beginAnew(firstSeq, head, keepAs))) return false;
     this.#logId = logId;
     this.#ballot = ballot;
     this.#writer = null;
     this.#records.time = trimmedTime;
-    this.#length = firstSeq - 1;
     this.#isComplete = false;
     this.#fullAt = this.#segmentBytes;
-    this.#commit.settle({ start: firstSeq, length: this.#length });
+    this.#commit.settle({ start: firstSeq, length: firstSeq - 1 });
     return true;
   }
 
@@ -155,7 +145,7 @@ export class DiskJournal implements Journal {
    */
   #follow(firstSeq: number, epochs: readonly EpochStart[], time: number): boolean {
     const logId = this.#logId as string;
-    const { start } = this.#commit;
+    const { start } = this.#commit.written;
     const known = startsKept(epochs, firstSeq);
     const place = { logId, firstSeq, start, epochs: known };
     const isCut = firstSeq <= this.#length;
@@ -171,27 +161,26 @@ export class DiskJournal implements Journal {
   }
 
   beginEpoch({ epoch, writer }: Ballot): boolean {
-    this.#records.clear();
-    this.#records.add({ epoch, writer, from: this.#length + 1 });
-    if (!this.#writeNeeded()) return false;
-    this.#writer = { epoch, writer };
-    this.#ballot = newerBallot(this.#ballot, this.#writer);
+    if (!this.#writeNeeded({ epoch, writer, from: this.#length + 1 })) return false;
+    this.#setWriter({ epoch, writer });
     return this.#synced();
   }
 
+  #setWriter({ epoch, writer }: Ballot): void {
+    this.#writer = { epoch, writer };
+    this.#ballot = newerBallot(this.#ballot, this.#writer);
+  }
+
   promise(ballot: Ballot): boolean {
-    this.#records.clear();
-    this.#records.add({ ballot });
-    if (!this.#writeNeeded()) return false;
+    if (!this.#writeNeeded({ ballot })) return false;
     this.#ballot = newerBallot(this.#ballot, ballot);
     return this.#synced();
   }
 
   /** Synced also with `FSYNC=never`, so that no earlier record of this kind counts. */
   complete(): boolean {
-    this.#records.clear();
-    this.#records.add({ complete: true, machineRun: this.#machineRun });
-    if (!this.#writeNeeded() || !this.#try(() => this.#segments.syncLast())) return false;
+    if (!this.#writeNeeded({ complete: true, machineRun: this.#machineRun })) return false;
+    if (!this.#try(() => this.#segments.syncLast())) return false;
     this.#isComplete = true;
     return this.#synced();
   }
@@ -228,13 +217,8 @@ export class DiskJournal implements Journal {
       this.#records.time = null;
       return false;
     }
-    const writer = later.at(-1) ?? ballot;
-    if (isNewWriter || later.length > 0) {
-      this.#writer = { epoch: writer.epoch, writer: writer.writer };
-      this.#ballot = newerBallot(this.#ballot, this.#writer);
-    }
-    this.#length += count;
-    this.#commit.wrote({ length: this.#length });
+    if (isNewWriter || later.length > 0) this.#setWriter(later.at(-1) ?? ballot);
+    this.#commit.wrote({ length: this.#length + count });
     const isMarked = later.at(-1)?.firstSeq === this.#length + 1;
     return !isMarked || this.#synced();
   }
@@ -267,16 +251,13 @@ export class DiskJournal implements Journal {
       this.#directory.remove(aside);
       return false;
     }
-    this.#length = length;
     if (!this.#synced()) return false;
     this.#commit.settle({ length });
     return true;
   }
 
   trim(start: number): boolean {
-    this.#records.clear();
-    this.#records.add({ start });
-    if (!this.#writeNeeded()) return false;
+    if (!this.#writeNeeded({ start })) return false;
     this.#commit.wrote({ start });
     return true;
   }
@@ -291,7 +272,7 @@ export class DiskJournal implements Journal {
   /** Waits until everything that was written is on the disk, and closes the file. */
   async close(): Promise<void> {
     await this.#commit.idle();
-    await this.#directory.removed();
+    await this.#directory.removed;
     this.#segments.close();
   }
 
@@ -300,7 +281,9 @@ export class DiskJournal implements Journal {
   }
 
   /** Writes a record without which there will be no more room, or no master. */
-  #writeNeeded(): boolean {
+  #writeNeeded(record: RareRecord): boolean {
+    this.#records.clear();
+    this.#records.add(record);
     return this.#write() || (this.#reserve.release() && this.#write());
   }
 
@@ -309,11 +292,10 @@ export class DiskJournal implements Journal {
     return this.#try(() => this.#segments.sync()) && this.#commit.check();
   }
 
-  /** Calls `sync`; if it fails the journal has failed for good. */
-  #try(sync: () => void): boolean {
+  /** Calls `sync`, which returns false if there is no room. If it throws the journal has failed for good. */
+  #try(sync: () => unknown): boolean {
     try {
-      sync();
-      return true;
+      return sync() !== false;
     } catch (error) {
       this.#commit.fail(error as Error);
       return false;

@@ -50,9 +50,23 @@ export class StorageError extends Error {
   }
 }
 
+/** The error for a file or directory that cannot be opened or made. */
+export function cannotUse(path: string, error: unknown): StorageError {
+  return new StorageError(EXIT_CANNOT_WRITE, `${path}: cannot be used: ${codeOf(error)}`);
+}
+
 /** The system's error code, such as `ENOSPC`. */
 export function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException | null)?.code ?? String(error);
+}
+
+/** Writes all bytes at `position`, or throws. A disk that takes none and says nothing is full. */
+export function writeAll(disk: Disk, fd: number, bytes: Uint8Array, position: number): void {
+  for (let done = 0; done < bytes.length; ) {
+    const written = disk.writeSync(fd, bytes, done, bytes.length - done, position + done);
+    if (written === 0) throw Object.assign(new Error('nothing was written'), { code: 'ENOSPC' });
+    done += written;
+  }
 }
 
 /** Whether a system call failed for want of room. */

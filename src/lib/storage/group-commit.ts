@@ -26,47 +26,30 @@ export class GroupCommit {
   /** Whether a write counts only once it is on the disk. */
   readonly #isSynced: boolean;
   readonly #outcome: SyncOutcome;
-  #written: Extent;
-  #durable: Extent;
+  /** What was written, which may not be durable yet. */
+  written: Extent;
+  /** What the next start finds, whatever happens. */
+  durable: Extent;
   /** Counts calls of `settle`, after which the result of a sync that began before does not count. */
   #incarnation = 0;
   #isBusy = false;
   /** Whether the place of the log was checked in this turn of the event loop. */
   #isChecked = false;
-  #hasFailed = false;
+  hasFailed = false;
   #whenIdle: (() => void)[] = [];
 
   constructor(segments: Segments, isSynced: boolean, outcome: SyncOutcome, extent: Extent) {
     this.#segments = segments;
     this.#isSynced = isSynced;
     this.#outcome = outcome;
-    this.#written = extent;
-    this.#durable = this.#written;
-  }
-
-  /** Where the log begins by what was written, which may not be durable yet. */
-  get start(): number {
-    return this.#written.start;
-  }
-
-  /** The seq of the last entry that is durable. */
-  get durableLength(): number {
-    return this.#durable.length;
-  }
-
-  /** Where the log begins, whatever happens. */
-  get durableStart(): number {
-    return this.#durable.start;
-  }
-
-  get hasFailed(): boolean {
-    return this.#hasFailed;
+    this.written = extent;
+    this.durable = this.written;
   }
 
   /** Notes what was written, and syncs it. */
-  wrote({ start = this.#written.start, length = this.#written.length }: Partial<Extent>): void {
-    this.#written = { start, length };
-    if (!this.#isSynced) this.#settled(this.#written);
+  wrote({ start = this.written.start, length = this.written.length }: Partial<Extent>): void {
+    this.written = { start, length };
+    if (!this.#isSynced) this.#settled(this.written);
     else if (!this.#isBusy) {
       this.#isBusy = true;
       // All appends of this turn of the event loop share the sync.
@@ -81,26 +64,26 @@ export class GroupCommit {
     } catch (error) {
       this.fail(error as Error);
     }
-    return !this.#hasFailed;
+    return !this.hasFailed;
   }
 
   /** Notes that the log now has exactly these entries, all of them durable. */
   settle(extent: Partial<Extent>): void {
     this.#incarnation += 1;
-    this.#written = { ...this.#written, ...extent };
-    this.#settled(this.#written);
+    this.written = { ...this.written, ...extent };
+    this.#settled(this.written);
   }
 
   /** The log is durable to this extent, so the files before it are not needed any more. */
   #settled(extent: Extent): void {
-    const isTrimmed = extent.start > this.#durable.start;
-    this.#durable = extent;
+    const isTrimmed = extent.start > this.durable.start;
+    this.durable = extent;
     if (isTrimmed) this.#segments.trim(extent.start);
   }
 
   /** As `check`, but once for all appends of a turn of the event loop, whose answers leave together. */
   checkOnce(): boolean {
-    if (this.#isChecked) return !this.#hasFailed;
+    if (this.#isChecked) return !this.hasFailed;
     this.#isChecked = true;
     setImmediate(() => {
       this.#isChecked = false;
@@ -110,8 +93,8 @@ export class GroupCommit {
 
   /** Fails for good, after any failed sync. */
   fail(error: Error): void {
-    if (this.#hasFailed) return;
-    this.#hasFailed = true;
+    if (this.hasFailed) return;
+    this.hasFailed = true;
     this.#outcome.onFailed(error);
   }
 
@@ -124,12 +107,12 @@ export class GroupCommit {
   }
 
   #sync(): void {
-    if (this.#hasFailed || this.#durable === this.#written) {
+    if (this.hasFailed || this.durable === this.written) {
       this.#isBusy = false;
       for (const resolve of this.#whenIdle.splice(0)) resolve();
       return;
     }
-    const written = this.#written;
+    const written = this.written;
     const incarnation = this.#incarnation;
     this.#segments.syncLater((error) => {
       if (error !== null) this.fail(error);

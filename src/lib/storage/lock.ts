@@ -11,8 +11,10 @@
  * has a file there, which the next holder removes before it reads the log. Who misses its file keeps nothing any more.
  */
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import * as fs from 'node:fs';
 import * as net from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { codeOf, EXIT_CANNOT_WRITE, EXIT_IN_USE, StorageError } from './disk.ts';
 
 /** The name of a process's socket. */
@@ -39,18 +41,16 @@ export async function lockDirectory(directory: string): Promise<Lock> {
   const fd = fs.openSync(directory, 'r');
   try {
     const place = socketPlace(directory, fd);
-    for (let attempt = 1; ; attempt += 1) {
+    for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
+      if (attempt > 1) await sleep(Math.random() * PAUSE_MS_MAX);
       const lock = await tryLock(directory, place, fd);
       if (lock !== null) return lock;
-      if (attempt === ATTEMPTS) break;
-      await new Promise((resolve) => setTimeout(resolve, Math.random() * PAUSE_MS_MAX));
     }
+    throw new StorageError(EXIT_IN_USE, `${directory}: is in use by another process`);
   } catch (error) {
     fs.closeSync(fd);
     throw error;
   }
-  fs.closeSync(fd);
-  throw new StorageError(EXIT_IN_USE, `${directory}: is in use by another process`);
 }
 
 /** A path of the directory that is short enough for a socket; `fd` is open on the directory. */
@@ -82,7 +82,9 @@ async function tryLock(directory: string, place: string, fd: number): Promise<Lo
     return null;
   }
   for (const dead of others.dead) remove(`${directory}/${dead}`);
-  const owner = own(directory, id);
+  const owner = `owner-${id}`;
+  fs.closeSync(fs.openSync(`${directory}/${owner}`, 'w'));
+  for (const other of othersThan(owner, directory)) remove(`${directory}/${other}`);
   return {
     mustHold: () => mustOwn(directory, owner),
     release: async () => {
@@ -91,14 +93,6 @@ async function tryLock(directory: string, place: string, fd: number): Promise<Lo
       fs.closeSync(fd);
     },
   };
-}
-
-/** Makes the file of this holder, and removes those of earlier ones. Returns its name. */
-function own(directory: string, id: string): string {
-  const name = `owner-${id}`;
-  fs.closeSync(fs.openSync(`${directory}/${name}`, 'w'));
-  for (const other of othersThan(name, directory)) remove(`${directory}/${other}`);
-  return name;
 }
 
 function othersThan(name: string, directory: string): string[] {
@@ -133,10 +127,7 @@ async function listen(directory: string, path: string): Promise<net.Server> {
   const server = net.createServer((socket) => socket.destroy());
   server.unref();
   try {
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject);
-      server.listen({ path, backlog: BACKLOG }, resolve);
-    });
+    await once(server.listen({ path, backlog: BACKLOG }), 'listening');
   } catch (error) {
     throw new StorageError(
       EXIT_CANNOT_WRITE,
@@ -151,17 +142,16 @@ async function listen(directory: string, path: string): Promise<net.Server> {
  * Whether a process may listen at `path`. Only a refused connection proves that none does; a full queue or a lack of
  * permission does not.
  */
-function isListening(path: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = net.connect(path);
-    socket.once('connect', () => {
-      socket.destroy();
-      resolve(true);
-    });
-    socket.once('error', (error) => {
-      resolve(!['ECONNREFUSED', 'ENOENT'].includes(codeOf(error)));
-    });
-  });
+async function isListening(path: string): Promise<boolean> {
+  const socket = net.connect(path);
+  try {
+    await once(socket, 'connect');
+    return true;
+  } catch (error) {
+    return !['ECONNREFUSED', 'ENOENT'].includes(codeOf(error));
+  } finally {
+    socket.destroy();
+  }
 }
 
 function remove(path: string): void {

@@ -3,7 +3,7 @@
  * once, or, if that fails as well, before the next write. So nothing is ever written behind a part of a record.
  */
 import type { Stats } from 'node:fs';
-import { codeOf, type Disk, isFull } from './disk.ts';
+import { codeOf, type Disk, isFull, writeAll } from './disk.ts';
 
 /** Identifies a file while it is open. */
 export type Identity = Pick<Stats, 'dev' | 'ino'>;
@@ -47,13 +47,7 @@ export class LogFile {
   write(bytes: Uint8Array): boolean {
     try {
       if (this.#isRagged) this.#trim();
-      let done = 0;
-      while (done < bytes.length) {
-        const count = bytes.length - done;
-        const written = this.#disk.writeSync(this.#fd, bytes, done, count, this.#end + done);
-        if (written === 0) throw new Error('nothing was written');
-        done += written;
-      }
+      writeAll(this.#disk, this.#fd, bytes, this.#end);
       this.#end += bytes.length;
       return true;
     } catch {

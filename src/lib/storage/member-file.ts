@@ -38,7 +38,7 @@ export class MemberFile implements MemberStore {
   readonly disk: string;
   readonly mayBeFirst: boolean;
   readonly #directory: Directory;
-  #list: MemberList;
+  list: MemberList;
 
   /** @param configured the list in one line, as `members` keeps it */
   constructor(directory: Directory, configured: string, { hasLog, mayLack, machineRun }: Found) {
@@ -53,12 +53,8 @@ export class MemberFile implements MemberStore {
       directory.writeText(DISK_NAME, JSON.stringify({ disk, machineRun, mayBeFirst }));
     }
     const kept = readList(directory);
-    this.#list = kept ?? firstOf(keepFirst(directory, configured, hasLog));
+    this.list = kept ?? firstOf(keepFirst(directory, configured, hasLog));
     if (kept === null && directory.readText(LIST_NAME) === null) this.#write(null);
-  }
-
-  get list(): MemberList {
-    return this.#list;
   }
 
   keep(list: MemberList): boolean {
@@ -67,7 +63,7 @@ export class MemberFile implements MemberStore {
     } catch {
       return false;
     }
-    this.#list = list;
+    this.list = list;
     return true;
   }
 

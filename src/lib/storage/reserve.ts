@@ -3,8 +3,10 @@
  * file that is removed when such a record has no room. Nothing is appended then until the file is back.
  */
 import { randomBytes } from 'node:crypto';
-import { type Disk, isFull } from './disk.ts';
+import type { Directory } from './directory.ts';
+import { isFull, writeAll } from './disk.ts';
 
+const NAME = 'reserve';
 /** Room for more than a thousand records. */
 const RESERVE_BYTES = 256 * 1024;
 /**
@@ -14,19 +16,17 @@ const RESERVE_BYTES = 256 * 1024;
 const FREE_BYTES_MIN = 2 * RESERVE_BYTES;
 
 export class Reserve {
-  readonly #path: string;
-  readonly #disk: Disk;
+  readonly #directory: Directory;
   #isKept = false;
 
-  constructor(directory: string, disk: Disk) {
-    this.#path = `${directory}/reserve`;
-    this.#disk = disk;
+  constructor(directory: Directory) {
+    this.#directory = directory;
     this.keep();
   }
 
   /** Makes sure that the room is kept; false if there is none. */
   keep(): boolean {
-    this.#isKept ||= this.#isThere() || this.#make();
+    this.#isKept ||= this.#make();
     return this.#isKept;
   }
 
@@ -34,48 +34,31 @@ export class Reserve {
   release(): boolean {
     if (!this.#isKept) return false;
     this.#isKept = false;
-    this.#remove();
+    this.#directory.remove(NAME);
     return true;
   }
 
-  #isThere(): boolean {
-    try {
-      return this.#disk.statSync(this.#path).size === RESERVE_BYTES;
-    } catch {
-      return false;
-    }
-  }
-
   #make(): boolean {
-    // A file system that compresses would keep no room for zeros.
-    const bytes = randomBytes(FREE_BYTES_MIN);
+    const { disk } = this.#directory;
+    const path = this.#directory.pathOf(NAME);
     try {
-      const fd = this.#disk.openSync(this.#path, 'w');
+      if (disk.statSync(path, { throwIfNoEntry: false })?.size === RESERVE_BYTES) return true;
+      const fd = disk.openSync(path, 'w');
       try {
-        let done = 0;
-        for (let count = 1; count > 0 && done < bytes.length; done += count) {
-          count = this.#disk.writeSync(fd, bytes, done, bytes.length - done, done);
-        }
+        // A file system that compresses would keep no room for zeros.
+        writeAll(disk, fd, randomBytes(FREE_BYTES_MIN), 0);
         // NFS and quotas tell only then that there is no room.
-        this.#disk.fsyncSync(fd);
-        this.#disk.ftruncateSync(fd, RESERVE_BYTES);
-        if (done === bytes.length) return true;
+        disk.fsyncSync(fd);
+        disk.ftruncateSync(fd, RESERVE_BYTES);
       } finally {
-        this.#disk.closeSync(fd);
+        disk.closeSync(fd);
       }
     } catch (error) {
       // Where such a file is not allowed at all, a log may still be written.
       if (!isFull(error)) return true;
+      this.#directory.remove(NAME);
+      return false;
     }
-    this.#remove();
-    return false;
-  }
-
-  #remove(): void {
-    try {
-      this.#disk.unlinkSync(this.#path);
-    } catch {
-      // Then it was not there.
-    }
+    return true;
   }
 }

@@ -8,17 +8,20 @@ import { dirname, resolve } from 'node:path';
 import type { Journal } from '../core/log/journal.ts';
 import type { Restored } from '../core/log/replica.ts';
 import { Directory, syncDirectory } from './directory.ts';
-import { codeOf, DISK, type Disk, EXIT_CANNOT_WRITE, StorageError } from './disk.ts';
-import { DiskJournal, type JournalOptions, SEGMENT_FILE_BYTES } from './disk-journal.ts';
+import { cannotUse, DISK, type Disk } from './disk.ts';
+import { DiskJournal } from './disk-journal.ts';
+import type { SyncOutcome } from './group-commit.ts';
 import { lockDirectory } from './lock.ts';
 import { MemberFile, refuseMember } from './member-file.ts';
-import { type Dropped, type OpenedLog, openLog } from './reading/open-log.ts';
+import { type Dropped, openLog } from './reading/open-log.ts';
 
+/** A file is followed by the next one once it has so many bytes. */
+const SEGMENT_FILE_BYTES = 16 * 1024 * 1024;
 /** The disk has room for at least so many files of the log, unless they would be smaller than that. */
 const FILES_ON_DISK_MIN = 16;
 const SEGMENT_FILE_BYTES_MIN = 256 * 1024;
 
-export interface StorageOptions extends JournalOptions {
+export interface StorageOptions extends SyncOutcome {
   /** `always`: an entry counts once it is synced. `never`: nothing is synced, the system decides when to write. */
   readonly fsync: 'always' | 'never';
   /**
@@ -26,6 +29,8 @@ export interface StorageOptions extends JournalOptions {
    * others. Kept beside the log.
    */
   readonly members?: string | null;
+  /** Replaces `segmentBytesOn` in tests. */
+  readonly segmentBytes?: number;
   /** Replaces the disk in tests. */
   readonly disk?: Disk;
   /** Replaces `machineRun` in tests. */
@@ -52,26 +57,28 @@ export async function openStorage(path: string, options: StorageOptions): Promis
     directory.own(lock);
     const { members = null } = options;
     if (members === null) refuseMember(directory);
-    const log = openLog(directory);
-    const run = directory.isSynced ? null : (options.machineRun ?? machineRun());
-    const mayLack = lackOf(log, options.machineRun ?? machineRun());
-    const restored = restoredOf(log, mayLack);
-    const hasLog = restored !== null && (restored.log.length > 0 || restored.log.epochs.length > 0);
-    const file =
-      members === null
-        ? null
-        : new MemberFile(directory, members, { hasLog, mayLack, machineRun: run });
+    const opened = openLog(directory);
+    const presentRun = options.machineRun ?? machineRun();
+    const run = directory.isSynced ? null : presentRun;
+    // What was written without syncs may be lost when its run of the machine has ended.
+    const mayLack = (of: string | null) =>
+      of !== null && (opened.hasLostFiles || of !== presentRun);
+    const { logId, ballot, log, keys, complete, wasCut, times } = opened.restored;
+    const isComplete = complete !== null && !mayLack(complete.machineRun);
+    const restored =
+      logId === null ? null : { logId, ballot, log, keys, isComplete, wasCut, times };
+    const found = { hasLog: log.length > 0 || log.epochs.length > 0, mayLack, machineRun: run };
+    const file = members === null ? null : new MemberFile(directory, members, found);
     const files = { segmentBytes: segmentBytesOn(directory.path), ...options };
-    const isComplete = restored?.isComplete ?? false;
-    const journal = new DiskJournal(directory, files, log, isComplete, run, file);
+    const journal = new DiskJournal(directory, files, opened, isComplete, run, file);
     // `FSYNC` has changed since the record was written, so the record must say again how long it counts.
-    const isOutdated = restored?.isComplete && log.restored.complete?.machineRun !== run;
-    if (isOutdated && !journal.complete()) throw cannotWrite(directory.path, 'ENOSPC');
+    const isOutdated = isComplete && complete.machineRun !== run;
+    if (isOutdated && !journal.complete()) throw cannotUse(directory.path, 'ENOSPC');
     const close = async (): Promise<void> => {
       await journal.close();
       await lock.release();
     };
-    return { journal, restored, dropped: log.dropped, close };
+    return { journal, restored, dropped: opened.dropped, close };
   } catch (error) {
     await lock.release();
     throw error;
@@ -85,22 +92,6 @@ function segmentBytesOn(path: string): number {
   return Math.min(SEGMENT_FILE_BYTES, Math.max(share, SEGMENT_FILE_BYTES_MIN));
 }
 
-/** Tells whether what was written in a run of the machine may be lost, if that was not synced; null: it was. */
-function lackOf({ hasLostFiles }: OpenedLog, present: string) {
-  return (run: string | null) => run !== null && (hasLostFiles || run !== present);
-}
-
-/** What the core goes on with; null if there is no log. */
-function restoredOf(
-  { restored }: OpenedLog,
-  mayLack: (machineRun: string | null) => boolean,
-): Restored | null {
-  const { logId, ballot, log, keys, complete, wasCut, times } = restored;
-  if (logId === null) return null;
-  const isComplete = complete !== null && !mayLack(complete.machineRun);
-  return { logId, ballot, log, keys, isComplete, wasCut, times };
-}
-
 function makeDirectory(directory: Directory): void {
   try {
     const firstMade = fs.mkdirSync(directory.path, { recursive: true });
@@ -111,12 +102,8 @@ function makeDirectory(directory: Directory): void {
       syncDirectory(directory.disk, dirname(made));
     }
   } catch (error) {
-    throw cannotWrite(directory.path, error);
+    throw cannotUse(directory.path, error);
   }
-}
-
-function cannotWrite(path: string, error: unknown): StorageError {
-  return new StorageError(EXIT_CANNOT_WRITE, `${path}: cannot be used: ${codeOf(error)}`);
 }
 
 /**

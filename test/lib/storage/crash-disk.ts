@@ -135,9 +135,12 @@ export class CrashDisk {
         this.#change((names) => names.set(keyOf(to), this.#named(from)));
       }),
       readdirSync: call(() => this.files),
-      statSync: call((path: string) =>
-        keyOf(path) === '' ? DIRECTORY : statOf(this.#named(path)),
-      ),
+      statSync: call((path: string, { throwIfNoEntry = true } = {}) => {
+        if (keyOf(path) === '') return DIRECTORY;
+        return throwIfNoEntry || this.#names.has(keyOf(path))
+          ? statOf(this.#named(path))
+          : undefined;
+      }),
       fstatSync: call((fd: number) => statOf(this.#inode(fd))),
     };
     return calls as unknown as Disk;

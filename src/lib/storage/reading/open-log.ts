@@ -2,8 +2,8 @@
  * Opens the log in a directory: finds the files that it needs, reads them in their order, and removes what a crash has left
  * over. A trimmed log may begin with any file, because each says what must be known of those before it.
  */
-import { type Directory, type SegmentName, segmentFile } from '../directory.ts';
-import { codeOf, EXIT_CANNOT_WRITE, EXIT_IO, isFull, StorageError } from '../disk.ts';
+import { type Directory, NEXT_NAME, type SegmentName, segmentFile } from '../directory.ts';
+import { cannotUse, codeOf, EXIT_IO, isFull, StorageError, writeAll } from '../disk.ts';
 import { LogFile } from '../log-file.ts';
 import { type Segment, Segments } from '../segments.ts';
 import { linesOf } from './line-reader.ts';
@@ -32,7 +32,7 @@ const CHUNK_BYTES = 4 * 1024 * 1024;
 
 /** Opens and reads the log, and syncs it: a process that died may have written it without a sync. */
 export function openLog(directory: Directory): OpenedLog {
-  directory.dropNext();
+  directory.remove(NEXT_NAME);
   const opener = new LogOpener(directory);
   try {
     return opener.open();
@@ -62,7 +62,8 @@ class LogOpener {
 
   open(): OpenedLog {
     const names = this.#begunFiles();
-    const needed = neededOf(names, this.#startIn(names.at(-1)));
+    const last = names.at(-1);
+    const needed = last === undefined ? [] : neededOf(names, this.#header(last).start);
     const firstUnsure = this.#firstUnsureOf(needed);
     for (const [index, name] of needed.entries()) {
       if (this.#read(name, needed[index + 1], index >= firstUnsure)) continue;
@@ -91,10 +92,6 @@ class LogOpener {
       this.#drop([last]);
     }
     return names;
-  }
-
-  #startIn(name: SegmentName | undefined): number {
-    return name === undefined ? 1 : this.#header(name).start;
   }
 
   /** What the first record of a file says. */
@@ -166,9 +163,7 @@ class LogOpener {
     let at = 0;
     try {
       for (const chunk of this.#chunksOf(fd, end)) {
-        for (let done = 0; done < chunk.length; ) {
-          done += disk.writeSync(fd, chunk, done, chunk.length - done, at + done);
-        }
+        writeAll(disk, fd, chunk, at);
         at += chunk.length;
       }
     } catch (error) {
@@ -191,7 +186,7 @@ class LogOpener {
     try {
       return this.#directory.disk.openSync(path, 'r+');
     } catch (error) {
-      throw new StorageError(EXIT_CANNOT_WRITE, `${path}: cannot be used: ${codeOf(error)}`);
+      throw cannotUse(path, error);
     }
   }
 
@@ -241,7 +236,7 @@ function neededOf(names: readonly SegmentName[], start: number): readonly Segmen
     const name = names[first] as SegmentName;
     if (name.firstSeq <= start || names[first - 1]?.number !== name.number - 1) break;
   }
-  return names.slice(Math.max(0, first));
+  return names.slice(first);
 }
 
 function cannotSync(path: string, error: unknown): StorageError {
