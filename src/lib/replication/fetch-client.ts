@@ -24,43 +24,24 @@ export async function fetchLog(
   onFrame: (frame: Frame) => boolean,
 ): Promise<string | null> {
   const abort = new AbortController();
-  let onQuiet = () => {};
-  // Node 20's `fetch` does not always end when its signal aborts, so this does not rely on it.
-  const quiet = new Promise<string>((resolve) => {
-    onQuiet = () => {
-      resolve('nothing came in time');
-      abort.abort();
-    };
-  });
-  let timer = setTimeout(onQuiet, quietMsMax);
-  const onChunk = () => {
-    clearTimeout(timer);
-    timer = setTimeout(onQuiet, quietMsMax);
-  };
-  const reading = read(`${url}/replicate?from=${from}`, token, abort, onChunk, onFrame);
-  const outcome = await Promise.race([reading.catch(reasonOf), quiet]);
-  clearTimeout(timer);
-  abort.abort();
-  return outcome;
-}
-
-async function read(
-  url: string,
-  token: string | null,
-  { signal }: AbortController,
-  onChunk: () => void,
-  onFrame: (frame: Frame) => boolean,
-): Promise<string | null> {
-  const response = await callPeer(url, token, signal);
-  // With a budget the lines use the same memory, one after the other.
-  const lines = new LineSplitter(FRAME_LINE_BYTES_MAX, new ByteBudget(FRAME_LINE_BYTES_MAX));
-  for await (const chunk of chunksOf(response, signal)) {
-    onChunk();
-    for (const line of lines.push(chunk)) if (!onFrame(readFrame(line))) return null;
-    // The time that `onFrame` took is not silence: bytes that arrived meanwhile are read next.
-    onChunk();
+  const { signal } = abort;
+  const quiet = setTimeout(() => abort.abort(new Error('nothing came in time')), quietMsMax);
+  try {
+    const response = await callPeer(`${url}/replicate?from=${from}`, token, signal);
+    // With a budget the lines use the same memory, one after the other.
+    const lines = new LineSplitter(FRAME_LINE_BYTES_MAX, new ByteBudget(FRAME_LINE_BYTES_MAX));
+    for await (const chunk of chunksOf(response, signal)) {
+      for (const line of lines.push(chunk)) if (!onFrame(readFrame(line))) return null;
+      // The time that `onFrame` took is not silence: bytes that arrived meanwhile are read next.
+      quiet.refresh();
+    }
+    const rest = lines.remainder();
+    if (rest !== null) onFrame(readFrame(rest));
+    return null;
+  } catch (error) {
+    return reasonOf(error);
+  } finally {
+    clearTimeout(quiet);
+    abort.abort();
   }
-  const rest = lines.remainder();
-  if (rest !== null) onFrame(readFrame(rest));
-  return null;
 }

@@ -1,10 +1,9 @@
 /** Asks a secondary for a heartbeat: one short `fetch`, bounded in time and bytes. */
 import type { Heartbeat, HeartbeatRequest } from '../core/protocol.ts';
-import { NO_ANSWER_IN_TIME } from '../core/replication/peer-ports.ts';
 import { heartbeatHeaders, parseHeartbeat } from '../wire/heartbeat.ts';
 import { isDown } from './down.ts';
-import { callPeer, readAnswer, reasonOf } from './peer-answers.ts';
-import { leaveConnection, unresolved } from './peer-fetch.ts';
+import { askPeer, reasonOf } from './peer-answers.ts';
+import { leaveConnection } from './peer-fetch.ts';
 
 /** Why there is no answer to a heartbeat. */
 interface NoAnswer {
@@ -14,36 +13,15 @@ interface NoAnswer {
 }
 
 /** Asks the secondary at `url`. Resolves with its answer, or why there is none. Never rejects. */
-export function askHeartbeat(
+export async function askHeartbeat(
   url: string,
   token: string | null,
   request: HeartbeatRequest,
   timeoutMs: number,
 ): Promise<Heartbeat | NoAnswer> {
-  const signal = AbortSignal.timeout(timeoutMs);
-  // Node 20 can lose the link from a signal to a `fetch` whose body is being read. Our own listener keeps the signal
-  // alive, and does not depend on `fetch`.
-  const timeUp = new Promise<NoAnswer>((resolve) => {
-    const onAbort = () => {
-      // Without a known address the request was never sent, and the name is the reason.
-      const problem = unresolved(url);
-      const reason = problem?.message ?? NO_ANSWER_IN_TIME;
-      resolve({ reason, isDown: problem !== null && isDown(problem) });
-    };
-    signal.addEventListener('abort', onAbort, { once: true });
-  });
-  return Promise.race([ask(`${url}/heartbeat`, token, request, signal), timeUp]);
-}
-
-async function ask(
-  url: string,
-  token: string | null,
-  request: HeartbeatRequest,
-  signal: AbortSignal,
-): Promise<Heartbeat | NoAnswer> {
   try {
-    const response = await callPeer(url, token, signal, { headers: heartbeatHeaders(request) });
-    const answer = parseHeartbeat(await readAnswer(response, signal));
+    const headers = heartbeatHeaders(request);
+    const answer = parseHeartbeat(await askPeer(`${url}/heartbeat`, token, timeoutMs, { headers }));
     if (answer !== null) return answer;
     leaveConnection(url);
     return { reason: 'the answer is not a heartbeat', isDown: false };

@@ -1,7 +1,7 @@
 /** Tells a node that a reader wants the log: the master sends it from then on, another node says who the master is. */
 import type { MemberList } from '../core/election/member-list.ts';
 import { type Fields, fieldsOf } from '../wire/fields.ts';
-import { callPeer, readAnswer, reasonOf } from './peer-answers.ts';
+import { askPeer, reasonOf } from './peer-answers.ts';
 
 /** The names of a run of a reader, and where it is reached. */
 export interface ReaderNames {
@@ -27,12 +27,11 @@ export async function announce(
   reader: ReaderNames,
   timeoutMs: number,
 ): Promise<JoinOutcome> {
-  const signal = AbortSignal.timeout(timeoutMs);
   const headers = { 'content-type': 'application/json' };
   const init = { method: 'POST', headers, body: JSON.stringify(reader) };
   try {
-    const response = await callPeer(`${url}/readers`, token, signal, init);
-    const { joined, master } = fieldsOf(await readAnswer(response, signal)) ?? {};
+    const answer = await askPeer(`${url}/readers`, token, timeoutMs, init);
+    const { joined, master } = fieldsOf(answer) ?? {};
     const { id, url: masterUrl = '' } = (master ?? {}) as Fields;
     if (typeof id !== 'string' || typeof masterUrl !== 'string')
       return { reason: 'it answers with nonsense' };

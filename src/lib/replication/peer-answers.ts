@@ -4,22 +4,46 @@ import { NO_ANSWER_IN_TIME } from '../core/replication/peer-ports.ts';
 import { chunksOf } from '../http/chunks.ts';
 import { PEER_ANSWER_BYTES_MAX } from '../http/limits.ts';
 import { sendToken } from '../http/token-forms.ts';
-import { fetchPeer, leaveConnection } from './peer-fetch.ts';
+import { fetchPeer, leaveConnection, unresolved } from './peer-fetch.ts';
 import { tlsProblemOf } from './tls-problems.ts';
+
+type Call = Omit<RequestInit, 'headers'> & {
+  headers?: Readonly<Record<string, string>>;
+  duplex?: 'half';
+};
 
 /**
  * Calls a peer, with the token if there is one. Rejects with a `PeerRefusal` for any status but 200, with the error
- * of `fetchPeer`, and for a redirect.
+ * of `fetchPeer`, for a redirect, and as soon as the signal aborts.
  */
-export async function callPeer(
+export function callPeer(
   url: string,
   token: string | null,
   signal: AbortSignal,
-  init: Omit<RequestInit, 'headers'> & {
-    headers?: Readonly<Record<string, string>>;
-    duplex?: 'half';
-  } = {},
+  init: Call = {},
 ): Promise<Response> {
+  return new Promise((resolve, reject) => {
+    // Node 20's `fetch` can lose its signal, so this does not rely on it. Without an address the name is the reason.
+    signal.addEventListener('abort', () => reject(unresolved(url) ?? signal.reason), {
+      once: true,
+    });
+    call(url, token, signal, init).then(resolve, reject);
+  });
+}
+
+/** Calls a peer and reads its answer, within `timeoutMs`. Rejects as `callPeer` and `readAnswer` do. */
+export async function askPeer(
+  url: string,
+  token: string | null,
+  timeoutMs: number,
+  init: Call = {},
+  bytesMax?: number,
+): Promise<Uint8Array> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  return readAnswer(await callPeer(url, token, signal, init), signal, bytesMax);
+}
+
+async function call(url: string, token: string | null, signal: AbortSignal, init: Call) {
   const bearer = token === null ? {} : { authorization: `Bearer ${token}` };
   const response = await sendToken(
     url,

@@ -3,7 +3,7 @@ import type { MasterFacts } from '../core/node-ports.ts';
 import { TIMER_MS_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { fieldsOf, isCount } from '../wire/fields.ts';
-import { callPeer, readAnswer, reasonOf } from './peer-answers.ts';
+import { askPeer, reasonOf } from './peer-answers.ts';
 
 /** What is needed to find the master. */
 interface MasterFinder {
@@ -24,10 +24,9 @@ export async function askMasterLength(
   if (master === null) throw notLinearizable('this node knows of no master');
   // A wait of 0 is a request that the master must answer at once; it still takes a moment on the way.
   const waitMs = Math.max(1, Math.min(TIMER_MS_MAX, Math.floor(timeoutMs)));
-  const signal = AbortSignal.timeout(waitMs);
   try {
-    const response = await callPeer(`${master.url}/read-index?waitMs=${waitMs}`, token, signal);
-    const length = fieldsOf(await readAnswer(response, signal))?.length;
+    const answer = await askPeer(`${master.url}/read-index?waitMs=${waitMs}`, token, waitMs);
+    const length = fieldsOf(answer)?.length;
     if (isCount(length)) return length;
   } catch (error) {
     throw notLinearizable(`the master, ${master.id}, has not confirmed it: ${reasonOf(error)}`);

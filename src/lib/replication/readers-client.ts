@@ -1,7 +1,7 @@
 /** Asks the master who only reads the log, which nobody else knows. Its health says so, for which no token is needed. */
 import type { Member } from '../core/election/member-list.ts';
 import { type Fields, fieldsOf, isPeerName } from '../wire/fields.ts';
-import { callPeer, readAnswer } from './peer-answers.ts';
+import { askPeer } from './peer-answers.ts';
 
 /** Nobody waits longer for them, in ms, */
 const ANSWER_MS = 1000;
@@ -10,10 +10,9 @@ const HEALTH_BYTES_MAX = 1024 * 1024;
 
 /** The readers of the master at this address; none if it does not tell. Never rejects. */
 export async function askReaders(masterUrl: string): Promise<readonly Member[]> {
-  const signal = AbortSignal.timeout(ANSWER_MS);
   try {
-    const response = await callPeer(`${masterUrl}/health`, null, signal);
-    const { readers } = fieldsOf(await readAnswer(response, signal, HEALTH_BYTES_MAX)) ?? {};
+    const answer = await askPeer(`${masterUrl}/health`, null, ANSWER_MS, {}, HEALTH_BYTES_MAX);
+    const { readers } = fieldsOf(answer) ?? {};
     return Array.isArray(readers) ? readers.flatMap(readerOf) : [];
   } catch {
     return [];
