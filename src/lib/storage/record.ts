@@ -41,32 +41,6 @@ export const NOTHING_PROMISED = {
   isCut: false,
 } as const;
 
-/** The first record of a log in the old format. */
-interface NameRecord {
-  readonly format: string;
-  readonly logId: string;
-}
-
-/** A ballot that the node has promised to obey. */
-interface BallotRecord {
-  readonly ballot: Ballot;
-}
-
-/** The ballot that writes the entries from `from` on. */
-interface WriterRecord extends Ballot {
-  readonly from: number;
-}
-
-/** The entries behind `cut` are cut off; only in the old format. */
-interface CutRecord {
-  readonly cut: number;
-}
-
-/** The log begins at `start`: what was before is trimmed. */
-interface StartRecord {
-  readonly start: number;
-}
-
 /**
  * The node is complete, with all records before this one. `machineRun`: this counts only during that run of the
  * machine, because not everything was synced; null: it always counts.
@@ -76,27 +50,24 @@ export interface CompleteRecord {
   readonly machineRun: string | null;
 }
 
-/** Nodes have had the log open for so many ms in all, up to this record. */
-interface TimeRecord {
-  readonly openMs: number;
-}
-
-/** The entries behind it got their positions at this time, in ms since 1970, up to the next such record; 0: they have none. */
-interface EntryTimeRecord {
-  readonly time: number;
-}
-
 /** All records other than entries. */
 export type RareRecord =
   | HeaderRecord
-  | NameRecord
-  | BallotRecord
-  | WriterRecord
-  | CutRecord
-  | StartRecord
   | CompleteRecord
-  | TimeRecord
-  | EntryTimeRecord;
+  /** The first record of a log in the old format. */
+  | { readonly format: string; readonly logId: string }
+  /** A ballot that the node has promised to obey. */
+  | { readonly ballot: Ballot }
+  /** The ballot that writes the entries from `from` on. */
+  | (Ballot & { readonly from: number })
+  /** The entries behind `cut` are cut off; only in the old format. */
+  | { readonly cut: number }
+  /** The log begins at `start`: what was before is trimmed. */
+  | { readonly start: number }
+  /** Nodes have had the log open for so many ms in all, up to this record. */
+  | { readonly openMs: number }
+  /** The time of the entries behind it, in ms since 1970, up to the next such record; 0: they have none. */
+  | { readonly time: number };
 
 /**
  * An entry. Its message is the JSON text at `textStart..textEnd - 1` of the bytes from which it was read. `more`: the

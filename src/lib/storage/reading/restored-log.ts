@@ -68,9 +68,8 @@ export class RestoredLog {
     if (!this.hasHeader) return NO_HEADER;
     if (seq !== this.nextSeq) return `it has seq ${seq}`;
     if (epoch !== this.writer?.epoch) return `no record before it says who wrote epoch ${epoch}`;
-    if (this.#unfinishedKey !== null && key !== this.#unfinishedKey) {
-      return `the append with key ${JSON.stringify(this.#unfinishedKey)} is not complete before it`;
-    }
+    if (this.#unfinishedKey !== null && key !== this.#unfinishedKey)
+      return unfinished(this.#unfinishedKey);
     this.#unfinishedKey = more ? key : null;
     if (key !== null) this.keys.record(key, seq);
     this.#addText(bytes, textStart, textEnd);
@@ -81,13 +80,14 @@ export class RestoredLog {
   add(record: RareRecord): string | null {
     if ('format' in record) {
       if (this.hasHeader) return 'a file begins only once';
-      if (!('firstSeq' in record)) return this.#beginOld(record.format, record.logId);
-      return this.#begin(record);
+      if (record.format !== ('firstSeq' in record ? FORMAT : OLD_FORMAT)) {
+        return `its format is ${JSON.stringify(record.format)}, not "${FORMAT}"`;
+      }
+      // The header of the old format has only the name of the log.
+      return this.#begin({ firstSeq: 1, start: 1, epochs: [], ...NOTHING_PROMISED, ...record });
     }
     if (!this.hasHeader) return NO_HEADER;
-    if (this.#unfinishedKey !== null) {
-      return `the append with key ${JSON.stringify(this.#unfinishedKey)} is not complete before it`;
-    }
+    if (this.#unfinishedKey !== null) return unfinished(this.#unfinishedKey);
     const epoch = 'ballot' in record ? record.ballot.epoch : 'epoch' in record ? record.epoch : 0;
     if (epoch > EPOCH_MAX) return tooLate(epoch);
     if ('ballot' in record) this.ballot = newerBallot(this.ballot, record.ballot);
@@ -123,15 +123,8 @@ export class RestoredLog {
     this.#unfinishedKey = null;
   }
 
-  #beginOld(format: string, logId: string): string | null {
-    if (format !== OLD_FORMAT) return `its format is ${JSON.stringify(format)}, not "${FORMAT}"`;
-    const place = { logId, firstSeq: 1, start: 1, epochs: [] };
-    return this.#begin({ format: FORMAT, ...place, ...NOTHING_PROMISED });
-  }
-
   #begin(header: HeaderRecord): string | null {
-    const { format, logId, firstSeq, start, epochs, ballot, complete, machineRun, isCut } = header;
-    if (format !== FORMAT) return `its format is ${JSON.stringify(format)}, not "${FORMAT}"`;
+    const { logId, firstSeq, start, epochs, ballot, complete, machineRun, isCut } = header;
     if (ballot.epoch > EPOCH_MAX) return tooLate(ballot.epoch);
     this.flush();
     if (this.logId === null && firstSeq < 1) return `it says that seq ${firstSeq} follows`;
@@ -210,6 +203,10 @@ export class RestoredLog {
     }
     this.#ends.push(used + count);
   }
+}
+
+function unfinished(key: string): string {
+  return `the append with key ${JSON.stringify(key)} is not complete before it`;
 }
 
 function tooLate(epoch: number): string {
