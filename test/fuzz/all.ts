@@ -21,28 +21,3 @@ export const PROPERTIES: readonly Property[] = [
 export function casesOf({ share }: Property, runs: number): number {
   return Math.max(1, Math.round(share * runs));
 }
-
-/** Runs the properties whose name contains `only`, and reports the result of each. */
-export async function runAll(
-  runs: number,
-  seed: number,
-  only: string,
-  say: (line: string) => void,
-): Promise<{ cases: number; failed: number }> {
-  let cases = 0;
-  let failed = 0;
-  for (const property of PROPERTIES.filter(({ name }) => name.includes(only))) {
-    const count = casesOf(property, runs);
-    const begin = performance.now();
-    try {
-      await property.run({ count, seed });
-      const seconds = ((performance.now() - begin) / 1000).toFixed(1);
-      say(`ok    ${property.name}: ${count} cases in ${seconds} s`);
-    } catch (error) {
-      failed += 1;
-      say(`FAILED ${property.name}: ${error instanceof Error ? error.message : error}`);
-    }
-    cases += count;
-  }
-  return { cases, failed };
-}

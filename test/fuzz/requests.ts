@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import http, { type IncomingHttpHeaders } from 'node:http';
 import fc from 'fast-check';
-import { health, put, request } from '../support/client.ts';
+import { health, request, setFaults } from '../support/client.ts';
 import { FAST, type NodeProcess, startMaster, startSecondary } from '../support/cluster.ts';
 import { EventReader, type ServerEvent } from '../support/events.ts';
 import { waitFor } from '../support/wait.ts';
@@ -27,6 +27,8 @@ import {
   tailStart,
   typeOf,
 } from './reference-model.ts';
+
+const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 
 const position = fc.oneof(
   fc.integer({ min: 1, max: 5 }).map(String),
@@ -225,15 +227,10 @@ function checker(node: NodeProcess, isMaster: boolean, disturbed: NodeProcess) {
     assert(allowed.includes(answer.status), `${answer.status}, not ${allowed}: ${answer.body}`);
     checkHeaders(input, answer);
     if (method === 'POST') length += appendedBy(answer);
-    if (method === 'PUT' && answer.status === 200) await calm(disturbed);
+    // Later requests would wait in vain behind the faults that this one has set.
+    if (method === 'PUT' && answer.status === 200) await setFaults(disturbed, NO_FAULTS);
     assert.equal((await health(node)).length, length, 'what is refused appends nothing');
   };
-}
-
-/** Removes the faults that a request has set, or later requests would wait in vain. */
-async function calm({ url }: NodeProcess): Promise<void> {
-  const none = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
-  assert.equal((await put(`${url}/faults`, none)).status, 200);
 }
 
 export const requestProperties: readonly Property[] = [
