@@ -56,12 +56,12 @@ export class Calm {
 
   /** Waits until one master reports that all is well, and each secondary confirms it. */
   agree(): Promise<void> {
-    const { cluster, recoveries } = this.#hands;
+    const { cluster } = this.#hands;
     let healths: (Health | null)[] = [];
     const isAgreed = async () => {
       healths = await Promise.all(cluster.nodes.map((node) => healthOf(cluster.url(node))));
       await this.#operate(healths);
-      return agree(healths) && !recoveries.isUnderWay;
+      return agree(healths) && !this.#hands.isRecovering;
     };
     return within('no agreement', isAgreed, () => healths);
   }

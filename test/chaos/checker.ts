@@ -3,48 +3,25 @@
  * with the name it reports, and `checker.test.ts` has a bad history for each.
  */
 import { type Finding, type History, TRIMMED } from './history.ts';
-import {
-  badReceipts,
-  brokenBatches,
-  disagreements,
-  duplicates,
-  lossesAndChanges,
-  phantoms,
-  twoMasters,
-  unfinished,
-} from './log-rules.ts';
-import {
-  earlyReads,
-  heldUp,
-  reorders,
-  shrunkReads,
-  staleReads,
-  untrueReceipts,
-} from './order-rules.ts';
+import * as logRules from './log-rules.ts';
+import * as orderRules from './order-rules.ts';
 import { Promises } from './promise.ts';
-import {
-  brokenTails,
-  changedCommits,
-  changedTexts,
-  needlessResets,
-  untrueTails,
-  untrueTrims,
-} from './read-rules.ts';
+import * as readRules from './read-rules.ts';
 
 /** All violations in a run. */
 export function check(history: History): Finding[] {
   const promises = new Promises(history);
   const inAnyCase = [
     ...history.findings,
-    ...changedTexts(history, promises),
-    ...shrunkReads(promises),
-    ...untrueReceipts(history, promises),
-    ...heldUp(history),
-    ...twoMasters(history, promises),
-    ...staleReads(history, promises),
-    ...brokenTails(history),
-    ...needlessResets(history, promises),
-    ...untrueTrims(history),
+    ...readRules.changedTexts(history, promises),
+    ...orderRules.shrunkReads(promises),
+    ...orderRules.untrueReceipts(history, promises),
+    ...orderRules.heldUp(history),
+    ...logRules.twoMasters(history, promises),
+    ...orderRules.staleReads(history, promises),
+    ...readRules.brokenTails(history),
+    ...readRules.needlessResets(history, promises),
+    ...readRules.untrueTrims(history),
   ];
   // A run that broke off has no final logs to be judged by.
   if (history.final.size === 0) return inAnyCase;
@@ -57,19 +34,19 @@ export function check(history: History): Finding[] {
   }
   return [
     ...inAnyCase,
-    ...disagreements(history.final, kept),
-    ...duplicates(log),
-    ...phantoms(history, log),
+    ...logRules.disagreements(history.final, kept),
+    ...logRules.duplicates(log),
+    ...logRules.phantoms(history, log),
     ...history.appends.flatMap((append) => [
-      ...badReceipts(history, append),
-      ...lossesAndChanges(append, promises, log, seqOf),
-      ...brokenBatches(append, seqOf),
+      ...logRules.badReceipts(history, append),
+      ...logRules.lossesAndChanges(append, promises, log, seqOf),
+      ...logRules.brokenBatches(append, seqOf),
     ]),
-    ...changedCommits(promises, log),
-    ...earlyReads(history, promises, seqOf),
-    ...untrueTails(history, log),
-    ...unfinished(history),
-    ...reorders(history, seqOf),
+    ...readRules.changedCommits(promises, log),
+    ...orderRules.earlyReads(history, promises, seqOf),
+    ...readRules.untrueTails(history, log),
+    ...logRules.unfinished(history),
+    ...orderRules.reorders(history, seqOf),
   ];
 }
 

@@ -1,9 +1,9 @@
 /** A cluster that can be hurt: what the nemesis may do to nodes, wherever they run. */
 import type { Dice } from '../lib/support.ts';
 import type { LogLine } from '../support/cluster.ts';
+import { freePort } from '../support/port.ts';
 import type { Finding } from './history.ts';
 import type { Kind, Mode } from './kinds.ts';
-import type { Machines } from './machines.ts';
 
 /** The way that the calls of one node to another take, with the answers. */
 export interface Link {
@@ -13,13 +13,6 @@ export interface Link {
 
 export function nameOf({ from, to }: Link): string {
   return `${from} to ${to}`;
-}
-
-/** A master whose place was taken while it was frozen. */
-export interface Deposed {
-  readonly url: string;
-  thaw(): Promise<void>;
-  kill(): Promise<unknown>;
 }
 
 export abstract class Cluster {
@@ -32,11 +25,8 @@ export abstract class Cluster {
   readonly links: readonly Link[];
   /** What can happen to a link here. */
   abstract readonly linkFaults: readonly string[];
-  /** Whether a link can be broken while the one in the other direction is not. */
-  abstract readonly hasOneWayLinks: boolean;
-  /** The machines of the nodes, if they can be made to fail here. */
-  abstract readonly machines: Machines | null;
-
+  /** Where the present incarnation of each node listens. */
+  protected readonly ports = new Map<string, number>();
   readonly #ends: Finding[] = [];
 
   /** @param count of the members with which it begins */
@@ -49,7 +39,10 @@ export abstract class Cluster {
   }
 
   /** Where clients reach the present incarnation of the node, whatever happens to its links. */
-  abstract url(node: string): string;
+  url(node: string): string {
+    return `http://127.0.0.1:${this.port(node)}`;
+  }
+
   /** Which incarnation of the node is the present one, or was the last; from 1. */
   abstract incarnation(node: string): number;
   /** Starts the node, and waits until it listens. */
@@ -61,12 +54,6 @@ export abstract class Cluster {
   abstract thaw(node: string): Promise<void>;
   /** Its disk is replaced by an empty one; it must not run. */
   abstract wipe(node: string): Promise<void>;
-  /** The node's next sync fails, which ends it; false if it has synced nothing in time. Where there are machines. */
-  abstract failSync(node: string): Promise<boolean>;
-  /** Freezes a node in memory, and gives its place to a new one on another machine, so to speak. Where there are machines. */
-  abstract usurp(node: string): Promise<Deposed>;
-  /** Begins a test cluster on copies of this node's disk, at other addresses; resolves to what ends it. Where there are machines. */
-  abstract copy(node: string): Promise<() => Promise<unknown>>;
   abstract disturb(links: readonly Link[], fault: string, dice: Dice): Promise<void>;
   abstract heal(links: readonly Link[]): Promise<void>;
 
@@ -88,6 +75,14 @@ export abstract class Cluster {
   lastLines(count: number): string {
     const lines = this.nodes.flatMap((node) => this.logOf(node).slice(-count));
     return lines.map((line) => JSON.stringify(line)).join('\n');
+  }
+
+  protected async findPorts(): Promise<void> {
+    for (const node of this.nodes) this.ports.set(node, await freePort());
+  }
+
+  protected port(node: string): number {
+    return this.ports.get(node) as number;
   }
 
   /** Records an end that nobody had ordered, or not so. */

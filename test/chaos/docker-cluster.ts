@@ -2,56 +2,43 @@
  * Nodes as containers. Each two of them share a network that nobody else is on, so that `docker network disconnect` cuts
  * one pair, in both directions. Clients come by another network, so they reach a node whose links are all cut.
  */
-import { mkdirSync, rmSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { LogLine } from '../support/cluster.ts';
 import { waitFor } from '../support/wait.ts';
 import { Cluster, type Link } from './cluster.ts';
-import { Containers } from './containers.ts';
+import { docker, insist, run } from './engine.ts';
+import { call } from './http.ts';
 import { TOKEN } from './kinds.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const PORT = 8080;
+/** The beginning of the names of all containers and networks. */
+const PROJECT = `replicated-log-chaos-${process.pid}`;
 
 export class DockerCluster extends Cluster {
   readonly linkFaults = ['cut'];
-  readonly hasOneWayLinks = false;
-  readonly machines = null;
+  /** Has the compose file and the disks. */
+  readonly #directory = mkdtempSync(join(tmpdir(), 'replicated-log-chaos-'));
+  readonly #file = join(this.#directory, 'compose.json');
   readonly #incarnations = new Map<string, number>();
-  #containers!: Containers;
   readonly #logs = new Map<string, LogLine[]>();
 
   /** Builds the image, and makes the containers; nothing runs yet. */
   async open(): Promise<this> {
-    this.#containers = await Containers.open({
-      nodes: this.nodes,
-      file: (container, directory, port) => {
-        const service = (node: string) => {
-          const data = join(directory, node);
-          mkdirSync(data);
-          return {
-            ...this.#serviceOf(node),
-            container_name: container(node),
-            ports: [`127.0.0.1:${port(node)}:${PORT}`],
-            volumes: [`${data}:/data`],
-          };
-        };
-        const networks = this.links.map(({ from, to }) => networkOf(from, to));
-        return {
-          services: Object.fromEntries(this.nodes.map((node) => [node, service(node)])),
-          networks: Object.fromEntries([
-            ['clients', {}],
-            ...networks.map((name) => [name, { internal: true }]),
-          ]),
-        };
-      },
-    });
+    await this.findPorts();
+    const links = this.links.map(({ from, to }) => [networkOf(from, to), { internal: true }]);
+    const services = Object.fromEntries(this.nodes.map((node) => [node, this.#serviceOf(node)]));
+    const networks = { clients: {}, ...Object.fromEntries(links) };
+    writeFileSync(this.#file, JSON.stringify({ services, networks }));
+    for (const node of this.nodes) await this.wipe(node);
+    process.once('exit', this.#remove);
+    await run(...this.#compose('build', this.nodes[0] as string), { maxBuffer: 2 ** 30 });
+    await run(...this.#compose('up', '--no-start'));
     return this;
-  }
-
-  url(node: string): string {
-    return this.#containers.url(node);
   }
 
   incarnation(node: string): number {
@@ -60,66 +47,54 @@ export class DockerCluster extends Cluster {
 
   async start(node: string): Promise<void> {
     this.#incarnations.set(node, this.incarnation(node) + 1);
-    await this.#containers.start(node);
-    await waitFor(`${node} to serve`, () => this.#containers.isServing(node));
+    await bring(node, 'Running', true, 'start');
+    const ask = () => call(`${this.url(node)}/livez`, { timeoutMs: 500 }).catch(() => null);
+    await waitFor(`${node} to serve`, async () => (await ask())?.status === 200);
   }
 
   async end(node: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
-    if (!(await this.#containers.isRunning(node))) {
-      const code = await this.#containers.exitCode(node);
-      this.endedBadly(node, `ended by itself with ${code}`);
-    } else if (signal === 'SIGKILL') await this.#containers.kill(node);
-    else {
-      const code = await this.#containers.stop(node);
+    if (!(await inspect(node, 'State.Running'))) {
+      this.endedBadly(node, `ended by itself with ${await inspect(node, 'State.ExitCode')}`);
+    } else if (signal === 'SIGKILL') {
+      await bring(node, 'Running', false, 'kill');
+      await docker('wait', containerOf(node));
+    } else {
+      await bring(node, 'Running', false, 'stop', '--time', '15');
+      const code = await inspect(node, 'State.ExitCode');
       if (code !== 0) this.endedBadly(node, `was stopped, and ended with ${code}`);
     }
   }
 
-  async freeze(node: string): Promise<void> {
-    await this.#containers.pause(node);
+  freeze(node: string): Promise<void> {
+    return bring(node, 'Paused', true, 'pause');
   }
 
-  async thaw(node: string): Promise<void> {
-    await this.#containers.unpause(node);
+  thaw(node: string): Promise<void> {
+    return bring(node, 'Paused', false, 'unpause');
   }
 
   async wipe(node: string): Promise<void> {
-    const directory = join(this.#containers.directory, node);
-    rmSync(directory, { recursive: true });
+    const directory = join(this.#directory, node);
+    rmSync(directory, { recursive: true, force: true });
     mkdirSync(directory);
   }
 
-  async usurp(): Promise<never> {
-    throw new Error('there is one container for each node');
+  disturb(links: readonly Link[]): Promise<void> {
+    return connect(links, false);
   }
 
-  async copy(): Promise<never> {
-    throw new Error('the disk of a container is not copied');
-  }
-
-  async failSync(): Promise<never> {
-    throw new Error('the disk of a container cannot fail');
-  }
-
-  async disturb(links: readonly Link[]): Promise<void> {
-    for (const [one, other] of pairsOf(links)) {
-      await this.#containers.disconnect(one, networkOf(one, other));
-    }
-  }
-
-  async heal(links: readonly Link[]): Promise<void> {
-    for (const [one, other] of pairsOf(links)) {
-      await this.#containers.connect(one, networkOf(one, other), aliasOf(one));
-    }
+  heal(links: readonly Link[]): Promise<void> {
+    return connect(links, true);
   }
 
   async close(): Promise<void> {
     try {
       for (const node of this.nodes)
         if (this.incarnation(node) > 0) await this.end(node, 'SIGTERM');
-      for (const node of this.nodes) this.#logs.set(node, await this.#containers.logs(node));
+      for (const node of this.nodes) this.#logs.set(node, await logsOf(node));
     } finally {
-      this.#containers.remove();
+      process.off('exit', this.#remove);
+      this.#remove();
     }
   }
 
@@ -127,7 +102,22 @@ export class DockerCluster extends Cluster {
     return this.#logs.get(node) ?? [];
   }
 
-  /** What compose is told of a node, whatever the cluster is called and where its ports are. */
+  /** However a run ends, nothing of it stays. */
+  readonly #remove = () => {
+    // A paused container cannot be stopped.
+    spawnSync('docker', ['unpause', ...this.nodes.map(containerOf)], { stdio: 'ignore' });
+    const down = this.#compose('down', '--volumes', '--remove-orphans', '--timeout', '1');
+    spawnSync(...down, { stdio: 'ignore' });
+    rmSync(this.#directory, { recursive: true, force: true });
+  };
+
+  #compose(...command: string[]): [program: string, args: string[]] {
+    const args = ['-f', this.#file, '-p', PROJECT, ...command];
+    const hasPlugin = spawnSync('docker', ['compose', 'version']).status === 0;
+    return hasPlugin ? ['docker', ['compose', ...args]] : ['docker-compose', args];
+  }
+
+  /** What compose is told of a node. */
   #serviceOf(node: string): object {
     const urlOf = (other: string) => `http://${aliasOf(other)}:${PORT}`;
     const { entry, environment } = this.kind.launch(node, this.members, urlOf);
@@ -148,14 +138,49 @@ export class DockerCluster extends Cluster {
         ['clients', {}],
         ...links.map(({ from, to }) => [networkOf(from, to), { aliases: [aliasOf(node)] }]),
       ]),
+      container_name: containerOf(node),
+      ports: [`127.0.0.1:${this.port(node)}:${PORT}`],
+      volumes: [`${join(this.#directory, node)}:/data`],
     };
   }
 }
 
-/** Each pair once, its first node first. */
-function pairsOf(links: readonly Link[]): [string, string][] {
-  const names = new Set(links.map(({ from, to }) => [from, to].sort().join()));
-  return [...names].map((name) => name.split(',') as [string, string]);
+/** A value of what the engine knows of a node's container. */
+async function inspect(node: string, field: string) {
+  return JSON.parse(await docker('inspect', '--format', `{{json .${field}}}`, containerOf(node)));
+}
+
+/** Gives a command until the node's container is in the state that the command is for. */
+function bring(node: string, state: 'Running' | 'Paused', wanted: boolean, ...command: string[]) {
+  const isThere = async () => (await inspect(node, `State.${state}`)) === wanted;
+  return insist(() => docker(...command, containerOf(node)), isThere);
+}
+
+/** Connects the first node of each pair to their network, or disconnects it. */
+async function connect(links: readonly Link[], wanted: boolean): Promise<void> {
+  for (const pair of new Set(links.map(({ from, to }) => [from, to].sort().join()))) {
+    const [one, other] = pair.split(',') as [string, string];
+    const network = `${PROJECT}_${networkOf(one, other)}`;
+    const command = wanted ? ['connect', '--alias', aliasOf(one)] : ['disconnect'];
+    await insist(
+      () => docker('network', ...command, network, containerOf(one)),
+      async () => Object.hasOwn(await inspect(one, 'NetworkSettings.Networks'), network) === wanted,
+    );
+  }
+}
+
+async function logsOf(node: string): Promise<LogLine[]> {
+  return (await docker('logs', containerOf(node))).split('\n').flatMap((line) => {
+    try {
+      return [JSON.parse(line)];
+    } catch {
+      return []; // SIGKILL has cut it.
+    }
+  });
+}
+
+function containerOf(node: string): string {
+  return `${PROJECT}-${node}`;
 }
 
 function networkOf(one: string, other: string): string {

@@ -14,34 +14,30 @@ function stubborn(failures: number) {
   };
 }
 
-const never = async () => false;
-
 describe('commands to a container engine', () => {
   mock.method(console, 'error', () => {});
 
-  it('are given once if they succeed', async () => {
-    const { command, calls } = stubborn(0);
-    await insist(command, never);
-    assert.equal(calls(), 1);
-  });
-
-  it('are given again when they were refused', async () => {
-    const { command, calls } = stubborn(2);
-    await insist(command, never);
-    assert.equal(calls(), 3);
-  });
-
-  it('are not given again when they had their effect though they failed', async () => {
-    const { command, calls } = stubborn(10);
-    await insist(command, async () => calls() === 2);
-    assert.equal(calls(), 2);
-  });
+  const table: [what: string, failures: number, effectAt: number, calls: number][] = [
+    ['are given once if they succeed', 0, 0, 1],
+    ['are given again when they were refused', 2, 0, 3],
+    ['are not given again when they had their effect though they failed', 10, 2, 2],
+  ];
+  for (const [what, failures, effectAt, expected] of table) {
+    it(what, async () => {
+      const { command, calls } = stubborn(failures);
+      await insist(command, async () => calls() === effectAt);
+      assert.equal(calls(), expected);
+    });
+  }
 
   it('reject with the last complaint when they never have an effect', async () => {
     const { command, calls } = stubborn(1000);
-    await assert.rejects(insist(command, never, 150), (error: Error) => {
-      assert.equal(error.message, `unable to freeze, ${calls()}`);
-      return calls() > 1;
-    });
+    await assert.rejects(
+      insist(command, async () => false, 150),
+      (error: Error) => {
+        assert.equal(error.message, `unable to freeze, ${calls()}`);
+        return calls() > 1;
+      },
+    );
   });
 });

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import http from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
+import { serve } from '../lib/replication/serve.ts';
 import { Dice } from '../lib/support.ts';
 import { FAULTS, type Fault } from './faults.ts';
 import type { Hands } from './hands.ts';
@@ -14,32 +13,14 @@ async function nodeThatMisses(
 ) {
   const taken: unknown[] = [];
   let requests = 0;
-  const server = http.createServer((req, res) => {
+  const url = await serve(t, async (req, res) => {
     requests += 1;
     const missed = isMissed(requests);
-    if (missed === 'lost') {
-      req.socket.destroy();
-      return;
-    }
-    req.setEncoding('utf8');
-    let body = '';
-    req.on('data', (piece: string) => {
-      body += piece;
-    });
-    req.on('end', () => {
-      taken.push(JSON.parse(body));
-      if (missed === 'unanswered') req.socket.destroy();
-      else res.end('{}');
-    });
+    if (missed !== 'lost') taken.push(await json(req));
+    if (missed === null) res.end('{}');
+    else req.socket.destroy();
   });
-  t.after(() => {
-    server.close();
-    server.closeAllConnections();
-  });
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  const cluster = { url: () => `http://127.0.0.1:${port}` };
+  const cluster = { url: () => url };
   const injected = FAULTS.find(({ name }) => name === 'injected') as Fault;
   const how = { variant: 'errors', dice: new Dice(1) };
   return { taken, begin: () => injected.begin({ cluster } as unknown as Hands, ['s1'], how) };

@@ -7,8 +7,8 @@ import type { Dice } from '../lib/support.ts';
 import { waitFor } from '../support/wait.ts';
 import { type Cluster, nameOf } from './cluster.ts';
 import type { Hands } from './hands.ts';
-import { type Answer, call, type Health, healthOf, sleep } from './http.ts';
-import { TOKEN } from './kinds.ts';
+import { call, type Health, healthOf, operate, sleep } from './http.ts';
+import { LocalCluster } from './local-cluster.ts';
 
 /** How long an old master may go on beside a new one, in ms; other faults go on meanwhile. */
 const FENCE_MS = 20_000;
@@ -34,8 +34,9 @@ export interface Fault {
   readonly variants: (cluster: Cluster) => readonly string[];
 }
 
+export type Nodes = readonly [string, ...string[]];
 /** Resolves to null if the nodes are in no state for it. */
-type Begin = (hands: Hands, nodes: readonly string[], how: How) => Promise<End | null>;
+type Begin = (hands: Hands, nodes: Nodes, how: How) => Promise<End | null>;
 
 /** What is drawn when a fault is planned. */
 export interface How {
@@ -48,7 +49,9 @@ const isFixed = ({ run }: Hands) => run.history.master !== null;
 const isElected = (hands: Hands) => !isFixed(hands);
 const isOnDisk = ({ cluster }: Hands) => cluster.mode === 'disk';
 const isFixedOnDisk = (hands: Hands) => isFixed(hands) && isOnDisk(hands);
-const hasMachines = ({ cluster }: Hands) => cluster.machines !== null;
+/** Only machines of local nodes can be made to fail. */
+const hasMachines = ({ cluster }: Hands) => cluster instanceof LocalCluster;
+const local = ({ cluster }: Hands) => cluster as LocalCluster;
 const hasDisks = (hands: Hands) => isOnDisk(hands) && hasMachines(hands);
 /** A fixed master is told its secondaries, and nobody else knows them. */
 const hasCopies = (hands: Hands) => isElected(hands) && hasDisks(hands);
@@ -121,43 +124,33 @@ function ending(signal: 'SIGKILL' | 'SIGTERM'): Begin {
   };
 }
 
-async function freeze(hands: Hands, [node]: readonly string[]): Promise<End> {
+async function freeze(hands: Hands, [node]: Nodes): Promise<End> {
   const { cluster } = hands;
-  const isUp = hands.outage(node as string, 'frozen');
-  await cluster.freeze(node as string);
+  const isUp = hands.outage(node, 'frozen');
+  await cluster.freeze(node);
   return async () => {
-    await cluster.thaw(node as string);
+    await cluster.thaw(node);
     isUp();
   };
 }
 
-async function handOver({ cluster }: Hands, [node]: readonly string[]): Promise<End | null> {
-  const answer = await operate(`${cluster.url(node as string)}/handover`, 'POST');
+async function handOver({ cluster }: Hands, [node]: Nodes): Promise<End | null> {
+  const answer = await operate(`${cluster.url(node)}/handover`, 'POST');
   return answer?.status === 200 ? async () => {} : null;
 }
 
-/** What an operator asks of a node; null if there is no answer. */
-function operate(url: string, method: string): Promise<Answer | null> {
-  const headers = { authorization: `Bearer ${TOKEN}` };
-  return call(url, { method, headers, timeoutMs: 4500 }).catch(() => null);
-}
-
-async function wipe(hands: Hands, [node]: readonly string[]): Promise<End | null> {
-  if (!(await hands.memories.forget(node as string, false))) return null;
-  const start = await hands.end(node as string, 'SIGKILL');
-  await hands.cluster.wipe(node as string);
+async function wipe(hands: Hands, [node]: Nodes): Promise<End | null> {
+  if (!(await hands.memories.forget(node, false))) return null;
+  const start = await hands.end(node, 'SIGKILL');
+  await hands.cluster.wipe(node);
   return start;
 }
 
 /** Makes a reader a member, or a member a reader. */
-async function changeMembers(
-  hands: Hands,
-  [node]: readonly string[],
-  { dice }: How,
-): Promise<End | null> {
+async function changeMembers(hands: Hands, [node]: Nodes, { dice }: How): Promise<End | null> {
   const { cluster, memories } = hands;
-  const method = memories.members.includes(node as string) ? 'DELETE' : 'PUT';
-  const done = await memories.change(node as string);
+  const method = memories.members.includes(node) ? 'DELETE' : 'PUT';
+  const done = await memories.change(node);
   if (done === null) return null;
   /** Asked again until it is certain, as an operator does: a master may end before most members know. */
   const isCertain = async () => {
@@ -168,7 +161,7 @@ async function changeMembers(
     return answer?.status === 200;
   };
   const loseDisk = async () => {
-    const start = await wipe(hands, [node as string]);
+    const start = await wipe(hands, [node]);
     await sleep(dice.integer(0, 1000));
     await start?.();
   };
@@ -181,17 +174,14 @@ async function changeMembers(
 }
 
 /** The first master goes on in the end, and must be fenced. */
-async function usurp(hands: Hands, [master]: readonly string[]): Promise<End | null> {
-  const { cluster, memories, recoveries } = hands;
+async function usurp(hands: Hands, [master]: Nodes): Promise<End | null> {
   // If it still recovers when it goes on, it is rightly the newer of the two.
-  if (recoveries.isUnderWay) return null;
-  memories.void();
-  const { url, thaw, kill } = await recoveries.takeOver(master as string, () =>
-    cluster.usurp(master as string),
-  );
+  if (hands.isRecovering) return null;
+  hands.memories.void();
+  const { url, thaw, kill } = await hands.takeOver(master, () => local(hands).usurp(master));
   return async () => {
-    await thaw();
-    await seeFenced(hands, url, master as string);
+    thaw();
+    await seeFenced(hands, url, master);
     await kill();
   };
 }
@@ -231,13 +221,13 @@ function linkFaults({ linkFaults: all }: Cluster): readonly string[] {
 /** Disturbs what a node says to some others or all, what it hears from them, or both. */
 async function breakLinks(
   hands: Hands,
-  [node]: readonly string[],
+  [node]: Nodes,
   { variant, dice }: How,
 ): Promise<End | null> {
   const { cluster, broken, spared } = hands;
   const isAll = dice.chance(0.4);
   const peers = cluster.nodes.filter(() => isAll || dice.chance(0.5));
-  const way = cluster.hasOneWayLinks ? dice.pick(['both', 'both', 'from', 'to'] as const) : 'both';
+  const way = hasMachines(hands) ? dice.pick(['both', 'both', 'from', 'to'] as const) : 'both';
   const own = cluster.links.filter(({ from, to }) => {
     return (from === node && to !== spared) || (to === node && from !== spared);
   });
@@ -258,13 +248,12 @@ async function breakLinks(
   };
 }
 
-async function loseNames(hands: Hands, nodes: readonly string[]): Promise<End> {
-  const { cluster } = hands;
-  const calls = cluster.links.filter(({ from }) => nodes.includes(from));
+async function loseNames(hands: Hands, nodes: Nodes): Promise<End> {
+  const calls = hands.cluster.links.filter(({ from }) => nodes.includes(from));
   const found = calls.map(({ to }) => hands.outage(to, 'without a name'));
-  for (const node of nodes) cluster.machines?.fail(node, 'nameless');
+  for (const node of nodes) local(hands).machines.fail(node, 'nameless');
   return async () => {
-    for (const node of nodes) cluster.machines?.mend(node, 'nameless');
+    for (const node of nodes) local(hands).machines.mend(node, 'nameless');
     for (const isUp of found) isUp();
   };
 }
@@ -278,12 +267,12 @@ const INJECTED: Readonly<Record<string, (dice: Dice) => object>> = {
 
 async function inject(
   { cluster }: Hands,
-  [node]: readonly string[],
+  [node]: Nodes,
   { variant, dice }: How,
 ): Promise<End | null> {
   /** Whether the node has taken the faults; false if it is down, frozen or cut off. */
   const put = (body: object) =>
-    call(`${cluster.url(node as string)}/faults`, { method: 'PUT', body, timeoutMs: 1000 }).then(
+    call(`${cluster.url(node)}/faults`, { method: 'PUT', body, timeoutMs: 1000 }).then(
       ({ status }) => status === 200,
       () => false,
     );
@@ -297,24 +286,20 @@ async function inject(
 
 // --- disks -----------------------------------------------------------------------------------
 
-async function fillDisks(
-  { cluster }: Hands,
-  nodes: readonly string[],
-  { dice }: How,
-): Promise<End> {
+async function fillDisks(hands: Hands, nodes: Nodes, { dice }: How): Promise<End> {
   const room = dice.pick([0, 0, 300, 3000]);
-  for (const node of nodes) cluster.machines?.fail(node, 'full', room);
+  for (const node of nodes) local(hands).machines.fail(node, 'full', room);
   return async () => {
-    for (const node of nodes) cluster.machines?.mend(node, 'full');
+    for (const node of nodes) local(hands).machines.mend(node, 'full');
   };
 }
 
-async function failSync(hands: Hands, [node]: readonly string[]): Promise<End | null> {
-  if (!(await hands.cluster.failSync(node as string))) return null;
-  return () => hands.start(node as string);
+async function failSync(hands: Hands, [node]: Nodes): Promise<End | null> {
+  if (!(await local(hands).failSync(node))) return null;
+  return () => hands.start(node);
 }
 
 /** It has the same names and tokens, and a list that may name nodes of this cluster. */
-async function copyDisk({ cluster }: Hands, [node]: readonly string[]): Promise<End> {
-  return cluster.copy(node as string);
+async function copyDisk(hands: Hands, [node]: Nodes): Promise<End> {
+  return local(hands).copy(node);
 }

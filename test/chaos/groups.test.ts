@@ -1,35 +1,21 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { createServer, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
+import { serve } from '../lib/replication/serve.ts';
 import { Dice } from '../lib/support.ts';
 import { waitFor } from '../support/wait.ts';
 import { ClientRun } from './clients.ts';
 import type { Cluster } from './cluster.ts';
-import { type Append, emptyHistory } from './history.ts';
+import { emptyHistory } from './history.ts';
 
 /** What becomes of two appends, `a` and `b`, that a node answers so; and what is found. */
 async function ask(t: TestContext, answer: (res: ServerResponse) => void) {
-  const server = createServer((_, res) => answer(res)).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  t.after(() => server.close());
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const url = await serve(t, (_, res) => answer(res));
   const cluster = { url: () => url, incarnation: () => 1 } as unknown as Cluster;
   const run = new ClientRun(emptyHistory('memory', ['m'], 'm'), cluster);
   // This one puts nothing else into the group.
   const dice = new Dice(2);
-  const appends = ['a', 'b'].map((key) => {
-    const append: Append = {
-      key,
-      texts: [key],
-      w: 1,
-      firstSentAt: 0,
-      receipts: [],
-      outcome: 'open',
-    };
-    return run.groups.append(append, dice);
-  });
+  const appends = ['a', 'b'].map((key) => run.groups.append({ key, texts: [key], w: 1 }, dice));
   const told = await Promise.allSettled(appends);
   const seqs = told.map((one) => (one.status === 'fulfilled' ? one.value.body.seq : null));
   return { seqs, findings: run.history.findings };

@@ -1,15 +1,13 @@
 /** What all faults do to nodes, and what of it is recorded in the history. */
 import type { ClientRun } from './clients.ts';
 import type { Cluster } from './cluster.ts';
-import type { Interval } from './history.ts';
-import { healthOf } from './http.ts';
+import type { Interval, Recovery } from './history.ts';
+import { healthOf, sleep } from './http.ts';
 import { Memories } from './memories.ts';
-import { RecoveryWatch } from './recoveries.ts';
 
 export class Hands {
   readonly cluster: Cluster;
   readonly run: ClientRun;
-  readonly recoveries: RecoveryWatch;
   readonly memories: Memories;
   /** Whether more may be done than the promise allows. */
   readonly isReckless: boolean;
@@ -22,7 +20,6 @@ export class Hands {
     this.cluster = run.cluster;
     this.run = run;
     this.isReckless = isReckless;
-    this.recoveries = new RecoveryWatch(run);
     this.memories = new Memories(run);
   }
 
@@ -44,7 +41,8 @@ export class Hands {
     this.run.history.kills.push(kill);
     await this.cluster.end(node, signal);
     kill.to = this.run.now();
-    if (node === this.run.history.master) this.recoveries.end();
+    const { master, recoveries } = this.run.history;
+    if (node === master && this.isRecovering) (recoveries.at(-1) as Recovery).to = kill.to;
     return async () => {
       await this.start(node);
       isUp();
@@ -54,8 +52,35 @@ export class Hands {
   /** Starts a node that has ended. */
   async start(node: string): Promise<void> {
     const start = () => this.cluster.start(node);
-    if (node === this.run.history.master) await this.recoveries.takeOver(node, start);
+    if (node === this.run.history.master) await this.takeOver(node, start);
     else await start();
+  }
+
+  /** Whether a fixed master recovers now. */
+  get isRecovering(): boolean {
+    return this.run.history.recoveries.at(-1)?.to === Number.POSITIVE_INFINITY;
+  }
+
+  /** Starts a new incarnation of a fixed master, and records its recovery when it comes. */
+  async takeOver<Started>(master: string, start: () => Promise<Started>): Promise<Started> {
+    const incarnation = this.cluster.incarnation(master) + 1;
+    const recovery = { incarnation, from: this.run.now(), to: Number.POSITIVE_INFINITY };
+    this.run.history.recoveries.push(recovery);
+    const started = await start();
+    this.#watch(master, recovery);
+    return started;
+  }
+
+  async #watch(master: string, recovery: Recovery): Promise<void> {
+    const isWaiting = () =>
+      this.cluster.incarnation(master) === recovery.incarnation &&
+      recovery.to === Number.POSITIVE_INFINITY;
+    while (isWaiting() && !this.run.isOver) {
+      const health = await healthOf(this.cluster.url(master));
+      const isOver = health !== null && health.status !== 'recovering';
+      if (isOver && isWaiting()) recovery.to = this.run.now();
+      await sleep(20);
+    }
   }
 
   /** Records that a node is out of reach, until what is returned is called. */

@@ -1,7 +1,9 @@
 /** One HTTP request with a time limit: ends with a whole answer or an error, and never hangs. */
 import { once } from 'node:events';
 import { Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Health, ReplicatedLogClient } from '../../src/client.ts';
+import { TOKEN } from './kinds.ts';
 
 export interface Answer {
   readonly status: number;
@@ -14,7 +16,7 @@ export interface CallOptions {
   readonly method?: string;
   readonly headers?: Record<string, string>;
   /** Sent as JSON. */
-  readonly body?: object;
+  readonly body?: object | undefined;
   readonly timeoutMs?: number;
 }
 
@@ -56,7 +58,7 @@ export async function wholeAnswer(response: IncomingMessage): Promise<Answer> {
   return { status, headers, body: text === '' ? null : JSON.parse(text) };
 }
 
-export type { Health };
+export { type Health, sleep };
 
 /** What `GET /health` says, by the project's own client, which also names the role; null if there is no answer in a second. */
 export function healthOf(url: string): Promise<Health | null> {
@@ -64,6 +66,13 @@ export function healthOf(url: string): Promise<Health | null> {
   return client.health().catch(() => null);
 }
 
-export function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
+/** What an operator asks of a node; null if there is no answer. */
+export function operate(
+  url: string,
+  method: string,
+  body?: object,
+  timeoutMs = 4500,
+): Promise<Answer | null> {
+  const headers = { authorization: `Bearer ${TOKEN}` };
+  return call(url, { method, headers, body, timeoutMs }).catch(() => null);
 }

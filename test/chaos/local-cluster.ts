@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Dice } from '../lib/support.ts';
 import { type LogLine, NodeProcess } from '../support/cluster.ts';
 import { freePort } from '../support/port.ts';
-import { Cluster, type Deposed, type Link, nameOf } from './cluster.ts';
+import { Cluster, type Link, nameOf } from './cluster.ts';
 import { TOKEN } from './kinds.ts';
 import { Machines } from './machines.ts';
 import { drawStrength, FaultyProxy, LINK_FAULTS, type LinkFault } from './proxy.ts';
@@ -20,27 +20,20 @@ const SYNC_MS = 1000;
 
 export class LocalCluster extends Cluster {
   readonly linkFaults = LINK_FAULTS;
-  readonly hasOneWayLinks = true;
   readonly machines = new Machines();
   readonly #runs = new Map<string, NodeProcess[]>();
   /** Processes that were ended on purpose; any other end is a defect. */
   readonly #ended = new Set<NodeProcess>();
-  /** Where the present incarnation of each node listens. */
-  readonly #ports = new Map<string, number>();
   readonly #proxies = new Map<string, FaultyProxy>();
 
   /** Finds ports; nothing runs yet. `random` draws where garbage is inserted. */
   async open(random: () => number): Promise<this> {
-    for (const node of this.nodes) this.#ports.set(node, await freePort());
+    await this.findPorts();
     for (const link of this.links) {
-      const proxy = new FaultyProxy(this.#port(link.to), random);
+      const proxy = new FaultyProxy(this.port(link.to), random);
       this.#proxies.set(nameOf(link), await proxy.listen());
     }
     return this;
-  }
-
-  url(node: string): string {
-    return `http://127.0.0.1:${this.#port(node)}`;
   }
 
   incarnation(node: string): number {
@@ -51,16 +44,15 @@ export class LocalCluster extends Cluster {
     const { machines } = this;
     machines.losePower(node);
     const calls = this.links.filter(({ from }) => from === node);
-    const detours = calls.map((link) => `${this.#port(link.to)}=${this.#proxy(link).port}`);
-    const detour = new URL(`detour.mjs?${detours.join('&')}`, import.meta.url);
+    const detours = calls.map((link) => [this.port(link.to), this.#proxy(link).port]);
     const { entry, environment } = this.kind.launch(node, this.members, (to) => this.url(to));
     const run = new NodeProcess(entry, {
       ...environment,
       NODE_ID: node,
-      PORT: this.#port(node),
+      PORT: this.port(node),
       CLUSTER_TOKEN: TOKEN,
       ...(this.mode === 'disk' ? { DATA_DIR: machines.directory(node) } : {}),
-      NODE_OPTIONS: `--import=${machines.moduleOf(node)} --import=${detour}`,
+      NODE_OPTIONS: `--import=${machines.moduleOf(node, Object.fromEntries(detours))}`,
     });
     this.#runs.set(node, [...(this.#runs.get(node) ?? []), run]);
     run.exited().then((code) => {
@@ -91,6 +83,7 @@ export class LocalCluster extends Cluster {
     rmSync(this.machines.directory(node), { recursive: true, force: true });
   }
 
+  /** The node's next sync fails, which ends it; false if it has synced nothing in time. */
   async failSync(node: string): Promise<boolean> {
     const run = this.#run(node);
     if (!run.isRunning) return false;
@@ -106,23 +99,21 @@ export class LocalCluster extends Cluster {
     return true;
   }
 
-  async usurp(node: string): Promise<Deposed> {
+  /** Freezes a node in memory, and gives its place to a new one on another machine, so to speak. */
+  async usurp(node: string) {
     const deposed = this.#run(node);
     const url = this.url(node);
     deposed.pause();
-    this.#ports.set(node, await freePort());
+    this.ports.set(node, await freePort());
     await this.start(node);
-    return {
-      url,
-      thaw: async () => deposed.wake(),
-      kill: () => this.#end(deposed, 'SIGKILL'),
-    };
+    return { url, thaw: () => deposed.wake(), kill: () => this.#end(deposed, 'SIGKILL') };
   }
 
+  /** Begins a test cluster on copies of this node's disk, at other addresses; resolves to what ends it. */
   async copy(node: string): Promise<() => Promise<unknown>> {
     const ports = new Map<string, number>();
     for (const member of this.members) ports.set(member, await freePort());
-    const urlOf = (to: string) => `http://127.0.0.1:${ports.get(to) ?? this.#port(to)}`;
+    const urlOf = (to: string) => `http://127.0.0.1:${ports.get(to) ?? this.port(to)}`;
     const runs = this.members.map((member) => {
       const { entry, environment } = this.kind.launch(member, this.members, urlOf);
       const own = { NODE_ID: member, PORT: ports.get(member) as number, CLUSTER_TOKEN: TOKEN };
@@ -163,10 +154,6 @@ export class LocalCluster extends Cluster {
   #end(run: NodeProcess, signal: 'SIGKILL' | 'SIGTERM'): Promise<number | null> {
     this.#ended.add(run);
     return run.stop(signal);
-  }
-
-  #port(node: string): number {
-    return this.#ports.get(node) as number;
   }
 
   #proxy(link: Link): FaultyProxy {

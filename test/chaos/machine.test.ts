@@ -1,16 +1,21 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { serve } from '../lib/replication/serve.ts';
+import { temporary } from '../lib/storage/support.ts';
 import { run } from './engine.ts';
 
 /** What a program prints on a machine that fails as `state` says, and the directory that says it. */
-async function play(t: TestContext, state: Readonly<Record<string, string>>, program: string) {
-  const directory = mkdtempSync(join(tmpdir(), 'machine-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+async function play(
+  t: TestContext,
+  state: Readonly<Record<string, string>>,
+  program: string,
+  detours = '',
+) {
+  const directory = temporary(t);
   for (const [name, text] of Object.entries(state)) writeFileSync(join(directory, name), text);
-  const machine = new URL(`machine.mjs?state=${directory}`, import.meta.url).href;
+  const machine = new URL(`machine.mjs?state=${directory}${detours}`, import.meta.url).href;
   const source = `import * as fs from 'node:fs';
     const codeOf = (call) => { try { return call() ?? 'done'; } catch ({ code }) { return code; } };
     const path = '${directory}/file';
@@ -47,6 +52,19 @@ describe('a machine that fails', () => {
     assert.deepEqual(printed, ['EIO done']);
     const { path, size } = JSON.parse(readFileSync(join(directory, 'unwritten'), 'utf8'));
     assert.deepEqual([path, size], [join(directory, 'file'), 11]);
+  });
+
+  it('leads what is fetched at one port to another, and leaves other ports alone', async (t) => {
+    const ports: string[] = [];
+    for (const name of ['member', 'other', 'proxy']) {
+      ports.push(new URL(await serve(t, (_, res) => res.end(name))).port);
+    }
+    const program = `for (const port of [${ports.slice(0, 2)}]) {
+      const response = await fetch('http://127.0.0.1:' + port, { headers: { connection: 'close' } });
+      console.log(await response.text());
+    }`;
+    const { printed } = await play(t, {}, program, `&${ports[0]}=${ports[2]}`);
+    assert.deepEqual(printed, ['proxy', 'other']);
   });
 
   it('finds nobody while no name server answers', async (t) => {

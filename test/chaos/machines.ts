@@ -1,47 +1,35 @@
 /**
  * The machines of local nodes: each has a directory for its log, and another one that says how it fails (`machine.mjs`).
  */
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  truncateSync,
-  unlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 export class Machines {
-  readonly #path = mkdtempSync(join(tmpdir(), 'replicated-log-chaos-'));
+  readonly #path = fs.mkdtempSync(join(tmpdir(), 'replicated-log-chaos-'));
 
   constructor() {
-    process.once('exit', this.#removeNow);
+    process.once('exit', this.remove);
   }
 
   /** Where a node keeps its log. */
   directory(node: string): string {
     const directory = join(this.#path, node);
-    mkdirSync(directory, { recursive: true });
+    fs.mkdirSync(directory, { recursive: true });
     return directory;
   }
 
   /** Copies the disk of a node for another cluster, as it is now; returns where that is. */
   copy(node: string, to: string): string {
-    const copy = mkdtempSync(join(this.#path, `copy-${to}-`));
-    const isFile = (path: string) => !statSync(path, { throwIfNoEntry: false })?.isSocket();
-    cpSync(this.directory(node), copy, { recursive: true, filter: isFile });
+    const copy = fs.mkdtempSync(join(this.#path, `copy-${to}-`));
+    const isFile = (path: string) => !fs.statSync(path, { throwIfNoEntry: false })?.isSocket();
+    fs.cpSync(this.directory(node), copy, { recursive: true, filter: isFile });
     return copy;
   }
 
-  /** The module that lets a node's machine fail, to be loaded before its program. */
-  moduleOf(node: string): URL {
-    const state = new URLSearchParams({ state: this.directory(`${node}.machine`) });
+  /** The module to be loaded before a node's program; `detours` says to which port each port of another node leads. */
+  moduleOf(node: string, detours: Readonly<Record<string, string>>): URL {
+    const state = new URLSearchParams({ state: this.directory(`${node}.machine`), ...detours });
     return new URL(`machine.mjs?${state}`, import.meta.url);
   }
 
@@ -50,13 +38,13 @@ export class Machines {
    * `nameless`: no name server answers it.
    */
   fail(node: string, how: 'full' | 'sync' | 'nameless', bytes = 0): void {
-    writeFileSync(this.#stateOf(node, how), String(bytes));
+    fs.writeFileSync(this.#stateOf(node, how), String(bytes));
   }
 
   /** Ends that; false if it has happened already, where it does once. */
   mend(node: string, how: 'full' | 'sync' | 'nameless'): boolean {
     try {
-      unlinkSync(this.#stateOf(node, how));
+      fs.unlinkSync(this.#stateOf(node, how));
       return true;
     } catch {
       return false;
@@ -68,25 +56,18 @@ export class Machines {
    * and what was not written anew is gone.
    */
   losePower(node: string): void {
-    const [unwritten, remembered] = [
-      this.#stateOf(node, 'unwritten'),
-      this.#stateOf(node, 'remembered'),
-    ];
-    if (existsSync(remembered)) {
-      const { path, ino, size } = JSON.parse(readFileSync(remembered, 'utf8'));
-      if (existsSync(path) && statSync(path).ino === ino) truncateSync(path, size);
-      rmSync(remembered);
+    const unwritten = this.#stateOf(node, 'unwritten');
+    const remembered = this.#stateOf(node, 'remembered');
+    if (fs.existsSync(remembered)) {
+      const { path, ino, size } = JSON.parse(fs.readFileSync(remembered, 'utf8'));
+      if (fs.existsSync(path) && fs.statSync(path).ino === ino) fs.truncateSync(path, size);
+      fs.rmSync(remembered);
     }
-    if (existsSync(unwritten)) renameSync(unwritten, remembered);
+    if (fs.existsSync(unwritten)) fs.renameSync(unwritten, remembered);
   }
 
   /** Removes all that nodes have written. */
-  remove(): void {
-    process.off('exit', this.#removeNow);
-    this.#removeNow();
-  }
-
-  readonly #removeNow = () => rmSync(this.#path, { recursive: true, force: true });
+  readonly remove = () => fs.rmSync(this.#path, { recursive: true, force: true });
 
   #stateOf(node: string, name: string): string {
     return join(this.directory(`${node}.machine`), name);

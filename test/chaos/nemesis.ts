@@ -8,7 +8,7 @@ import { stop } from '../support/settings.ts';
 import { waitFor } from '../support/wait.ts';
 import { Calm } from './calm.ts';
 import type { ClientRun } from './clients.ts';
-import { FAULTS, type Fault, type How } from './faults.ts';
+import { FAULTS, type Fault, type How, type Nodes } from './faults.ts';
 import { Hands } from './hands.ts';
 import { sleep } from './http.ts';
 
@@ -116,7 +116,7 @@ export class Nemesis {
     if (nodes.length === 0 || holds.some((one) => this.#held.has(one))) return;
     for (const one of holds) this.#held.add(one);
     try {
-      const end = await fault.begin(this.#hands, nodes, how);
+      const end = await fault.begin(this.#hands, nodes as Nodes, how);
       if (end === null) return;
       this.#count(fault.hits === 'one' && nodes[0] === master ? `${name} master` : name);
       await sleep(forMs);

@@ -69,8 +69,7 @@ export function heldUp({ knowns, kills, outages, recoveries, master }: History):
   const stops = outages.filter(({ node }) => node === master);
   return knowns.flatMap(({ what, since, sentAt, at }) => {
     const isExcused =
-      kills.some(({ from, to }) => from <= at && to >= since) ||
-      recoveries.some(({ from, to }) => from <= at && to >= since) ||
+      [...kills, ...recoveries].some(({ from, to }) => from <= at && to >= since) ||
       stops.some(({ from, to }) => from <= at && to >= sentAt);
     if (isExcused || at - sentAt <= HELD_UP_MS) return [];
     return [{ name: 'held up', detail: `${what} was told after ${Math.round(at - sentAt)} ms` }];

@@ -9,6 +9,7 @@
  */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Dice } from '../lib/support.ts';
 
 /** What the proxy can do to connections. */
@@ -34,7 +35,7 @@ export interface Strength {
   readonly garbageRate: number;
 }
 
-export const DEFAULT_STRENGTH: Strength = { delayMs: 200, dripBytes: 3, garbageRate: 0.5 };
+const DEFAULT_STRENGTH: Strength = { delayMs: 200, dripBytes: 3, garbageRate: 0.5 };
 const DRIP_INTERVAL_MS = 5;
 
 /** As strong as chance has it. */
@@ -52,10 +53,7 @@ const GARBAGE = Buffer.from([0xff, 0xfe, 0xff, 0xff]);
 type Direction = 'there' | 'back';
 
 /** One connection: the accepted socket and the one towards the target. */
-interface Pair {
-  readonly near: Socket;
-  readonly far: Socket;
-}
+type Pair = readonly [near: Socket, far: Socket];
 
 export class FaultyProxy {
   #targetPort: number;
@@ -82,10 +80,6 @@ export class FaultyProxy {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  get fault(): LinkFault | null {
-    return this.#fault;
-  }
-
   /** How many connections pass through now. */
   get connections(): number {
     return this.#pairs.size;
@@ -103,35 +97,31 @@ export class FaultyProxy {
   disturb(fault: LinkFault, strength: Partial<Strength> = {}): void {
     this.#fault = fault;
     this.#strength = { ...DEFAULT_STRENGTH, ...strength };
-    if (fault === 'cut' || fault === 'reset') for (const pair of this.#pairs) this.#end(pair);
+    if (fault === 'cut' || fault === 'reset') for (const pair of this.#pairs) this.#end(...pair);
   }
 
   /** Ends the fault and the connections it had. */
   heal(): void {
     if (this.#fault === null) return;
-    for (const pair of this.#pairs) this.#end(pair);
+    for (const pair of this.#pairs) this.#end(...pair);
     this.#fault = null;
   }
 
   async close(): Promise<void> {
-    for (const pair of this.#pairs) this.#end(pair);
+    for (const pair of this.#pairs) this.#end(...pair);
     this.#server.close();
     await once(this.#server, 'close');
   }
 
   #accept(near: Socket): void {
     near.on('error', () => {});
-    if (this.#fault === 'cut') {
-      near.destroy();
-      return;
-    }
-    if (this.#fault === 'reset') {
-      reset(near);
+    if (this.#fault === 'cut' || this.#fault === 'reset') {
+      this.#end(near);
       return;
     }
     const far = connect({ port: this.#targetPort, host: '127.0.0.1', allowHalfOpen: true });
     far.on('error', () => reset(near));
-    const pair = { near, far };
+    const pair: Pair = [near, far];
     this.#pairs.add(pair);
     this.#join(near, far, 'there');
     this.#join(far, near, 'back');
@@ -160,14 +150,17 @@ export class FaultyProxy {
       const arrivedAt = performance.now();
       carry(() => this.#pass(chunk, arrivedAt, to, direction));
     });
-    from.on('end', () => carry(() => this.#passEnd(to, direction)));
+    const passEnd = () => {
+      if (!this.#swallows(direction) && !to.destroyed) to.end();
+    };
+    from.on('end', () => carry(passEnd));
   }
 
   /** Passes one chunk as the fault of this moment has it. */
   async #pass(chunk: Buffer, arrivedAt: number, to: Socket, direction: Direction): Promise<void> {
     if (this.#swallows(direction)) return;
     if (this.#fault === 'delay') {
-      await sleep(arrivedAt + this.#strength.delayMs - performance.now());
+      await sleep(Math.max(0, arrivedAt + this.#strength.delayMs - performance.now()));
     }
     if (this.#fault === 'drip') {
       await this.#drip(chunk, to);
@@ -175,10 +168,6 @@ export class FaultyProxy {
       const isSpoiled = this.#fault === 'garbage' && this.#random() < this.#strength.garbageRate;
       await write(to, isSpoiled ? this.#spoiled(chunk) : chunk);
     }
-  }
-
-  #passEnd(to: Socket, direction: Direction): void {
-    if (!this.#swallows(direction) && !to.destroyed) to.end();
   }
 
   #swallows(direction: Direction): boolean {
@@ -205,13 +194,10 @@ export class FaultyProxy {
     return Buffer.concat([chunk.subarray(0, at), GARBAGE, chunk.subarray(at + skipped)]);
   }
 
-  #end({ near, far }: Pair): void {
-    if (this.#fault === 'reset') {
-      reset(near);
-      reset(far);
-    } else {
-      near.destroy();
-      far.destroy();
+  #end(...sockets: Socket[]): void {
+    for (const socket of sockets) {
+      if (this.#fault === 'reset') reset(socket);
+      else socket.destroy();
     }
   }
 }
@@ -235,8 +221,4 @@ function write(to: Socket, bytes: Buffer): void | Promise<void> {
     };
     to.on('drain', done).on('close', done);
   });
-}
-
-function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, Math.max(0, ms)));
 }

@@ -1,12 +1,24 @@
 /** Plays a story on a new cluster, and ends the process: with 1 if the cluster breaks a promise. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { DockerCluster } from '../chaos/docker-cluster.ts';
+import { ELECTED, type Kind } from '../chaos/kinds.ts';
+import { LocalCluster } from '../chaos/local-cluster.ts';
 import { choiceIn } from '../support/settings.ts';
-import { openCluster } from './cluster.ts';
 import { Stage } from './stage.ts';
 
 /** How long a check may take, in ms, with building the image. */
 const CHECK_MS_MAX = 600_000;
+
+/** The members of `make chaos`, but with the times that nodes have by default. d and e join when they are started. */
+const UNHURRIED: Kind = {
+  ...ELECTED,
+  launch(node, members, urlOf) {
+    const { entry, environment } = ELECTED.launch(node, members, urlOf);
+    const { MEMBERS = '', JOIN = '', ADVERTISE_URL = '' } = environment;
+    return { entry, environment: { MEMBERS, JOIN, ADVERTISE_URL } };
+  },
+};
 
 const PLACES = ['docker', 'local'] as const;
 type Place = (typeof PLACES)[number];
@@ -24,7 +36,8 @@ export async function check(
   play: (stage: Stage) => Promise<void>,
 ): Promise<never> {
   const where = choiceIn('WHERE', PLACES, otherwise);
-  const cluster = await openCluster(where);
+  const Cluster = where === 'docker' ? DockerCluster : LocalCluster;
+  const cluster = await new Cluster(UNHURRIED, 'disk', 3).open(Math.random);
   // Nodes and containers are removed when the process exits; a signal must let it.
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.once(signal, () => process.exit(130));

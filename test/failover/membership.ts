@@ -1,6 +1,5 @@
 /** How three members become others: one joins, the master dies and is replaced by a new machine, and one is removed. */
 import assert from 'node:assert/strict';
-import { TOKEN } from '../chaos/kinds.ts';
 import { waitFor } from '../support/wait.ts';
 import { KILL_MS, listOf, STEP_MS, type Stage } from './stage.ts';
 
@@ -27,9 +26,7 @@ export async function playMembership(stage: Stage): Promise<void> {
   stage.tell(`${listOf(stage.members)} are whole without it`);
 
   stage.say(`The master, ${stage.master.id}, is killed: two of the three members are left`);
-  const killed = await stage.loseMaster((id) => cluster.end(id, 'SIGKILL'), KILL_MS);
-  stage.say(`${killed} is started again`);
-  await stage.comeBack(killed, () => cluster.start(killed));
+  await stage.restartMaster();
   await stage.compare();
 }
 
@@ -66,14 +63,9 @@ async function change(stage: Stage, id: string, isMember: boolean): Promise<void
   const members = await waitFor(
     'most members to have the list',
     async () => {
-      const response = await fetch(`${stage.cluster.url(master.id)}/members/${id}`, {
-        method,
-        headers: { authorization: `Bearer ${TOKEN}` },
-      });
-      const text = await response.text();
       // 202: it is written, and not certain yet.
-      assert([200, 202].includes(response.status), `it was answered ${response.status} ${text}`);
-      return response.status === 200 && JSON.parse(text).members;
+      const { status, body } = await stage.operate(method, `/members/${id}`, [200, 202]);
+      return status === 200 && body.members;
     },
     STEP_MS,
   );

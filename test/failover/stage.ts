@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import type { Cluster } from '../chaos/cluster.ts';
+import { call, operate } from '../chaos/http.ts';
 import { waitFor } from '../support/wait.ts';
-import { FIRST } from './cluster.ts';
 import { Writer } from './writer.ts';
 
 /** How long appends may fail when a master dies, in ms. */
@@ -22,14 +22,11 @@ interface Master {
   readonly epoch: number;
 }
 
-// biome-ignore lint/suspicious/noExplicitAny: health of every role
-type Health = any;
-
 export class Stage {
   readonly cluster: Cluster;
   readonly writer: Writer;
   /** Those that count now. */
-  members: readonly string[] = FIRST;
+  members: readonly string[];
   master: Master = { id: 'a', epoch: 0 };
   /** Members that do not answer. */
   readonly #away = new Set<string>();
@@ -39,6 +36,7 @@ export class Stage {
 
   constructor(cluster: Cluster) {
     this.cluster = cluster;
+    this.members = cluster.members;
     this.writer = new Writer(cluster);
   }
 
@@ -47,7 +45,7 @@ export class Stage {
   async firstStart(): Promise<void> {
     this.say('a, b and c start for the first time, with empty disks');
     const beganAt = performance.now();
-    await Promise.all(FIRST.map((id) => this.cluster.start(id)));
+    await Promise.all(this.members.map((id) => this.cluster.start(id)));
     this.master = await this.agreed(0);
     this.writer.start();
     await this.writer.acknowledgedIn(1);
@@ -66,6 +64,13 @@ export class Stage {
     await this.writer.acknowledgedIn(this.master.epoch);
     this.tellPause(boundMs);
     return id;
+  }
+
+  /** Ends the master, waits for another one, and starts it again. */
+  async restartMaster(signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL', boundMs = KILL_MS): Promise<void> {
+    const lost = await this.loseMaster((id) => this.cluster.end(id, signal), boundMs);
+    this.say(`${lost} is started again`);
+    await this.comeBack(lost, () => this.cluster.start(lost));
   }
 
   /** Lets a member come back; it must follow, and change nothing. */
@@ -145,10 +150,19 @@ export class Stage {
     );
   }
 
-  async health(id: string): Promise<Health> {
-    const signal = AbortSignal.timeout(1000);
-    const ask = async () => (await fetch(`${this.cluster.url(id)}/health`, { signal })).json();
-    return ask().catch(() => null);
+  async health(id: string) {
+    const answer = await call(`${this.cluster.url(id)}/health`, { timeoutMs: 1000 }).catch(
+      () => null,
+    );
+    return answer?.body;
+  }
+
+  /** Asks the master as an operator; fails unless it answers with one of these statuses. */
+  async operate(method: string, path: string, statuses: readonly number[], body?: object) {
+    const answer = await operate(this.cluster.url(this.master.id) + path, method, body, STEP_MS);
+    const said = `${answer?.status} ${JSON.stringify(answer?.body)}`;
+    assert(answer && statuses.includes(answer.status), `${method} ${path} was answered ${said}`);
+    return answer;
   }
 
   async logOf(id: string): Promise<string[]> {

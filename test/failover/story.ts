@@ -1,8 +1,7 @@
 /** What happens to three members that stay the same: a master dies, hangs, is cut off, hands over; a disk is lost; all stop. */
 import assert from 'node:assert/strict';
-import { TOKEN } from '../chaos/kinds.ts';
-import { cutOff, FIRST } from './cluster.ts';
-import { KILL_MS, type Stage } from './stage.ts';
+import { Dice } from '../lib/support.ts';
+import type { Stage } from './stage.ts';
 
 /** How long appends may fail, in ms. */
 const HANG_MS = 6000;
@@ -14,8 +13,7 @@ export async function playFailover(stage: Stage): Promise<void> {
   await stage.firstStart();
 
   stage.say(`The master, ${stage.master.id}, is killed (kill -9)`);
-  const killed = await stage.loseMaster((id) => cluster.end(id, 'SIGKILL'), KILL_MS);
-  await startAgain(stage, killed);
+  await stage.restartMaster();
 
   stage.say(
     `The master, ${stage.master.id}, hangs: its connections stay open, and nothing is answered`,
@@ -24,28 +22,26 @@ export async function playFailover(stage: Stage): Promise<void> {
   stage.say(`${hung} wakes up, and still takes itself for the master`);
   await stage.comeBack(hung, () => cluster.thaw(hung));
 
-  stage.say(`The master, ${stage.master.id}, is cut off from the others`);
-  let reconnect = async () => {};
-  const cut = await stage.loseMaster(async (id) => {
-    reconnect = await cutOff(cluster, id);
-  }, HANG_MS);
-  stage.say(`${cut} is connected again`);
-  await stage.comeBack(cut, reconnect);
-
+  await cutOff(stage);
   await handOver(stage);
 
   stage.say(`The master, ${stage.master.id}, is told to stop (SIGTERM), and hands over first`);
-  const stopped = await stage.loseMaster((id) => cluster.end(id, 'SIGTERM'), HANDOVER_MS);
-  await startAgain(stage, stopped);
+  await stage.restartMaster('SIGTERM', HANDOVER_MS);
 
   await loseDisk(stage);
   await restartAll(stage);
   await stage.compare();
 }
 
-async function startAgain(stage: Stage, id: string): Promise<void> {
-  stage.say(`${id} is started again`);
-  await stage.comeBack(id, () => stage.cluster.start(id));
+/** Nobody hears the master any more, nor does it hear others. */
+async function cutOff(stage: Stage): Promise<void> {
+  const { cluster, master } = stage;
+  stage.say(`The master, ${master.id}, is cut off from the others`);
+  const links = cluster.links.filter(({ from, to }) => from === master.id || to === master.id);
+  const fault = cluster.linkFaults.includes('half-open') ? 'half-open' : 'cut';
+  await stage.loseMaster(() => cluster.disturb(links, fault, new Dice(1)), HANG_MS);
+  stage.say(`${master.id} is connected again`);
+  await stage.comeBack(master.id, () => cluster.heal(links));
 }
 
 async function handOver(stage: Stage): Promise<void> {
@@ -53,13 +49,7 @@ async function handOver(stage: Stage): Promise<void> {
   const to = stage.follower;
   stage.say(`The master, ${id}, is asked to hand over to ${to} (POST /handover)`);
   stage.writer.measure();
-  const response = await fetch(`${stage.cluster.url(id)}/handover`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', authorization: `Bearer ${TOKEN}` },
-    body: JSON.stringify({ to }),
-  });
-  const text = await response.text();
-  assert.equal(response.status, 200, `the handover was answered ${response.status} ${text}`);
+  await stage.operate('POST', '/handover', [200], { to });
   stage.master = await stage.agreed(epoch);
   assert.equal(stage.master.id, to, `the handover to ${to} made another the master`);
   await stage.writer.acknowledgedIn(stage.master.epoch);
@@ -82,8 +72,7 @@ async function loseDisk(stage: Stage): Promise<void> {
   stage.say(
     `The master, ${stage.master.id}, is killed: without ${wiped} there would be no majority`,
   );
-  const killed = await stage.loseMaster((id) => cluster.end(id, 'SIGKILL'), KILL_MS);
-  await startAgain(stage, killed);
+  await stage.restartMaster();
 }
 
 async function restartAll(stage: Stage): Promise<void> {
@@ -91,8 +80,8 @@ async function restartAll(stage: Stage): Promise<void> {
   stage.say('All three are stopped, and started again');
   const { epoch } = stage.master;
   writer.measure();
-  await Promise.all(FIRST.map((id) => cluster.end(id, 'SIGTERM')));
-  await Promise.all(FIRST.map((id) => cluster.start(id)));
+  await Promise.all(stage.members.map((id) => cluster.end(id, 'SIGTERM')));
+  await Promise.all(stage.members.map((id) => cluster.start(id)));
   stage.master = await stage.agreed(epoch);
   await writer.acknowledgedIn(stage.master.epoch);
   stage.tell(
