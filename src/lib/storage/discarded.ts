@@ -8,7 +8,7 @@ import type { Log } from '../core/log/log.ts';
 import type { Directory } from './directory.ts';
 import type { LogFile } from './log-file.ts';
 import { FORMAT, NOTHING_PROMISED } from './record.ts';
-import type { RecordBuffer } from './record-buffer.ts';
+import { RecordBuffer } from './record-buffer.ts';
 
 const PIECE_BYTES = 1024 * 1024;
 const PIECE_ENTRIES = 1000;
@@ -16,7 +16,6 @@ const PIECE_ENTRIES = 1000;
 /** Writes the entries from `from` on to a new file; returns its name, or null if there is no room. */
 export function setAside(
   directory: Directory,
-  records: RecordBuffer,
   logId: string,
   log: Log,
   keys: KeyIndex,
@@ -25,11 +24,26 @@ export function setAside(
   let made: { name: string; file: LogFile } | null = null;
   try {
     made = directory.createAside();
-    records.clear();
+    const records = new RecordBuffer();
     records.time = 0;
     const place = { logId, firstSeq: from, start: from, epochs: [] };
     records.add({ format: FORMAT, ...place, ...NOTHING_PROMISED });
-    writeEntries(made.file, records, log, keys, from);
+    let writer: EpochStart | undefined;
+    for (let seq = from; seq <= log.length; ) {
+      const last = Math.min(seq + PIECE_ENTRIES - 1, log.length);
+      const keyOf = new Map(keys.within(seq, last));
+      for (; seq <= last && records.length < PIECE_BYTES; seq += 1) {
+        const start = startAt(log.epochs, seq) as EpochStart;
+        if (start !== writer) records.add({ epoch: start.epoch, writer: start.writer, from: seq });
+        writer = start;
+        records.addTime(log.timeAt(seq));
+        const text = log.textAt(seq);
+        const entry = { seq, epoch: start.epoch, key: keyOf.get(seq) ?? null, more: false };
+        records.addEntry(entry, text, 0, text.length);
+      }
+      if (!made.file.write(records.bytes)) throw new Error('there is no room');
+      records.clear();
+    }
     if (directory.isSynced) made.file.sync();
     directory.sync();
     return made.name;
@@ -38,30 +52,5 @@ export function setAside(
     return null;
   } finally {
     made?.file.close();
-  }
-}
-
-function writeEntries(
-  file: LogFile,
-  records: RecordBuffer,
-  log: Log,
-  keys: KeyIndex,
-  from: number,
-): void {
-  let writer: EpochStart | undefined;
-  for (let seq = from; seq <= log.length; ) {
-    const last = Math.min(seq + PIECE_ENTRIES - 1, log.length);
-    const keyOf = new Map(keys.within(seq, last));
-    for (; seq <= last && records.length < PIECE_BYTES; seq += 1) {
-      const start = startAt(log.epochs, seq) as EpochStart;
-      if (start !== writer) records.add({ epoch: start.epoch, writer: start.writer, from: seq });
-      writer = start;
-      records.addTime(log.timeAt(seq));
-      const text = log.textAt(seq);
-      const entry = { seq, epoch: start.epoch, key: keyOf.get(seq) ?? null, more: false };
-      records.addEntry(entry, text, 0, text.length);
-    }
-    if (!file.write(records.bytes)) throw new Error('there is no room');
-    records.clear();
   }
 }

@@ -244,7 +244,7 @@ export class DiskJournal implements Journal {
     if (length >= this.#length) return true;
     if (!this.#commit.check()) return false;
     const logId = this.#logId as string;
-    const aside = setAside(this.#directory, this.#records, logId, log, keys, length + 1);
+    const aside = setAside(this.#directory, logId, log, keys, length + 1);
     if (aside === null) return false;
     const epochs = log.epochs.filter(({ firstSeq }) => firstSeq <= length);
     if (!this.#follow(length + 1, epochs, log.newestTimeAt(length))) {
