@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it } from 'node:test';
 import { Applier } from '../../../src/lib/core/log/apply.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
 import type { Frame } from '../../../src/lib/core/protocol.ts';
 import { fetchLog } from '../../../src/lib/replication/fetch-client.ts';
-import { FakeSecondary } from '../../support/fake-secondary.ts';
 import { freePort } from '../../support/port.ts';
 import { waitFor } from '../../support/wait.ts';
 import { Dice, messagesOf, seeds } from '../support.ts';
 import { serveSecondary } from './secondary-server.ts';
+import { serve } from './serve.ts';
 
 /** Long enough for a busy machine, though a test has to wait for it. */
 const QUIET_MS = 1500;
@@ -17,13 +17,7 @@ const NOTHING_CAME = /^nothing came in time$/;
 const line = (from: number, ...messages: string[]) =>
   `${JSON.stringify({ logId: 'L', epoch: 1, from, messages })}\n`;
 
-type Fetch = (res: ServerResponse, from: number) => void;
-
-/** A secondary whose log is what the test writes. */
-async function serve(t: TestContext, fetch: Fetch) {
-  const fake = await new FakeSecondary({ fetch }).listen(t);
-  return `http://127.0.0.1:${fake.port}`;
-}
+type Fetch = (res: ServerResponse) => void;
 
 /** Fetches the log; returns the outcome and the first seqs of the frames. */
 async function fetchAll(url: string, from = 1, quietMs = 10_000) {
@@ -34,17 +28,18 @@ async function fetchAll(url: string, from = 1, quietMs = 10_000) {
 
 describe('fetchLog', () => {
   it('passes on every frame of a log, from where it was asked', async (t) => {
-    const url = await serve(t, (res, from) => {
+    const url = await serve(t, (req, res) => {
+      const from = Number(req.url?.replace('/replicate?from=', ''));
       res.end(line(from, 'a') + line(from + 1, 'b') + line(from + 2, 'c').trim());
     });
     assert.deepEqual(await fetchAll(url, 5), [null, [5, 6, 7]], 'also the last, without a newline');
   });
 
   it('does not take the time that frames need here for silence of the other side', async (t) => {
-    const url = await serve(t, (res, from) => {
-      res.write(line(from, 'a'));
+    const url = await serve(t, (_, res) => {
+      res.write(line(1, 'a'));
       // In a packet of its own, which waits while the first is processed.
-      setTimeout(() => res.end(line(from + 1, 'b')), 20);
+      setTimeout(() => res.end(line(2, 'b')), 20);
     });
     const froms: number[] = [];
     const outcome = await fetchLog(url, null, 1, QUIET_MS, ({ from }) => {
@@ -57,7 +52,7 @@ describe('fetchLog', () => {
 
   it('stops when nobody wants more, and lets the connection go', async (t) => {
     let isClosed = false;
-    const url = await serve(t, (res) => {
+    const url = await serve(t, (_, res) => {
       res.write(line(1, 'a') + line(2, 'b'));
       res.on('close', () => {
         isClosed = true;
@@ -90,7 +85,7 @@ describe('fetchLog', () => {
   for (const [what, reason, count, fetch] of broken) {
     it(`takes ${what} for a log that is not complete`, async (t) => {
       const quietMs = reason === NOTHING_CAME ? QUIET_MS : 10_000;
-      const [outcome, froms] = await fetchAll(await serve(t, fetch), 1, quietMs);
+      const [outcome, froms] = await fetchAll(await serve(t, (_, res) => fetch(res)), 1, quietMs);
       assert.match(outcome as string, reason);
       assert.equal(froms.length, count);
     });
@@ -102,7 +97,7 @@ describe('fetchLog', () => {
   });
 
   it('has patience with a log that comes slowly, as long as something comes', async (t) => {
-    const url = await serve(t, (res) => {
+    const url = await serve(t, (_, res) => {
       let seq = 0;
       const timer = setInterval(() => {
         seq += 1;

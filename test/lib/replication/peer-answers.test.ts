@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { createServer, type RequestListener } from 'node:http';
+import type { RequestListener } from 'node:http';
 import { describe, it } from 'node:test';
 import { isDown } from '../../../src/lib/replication/down.ts';
 import { askHeartbeat } from '../../../src/lib/replication/heartbeat-client.ts';
 import { type PeerRefusal, readProblem } from '../../../src/lib/replication/peer-answers.ts';
 import { PeerStream } from '../../../src/lib/replication/peer-stream.ts';
 import { freePort } from '../../support/port.ts';
-import { listen } from '../http/listen.ts';
+import { serve } from './serve.ts';
 
 const POLL = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
 const LONG_MS = 10_000;
@@ -81,9 +81,8 @@ describe('readProblem', () => {
 });
 
 describe('askHeartbeat', () => {
-  const ask = (url: string, timeoutMs = LONG_MS) => askHeartbeat(url, null, POLL, timeoutMs);
-  const outcomeOf = async (url: string, timeoutMs?: number) => {
-    const answer = await ask(url, timeoutMs);
+  const outcomeOf = async (url: string, timeoutMs = LONG_MS) => {
+    const answer = await askHeartbeat(url, null, POLL, timeoutMs);
     return 'reason' in answer ? answer : { reason: 'an answer', isDown: false };
   };
 
@@ -95,14 +94,10 @@ describe('askHeartbeat', () => {
   it('finds out whether a peer has the token in quotes, as earlier versions may', async (t) => {
     const token = 'the-token-of-nodes';
     const seen: string[] = [];
-    const port = await listen(
-      t,
-      createServer((req, res) => {
-        seen.push(`${req.url} ${req.headers.authorization}`);
-        res.writeHead(req.headers.authorization === `Bearer "${token}"` ? 503 : 401).end();
-      }),
-    );
-    const url = `http://127.0.0.1:${port}`;
+    const url = await serve(t, (req, res) => {
+      seen.push(`${req.url} ${req.headers.authorization}`);
+      res.writeHead(req.headers.authorization === `Bearer "${token}"` ? 503 : 401).end();
+    });
     const answer = await askHeartbeat(url, token, POLL, LONG_MS);
     assert.equal('reason' in answer && answer.reason, 'HTTP 503');
     const failed = new Promise((resolve) => {
@@ -111,6 +106,12 @@ describe('askHeartbeat', () => {
     });
     assert.equal(((await failed) as PeerRefusal).status, 503);
     assert.equal(seen.at(-1), `/replicate Bearer "${token}"`);
+  });
+
+  it('ends in time also where `fetch` has lost its signal', async (t) => {
+    const url = await serve(t, () => {});
+    t.mock.method(globalThis, 'fetch', () => new Promise(() => {}));
+    assert.deepEqual(await outcomeOf(url, 20), { reason: 'no answer in time', isDown: false });
   });
 
   const unauthorized = '{"type":"/problems/unauthorized","detail":"no"}';
@@ -123,8 +124,7 @@ describe('askHeartbeat', () => {
   ];
   for (const [what, answer, reason, timeoutMs] of there) {
     it(`does not find that of who is there and ${what}`, async (t) => {
-      const port = await listen(t, createServer(answer));
-      const outcome = await outcomeOf(`http://127.0.0.1:${port}`, timeoutMs);
+      const outcome = await outcomeOf(await serve(t, answer), timeoutMs);
       assert.equal(outcome.isDown, false, outcome.reason);
       assert.match(outcome.reason, reason);
     });

@@ -1,18 +1,17 @@
 import assert from 'node:assert/strict';
-import http from 'node:http';
+import type http from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { askMasterLength } from '../../../src/lib/replication/read-index-client.ts';
 import { freePort } from '../../support/port.ts';
-import { listen } from '../http/listen.ts';
+import { serve } from './serve.ts';
 
 /** A master that answers with `answer`, and keeps what it was asked. */
-async function serve(t: TestContext, answer: (res: http.ServerResponse) => void) {
+async function master(t: TestContext, answer: (res: http.ServerResponse) => void) {
   const asked: http.IncomingMessage[] = [];
-  const server = http.createServer((req, res) => {
+  const url = await serve(t, (req, res) => {
     asked.push(req);
     answer(res);
   });
-  const url = `http://127.0.0.1:${await listen(t, server)}`;
   return { asked, finder: finderOf(url) };
 }
 
@@ -26,7 +25,7 @@ const notLinearizable = (message: RegExp) => ({ problem: 'not-linearizable', mes
 
 describe('askMasterLength', () => {
   it('gives the length that the master has confirmed, and any time that a client may prefer', async (t) => {
-    const { asked, finder } = await serve(t, (res) => res.end('{"length":42,"epoch":3}'));
+    const { asked, finder } = await master(t, (res) => res.end('{"length":42,"epoch":3}'));
     for (const timeoutMs of [4000.7, 2 ** 31, 1e18]) {
       assert.equal(await askMasterLength(finder, 'sesame', timeoutMs), 42);
     }
@@ -37,7 +36,7 @@ describe('askMasterLength', () => {
   });
 
   it('gives the master a moment, also where the client does not wait', async (t) => {
-    const { asked, finder } = await serve(t, (res) => res.end('{"length":0}'));
+    const { asked, finder } = await master(t, (res) => res.end('{"length":0}'));
     // The answer may come too late; how it was asked is what counts.
     await askMasterLength(finder, null, 0).catch(() => {});
     const { url, headers } = asked[0] ?? {};
@@ -55,32 +54,26 @@ describe('askMasterLength', () => {
   const lengths = ['{"length":-1}', '{"length":"1"}', '{"length":1.5}'];
   for (const text of ['{}', '[]', 'null', '', '<', ...lengths]) {
     it(`is refused if the master answers ${text || 'nothing'}`, async (t) => {
-      const { finder } = await serve(t, (res) => res.end(text));
+      const { finder } = await master(t, (res) => res.end(text));
       const expected = notLinearizable(/^the master, a, has answered with nonsense$/);
       await assert.rejects(askMasterLength(finder, null, 10_000), expected);
     });
   }
 
-  it('tells why the master refuses', async (t) => {
-    const problem = { type: '/problems/not-master', detail: 'appends go to the master' };
-    const { finder } = await serve(t, (res) => res.writeHead(421).end(JSON.stringify(problem)));
-    await assert.rejects(
-      askMasterLength(finder, null, 10_000),
-      notLinearizable(/^the master, a, has not confirmed it: HTTP 421 not-master: appends go/),
-    );
-  });
-
-  it('waits no longer than the client', async (t) => {
-    const { finder } = await serve(t, () => {});
-    const expected = notLinearizable(/^the master, a, has not confirmed it: no answer in time$/);
-    await assert.rejects(askMasterLength(finder, null, 20), expected);
-  });
-
-  it('is refused if the master is gone', async () => {
-    const url = `http://127.0.0.1:${await freePort()}`;
-    await assert.rejects(
-      askMasterLength(finderOf(url), null, 10_000),
-      notLinearizable(/^the master, a, has not confirmed it: .*ECONNREFUSED/),
-    );
+  it('tells why the master has not confirmed it, and waits no longer than the client', async (t) => {
+    const problem = '{"type":"/problems/not-master","detail":"appends go to the master"}';
+    const table: [url: string, timeoutMs: number, why: string][] = [
+      [
+        await serve(t, (_, res) => res.writeHead(421).end(problem)),
+        10_000,
+        'HTTP 421 not-master: appends go',
+      ],
+      [await serve(t, () => {}), 20, 'no answer in time$'],
+      [`http://127.0.0.1:${await freePort()}`, 10_000, '.*ECONNREFUSED'],
+    ];
+    for (const [url, timeoutMs, why] of table) {
+      const expected = notLinearizable(new RegExp(`^the master, a, has not confirmed it: ${why}`));
+      await assert.rejects(askMasterLength(finderOf(url), null, timeoutMs), expected);
+    }
   });
 });

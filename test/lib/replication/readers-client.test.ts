@@ -1,17 +1,8 @@
 import assert from 'node:assert/strict';
-import http from 'node:http';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it } from 'node:test';
 import { askReaders } from '../../../src/lib/replication/readers-client.ts';
 import { freePort } from '../../support/port.ts';
-import { listen } from '../http/listen.ts';
-
-async function serve(t: TestContext, answer: (res: http.ServerResponse) => void): Promise<string> {
-  const server = http.createServer(({ url }, res) => {
-    assert.equal(url, '/health');
-    answer(res);
-  });
-  return `http://127.0.0.1:${await listen(t, server)}`;
-}
+import { serve } from './serve.ts';
 
 describe('askReaders', () => {
   it('gives the readers in the health of the master, also of a large cluster', async (t) => {
@@ -19,7 +10,9 @@ describe('askReaders', () => {
       ...{ id: `r${index}`, url: `http://r${index}:8081`, status: 'Healthy' },
       lastError: 'x'.repeat(100),
     }));
-    const url = await serve(t, (res) => res.end(JSON.stringify({ readers })));
+    const url = await serve(t, (req, res) =>
+      res.end(req.url === '/health' ? JSON.stringify({ readers }) : ''),
+    );
     const expected = readers.map(({ id, url: at }) => ({ id, url: at }));
     assert.deepEqual(await askReaders(url), expected);
   });
@@ -27,12 +20,12 @@ describe('askReaders', () => {
   const answers = ['{}', '{"readers":1}', '{"readers":[null,1,{"id":"r"},{"url":"http://r:1"}]}'];
   for (const text of ['', '<', 'null', ...answers]) {
     it(`gives none if the answer is ${text || 'empty'}`, async (t) => {
-      assert.deepEqual(await askReaders(await serve(t, (res) => res.end(text))), []);
+      assert.deepEqual(await askReaders(await serve(t, (_, res) => res.end(text))), []);
     });
   }
 
   it('gives none if the master refuses, is silent, or is gone', async (t) => {
-    const refusing = await serve(t, (res) => res.writeHead(500).end('{"readers":[]}'));
+    const refusing = await serve(t, (_, res) => res.writeHead(500).end('{"readers":[]}'));
     const silent = await serve(t, () => {});
     for (const url of [refusing, silent, `http://127.0.0.1:${await freePort()}`]) {
       assert.deepEqual(await askReaders(url), []);

@@ -1,74 +1,53 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
+import type { StreamFailure } from '../../../src/lib/core/replication/cluster.ts';
 import { ReplicationStream } from '../../../src/lib/replication/stream-client.ts';
 import { FakeSecondary } from '../../support/fake-secondary.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const LINE = [Buffer.from('{"logId":"L","epoch":1,"from":1,"messages":["a"]}\n')];
 
-interface Told {
-  readonly lengths: number[];
-  readonly failures: string[];
-  readonly staleBy: (number | null)[];
-  readonly restarted: boolean[];
-}
-
+/** Opens a stream, sends a frame, and notes what it is told. */
 function open(fake: FakeSecondary, token: string | null = null) {
-  const told: Told = { lengths: [], failures: [], staleBy: [], restarted: [] };
+  const [lengths, failures]: [number[], StreamFailure[]] = [[], []];
   const stream = new ReplicationStream(`http://127.0.0.1:${fake.port}`, token, {
-    onAck: ({ length }) => told.lengths.push(length),
+    onAck: ({ length }) => lengths.push(length),
     onTaken: () => {},
-    onFailed: ({ reason, staleBy, isRestarted }) => {
-      told.failures.push(reason);
-      told.staleBy.push(staleBy);
-      told.restarted.push(isRestarted);
-    },
+    onFailed: (failure) => failures.push(failure),
   });
-  return { stream, told };
+  stream.send(LINE);
+  return { stream, told: { lengths, failures } };
 }
 
 describe('ReplicationStream', () => {
   it('sends frames, reports acks, and closes without a failure', async (t) => {
     const fake = await new FakeSecondary({}).listen(t);
     const { stream, told } = open(fake);
-    stream.send(LINE);
     await waitFor('the ack', () => told.lengths.length === 1);
     stream.close();
     stream.close();
     stream.send(LINE);
     await waitFor('the end of the body', () => fake.ended === 1);
-    assert.deepEqual(told, { lengths: [1], failures: [], staleBy: [], restarted: [] });
+    assert.deepEqual(told, { lengths: [1], failures: [] });
     assert.equal(fake.frames.length, 1);
   });
 
   it('lets go of a secondary that does not end its answer', async (t) => {
     const fake = await new FakeSecondary({ end: () => {} }).listen(t);
     const { stream, told } = open(fake);
-    stream.send(LINE);
     await waitFor('the ack', () => told.lengths.length === 1);
     stream.close();
     await waitFor('the connection to be closed', () => fake.closed === 1);
     assert.deepEqual(told.failures, []);
   });
 
-  it('tells that it is refused because a newer master was heard', async (t) => {
-    const problem = '{"type":"/problems/stale-epoch","detail":"x","epoch":7}';
-    const fake = new FakeSecondary({ frame: (_, res) => res.writeHead(409).end(problem) });
-    const { stream, told } = open(await fake.listen(t));
-    stream.send(LINE);
-    await waitFor('the failure', () => told.failures.length === 1);
-    assert.deepEqual([told.staleBy, told.restarted], [[7], [false]]);
-  });
-
   it('tells of its failure once, and of nothing after it was aborted', async (t) => {
     const fake = await new FakeSecondary({ frame: (_, res) => res.writeHead(500).end() }).listen(t);
     const failed = open(fake);
-    failed.stream.send(LINE);
     await waitFor('the failure', () => failed.told.failures.length === 1);
-    assert.match(failed.told.failures[0] as string, /^HTTP 500/);
+    assert.match(failed.told.failures[0]?.reason as string, /^HTTP 500/);
     const dropped = open(fake);
-    dropped.stream.send(LINE);
     dropped.stream.abort();
     failed.stream.send(LINE);
     await waitFor('the connections to be closed', () => fake.closed === fake.streams);
@@ -76,7 +55,19 @@ describe('ReplicationStream', () => {
     assert.equal(failed.told.failures.length, 1);
   });
 
-  const failures: [what: string, answer: (res: ServerResponse) => void, reason: string][] = [
+  const stale = '{"type":"/problems/stale-epoch","detail":"x","epoch":7}';
+  const failures: [
+    what: string,
+    answer: (res: ServerResponse) => void,
+    reason: string,
+    staleBy?: number,
+  ][] = [
+    [
+      'a refusal for a newer master',
+      (res) => res.writeHead(409).end(stale),
+      'HTTP 409 stale-epoch: x',
+      7,
+    ],
     [
       'blank lines without an end for no answer',
       (res) => res.write('\n'.repeat(20_000)),
@@ -88,13 +79,12 @@ describe('ReplicationStream', () => {
       'HTTP 500 x: got Bearer <token>, really',
     ],
   ];
-  for (const [what, answer, reason] of failures) {
+  for (const [what, answer, reason, staleBy = null] of failures) {
     it(`takes ${what}`, async (t) => {
       const fake = await new FakeSecondary({ frame: (_, res) => answer(res) }).listen(t);
-      const { stream, told } = open(fake, 'the-token');
-      stream.send(LINE);
+      const { told } = open(fake, 'the-token');
       await waitFor('the failure', () => told.failures.length === 1);
-      assert.deepEqual(told.failures, [reason]);
+      assert.deepEqual(told.failures, [{ reason, staleBy, isRestarted: false }]);
     });
   }
 });

@@ -16,8 +16,11 @@ import {
   using,
 } from './support.ts';
 
-const ALWAYS = { fsync: 'always' } as const;
-const NEVER = { fsync: 'never' } as const;
+/** How a node is started, as `<FSYNC> in <run of the machine>`. */
+function optionsOf(start: string): Partial<StorageOptions> {
+  const [fsync, run] = start.split(' in ') as [StorageOptions['fsync'], string];
+  return { fsync, machineRun: run };
+}
 
 /** The records that say that the node is complete, each by how long it counts. */
 function records(path: string): (string | null)[] {
@@ -28,9 +31,9 @@ function records(path: string): (string | null)[] {
 }
 
 /** A directory whose node has become complete, with one entry. */
-async function completed(t: TestContext, options: Partial<StorageOptions>): Promise<string> {
+async function completed(t: TestContext, start: string): Promise<string> {
   const path = temporary(t);
-  await using(path, options, ({ replica }) => {
+  await using(path, optionsOf(start), ({ replica }) => {
     replica.begin('L');
     replica.promise(FIRST);
     append(replica, ['a']);
@@ -40,12 +43,12 @@ async function completed(t: TestContext, options: Partial<StorageOptions>): Prom
   return path;
 }
 
-const isComplete = (path: string, options: Partial<StorageOptions>) =>
-  using(path, options, ({ replica }) => replica.isComplete);
+const isComplete = (path: string, start: string) =>
+  using(path, optionsOf(start), ({ replica }) => replica.isComplete);
 
 describe('that a node is complete', () => {
-  for (const options of [ALWAYS, NEVER]) {
-    it(`is on the disk, with all before it, when it is said, FSYNC=${options.fsync}`, async (t) => {
+  for (const fsync of ['always', 'never'] as const) {
+    it(`is on the disk, with all before it, when it is said, FSYNC=${fsync}`, async (t) => {
       const path = temporary(t);
       let syncedSize = 0;
       const disk = diskWith({
@@ -54,7 +57,7 @@ describe('that a node is complete', () => {
           syncedSize = fs.fstatSync(fd).size;
         },
       });
-      await using(path, { ...options, disk }, ({ replica }) => {
+      await using(path, { fsync, disk }, ({ replica }) => {
         append(replica, ['a', 'b']);
         assert.ok(replica.becomeComplete());
         assert.equal(syncedSize, fs.statSync(logPath(path)).size);
@@ -64,25 +67,19 @@ describe('that a node is complete', () => {
 });
 
 describe('that a node is complete, across runs of the machine', () => {
-  const table: [
-    written: Partial<StorageOptions>,
-    read: Partial<StorageOptions>,
-    isIt: boolean,
-    then: (string | null)[],
-  ][] = [
-    [{ ...ALWAYS, machineRun: 'one' }, { ...ALWAYS, machineRun: 'one' }, true, [null]],
-    [{ ...ALWAYS, machineRun: 'one' }, { ...ALWAYS, machineRun: 'two' }, true, [null]],
-    [{ ...NEVER, machineRun: 'one' }, { ...NEVER, machineRun: 'one' }, true, ['one']],
-    [{ ...NEVER, machineRun: 'one' }, { ...NEVER, machineRun: 'two' }, false, ['one']],
+  const table: [written: string, read: string, isIt: boolean, then: (string | null)[]][] = [
+    ['always in one', 'always in one', true, [null]],
+    ['always in one', 'always in two', true, [null]],
+    ['never in one', 'never in one', true, ['one']],
+    ['never in one', 'never in two', false, ['one']],
     // `FSYNC` has changed, so the record must say again how long it counts.
-    [{ ...ALWAYS, machineRun: 'one' }, { ...NEVER, machineRun: 'one' }, true, [null, 'one']],
-    [{ ...ALWAYS, machineRun: 'one' }, { ...NEVER, machineRun: 'two' }, true, [null, 'two']],
-    [{ ...NEVER, machineRun: 'one' }, { ...ALWAYS, machineRun: 'one' }, true, ['one', null]],
-    [{ ...NEVER, machineRun: 'one' }, { ...ALWAYS, machineRun: 'two' }, false, ['one']],
+    ['always in one', 'never in one', true, [null, 'one']],
+    ['always in one', 'never in two', true, [null, 'two']],
+    ['never in one', 'always in one', true, ['one', null]],
+    ['never in one', 'always in two', false, ['one']],
   ];
   for (const [written, read, isIt, then] of table) {
-    const name = ({ fsync, machineRun: run }: Partial<StorageOptions>) => `${fsync} in run ${run}`;
-    it(`is ${isIt} when written with ${name(written)}, read with ${name(read)}`, async (t) => {
+    it(`is ${isIt} when written with ${written}, read with ${read}`, async (t) => {
       const path = await completed(t, written);
       assert.equal(await isComplete(path, read), isIt);
       assert.deepEqual(records(path), then);
@@ -93,29 +90,29 @@ describe('that a node is complete, across runs of the machine', () => {
   }
 
   it('is not so any more once it was opened without syncs, and the machine then went down', async (t) => {
-    const path = await completed(t, { ...ALWAYS, machineRun: 'one' });
-    await using(path, { ...NEVER, machineRun: 'one' }, ({ replica }) => append(replica, ['b']));
-    assert.equal(await isComplete(path, { ...NEVER, machineRun: 'two' }), false);
-    assert.equal(await isComplete(path, { ...ALWAYS, machineRun: 'two' }), false);
-    assert.equal(await isComplete(path, { ...ALWAYS, machineRun: 'one' }), true, 'it did not');
+    const path = await completed(t, 'always in one');
+    await using(path, optionsOf('never in one'), ({ replica }) => append(replica, ['b']));
+    assert.equal(await isComplete(path, 'never in two'), false);
+    assert.equal(await isComplete(path, 'always in two'), false);
+    assert.equal(await isComplete(path, 'always in one'), true, 'it did not');
   });
 
   it('can be said anew after the machine went down', async (t) => {
-    const path = await completed(t, { ...NEVER, machineRun: 'one' });
-    const later = { ...NEVER, machineRun: 'two' };
-    await using(path, later, ({ replica }) => assert.ok(replica.becomeComplete()));
+    const path = await completed(t, 'never in one');
+    const later = 'never in two';
+    await using(path, optionsOf(later), ({ replica }) => assert.ok(replica.becomeComplete()));
     assert.deepEqual(records(path), ['one', 'two']);
     assert.equal(await isComplete(path, later), true);
-    assert.equal(await isComplete(path, { ...NEVER, machineRun: 'one' }), false);
+    assert.equal(await isComplete(path, 'never in one'), false);
   });
 
   it('that cannot be written anew stops the start, and leaves the directory to others', async (t) => {
-    const path = await completed(t, { ...ALWAYS, machineRun: 'one' });
+    const path = await completed(t, 'always in one');
     const disk = diskWith({ writeSync: failing('ENOSPC') });
-    const { exitCode, message } = await refusal(path, { ...NEVER, disk, machineRun: 'one' });
+    const { exitCode, message } = await refusal(path, { fsync: 'never', disk, machineRun: 'one' });
     assert.equal(exitCode, 73);
     assert.match(message, /storage-\S+: cannot be used: ENOSPC/);
-    assert.equal(await isComplete(path, { ...NEVER, machineRun: 'one' }), true);
+    assert.equal(await isComplete(path, 'never in one'), true);
   });
 });
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
+import { callbackify } from 'node:util';
 import { waitFor } from '../../support/wait.ts';
 import { messagesOf } from '../support.ts';
 import {
@@ -105,20 +106,10 @@ describe('a full disk', () => {
       }
       synced.set(ino, size);
     };
-    const later = (fd: number, done: (error: Error | null) => void) => {
-      setImmediate(() => {
-        try {
-          sync(fd);
-          done(null);
-        } catch (error) {
-          done(error as Error);
-        }
-      });
-    };
     const disk = diskWith({
       fdatasyncSync: sync,
       fsyncSync: (fd) => (fs.fstatSync(fd).isFile() ? sync(fd) : fs.fsyncSync(fd)),
-      fdatasync: later as typeof fs.fdatasync,
+      fdatasync: callbackify(async (fd: number) => sync(fd)) as typeof fs.fdatasync,
     });
     const options = { disk, fsync: 'always', segmentBytes: 64 * 1024 } as const;
     const message = 'x'.repeat(10_000);

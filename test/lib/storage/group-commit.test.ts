@@ -2,48 +2,25 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { LOG_BEGIN } from '../../../src/lib/core/log/log.ts';
-import type { Disk } from '../../../src/lib/storage/disk.ts';
-import { append, diskWith, failure, type Opened, open, SECOND, temporary } from './support.ts';
+import { append, diskWith, failure, open, SECOND, temporary } from './support.ts';
 
-/** A disk whose asynchronous syncs end when the test says so. */
-class SlowDisk {
-  readonly ends: ((error: Error | null) => void)[] = [];
-  readonly closed: number[] = [];
-  readonly disk: Disk = diskWith({
-    fdatasync: ((_fd: number, done: (error: Error | null) => void) => {
-      this.ends.push(done);
-    }) as typeof fs.fdatasync,
-    closeSync: (fd) => {
-      this.closed.push(fd);
-      fs.closeSync(fd);
-    },
-  });
-
-  end(error: Error | null = null): void {
-    const done = this.ends.shift();
-    assert.ok(done !== undefined, 'no sync is running');
-    done(error);
-  }
-}
-
-interface Slow extends Opened {
-  readonly slow: SlowDisk;
-  readonly lengths: number[];
-  readonly failures: Error[];
-}
-
-async function openSlow(t: TestContext): Promise<Slow> {
-  const slow = new SlowDisk();
+/** A log on a disk whose asynchronous syncs end when the test says so. */
+async function openSlow(t: TestContext) {
+  const ends: ((error: Error | null) => void)[] = [];
+  const fdatasync = (_fd: number, done: (typeof ends)[number]) => void ends.push(done);
+  const end = (error: Error | null = null) =>
+    (ends.shift() ?? assert.fail('no sync is running'))(error);
+  const closeSync = t.mock.fn(fs.closeSync);
   const lengths: number[] = [];
   const failures: Error[] = [];
   const opened = await open(temporary(t), {
     fsync: 'always',
-    disk: slow.disk,
+    disk: diskWith({ fdatasync: fdatasync as typeof fs.fdatasync, closeSync }),
     onSynced: () => lengths.push(opened.storage.journal.durableLength),
     onFailed: (error) => failures.push(error),
   });
   opened.replica.begin('L');
-  return { ...opened, slow, lengths, failures };
+  return { ...opened, slow: { ends, end, closeSync }, lengths, failures };
 }
 
 /** Waits until everything due in this turn of the event loop has begun. */
@@ -81,12 +58,11 @@ describe('group commit', () => {
     const { replica, storage, slow } = await openSlow(t);
     append(replica, ['a']);
     await turn();
-    const before = slow.closed.length;
     assert.ok(storage.journal.begin('M', SECOND, LOG_BEGIN));
-    const closed = slow.closed.length - before;
+    const closed = slow.closeSync.mock.callCount();
     assert.equal(storage.journal.durableLength, 0);
     slow.end();
-    assert.equal(slow.closed.length - before, closed + 1);
+    assert.equal(slow.closeSync.mock.callCount(), closed + 1);
     assert.equal(storage.journal.durableLength, 0);
     await storage.close();
   });

@@ -12,6 +12,12 @@ const OTHER = 'a=http://a:1,b=http://b:1';
 
 const membersPath = (path: string) => join(path, 'members');
 
+const storeOf = ({ members }: Replica) => members ?? assert.fail('a member keeps them');
+
+/** What a member that starts finds beside its log. */
+const storeIn = (path: string, options = {}) =>
+  using(path, { members: LIST, ...options }, ({ replica }) => storeOf(replica));
+
 describe('the list of members', () => {
   it('is kept beside a log from the first start with one on, and accepted by the next', async (t) => {
     const path = temporary(t);
@@ -37,7 +43,7 @@ describe('the list of members', () => {
   it('may be corrected until there is a log, and stays the first one then', async (t) => {
     const path = temporary(t);
     const idsOf = ({ members }: Replica) => members?.list?.members.map(({ id }) => id).join('');
-    await using(path, { members: LIST }, () => {});
+    await storeIn(path);
     await using(path, { members: OTHER }, ({ replica }) => {
       assert.equal(idsOf(replica), 'ab');
       append(replica, ['one']);
@@ -84,7 +90,7 @@ describe('the list of members', () => {
       const error = await refusal(path, { members: LIST, fsync: 'always', disk });
       assert.equal(error.exitCode, 73);
       assert.equal(error.message, `${join(path, 'disk.json')}: ${reason}`);
-      await using(path, { members: LIST }, () => {});
+      await storeIn(path);
     });
   }
 
@@ -107,7 +113,6 @@ describe('the identity of a disk', () => {
     version: 1,
     members: [{ id: 'a', url: 'http://a:1', disk: null }],
   };
-  const storeOf = ({ members }: Replica) => members ?? assert.fail('a member keeps them');
 
   it('is drawn once, and stays with the newest list', async (t) => {
     const path = temporary(t);
@@ -117,17 +122,14 @@ describe('the identity of a disk', () => {
       return storeOf(replica).disk;
     });
     assert.match(disk, /^[\w-]{11}$/);
-    await using(path, { members: LIST }, ({ replica }) => {
-      assert.deepEqual([storeOf(replica).disk, storeOf(replica).list], [disk, NEWER]);
-    });
-    const other = await using(temporary(t), { members: LIST }, (one) => storeOf(one.replica).disk);
-    assert.notEqual(other, disk);
+    const again = await storeIn(path);
+    assert.deepEqual([again.disk, again.list], [disk, NEWER]);
+    assert.notEqual((await storeIn(temporary(t))).disk, disk);
   });
 
   it('is drawn anew after a crash of the machine, if writes are not synced', async (t) => {
     const path = temporary(t);
-    const diskOf = (options: object) =>
-      using(path, { members: LIST, ...options }, ({ replica }) => storeOf(replica).disk);
+    const diskOf = async (options: object) => (await storeIn(path, options)).disk;
     const first = await diskOf({ fsync: 'never', machineRun: 'one' });
     assert.equal(await diskOf({ fsync: 'never', machineRun: 'one' }), first);
     const second = await diskOf({ fsync: 'never', machineRun: 'two' });
@@ -147,16 +149,14 @@ describe('the identity of a disk', () => {
     assert.equal(before.mayBeFirst, true);
     fs.rmSync(diskPath(path));
     for (let start = 0; start < 2; start += 1) {
-      const { disk, mayBeFirst } = await using(path, { members: LIST }, (one) => {
-        return storeOf(one.replica);
-      });
+      const { disk, mayBeFirst } = await storeIn(path);
       assert.deepEqual([disk === before.disk, mayBeFirst], [false, false]);
     }
   });
 
   it('is not guessed, and no list is, where a file is damaged', async (t) => {
     const path = temporary(t);
-    await using(path, { members: LIST }, () => {});
+    await storeIn(path);
     for (const [file, text] of [
       [listPath(path), '{'],
       [listPath(path), '{"format":"replicated-log-members/9","list":null}'],

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { StorageOptions } from '../../../src/lib/storage/storage.ts';
 import { waitFor } from '../../support/wait.ts';
 import {
   append,
@@ -8,28 +10,27 @@ import {
   failure,
   logPath,
   type Opened,
-  open,
   SECOND,
   temporary,
+  watched,
 } from './support.ts';
 
-interface Watched extends Opened {
-  readonly path: string;
-  readonly failures: string[];
-}
-
 /** A log of one durable entry, and the failures that are reported after that. */
-async function begun(t: TestContext, fsync: 'always' | 'never'): Promise<Watched> {
-  const path = `${temporary(t)}/d`;
-  const failures: string[] = [];
-  const onFailed = ({ message }: Error) => failures.push(message);
-  const opened = await open(path, { fsync, onFailed });
-  t.after(() => opened.storage.close());
-  assert.ok(opened.replica.begin('L'));
+async function begun(t: TestContext, options: Partial<StorageOptions>) {
+  const opened = await watched(t, `${temporary(t)}/d`, options);
   assert.ok(append(opened.replica, ['a']));
   await waitFor('the entry to count', () => opened.storage.journal.durableLength === 1);
-  await new Promise((resolve) => setImmediate(resolve));
-  return { ...opened, path, failures };
+  await nextTurn();
+  return opened;
+}
+
+/** A disk that does something before it looks at a name. */
+function looking(before: () => void) {
+  const statSync = (path: string, options: fs.StatSyncOptions) => {
+    before();
+    return fs.statSync(path, options);
+  };
+  return diskWith({ statSync: statSync as typeof fs.statSync });
 }
 
 const REMOVED = /log-000001-from-1\.ndjson\S*: was removed or moved away \(ENOENT\)/;
@@ -59,11 +60,11 @@ describe('a directory under a running node', () => {
   for (const fsync of ['always', 'never'] as const) {
     for (const [what, happens, reason] of ACCIDENTS) {
       it(`that ${what} keeps nothing more, FSYNC=${fsync}`, async (t) => {
-        const { replica, storage, path, failures } = await begun(t, fsync);
+        const { replica, storage, path, failures } = await begun(t, { fsync });
         happens(path);
         append(replica, ['b']);
         await waitFor('it to be noticed', () => failures.length > 0);
-        assert.match(failures[0] as string, reason);
+        assert.match(failures.join(), reason);
         assert.equal(append(replica, ['c']), false);
         assert.equal(storage.journal.durableLength, 1, 'no ack was ever given');
         assert.equal(failures.length, 1, 'it is said once');
@@ -76,7 +77,7 @@ describe('a directory under a running node', () => {
           (opened) => opened.replica.begin('M'),
         ];
         for (const step of steps) {
-          const opened = await begun(t, fsync);
+          const opened = await begun(t, { fsync });
           happens(opened.path);
           assert.equal(step(opened), false);
           assert.match(opened.failures.join(), reason);
@@ -85,40 +86,25 @@ describe('a directory under a running node', () => {
     }
 
     it(`that is replaced before it held anything is not written to, FSYNC=${fsync}`, async (t) => {
-      const path = `${temporary(t)}/d`;
-      const failures: string[] = [];
-      const { storage, replica } = await open(path, {
-        fsync,
-        onFailed: ({ message }) => failures.push(message),
-      });
+      const { replica, path, failures } = await watched(t, `${temporary(t)}/d`, { fsync });
       fs.renameSync(path, `${path}.old`);
       fs.mkdirSync(path);
       fs.writeFileSync(logPath(path), 'of somebody else');
       assert.equal(replica.begin('L'), false);
       assert.match(failures.join(), /d: was replaced by another directory/);
       assert.equal(fs.readFileSync(logPath(path), 'utf8'), 'of somebody else');
-      await storage.close();
     });
   }
 
   it('is looked at once for all appends of a turn of the event loop with FSYNC=never', async (t) => {
     let looks = 0;
-    const disk = diskWith({
-      statSync: ((path: string) => {
-        looks += 1;
-        return fs.statSync(path);
-      }) as typeof fs.statSync,
-    });
-    const { storage, replica } = await open(temporary(t), { disk });
-    replica.begin('L');
-    await new Promise((resolve) => setImmediate(resolve));
+    const { replica } = await begun(t, { disk: looking(() => looks++) });
     const before = looks;
     for (let i = 0; i < 100; i += 1) append(replica, ['a']);
     assert.equal(looks - before, 1);
-    await new Promise((resolve) => setImmediate(resolve));
+    await nextTurn();
     append(replica, ['a']);
     assert.equal(looks - before, 2);
-    await storage.close();
   });
 
   it('may be on a file system that gives its open file another number', async (t) => {
@@ -128,30 +114,20 @@ describe('a directory under a running node', () => {
       statSync: ((path: string) => shifted(fs.statSync(path))) as typeof fs.statSync,
       fstatSync: ((fd: number) => shifted(fs.fstatSync(fd))) as typeof fs.fstatSync,
     });
-    const { storage, replica } = await open(temporary(t), { disk });
-    replica.begin('L');
+    const { storage, replica } = await begun(t, { disk });
     shift = 1;
     assert.ok(append(replica, ['a']));
-    assert.equal(storage.journal.durableLength, 1);
-    await storage.close();
+    assert.equal(storage.journal.durableLength, 2);
   });
 
   it('that cannot be looked at keeps nothing', async (t) => {
-    const failures: string[] = [];
     let isHidden = false;
-    const disk = diskWith({
-      statSync: ((path: string) => {
-        if (isHidden) throw failure('EIO');
-        return fs.statSync(path);
-      }) as typeof fs.statSync,
+    const disk = looking(() => {
+      if (isHidden) throw failure('EIO');
     });
-    const onFailed = ({ message }: Error) => failures.push(message);
-    const { storage, replica } = await open(temporary(t), { disk, onFailed });
-    replica.begin('L');
+    const { replica, failures } = await begun(t, { disk });
     isHidden = true;
-    await new Promise((resolve) => setImmediate(resolve));
     assert.equal(append(replica, ['a']), false);
     assert.match(failures.join(), /log-000001-from-1\.ndjson\S*: .*\(EIO\)/);
-    await storage.close();
   });
 });

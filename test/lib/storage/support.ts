@@ -3,6 +3,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { crc32 } from 'node:zlib';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { Replica, type Restored } from '../../../src/lib/core/log/replica.ts';
 import { type Ballot, NO_BALLOT, newerBallot } from '../../../src/lib/core/recovery/ballot.ts';
@@ -39,6 +40,15 @@ export async function open(path: string, options: Partial<StorageOptions> = {}):
     ...options,
   });
   return { storage, replica: new Replica(storage.journal, storage.restored) };
+}
+
+/** Opens until the test is over, and notes the failures that are reported. */
+export async function watched(t: TestContext, path: string, options: Partial<StorageOptions> = {}) {
+  const failures: StorageError[] = [];
+  const onFailed = (error: Error) => failures.push(error as StorageError);
+  const opened = await open(path, { ...options, onFailed });
+  t.after(() => opened.storage.close());
+  return { ...opened, path, failures };
 }
 
 type Work<Result> = (opened: Opened) => Result | Promise<Result>;
@@ -109,10 +119,7 @@ export function filesIn(path: string): string[] {
 
 /** The files of the log in a directory, in their order. */
 export function logFiles(path: string): string[] {
-  return fs
-    .readdirSync(path)
-    .filter((name) => name.startsWith('log'))
-    .sort();
+  return filesIn(path).filter((name) => name.startsWith('log'));
 }
 
 /** The file to which the log in this directory grows, or will. */
@@ -125,24 +132,10 @@ export function readLines(path: string): string[] {
 }
 
 /** A record's line, with the checksum it must have. */
-export function sealed(body: string): string {
-  return sealedBytes(Buffer.from(body)).toString();
-}
-
-export function sealedBytes(body: Buffer): Buffer {
-  const text = body.subarray(0, -1);
-  const sum = crcBitByBit(text).toString(16).padStart(8, '0');
-  return Buffer.concat([text, Buffer.from(`,"crc":"${sum}"}\n`)]);
-}
-
-/** CRC-32 as its definition says, one bit after the other. */
-export function crcBitByBit(bytes: Uint8Array): number {
-  let sum = -1;
-  for (const byte of bytes) {
-    sum ^= byte;
-    for (let bit = 0; bit < 8; bit += 1) sum = sum & 1 ? (sum >>> 1) ^ 0xedb88320 : sum >>> 1;
-  }
-  return ~sum >>> 0;
+export function sealed(body: string, encoding: BufferEncoding = 'utf8'): string {
+  const text = body.slice(0, -1);
+  const sum = crc32(Buffer.from(text, encoding)).toString(16).padStart(8, '0');
+  return `${text},"crc":"${sum}"}\n`;
 }
 
 /** The state of a log as plain values that can be compared. */
@@ -180,7 +173,6 @@ export function replay(text: string, withUnfinished = false): Plain {
     if ('format' in record) state.logId = record.logId as string;
     else if ('ballot' in record) state.ballot = newerBallot(state.ballot, ballotOf(record.ballot));
     else if ('complete' in record) state.isComplete = true;
-    else if ('cut' in record) state.entries.length = record.cut + 1 - state.start;
     else if ('start' in record) {
       state.entries.splice(0, record.start - state.start);
       state.start = record.start;

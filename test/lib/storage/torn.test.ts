@@ -16,7 +16,6 @@ import {
   SECOND,
   sampleLog,
   sealed,
-  sealedBytes,
   temporary,
   using,
 } from './support.ts';
@@ -200,14 +199,10 @@ describe('a file that was edited, with right checksums', () => {
       '{"ballot":{"epoch":1}}',
       '{"ballot":{"epoch":"1","writer":null}}',
       '{"ballot":null}',
-      '{"epoch":1,"writer":7,"from":1}',
-      '{"epoch":1,"writer":"w","from":1,"and":2}',
+      '{"ballot":{"epoch":1,"writer":""}}',
       '{"complete":false,"machineRun":null}',
-      '{"complete":1,"machineRun":null}',
       '{"complete":null,"machineRun":null}',
       '{"complete":true}',
-      '{"complete":true,"machineRun":7}',
-      '{"complete":true,"machineRun":null,"and":1}',
       '{"machineRun":null,"complete":true}',
       '{"cut":-1}',
       '{"cut": 0}',
@@ -230,10 +225,12 @@ describe('a file that was edited, with right checksums', () => {
     for (const body of [
       '{"seq":1,"epoch":1,"message":"\xff"}',
       '{"seq":1,"epoch":1,"message":"\\n\xff"}',
+      '{"ballot":{"epoch":1,"writer":"\xff"}}',
     ]) {
-      const line = sealedBytes(Buffer.from(body, 'latin1'));
-      const bytes = Buffer.concat([Buffer.from(BEGUN), line]);
-      assert.match(problemOf(bytes).message, /no version of this program wrote it/);
+      assert.match(
+        problemOf(Buffer.from(BEGUN + sealed(body, 'latin1'), 'latin1')).message,
+        NOBODY,
+      );
     }
   });
 

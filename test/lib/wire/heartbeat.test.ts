@@ -16,6 +16,8 @@ const PREPARE = { logId: 'L', epoch: 3, writer: 'W' };
 const HEADERS = { 'log-id': 'L', 'log-epoch': '3', 'log-writer': 'W' };
 const SENDER = { sender: { id: 'a', bootId: 'A', members: 'digest' }, isCandidate: false };
 const SENDER_HEADERS = { 'member-id': 'a', 'member-boot-id': 'A', 'log-members': 'digest' };
+const MEMBER = { ...preparing(PREPARE), ...SENDER };
+const MEMBER_HEADERS = { ...HEADERS, ...SENDER_HEADERS };
 const LENGTH_MAX = Number.MAX_SAFE_INTEGER;
 
 describe('heartbeatHeaders', () => {
@@ -26,11 +28,16 @@ describe('heartbeatHeaders', () => {
     ...{ 'boot-id': 'B', 'log-complete-from': '0' },
     'log-committed': '9007199254740991',
   };
+  const handover = { epoch: EPOCH_MAX, writer: 'a/b %' };
+  const ofHandover = { 'log-handover': '281474976710656/a%2Fb%20%25' };
+  const ofBirth = { ...MEMBER_HEADERS, 'log-candidate': 'true', 'log-birth': 'true' };
   const table: [what: string, request: HeartbeatRequest, headers: Record<string, string>][] = [
     ['a poll', poll, { 'log-poll': 'true' }],
     ['a prepare to whoever hears it', prepare, HEADERS],
     ['one with all that it can tell', { ...prepare, ...told }, { ...HEADERS, ...toldHeaders }],
     ['the poll of a member', { ...poll, ...SENDER }, { 'log-poll': 'true', ...SENDER_HEADERS }],
+    ['by whose handover it asks', { ...MEMBER, handover }, { ...MEMBER_HEADERS, ...ofHandover }],
+    ['that a candidate begins a log', { ...MEMBER, isCandidate: true, isBirth: true }, ofBirth],
   ];
   for (const [what, request, headers] of table) {
     it(`say ${what}, and are read back`, () => {
@@ -41,6 +48,12 @@ describe('heartbeatHeaders', () => {
 
   it('of a poll say nothing of whom it is for: it changes nothing', () => {
     assert.deepEqual(heartbeatHeaders({ ...poll, bootId: 'B' }), { 'log-poll': 'true' });
+  });
+
+  it('say nothing of candidates and handovers where no member asks', () => {
+    assert.deepEqual(heartbeatHeaders({ ...prepare, isCandidate: true, handover }), HEADERS);
+    const headers = { ...HEADERS, 'log-candidate': 'true', 'log-handover': 'x' };
+    assert.deepEqual(parseHeartbeatRequest(headers), prepare);
   });
 
   it('are what a header may carry, and read back, whatever the names are', () => {
@@ -82,6 +95,13 @@ describe('parseHeartbeatRequest', () => {
     assert.deepEqual(parseHeartbeatRequest({ ...HEADERS, 'log-poll': 'true' }), preparing(PREPARE));
   });
 
+  it('lets nobody but a candidate begin a log, and takes no word but `true` for one', () => {
+    const words = each({ 'log-candidate': ['false', 'TRUE', '1', ''] });
+    for (const headers of [{ 'log-birth': 'true' }, ...words]) {
+      assert.deepEqual(parseHeartbeatRequest({ ...MEMBER_HEADERS, ...headers }), MEMBER);
+    }
+  });
+
   const long = 'x'.repeat(PEER_NAME_LENGTH_MAX + 1);
   const names = ['', long, '%', '%ff', ['1', '2']];
   const epochs = [
@@ -92,7 +112,11 @@ describe('parseHeartbeatRequest', () => {
     ...['', '-1', '+1', '1.5', '01', '00', '0x1', '1e3', ' 1', 'x', 'null', '1, 1', ['1', '2']],
     '9007199254740992',
   ];
-  const parse = (headers: object) => parseHeartbeatRequest({ ...HEADERS, ...headers });
+  const handovers = [
+    ...['', 'W', '4', '4/', '/W', '0/W', '-1/W', '04/W', '1.5/W', `${EPOCH_MAX + 1}/W`],
+    ...['4/%', '4/%ff', '4/a/b', `4/${long}`, '4/W, 5/W/'],
+  ];
+  const parse = (headers: object) => parseHeartbeatRequest({ ...MEMBER_HEADERS, ...headers });
   refuses(parse, 'bad-request', [
     [
       /^a prepare needs Log-Id and Log-Writer/,
@@ -103,7 +127,14 @@ describe('parseHeartbeatRequest', () => {
       /^Boot-Id must be percent-encoded, 1 to 255 characters, and Log-Complete-From/,
       ...each({ 'boot-id': names, 'log-complete-from': lengths, 'log-committed': lengths }),
     ],
-    [/^Member-Id, Member-Boot-Id and Log-Members go together/, { 'member-id': 'a' }],
+    [
+      /^Member-Id, Member-Boot-Id and Log-Members go together/,
+      ...Object.keys(SENDER_HEADERS).flatMap((name) => each({ [name]: [undefined, ...names] })),
+    ],
+    [
+      /^Log-Handover must be an epoch, a slash and a percent-encoded writer$/,
+      ...each({ 'log-handover': handovers }),
+    ],
   ]);
 });
 
