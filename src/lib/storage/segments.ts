@@ -25,11 +25,6 @@ export class Segments {
     this.#segments = [...segments];
   }
 
-  /** Whether there is a log. */
-  get isBegun(): boolean {
-    return this.#segments.length > 0;
-  }
-
   /** Bytes in the last file. */
   get lastBytes(): number {
     return this.#last.end;

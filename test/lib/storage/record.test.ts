@@ -66,7 +66,7 @@ describe('another record', () => {
   const good: RareRecord[] = [
     header,
     { ballot: { epoch: 2, writer: '' } },
-    { epoch: 2, writer: 'W', from: 3 },
+    { epoch: 2, writer: 'Wörter', from: 3 },
     { complete: true, machineRun: 'R' },
     ...[{ cut: 3 }, { start: 3 }, { openMs: 3 }],
   ];

@@ -123,15 +123,14 @@ class LogOpener {
     const path = this.#directory.pathOf(segmentFile(name));
     const fd = this.#openFile(path);
     let end: FileEnd;
-    let file: LogFile;
     try {
       end = readFile(linesOf(disk, fd, this.#buffer), path, this.#restored);
-      file = isUnsure ? this.#renewed(name, fd, end.end) : new LogFile(disk, fd, end.end);
+      const file = isUnsure ? this.#renewed(name, fd, end.end) : new LogFile(disk, fd, end.end);
+      this.#opened.push({ ...name, file });
     } catch (error) {
       disk.closeSync(fd);
       throw error instanceof StorageError ? error : cannotSync(path, error);
     }
-    this.#opened.push({ ...name, file });
     this.#droppedBytes += end.droppedBytes;
     const { nextSeq } = this.#restored;
     const isTorn = end.droppedBytes > 0 || (next !== undefined && next.firstSeq > nextSeq);
@@ -212,7 +211,7 @@ class LogOpener {
   #sync(segments: Segments): void {
     try {
       segments.sync();
-      if (segments.isBegun) this.#directory.sync();
+      if (this.#opened.length > 0) this.#directory.sync();
     } catch (error) {
       throw cannotSync(this.#directory.path, error);
     }
