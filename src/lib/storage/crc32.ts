@@ -8,25 +8,20 @@ import * as zlib from 'node:zlib';
 const NATIVE_FROM_BYTES = 320;
 
 /** That of CRC-32, without its highest power; the highest bit is the lowest power. */
-export const POLYNOMIAL = 0xedb88320;
+const POLYNOMIAL = 0xedb88320;
 
-const BY_0 = new Int32Array(256);
-const BY_1 = new Int32Array(256);
-const BY_2 = new Int32Array(256);
-const BY_3 = new Int32Array(256);
+/** What a byte adds to a sum if no byte follows it, or one, two or three. */
+const BY_0 = tableOf(8);
+const BY_1 = tableOf(16);
+const BY_2 = tableOf(24);
+const BY_3 = tableOf(32);
 
-for (let byte = 0; byte < 256; byte += 1) {
-  let sum = byte;
-  for (let bit = 0; bit < 8; bit += 1) sum = sum & 1 ? POLYNOMIAL ^ (sum >>> 1) : sum >>> 1;
-  BY_0[byte] = sum;
-}
-shiftTable(BY_0, BY_1);
-shiftTable(BY_1, BY_2);
-shiftTable(BY_2, BY_3);
-
-/** What a sum becomes by a byte that is zero, before and after the inversions of CRC-32. */
-export function crcBehindZero(sum: number): number {
-  return (BY_0[sum & 255] as number) ^ (sum >>> 8);
+function tableOf(bits: number): Int32Array {
+  return new Int32Array(256).map((_, byte) => {
+    let sum = byte;
+    for (let bit = 0; bit < bits; bit += 1) sum = sum & 1 ? POLYNOMIAL ^ (sum >>> 1) : sum >>> 1;
+    return sum;
+  });
 }
 
 /** The checksum of `bytes[start..end - 1]` as an unsigned 32-bit number. */
@@ -55,11 +50,4 @@ function word(bytes: Uint8Array, at: number): number {
     ((bytes[at + 2] as number) << 16) |
     ((bytes[at + 3] as number) << 24)
   );
-}
-
-/** Fills the table for a byte that is followed by one byte more than that of `from`. */
-function shiftTable(from: Int32Array, to: Int32Array): void {
-  for (let byte = 0; byte < 256; byte += 1) {
-    to[byte] = crcBehindZero(from[byte] as number);
-  }
 }

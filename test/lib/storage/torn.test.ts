@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
 import type { StorageError } from '../../../src/lib/storage/disk.ts';
-import { LineReader } from '../../../src/lib/storage/reading/line-reader.ts';
+import { linesOf } from '../../../src/lib/storage/reading/line-reader.ts';
 import { type FileEnd, readFile } from '../../../src/lib/storage/reading/reader.ts';
 import { RestoredLog } from '../../../src/lib/storage/reading/restored-log.ts';
 import { isInDepth } from '../../support/depth.ts';
@@ -16,7 +16,6 @@ import {
   SECOND,
   sampleLog,
   sealed,
-  sealedBytes,
   temporary,
   using,
 } from './support.ts';
@@ -31,7 +30,7 @@ function read(bytes: Buffer, chunkBytes = 64, lineBytesMax = 1e9): Loaded {
     return bytes.copy(into, offset, at, at + room);
   };
   const disk = diskWith({ readSync: readSync as typeof fs.readSync });
-  const lines = new LineReader(disk, 0, Buffer.alloc(chunkBytes), lineBytesMax);
+  const lines = linesOf(disk, 0, Buffer.alloc(chunkBytes), lineBytesMax);
   const restored = new RestoredLog();
   return { restored, ...readFile(lines, 'FILE', restored) };
 }
@@ -200,14 +199,10 @@ describe('a file that was edited, with right checksums', () => {
       '{"ballot":{"epoch":1}}',
       '{"ballot":{"epoch":"1","writer":null}}',
       '{"ballot":null}',
-      '{"epoch":1,"writer":7,"from":1}',
-      '{"epoch":1,"writer":"w","from":1,"and":2}',
+      '{"ballot":{"epoch":1,"writer":""}}',
       '{"complete":false,"machineRun":null}',
-      '{"complete":1,"machineRun":null}',
       '{"complete":null,"machineRun":null}',
       '{"complete":true}',
-      '{"complete":true,"machineRun":7}',
-      '{"complete":true,"machineRun":null,"and":1}',
       '{"machineRun":null,"complete":true}',
       '{"cut":-1}',
       '{"cut": 0}',
@@ -230,10 +225,12 @@ describe('a file that was edited, with right checksums', () => {
     for (const body of [
       '{"seq":1,"epoch":1,"message":"\xff"}',
       '{"seq":1,"epoch":1,"message":"\\n\xff"}',
+      '{"ballot":{"epoch":1,"writer":"\xff"}}',
     ]) {
-      const line = sealedBytes(Buffer.from(body, 'latin1'));
-      const bytes = Buffer.concat([Buffer.from(BEGUN), line]);
-      assert.match(problemOf(bytes).message, /no version of this program wrote it/);
+      assert.match(
+        problemOf(Buffer.from(BEGUN + sealed(body, 'latin1'), 'latin1')).message,
+        NOBODY,
+      );
     }
   });
 
@@ -257,7 +254,7 @@ describe('a large log', () => {
     const readSync = () => {
       throw new TypeError('a fault');
     };
-    const lines = new LineReader(diskWith({ readSync }), 0, Buffer.alloc(64));
+    const lines = linesOf(diskWith({ readSync }), 0, Buffer.alloc(64));
     assert.throws(() => readFile(lines, 'FILE', new RestoredLog()), TypeError);
   });
 

@@ -2,11 +2,11 @@
  * Opens the log in a directory: finds the files that it needs, reads them in their order, and removes what a crash has left
  * over. A trimmed log may begin with any file, because each says what must be known of those before it.
  */
-import { type Directory, type SegmentName, segmentFile } from '../directory.ts';
-import { codeOf, EXIT_CANNOT_WRITE, EXIT_IO, isFull, StorageError } from '../disk.ts';
+import { type Directory, NEXT_NAME, type SegmentName, segmentFile } from '../directory.ts';
+import { cannotUse, codeOf, EXIT_IO, isFull, StorageError, writeAll } from '../disk.ts';
 import { LogFile } from '../log-file.ts';
 import { type Segment, Segments } from '../segments.ts';
-import { LineReader } from './line-reader.ts';
+import { linesOf } from './line-reader.ts';
 import { damageOf, type FileEnd, readFile } from './reader.ts';
 import { RestoredLog } from './restored-log.ts';
 
@@ -32,7 +32,7 @@ const CHUNK_BYTES = 4 * 1024 * 1024;
 
 /** Opens and reads the log, and syncs it: a process that died may have written it without a sync. */
 export function openLog(directory: Directory): OpenedLog {
-  directory.dropNext();
+  directory.remove(NEXT_NAME);
   const opener = new LogOpener(directory);
   try {
     return opener.open();
@@ -62,7 +62,8 @@ class LogOpener {
 
   open(): OpenedLog {
     const names = this.#begunFiles();
-    const needed = neededOf(names, this.#startIn(names.at(-1)));
+    const last = names.at(-1);
+    const needed = last === undefined ? [] : neededOf(names, this.#header(last).start);
     const firstUnsure = this.#firstUnsureOf(needed);
     for (const [index, name] of needed.entries()) {
       if (this.#read(name, needed[index + 1], index >= firstUnsure)) continue;
@@ -93,10 +94,6 @@ class LogOpener {
     return names;
   }
 
-  #startIn(name: SegmentName | undefined): number {
-    return name === undefined ? 1 : this.#header(name).start;
-  }
-
   /** What the first record of a file says. */
   #header(name: SegmentName): RestoredLog {
     const { disk } = this.#directory;
@@ -104,7 +101,7 @@ class LogOpener {
     const path = this.#directory.pathOf(segmentFile(name));
     const fd = this.#openFile(path);
     try {
-      readFile(new LineReader(disk, fd, Buffer.allocUnsafeSlow(HEADER_BYTES)), path, header, 1);
+      readFile(linesOf(disk, fd, this.#buffer.subarray(0, HEADER_BYTES)), path, header, 1);
     } finally {
       disk.closeSync(fd);
     }
@@ -126,15 +123,14 @@ class LogOpener {
     const path = this.#directory.pathOf(segmentFile(name));
     const fd = this.#openFile(path);
     let end: FileEnd;
-    let file: LogFile;
     try {
-      end = readFile(new LineReader(disk, fd, this.#buffer), path, this.#restored);
-      file = isUnsure ? this.#renewed(name, fd, end.end) : new LogFile(disk, fd, end.end);
+      end = readFile(linesOf(disk, fd, this.#buffer), path, this.#restored);
+      const file = isUnsure ? this.#renewed(name, fd, end.end) : new LogFile(disk, fd, end.end);
+      this.#opened.push({ ...name, file });
     } catch (error) {
       disk.closeSync(fd);
       throw error instanceof StorageError ? error : cannotSync(path, error);
     }
-    this.#opened.push({ ...name, file });
     this.#droppedBytes += end.droppedBytes;
     const { nextSeq } = this.#restored;
     const isTorn = end.droppedBytes > 0 || (next !== undefined && next.firstSeq > nextSeq);
@@ -166,9 +162,7 @@ class LogOpener {
     let at = 0;
     try {
       for (const chunk of this.#chunksOf(fd, end)) {
-        for (let done = 0; done < chunk.length; ) {
-          done += disk.writeSync(fd, chunk, done, chunk.length - done, at + done);
-        }
+        writeAll(disk, fd, chunk, at);
         at += chunk.length;
       }
     } catch (error) {
@@ -191,7 +185,7 @@ class LogOpener {
     try {
       return this.#directory.disk.openSync(path, 'r+');
     } catch (error) {
-      throw new StorageError(EXIT_CANNOT_WRITE, `${path}: cannot be used: ${codeOf(error)}`);
+      throw cannotUse(path, error);
     }
   }
 
@@ -217,7 +211,7 @@ class LogOpener {
   #sync(segments: Segments): void {
     try {
       segments.sync();
-      if (segments.isBegun) this.#directory.sync();
+      if (this.#opened.length > 0) this.#directory.sync();
     } catch (error) {
       throw cannotSync(this.#directory.path, error);
     }
@@ -241,7 +235,7 @@ function neededOf(names: readonly SegmentName[], start: number): readonly Segmen
     const name = names[first] as SegmentName;
     if (name.firstSeq <= start || names[first - 1]?.number !== name.number - 1) break;
   }
-  return names.slice(Math.max(0, first));
+  return names.slice(first);
 }
 
 function cannotSync(path: string, error: unknown): StorageError {
