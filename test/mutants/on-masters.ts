@@ -99,10 +99,10 @@ export const ON_MASTERS: Bugs = {
       breaks: ['w-is-held', 'waiters-are-answered'],
     },
   },
-  'concerns/sorted-list.ts': {
+  'concerns/wait-queue.ts': {
     'a waiter is answered when the entry behind its own is held': {
-      text: 'this.#countWhile((item) => this.#orderOf(item) <= limit,',
-      replacement: 'this.#countWhile((item) => this.#orderOf(item) < limit,',
+      text: 'as Waiter) <= limit',
+      replacement: 'as Waiter) < limit',
       breaks: ['waiters-are-answered'],
     },
   },

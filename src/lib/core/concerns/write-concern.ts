@@ -5,7 +5,7 @@
  * The model is hashicorp/raft's `commitment.go`.
  */
 import { majorityOf } from '../replication/quorum.ts';
-import { SortedList } from './sorted-list.ts';
+import { WaitQueue } from './wait-queue.ts';
 
 /** How many nodes must hold a message, the master included. */
 export type WriteConcern = number | 'majority' | 'all';
@@ -32,6 +32,8 @@ export interface Waiter {
   readonly deadline: number;
   /** When it began to wait, on the same clock. */
   readonly since: number;
+  /** Set by the tracker when the wait has ended, or the waiter was removed. */
+  isOver?: true;
   /** Called exactly once, unless the waiter was removed. */
   readonly onEnd: (end: WaitEnd) => void;
 }
@@ -40,9 +42,9 @@ export class WriteConcernTracker {
   /** Acked lengths, largest first; [w - 1] is the length that holds at write concern w. */
   readonly #lengths: number[] = [];
   /** [w - 1]: who waits for w nodes, by seq. */
-  readonly #bySeq: SortedList<Waiter>[] = [];
+  readonly #bySeq: WaitQueue[] = [];
   /** The waiters that have a deadline, by deadline. */
-  readonly #byDeadline = new SortedList<Waiter>(({ deadline }) => deadline, arrivalOf);
+  readonly #byDeadline = new WaitQueue(({ deadline }) => deadline);
 
   constructor(nodes: number) {
     this.#setNodes(nodes);
@@ -63,7 +65,7 @@ export class WriteConcernTracker {
   get oldestSince(): number {
     let since = Number.POSITIVE_INFINITY;
     for (const waiters of this.#bySeq) {
-      for (const waiter of waiters) since = Math.min(since, waiter.since);
+      for (const waiter of waiters.upTo()) since = Math.min(since, waiter.since);
     }
     return since;
   }
@@ -99,13 +101,15 @@ export class WriteConcernTracker {
 
   add(waiter: Waiter): void {
     this.#bySeq[waiter.w - 1]?.insert(waiter);
-    if (isBounded(waiter)) this.#byDeadline.insert(waiter);
+    if (waiter.deadline !== Number.POSITIVE_INFINITY) this.#byDeadline.insert(waiter);
   }
 
   /** Forgets a waiter that went away; its `onEnd` is not called. Does nothing if its wait is over. */
   remove(waiter: Waiter): void {
-    this.#bySeq[waiter.w - 1]?.remove(waiter);
-    if (isBounded(waiter)) this.#byDeadline.remove(waiter);
+    if (waiter.isOver) return;
+    waiter.isOver = true;
+    this.#bySeq[waiter.w - 1]?.oneLeft();
+    if (waiter.deadline !== Number.POSITIVE_INFINITY) this.#byDeadline.oneLeft();
   }
 
   /**
@@ -114,13 +118,12 @@ export class WriteConcernTracker {
    */
   resize(nodes: number): void {
     if (nodes === this.#lengths.length) return;
-    const waiters = this.#bySeq.flatMap((waiting) => [...waiting]);
-    for (const waiter of waiters) this.remove(waiter);
+    const waiters = this.#bySeq.flatMap((list) => list.upTo());
     this.#setNodes(nodes);
     for (const waiter of waiters) {
       waiter.w = nodesRequired(waiter.concern, nodes);
-      if (waiter.w <= nodes) this.add(waiter);
-      else waiter.onEnd('time-is-up');
+      if (waiter.w <= nodes) this.#bySeq[waiter.w - 1]?.insert(waiter);
+      else this.#end([waiter], 'time-is-up');
     }
   }
 
@@ -129,7 +132,7 @@ export class WriteConcernTracker {
     this.#bySeq.length = 0;
     for (let w = 1; w <= nodes; w += 1) {
       this.#lengths.push(0);
-      this.#bySeq.push(new SortedList<Waiter>(({ seq }) => seq, arrivalOf));
+      this.#bySeq.push(new WaitQueue(({ seq }) => seq));
     }
   }
 
@@ -137,10 +140,10 @@ export class WriteConcernTracker {
   update(lengths: readonly number[]): void {
     this.#sort(lengths);
     for (let index = 0; index < this.#bySeq.length; index += 1) {
-      const waiters = this.#bySeq[index] as SortedList<Waiter>;
+      const waiters = this.#bySeq[index] as WaitQueue;
       const held = this.#lengths[index] as number;
       if (waiters.first === undefined || waiters.first.seq > held) continue;
-      this.#end(waiters.takeUpTo(held), 'holds');
+      this.#end(waiters.upTo(held), 'holds');
     }
   }
 
@@ -158,30 +161,16 @@ export class WriteConcernTracker {
 
   /** Ends the wait of all whose deadline has come. */
   expire(now: number): void {
-    const expired = this.#byDeadline.takeUpTo(now);
-    if (expired.length === 0) return;
-    for (const [index, waiters] of this.#bySeq.entries()) {
-      waiters.removeAll(expired.filter(({ w }) => w === index + 1));
-    }
-    for (const waiter of expired) waiter.onEnd('time-is-up');
+    this.#end(this.#byDeadline.upTo(now), 'time-is-up');
   }
 
   /** Ends every wait for an entry up to `seq`, for this reason; all waits without `seq`. */
   endAll(end: WaitEnd, seq = Number.POSITIVE_INFINITY): void {
-    for (const waiters of this.#bySeq) this.#end(waiters.takeUpTo(seq), end);
+    for (const waiters of this.#bySeq) this.#end(waiters.upTo(seq), end);
   }
 
-  /** Ends the waits of waiters that were removed from their list by seq. */
   #end(waiters: readonly Waiter[], end: WaitEnd): void {
-    this.#byDeadline.removeAll(waiters.filter(isBounded));
+    for (const waiter of waiters) this.remove(waiter);
     for (const waiter of waiters) waiter.onEnd(end);
   }
-}
-
-function arrivalOf({ since }: Waiter): number {
-  return since;
-}
-
-function isBounded({ deadline }: Waiter): boolean {
-  return deadline !== Number.POSITIVE_INFINITY;
 }

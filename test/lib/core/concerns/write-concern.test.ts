@@ -107,11 +107,12 @@ function countNaively(dice: Dice): void {
     }
     const [seq, w] = [dice.integer(1, 20), dice.integer(1, nodes + 1)];
     assert.equal(desk.tracker.holds(seq, w), holders(seq) >= w);
-    const { waiting, nextDeadline, oldestSince } = desk.tracker;
-    const first = (of: 'deadline' | 'since') =>
+    const { waiting, nextDeadline, oldestSince, firstAwaited, lastAwaited } = desk.tracker;
+    const first = (of: 'deadline' | 'since' | 'seq') =>
       Math.min(NEVER, ...waiters.map(({ waiter }) => waiter[of]));
-    const expected = [waiters.length, first('deadline'), first('since')];
-    assert.deepEqual([waiting, nextDeadline, oldestSince], expected);
+    const last = Math.max(0, ...waiters.map(({ waiter }) => waiter.seq));
+    const expected = [waiters.length, first('deadline'), first('since'), first('seq'), last];
+    assert.deepEqual([waiting, nextDeadline, oldestSince, firstAwaited, lastAwaited], expected);
   }
   desk.tracker.endAll('stopping');
   end('stopping', () => true);
