@@ -46,12 +46,12 @@ export const ON_COMPLETENESS: Bugs = {
   },
   'recovery/recovery.ts': {
     'a secondary that refuses is taken for one that is silent, for ever': {
-      text: 'if (isDown) this.#down.add(secondary);',
+      text: 'else if (isDown) this.#down.add(secondary);',
       breaks: ['waits-only-if-it-must'],
     },
     'a secondary that is silent is taken for one that is down': {
-      text: 'if (isDown) this.#down.add(secondary);',
-      replacement: 'this.#down.add(secondary);',
+      text: 'else if (isDown) this.#down.add(secondary);',
+      replacement: 'else this.#down.add(secondary);',
       breaks: ['takeover-by-rule'],
     },
   },
@@ -98,7 +98,7 @@ export const ON_COMPLETENESS: Bugs = {
       breaks: ['ready-has-the-log', 'works-again'],
     },
   },
-  'electorate.ts': {
+  'voters.ts': {
     'who takes over does not become complete': {
       text: 'return this.#replica.becomeComplete();',
       replacement: 'return this.#replica.hasLog;',
@@ -107,8 +107,8 @@ export const ON_COMPLETENESS: Bugs = {
   },
   'master.ts': {
     'what a minority holds is committed': {
-      text: 'this.#tracker.lengthHeldBy(majorityOf(this.nodes))',
-      replacement: 'this.#tracker.lengthHeldBy(Math.max(1, majorityOf(this.nodes) - 1))',
+      text: 'this.#tracker.lengthOn(majorityOf(this.nodes))',
+      replacement: 'this.#tracker.lengthOn(Math.max(1, majorityOf(this.nodes) - 1))',
       breaks: ['committed-is-final'],
     },
   },

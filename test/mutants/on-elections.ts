@@ -4,15 +4,15 @@ import type { Bugs } from './mutant.ts';
 export const ON_ELECTIONS: Bugs = {
   'recovery/recovery.ts': {
     'a candidate of an election does not promise its own ballot': {
-      text: 'this.#applier.lead(prepare);',
+      text: 'this.#candidate.applier.lead(prepare);',
       replacement:
-        'if (!this.#config.electorate.isElection) this.#applier.lead(prepare); else return true;',
+        'if (!this.#voters.isElection) this.#candidate.applier.lead(prepare); else return true;',
       breaks: ['promised-before-asked'],
       breaksInSmallWorlds: ['committed-is-final'],
     },
     'an elected master begins no epoch in its log': {
       text: 'this.#replica.beginEpoch(prepare) &&',
-      replacement: '(electorate.isElection || this.#replica.beginEpoch(prepare)) &&',
+      replacement: '(this.#voters.isElection || this.#replica.beginEpoch(prepare)) &&',
       breaks: ['total-order', 'crash'],
       breaksInSmallWorlds: ['committed-is-final'],
     },
@@ -90,7 +90,7 @@ export const ON_ELECTIONS: Bugs = {
       breaks: ['acked-length-is-told', 'steps-down', 'works-again'],
     },
   },
-  'election/election.ts': {
+  'election/election-timer.ts': {
     'a candidate is listened to though the master is heard': {
       text: 'if (known === null || isSameBallot(handover, known)) return null;',
       replacement: 'if (known === null || sender !== undefined) return null;',
@@ -114,10 +114,10 @@ export const ON_ELECTIONS: Bugs = {
       breaks: ['time-passes'],
     },
   },
-  'replication/peer-questions.ts': {
+  'replication/heartbeat.ts': {
     'an answer confirms what was asked after its question': {
-      text: 'this.#answered = { question: this.#asked, askedAt: asked.at };',
-      replacement: 'this.#answered = { question: this.#all.last + 1, askedAt: asked.at };',
+      text: 'question: this.#number,',
+      replacement: 'question: this.#number + 9,',
       breaks: ['linearizable', 'admitted-by-rule'],
     },
   },
@@ -142,8 +142,8 @@ export const ON_ELECTIONS: Bugs = {
       breaks: ['handover-to-the-whole'],
     },
     'an entry of an older epoch counts by copies alone': {
-      text: 'return acked >= start.firstSeq - 1 && this.isVoter ? acked : 0;',
-      replacement: 'return start.firstSeq > 0 && this.isVoter ? acked : 0;',
+      text: 'return acked >= start.firstSeq - 1 && isVoter ? acked : 0;',
+      replacement: 'return start.firstSeq > 0 && isVoter ? acked : 0;',
       breaks: ['committed-is-final', 'majority-survives', 'one-acknowledges', 'w-is-held'],
     },
   },

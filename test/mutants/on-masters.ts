@@ -13,12 +13,6 @@ export const ON_MASTERS: Bugs = {
       replacement: '(this.#members[i] as Peer).countedLength',
       breaks: ['w-is-held'],
     },
-    'a master is not fenced by a refusal as stale': {
-      text: 'if (staleBy === 0 || (staleBy !== null && staleBy >= epoch)) return staleBy;',
-      replacement:
-        'if (staleBy !== null && staleBy > Number.MAX_SAFE_INTEGER + epoch) return staleBy;',
-      breaks: ['fenced-for-good'],
-    },
   },
   'replication/progress.ts': {
     'a new incarnation of a secondary keeps the length of the old one': {
@@ -51,13 +45,13 @@ export const ON_MASTERS: Bugs = {
       breaks: ['acked-length-is-told', 'bounded'],
     },
     'entries of an older epoch count on nodes that lack what was there at the takeover': {
-      text: 'return acked >= start.firstSeq - 1 && this.isVoter ? acked : 0;',
+      text: 'return acked >= start.firstSeq - 1 && isVoter ? acked : 0;',
       replacement: 'return acked > 0 ? acked : start.firstSeq * 0;',
       breaks: ['committed-is-final', 'w-is-held'],
     },
     'an ack of a part of the list of epochs counts as one of entries': {
-      text: 'progress.learn(ack.bootId, ack.length, isLogMatched, frame.asked);',
-      replacement: 'progress.learn(ack.bootId, ack.length, true, frame.asked);',
+      text: 'this.#learnLength(ack, isLogMatched, frame.asked);',
+      replacement: 'this.#learnLength(ack, true, frame.asked);',
       breaks: ['acked-length-is-told'],
     },
     'heartbeats do not repair a lost ack': {
@@ -144,7 +138,7 @@ export const ON_MASTERS: Bugs = {
       breaks: ['refused-is-not-appended'],
     },
   },
-  'replication/quorum.ts': {
+  'quorum.ts': {
     'a majority is half of the nodes': {
       text: 'return Math.floor(nodes / 2) + 1;',
       replacement: 'return Math.ceil(nodes / 2);',
@@ -173,6 +167,11 @@ export const ON_MASTERS: Bugs = {
       replacement: 'this.nodes === 0 ? this.#cluster.refusalWithoutQuorum() : null',
       breaks: ['quorum-decides'],
     },
+    'a master is not fenced by a refusal as stale': {
+      text: 'staleBy >= this.epoch)) this.#fence(staleBy);',
+      replacement: 'staleBy >= this.epoch)) peer.fail(reason, now, random, isRestarted);',
+      breaks: ['fenced-for-good'],
+    },
     'a fenced master appends': {
       text: 'if (epoch !== null) return',
       replacement: 'if (epoch === 0) return',
@@ -184,7 +183,7 @@ export const ON_MASTERS: Bugs = {
       breaks: ['fenced-for-good'],
     },
     'those who wait at a fenced master wait for ever': {
-      text: "this.#tracker.endAll('fenced');",
+      text: "this.#endWaits('fenced');",
       breaks: ['waiters-are-answered'],
     },
   },

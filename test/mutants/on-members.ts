@@ -1,20 +1,22 @@
-/** Bugs in who counts, and in how a master changes that: each rule of `election/seats.ts` and `membership.ts` left out. */
+/** Bugs in who counts, and in how a master changes that: each rule of `election/member-changes.ts` and `membership.ts` left out. */
 import type { Bugs } from './mutant.ts';
 
 export const ON_MEMBERS: Bugs = {
   'replication/peer.ts': {
     'acks of disks count that no list names': {
-      text: 'return this.isMember && this.#electorate.counts(this.id, this.progress);',
-      replacement: 'return this.isMember;',
+      text: 'this.#context.voters.isFixed ? this.isMember : this.isComplete;',
+      replacement: 'this.isMember;',
       breaks: ['w-is-held', 'majority-survives', 'committed-is-final', 'waiters-are-answered'],
     },
   },
-  'election/elected.ts': {
+  'recovery/recovery.ts': {
     'disks vote that no list names': {
-      text: 'return names(this.#membership.list, id, this.diskOf(id, answer));',
-      replacement: 'return true;',
+      text: 'this.#voters.isComplete(id, claim);',
+      replacement: 'id !== this.#config.nodeId || this.#voters.isComplete(id, claim);',
       breaks: ['takeover-by-rule'],
     },
+  },
+  'election/listed-voters.ts': {
     'who takes over does not write the list again': {
       text: 'return this.#membership.write({ logId, epoch, writer, version: 0, members });',
       replacement: 'return members.length > 0;',
@@ -29,14 +31,14 @@ export const ON_MEMBERS: Bugs = {
       breaks: ['takeover-by-rule'],
     },
   },
-  'election/seats.ts': {
+  'election/member-changes.ts': {
     'the list changes before a majority has the one before': {
       text: 'if (!isSettled) return false;',
       breaks: ['admitted-by-rule'],
     },
     'the list changes before a majority has all that is committed': {
-      text: 'if (!isCarried || hasOldMember(secondaries)) return false;',
-      replacement: 'if (hasOldMember(secondaries)) return false;',
+      text: 'if (!isCarried || hasOldMember(this.#cluster)) return false;',
+      replacement: 'if (hasOldMember(this.#cluster)) return false;',
       breaks: ['admitted-by-rule'],
     },
     'the seat of a lost disk is never vacant': {
@@ -45,7 +47,7 @@ export const ON_MEMBERS: Bugs = {
       breaks: ['one-seat-at-a-time'],
     },
     'a list is written whose members could not elect a master': {
-      text: 'return one !== null && this.#lackOf(one, secondaries) === null;',
+      text: 'return one !== null && this.#lackOf(one) === null;',
       replacement: 'return one !== null;',
       breaks: ['electable-list'],
     },

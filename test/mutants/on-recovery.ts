@@ -38,8 +38,8 @@ export const ON_RECOVERY: Bugs = {
       breaks: ['no-loss', 'fetched-log-is-compared'],
     },
     'a secondary that did not answer the poll counts as one that did': {
-      text: "const state = isAway ? (isDown ? 'down' : 'silent') : 'answered';",
-      replacement: "const state = 'answered';",
+      text: "state: isDown ? 'down' : 'silent',",
+      replacement: "state: 'answered',",
       breaks: ['takeover-by-rule'],
     },
     'an attempt to recover takes the epoch of an earlier one again': {
@@ -63,8 +63,8 @@ export const ON_RECOVERY: Bugs = {
       breaks: ['no-second-log'],
     },
     'a prepare is made to nobody': {
-      text: 'this.#effects.poll(secondary, this.#prepare, this.#isBirth);',
-      replacement: 'this.#effects.poll(secondary, null, this.#isBirth);',
+      text: 'prepare: this.#prepare,',
+      replacement: 'prepare: null,',
       breaks: ['waits-only-if-it-must'],
     },
     'a master that was outbid while it started goes on': {
@@ -82,7 +82,7 @@ export const ON_RECOVERY: Bugs = {
       breaks: ['takeover-by-rule'],
     },
     'a candidate does not promise its own ballot before it asks': {
-      text: `    this.#applier.lead(prepare);
+      text: `    this.#candidate.applier.lead(prepare);
     return compareBallots(replica.durableBallot, prepare) === 0;`,
       replacement: 'return true;',
       breaks: ['promised-before-asked', 'convergence'],
@@ -121,6 +121,10 @@ export const ON_RECOVERY: Bugs = {
       text: 'this.#replica.beginEpoch(prepare) &&',
       breaks: ['ack-is-a-fact'],
     },
+    'a recovery that came to nothing is not tried again': {
+      text: 'this.attemptAt = this.#now + this.#retryDelayMs;',
+      breaks: ['works-again'],
+    },
   },
   'recovery/completeness.ts': {
     'a recovery goes on with whoever answers': {
@@ -139,12 +143,6 @@ export const ON_RECOVERY: Bugs = {
       text: 'epoch: seen.epoch + 1, writer',
       replacement: 'epoch: Math.max(1, seen.epoch), writer',
       breaks: ['epoch-is-new'],
-    },
-  },
-  'candidacy.ts': {
-    'a recovery that came to nothing is not tried again': {
-      text: 'this.#attemptAt = this.#now + this.#retryDelayMs;',
-      breaks: ['works-again'],
     },
   },
   '../replication/down.ts': {

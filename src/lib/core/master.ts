@@ -8,11 +8,10 @@
  *   effects   MasterEffects: open a stream, send on it, close or abort it, ask for a heartbeat, fetch a
  *             log, log an event
  *
- * It begins as a candidate (see `candidacy.ts`), and stops writing for good when it meets a newer master.
+ * It begins as a candidate (see `recovery/recovery.ts`), and stops writing for good when it meets a newer master.
  */
 
 import { type Accepted, type AppendRequest, Appends } from './appends.ts';
-import { Candidacy } from './candidacy.ts';
 import { LongWait } from './concerns/long-wait.ts';
 import { type ConfirmEnd, ReadIndex, type ReadWait } from './concerns/read-index.ts';
 import {
@@ -22,25 +21,35 @@ import {
   type WriteConcern,
   WriteConcernTracker,
 } from './concerns/write-concern.ts';
+import { ListedVoters } from './election/listed-voters.ts';
+import { type ChangeRequest, MemberChanges } from './election/member-changes.ts';
 import type { Member } from './election/member-list.ts';
 import { QuorumCheck } from './election/quorum-check.ts';
-import { type Electorate, FixedElectorate, type SeatRequest } from './electorate.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
-import type { CLUSTER_STATUSES, MasterConfig, MasterEffects, MasterEnds } from './master-ports.ts';
+import type {
+  CLUSTER_STATUSES,
+  ElectedMember,
+  MasterConfig,
+  MasterEffects,
+} from './master-ports.ts';
 import type { Ack, Frame, Heartbeat, Prepare } from './protocol.ts';
+import { majorityOf } from './quorum.ts';
+import { Recovery } from './recovery/recovery.ts';
 import type { Refusal } from './refusal.ts';
 import { Cluster, type Holders, type Quorum, type StreamFailure } from './replication/cluster.ts';
 import type { Peer } from './replication/peer.ts';
-import { majorityOf } from './replication/quorum.ts';
 import type { SecondaryHealth } from './replication/secondary-health.ts';
 import { tellsOfNewer } from './replication/statements.ts';
 import { KEEP_ALL, Retention } from './retention.ts';
 import { Role } from './role.ts';
-import { Stop } from './stop.ts';
+import { FixedVoters } from './voters.ts';
 
 /** A reader that was away for so long is forgotten, in ms. */
 const READER_GONE_MS = 24 * 60 * 60 * 1000;
+/** How long a master that stops goes on for healthy secondaries that lack something, in ms. */
+export const FLUSH_ON_STOP_MS_MAX = 1000;
+const FIXED_MEMBERS: Refusal = { kind: 'refused', problem: 'fixed-members' };
 
 export class Master extends Role {
   readonly #config: MasterConfig;
@@ -53,46 +62,54 @@ export class Master extends Role {
   /** Who wants to know only whether this is the master still. */
   readonly #doubts = new ReadIndex();
   readonly #retention: Retention;
-  readonly #candidacy: Candidacy;
-  readonly #ends: MasterEnds | null;
-  readonly #electorate: Electorate;
+  readonly #recovery: Recovery;
+  /** Both null for a fixed master. */
+  readonly #member: ElectedMember | null;
+  readonly #changes: MemberChanges | null;
   #leadership: Prepare | null = null;
   #fencedBy: number | null = null;
   /** Whether a majority still answers; null where no master is elected, or before it took over. */
   #quorumCheck: QuorumCheck | null = null;
-  /** Null while it does not stop. */
-  #stop: Stop | null = null;
+  /** Until when it goes on for clients, and for secondaries; null while it does not stop. */
+  #stop: { readonly waitsEndAt: number; readonly flushEndsAt: number } | null = null;
+  #isFlushOver = false;
 
   /**
    * @param applier how frames enter this replica
-   * @param ends null if it is a candidate until it is the master, and then the master for good
-   * @param electorate who counts; by default all that are configured
+   * @param member null for a fixed master: a candidate until it is the master, and then the master for good
    */
   constructor(
     config: MasterConfig,
     effects: MasterEffects,
     replica = new Replica(),
     applier = new Applier(replica, config.writer, (event) => effects.logEvent(event)),
-    ends: MasterEnds | null = null,
-    electorate: Electorate = new FixedElectorate(replica, config.quorumAppend),
+    member: ElectedMember | null = null,
   ) {
     super(replica);
-    this.#ends = ends;
-    this.#electorate = electorate;
+    const voters =
+      member === null
+        ? new FixedVoters(replica, config.quorumAppend)
+        : new ListedVoters(member.membership, member.acceptsLoss);
+    this.#member = member;
     this.#config = config;
     this.#effects = effects;
     this.#tracker = new WriteConcernTracker(config.secondaries.length + 1);
     // A master that stops lets no entry linger: it waits for all that some secondary lacks.
     const lastAwaited = () =>
       this.#stop === null ? this.#tracker.lastAwaited : Number.POSITIVE_INFINITY;
-    this.#cluster = new Cluster(config, replica, electorate, lastAwaited, effects);
+    this.#cluster = new Cluster(config, replica, voters, lastAwaited, effects);
+    this.#changes = member && new MemberChanges(member.membership, this.#cluster);
     this.#retention = new Retention(config.retention ?? KEEP_ALL, replica);
     this.#appends = new Appends(config, this.replica, this.#tracker);
-    const { members } = this.#cluster;
-    this.#candidacy = new Candidacy(config, replica, applier, electorate, members, effects, {
+    this.#recovery = new Recovery(config, {
+      replica,
+      applier,
+      voters,
+      effects,
+      peers: this.#cluster.members,
       tookOver: (leadership, now) => this.#takeOver(leadership, now),
       failed: (reason) => {
-        if (ends !== null) this.stepDown(reason);
+        if (member !== null) this.stepDown(reason);
       },
     });
     this.#recount();
@@ -120,7 +137,7 @@ export class Master extends Role {
   /** Why it has not recovered yet, for people; null once it has. */
   get recoveryReason(): string | null {
     if (this.leadership !== null) return null;
-    return this.#candidacy.failure ?? 'the secondaries are being asked what they hold';
+    return this.#recovery.failure ?? 'the secondaries are being asked what they hold';
   }
 
   /** How many clients wait for acks. */
@@ -163,9 +180,9 @@ export class Master extends Role {
     return this.#unready() ?? this.#cluster.join(address, this.leadership as Prepare, now, isTold);
   }
 
-  /** An operator wants a node to be a member, or to be none; see `Seats`. `tick` must follow. */
-  changeMembers(request: SeatRequest, now: number): Refusal | null {
-    const refusal = this.#unready() ?? this.#electorate.ask(request, this.#cluster);
+  /** An operator wants a node to be a member, or to be none; see `MemberChanges`. `tick` must follow. */
+  changeMembers(request: ChangeRequest, now: number): Refusal | null {
+    const refusal = this.#unready() ?? (this.#changes ? this.#changes.ask(request) : FIXED_MEMBERS);
     if (refusal !== null) return refusal;
     this.#cluster.wantAnswers(now);
     this.#learned(now);
@@ -177,7 +194,7 @@ export class Master extends Role {
    * nothing is committed, and no seat can be given to them.
    */
   get isStuck(): boolean {
-    return this.leadership !== null && !this.#electorate.canElect(this.#cluster);
+    return this.leadership !== null && this.#changes?.canElect === false;
   }
 
   /** Whether so many members cannot call this master that those who can are no majority. */
@@ -203,9 +220,9 @@ export class Master extends Role {
     );
   }
 
-  /** The operator waits no more; see `Electorate.giveUp`. */
-  giveUpChange(request: SeatRequest): Refusal | null {
-    return this.#electorate.giveUp(request, this.#cluster);
+  /** The operator waits no more; see `MemberChanges.giveUp`. */
+  giveUpChange(request: ChangeRequest): Refusal | null {
+    return this.#changes ? this.#changes.giveUp(request) : FIXED_MEMBERS;
   }
 
   /** Which nodes hold the entry at `seq` now. */
@@ -245,7 +262,7 @@ export class Master extends Role {
 
   /** Whether it may ask for more nodes than there are, since members may have left after it was appended. */
   #isRepeat({ key }: AppendRequest): boolean {
-    return this.#ends !== null && key !== null && this.keys.find(key) !== undefined;
+    return this.#member !== null && key !== null && this.keys.find(key) !== undefined;
   }
 
   /**
@@ -254,7 +271,7 @@ export class Master extends Role {
    */
   #proven(request: AppendRequest): AppendRequest {
     const isEnough = nodesRequired(request.w, this.nodes) >= majorityOf(this.nodes);
-    return this.#ends === null || isEnough ? request : { ...request, w: 'majority' };
+    return this.#member === null || isEnough ? request : { ...request, w: 'majority' };
   }
 
   /** Waits until the entry at `seq` (1..length) is on as many nodes as `w` asks for. */
@@ -330,31 +347,39 @@ export class Master extends Role {
 
   /** An ack arrived on a stream. `random` in [0, 1) is for the backoff if the ack is not valid. */
   acked(secondary: number, stream: number, ack: Ack, now: number, random: number): void {
-    const newerEpoch = this.#cluster.acked(secondary, stream, ack, this.leadership, now, random);
-    if (newerEpoch !== null) this.#fence(newerEpoch);
-    else this.#learned(now);
+    const peer = this.#cluster.peerOn(secondary, stream);
+    const leadership = this.leadership as Prepare;
+    if (peer !== null && ack.logId === leadership.logId && ack.epoch > leadership.epoch) {
+      this.#fence(ack.epoch);
+      return;
+    }
+    if (peer !== null) this.#cluster.acked(peer, ack, now, random);
+    this.#learned(now);
   }
 
   /** A stream has taken bytes that waited for it: what is in flight gets further. */
   advanced(secondary: number, stream: number, now: number): void {
-    this.#cluster.advanced(secondary, stream, now);
+    this.#cluster.peerOn(secondary, stream)?.advanced(now);
   }
 
   /** A stream ended. Whatever the reason, it counts as no answer. */
   streamFailed(
     secondary: number,
     stream: number,
-    failure: StreamFailure,
+    { reason, staleBy, isRestarted }: StreamFailure,
     now: number,
     random: number,
   ): void {
-    const newerEpoch = this.#cluster.streamFailed(secondary, stream, failure, now, random);
-    if (newerEpoch !== null) this.#fence(newerEpoch);
+    const peer = this.#cluster.peerOn(secondary, stream);
+    if (peer === null) return;
+    // A secondary refuses us as stale only for an epoch that is not below ours; else the answer is nonsense.
+    if (staleBy === 0 || (staleBy !== null && staleBy >= this.epoch)) this.#fence(staleBy);
+    else peer.fail(reason, now, random, isRestarted);
   }
 
   /** A heartbeat was answered with something well-formed. Returns false if another node seems to have done so. */
   heartbeatAnswered(secondary: number, answer: Heartbeat, now: number): boolean {
-    if (answer.list !== undefined) this.#ends?.met(answer.list);
+    if (answer.list !== undefined) this.#member?.met(answer.list);
     if (this.fencedBy !== null) return true;
     if (this.leadership !== null && tellsOfNewer(answer, this.leadership)) {
       this.#fence(answer.epoch);
@@ -380,12 +405,12 @@ export class Master extends Role {
 
   /** A part of a secondary's log has come. Returns whether to go on with this fetch. */
   fetched(fetch: number, frame: Frame): boolean {
-    return this.fencedBy === null && this.#candidacy.fetched(fetch, frame);
+    return this.fencedBy === null && this.#recovery.fetched(fetch, frame);
   }
 
   /** A fetch is over; `reason` says why it broke, null if it was complete. */
   fetchOver(fetch: number, reason: string | null, now: number): void {
-    if (this.fencedBy === null) this.#candidacy.fetchOver(fetch, reason, now);
+    if (this.fencedBy === null) this.#recovery.fetchOver(fetch, reason, now);
   }
 
   /** More of what was written has become durable: clients that waited for that are answered. */
@@ -403,13 +428,12 @@ export class Master extends Role {
     this.#tracker.expire(now);
     this.#reads.expire(now);
     this.#doubts.expire(now);
-    if (this.#stop?.tick(now)) {
-      this.#tracker.endAll('stopping');
-      this.#reads.endAll('stopping');
-      this.#doubts.endAll('stopping');
+    if (this.#stop !== null) {
+      this.#isFlushOver = now >= this.#stop.flushEndsAt;
+      if (now >= this.#stop.waitsEndAt) this.#endWaits('stopping');
     }
     if (this.fencedBy !== null) return;
-    if (this.leadership === null) this.#candidacy.tick(now, random);
+    if (this.leadership === null) this.#recovery.tick(now, random);
     else if (this.#hasLostQuorum(now)) this.stepDown('no majority has answered in time');
     else {
       this.#retention.look(now, this.#cluster.members);
@@ -431,10 +455,10 @@ export class Master extends Role {
   nextWakeAt(): number {
     let at = this.#tracker.nextDeadline;
     if (this.#stop !== null && !this.isDrained) {
-      at = Math.min(at, this.#stop.nextWakeAt(this.waiting > 0));
+      at = Math.min(at, this.waiting > 0 ? this.#stop.waitsEndAt : this.#stop.flushEndsAt);
     }
     if (this.fencedBy !== null) return at;
-    if (this.leadership === null) return Math.min(at, this.#candidacy.nextWakeAt);
+    if (this.leadership === null) return Math.min(at, this.#recovery.attemptAt);
     const checkAt = this.#quorumCheck?.nextAt ?? Number.POSITIVE_INFINITY;
     const readsAt = Math.min(this.#reads.nextDeadline, this.#doubts.nextDeadline);
     const own = Math.min(readsAt, checkAt, this.#retention.nextAt);
@@ -447,7 +471,10 @@ export class Master extends Role {
    */
   stop(now: number, graceMs: number): void {
     if (this.#stop !== null) return;
-    this.#stop = new Stop(now, graceMs);
+    this.#stop = {
+      waitsEndAt: now + graceMs,
+      flushEndsAt: now + Math.min(graceMs, FLUSH_ON_STOP_MS_MAX),
+    };
     this.flush(now);
   }
 
@@ -457,41 +484,47 @@ export class Master extends Role {
    */
   offerHandover(to: string | null, now: number): string | null {
     if (this.replica.committed < this.length) return null;
-    return this.#cluster.offerHandover(to, this.leadership as Prepare, now);
+    const successor = this.#cluster.members.find(
+      (peer) => (to === null || peer.id === to) && peer.mayTakeOver(this.length),
+    );
+    if (successor === undefined) return null;
+    const { epoch, writer } = this.leadership as Prepare;
+    successor.offered = { epoch, writer };
+    successor.heartbeats.hasten(now);
+    return successor.id;
   }
 
   /** Whether some other member could take over: it is Healthy and complete. */
   get hasSuccessor(): boolean {
-    return this.#cluster.hasSuccessor;
+    return this.#cluster.members.some((peer) => peer.mayTakeOver(0));
   }
 
   /** The handover is over, and this is still the master: no member may stand by it any more. */
   withdrawHandover(): void {
-    for (const peer of this.#cluster.peers) peer.questions.withdrawHandover();
+    for (const peer of this.#cluster.peers) peer.offered = undefined;
   }
 
   /** Whether a master that stops has nothing left to do: no client waits, and nothing is on its way. */
   get isDrained(): boolean {
     if (this.waiting > 0) return false;
-    return this.#stop?.isFlushOver || !this.#cluster.members.some((peer) => peer.isCatchingUp);
+    return this.#isFlushOver || !this.#cluster.members.some((peer) => peer.isCatchingUp);
   }
 
   // --- inside ----------------------------------------------------------------------------------
 
   #takeOver(leadership: Prepare, now: number): void {
     this.#leadership = leadership;
-    const { timeoutMs } = this.#electorate;
-    if (timeoutMs !== null) this.#quorumCheck = new QuorumCheck(timeoutMs, now);
     this.#recount();
-    if (this.#ends === null) return;
+    if (this.#member === null) return;
+    this.#quorumCheck = new QuorumCheck(this.#member.timeoutMs, now);
     // All are told at once who the master is.
     this.#cluster.wantAnswers(now);
-    this.#ends.tookOver();
+    this.#member.tookOver();
   }
 
   /** There is a newer master: this one must not write any more, for good. */
   #fence(epoch: number): void {
-    if (this.#ends === null) {
+    if (this.#member === null) {
       const fields = { epoch: this.epoch, by: epoch };
       this.#effects.logEvent({ level: 'error', event: 'fenced', fields });
     }
@@ -506,24 +539,31 @@ export class Master extends Role {
   #end(epoch: number, reason: string): void {
     this.#fencedBy = epoch;
     this.#retention.end();
-    this.#electorate.over();
+    this.#changes?.over();
     for (const peer of this.#cluster.peers) peer.end();
-    this.#tracker.endAll('fenced');
-    this.#reads.endAll('fenced');
-    this.#doubts.endAll('fenced');
+    this.#endWaits('fenced');
     this.#recount();
-    this.#ends?.over(reason);
+    this.#member?.over(reason);
+  }
+
+  #endWaits(end: 'stopping' | 'fenced'): void {
+    for (const waits of [this.#tracker, this.#reads, this.#doubts]) waits.endAll(end);
   }
 
   /** A heartbeat of a secondary is over: with its answer, or with a reason why none counts. */
   #heard(peer: Peer, outcome: Heartbeat | string, isDown: boolean, now: number): void {
     const from = peer.status;
-    if (this.leadership === null) this.#candidacy.pollAnswered(peer.number, outcome, isDown, now);
+    if (this.leadership === null) this.#recovery.pollAnswered(peer.number, outcome, isDown, now);
     else if (typeof outcome === 'string') peer.heartbeatMissed(outcome, now);
     else peer.heartbeatAnswered(outcome, now);
     // A candidate is new with each attempt, several times a second: that somebody answers it is no change.
-    const isAttempt = this.#ends !== null && this.leadership === null;
-    if (peer.status !== from && !isAttempt) this.#cluster.logStatus(peer, from, this.status());
+    const isAttempt = this.#member !== null && this.leadership === null;
+    if (peer.status === from || isAttempt) return;
+    this.#effects.logEvent({
+      level: peer.status === 'Healthy' ? 'info' : 'warn',
+      event: 'secondary-status',
+      fields: { secondary: peer.id, from, to: peer.status, cluster: this.status() },
+    });
   }
 
   /** Why no client that asks for `w` nodes can be served, whatever else it asks for; null if it can. */
@@ -531,7 +571,7 @@ export class Master extends Role {
     if (w > this.nodes) return { kind: 'refused', problem: 'w-exceeds-cluster', n: this.nodes };
     const { fencedBy: epoch } = this;
     if (epoch !== null) return { kind: 'refused', problem: 'fenced', epoch };
-    const reason = this.#candidacy.failure;
+    const reason = this.#recovery.failure;
     return this.leadership === null ? { kind: 'refused', problem: 'recovering', reason } : null;
   }
 
@@ -550,23 +590,20 @@ export class Master extends Role {
 
   /** More is known of a secondary: its messages may count now. */
   #learned(now: number): void {
-    const members = this.leadership && this.#electorate.review(this.#cluster, now);
-    if (members !== null) this.#setMembers(members, now);
+    if (this.leadership !== null && this.#changes?.review(now)) {
+      // The new list counts from now on, and all are told at once.
+      this.#cluster.setMembers((this.#member as ElectedMember).membership.others);
+      this.#tracker.resize(this.nodes);
+      this.#cluster.wantAnswers(now);
+    }
     this.#recount();
-  }
-
-  /** The list of members has changed: it counts from now on, and all are told at once. */
-  #setMembers(members: readonly Member[], now: number): void {
-    this.#cluster.setMembers(members);
-    this.#tracker.resize(this.nodes);
-    this.#cluster.wantAnswers(now);
   }
 
   /** Counts again who holds what, and ends the waits that this completes. */
   #recount(): void {
     this.#tracker.update(this.#cluster.countedLengths());
     if (this.leadership === null) return;
-    const committed = this.#tracker.lengthHeldBy(majorityOf(this.nodes));
+    const committed = this.#tracker.lengthOn(majorityOf(this.nodes));
     this.replica.commit(committed);
     if (this.#reads.waiting + this.#doubts.waiting === 0) return;
     const { question } = this.#cluster.confirmed();

@@ -1,5 +1,5 @@
 /** What a node is told, asks of its environment, and tells of the master. */
-import type { ElectionConfig } from './election/election.ts';
+import type { ElectionConfig } from './election/election-timer.ts';
 import type { Member } from './election/member-list.ts';
 import type { MasterConfig, MasterEffects } from './master-ports.ts';
 import type { Faults } from './secondary.ts';

@@ -9,12 +9,11 @@
  *   either    -> secondary   a newer ballot was met, too few answered, or no majority has answered for so long
  */
 
-import { ElectedElectorate } from './election/elected.ts';
-import { Election, type KnownMaster, type ProbeOutcome } from './election/election.ts';
+import { type Campaign, candidateConfig } from './election/campaign.ts';
+import { ElectionTimer, type KnownMaster, type ProbeOutcome } from './election/election-timer.ts';
 import { Handover, type HandoverEnd } from './election/handover.ts';
 import type { Member, MemberList } from './election/member-list.ts';
 import { Membership } from './election/membership.ts';
-import { candidateConfig, type Standing } from './election/standing.ts';
 import { Tally } from './election/tally.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
@@ -47,13 +46,13 @@ export class Node extends Role {
   readonly #effects: NodeEffects;
   readonly #logEvent: (event: LogEvent) => void;
   readonly #applier: Applier;
-  readonly #election: Election | null;
+  readonly #timer: ElectionTimer | null;
   /** Null where the master is fixed. */
   readonly #membership: Membership | null;
   #master: Master | null = null;
   #handover: Handover | null = null;
   /** Why it stands; null if it does not. */
-  #standing: Standing | null = null;
+  #campaign: Campaign | null = null;
   /** The last time and random numbers that were given, for what follows from an event in the same step. */
   #now = 0;
   #random: () => number = () => 0.5;
@@ -78,16 +77,16 @@ export class Node extends Role {
     this.#logEvent = effects.logEvent.bind(effects);
     this.#applier = new Applier(replica, config.bootId, this.#logEvent);
     this.secondary = new Secondary(config, this.#logEvent, replica, this.#applier);
-    this.#election = config.election && new Election(config.election);
+    this.#timer = config.election && new ElectionTimer(config.election);
     const own = { id: config.nodeId, bootId: config.bootId };
     this.#membership =
       config.election && new Membership(config.election, own, replica, this.#logEvent);
-    if (this.#election === null && config.master !== null) {
+    if (this.#timer === null && config.master !== null) {
       const master = { ...config.master, writer: config.drawWriter() };
       this.#master = new Master(master, effects, replica, this.#applier);
     }
     // A log is begun as soon as all members answer.
-    if (this.#beginsLog) this.#election?.gone(0, 0);
+    if (this.#beginsLog) this.#timer?.gone(0, 0);
   }
 
   // --- what it is --------------------------------------------------------------------------------
@@ -104,7 +103,7 @@ export class Node extends Role {
 
   get role(): (typeof ROLES)[number] {
     if (this.#master === null) return this.#membership?.isListed === false ? 'reader' : 'secondary';
-    return this.#election === null || this.#master.leadership !== null ? 'master' : 'candidate';
+    return this.#timer === null || this.#master.leadership !== null ? 'master' : 'candidate';
   }
 
   /**
@@ -152,9 +151,9 @@ export class Node extends Role {
   get hasHeardMaster(): boolean {
     // A master that looks for a new reader does not say yet whether it was elected.
     const isUnbound = this.#membership?.isUnbound ?? true;
-    return this.#election === null || isUnbound
+    return this.#timer === null || isUnbound
       ? this.#heardAt !== Number.NEGATIVE_INFINITY
-      : this.#election.hasHeardMaster;
+      : this.#timer.hasHeardMaster;
   }
 
   /**
@@ -191,25 +190,25 @@ export class Node extends Role {
 
   /** Whether it is the master of a cluster that elects its master, and another member could take over. */
   get mayHandOver(): boolean {
-    return this.#election !== null && this.activeMaster?.hasSuccessor === true;
+    return this.#timer !== null && this.activeMaster?.hasSuccessor === true;
   }
 
   /** How long it has known of no master in this run, in ms. */
   withoutMasterMs(now: number): number {
-    const hasMaster = this.#election === null || this.masterAt(now) !== null;
+    const hasMaster = this.#timer === null || this.masterAt(now) !== null;
     return this.tally.withoutMasterMs(now, hasMaster);
   }
 
   /** The master as far as this node knows; null if it knows of none. */
   masterAt(now: number): MasterFacts | null {
     if (this.role === 'master') return this.#factsOf(this.#config.nodeId, this.epoch);
-    const known = this.#election?.masterAt(now) ?? null;
+    const known = this.#timer?.masterAt(now) ?? null;
     return known && this.#factsOf(known.id, known.epoch);
   }
 
   /** The run of a master that it hears, to which it can pass on what is for the master; null if there is none. */
   heardMaster(now: number): KnownMaster | null {
-    return this.#master === null ? (this.#election?.masterAt(now) ?? null) : null;
+    return this.#master === null ? (this.#timer?.masterAt(now) ?? null) : null;
   }
 
   /** This node has called the master that it hears. */
@@ -251,7 +250,7 @@ export class Node extends Role {
   noMasterReason(now: number): string | null {
     const problem = this.#problemOfCalls(now);
     if (problem !== null) return problem;
-    const isFixed = this.#election === null || this.role === 'reader';
+    const isFixed = this.#timer === null || this.role === 'reader';
     const mayStand = isFixed || this.isComplete || !this.replica.hasLog;
     return this.tally.lastFailure ?? (mayStand || this.masterAt(now) ? null : MAY_LACK);
   }
@@ -317,7 +316,7 @@ export class Node extends Role {
     const isPromised = prepare !== null && compareBallots(prepare, this.replica.ballot) === 0;
     if (isPromised && this.#isFor(request)) {
       // An older master is not listened to any more, so it is not the master for this node.
-      if (request.isCandidate) this.#election?.promised(this.#now, this.#random());
+      if (request.isCandidate) this.#timer?.giveWay(this.#now, this.#random());
       // The master of a cluster that does not elect it names no sender, and is followed all the same.
       else if (request.sender !== undefined) this.#hear(request, request.sender, prepare);
     }
@@ -338,7 +337,7 @@ export class Node extends Role {
   /** The master for whose sake a candidate is not listened to; null if it is. */
   #heardInsteadOf(request: HeartbeatRequest): HeardMaster | null {
     const { activeMaster } = this;
-    if (activeMaster === null) return this.#election?.heardInsteadOf(request, this.#now) ?? null;
+    if (activeMaster === null) return this.#timer?.heardInsteadOf(request, this.#now) ?? null;
     if (this.#handover?.isOfferedTo(request)) return null;
     return this.#factsOf(this.#config.nodeId, this.epoch);
   }
@@ -354,7 +353,7 @@ export class Node extends Role {
   /** A heartbeat of a master: if this node listens to it, it is the master that is known. */
   #hear({ handover }: HeartbeatRequest, { id, bootId }: Sender, prepare: Ballot): void {
     const { epoch, writer } = prepare;
-    const before = this.#election?.masterAt(this.#now);
+    const before = this.#timer?.masterAt(this.#now);
     this.#hearInTime({ id, bootId, epoch, writer });
     this.tally.lastFailure = null;
     this.#handover?.heard(this.#factsOf(id, epoch));
@@ -369,10 +368,10 @@ export class Node extends Role {
 
   /** Who stands and hears a master before it has prepared stands no more, unless that master hands over to it. */
   #hearInTime(master: KnownMaster): void {
-    const standing = this.#standing;
-    const isSuccessor = standing?.why === 'handover' && isSameBallot(standing.of, master);
+    const campaign = this.#campaign;
+    const isSuccessor = campaign?.why === 'handover' && isSameBallot(campaign.of, master);
     if (!isSuccessor) this.#master?.stepDown('it hears a master');
-    this.#election?.heard(master, this.#now);
+    this.#timer?.heard(master, this.#now);
   }
 
   /** A frame arrived; see `Secondary.receive`. */
@@ -390,7 +389,7 @@ export class Node extends Role {
     }
     this.secondary.receive(frame, draws, now, onAnswer);
     const isHeard = isForThis && isSameBallot(this.replica.ballot, frame);
-    const known = isHeard ? this.#election?.masterOf(frame) : null;
+    const known = isHeard ? this.#timer?.masterOf(frame) : null;
     if (known) this.#hearInTime(known);
   }
 
@@ -398,47 +397,42 @@ export class Node extends Role {
   streamEnded(now: number): void {
     this.#streamEndedAt = now;
     // It could not ask a master that it cannot call.
-    if (this.#problemOfCalls(now) === null) this.#election?.probeSoon(now);
-    else this.#election?.gone(now, this.#random());
+    if (this.#problemOfCalls(now) === null) this.#timer?.probeSoon(now);
+    else this.#timer?.gone(now, this.#random());
   }
 
   /** The outcome of a probe. */
   probed(member: string, outcome: ProbeOutcome, now: number, random: number): void {
-    if (!this.#election?.probed(member, outcome, now, random)) return;
+    if (!this.#timer?.probed(member, outcome, now, random)) return;
     this.#logEvent({ level: 'warn', event: 'master-gone', fields: { master: member } });
   }
 
   // --- roles ---------------------------------------------------------------------------------------
 
-  #stand(standing: Standing): void {
+  #stand(campaign: Campaign): void {
     if (this.#isStopping) return;
     const membership = this.#membership as Membership;
     const { timeoutMs } = this.#config.election as MembersConfig;
-    const isAcceptingLoss = standing.why === 'accept-loss';
-    const config = candidateConfig(this.#config, standing, membership.others);
-    const master: Master = new Master(
-      config,
-      this.#effects,
-      this.replica,
-      this.#applier,
-      {
-        tookOver: () => this.#tookOver(),
-        over: (reason) => this.#over(master, reason),
-        met: (list) => this.#learn(list),
-      },
-      new ElectedElectorate(membership, timeoutMs, isAcceptingLoss),
-    );
+    const config = candidateConfig(this.#config, campaign, membership.others);
+    const master: Master = new Master(config, this.#effects, this.replica, this.#applier, {
+      membership,
+      timeoutMs,
+      acceptsLoss: campaign.why === 'accept-loss',
+      tookOver: () => this.#tookOver(),
+      over: (reason) => this.#over(master, reason),
+      met: (list) => this.#learn(list),
+    });
     this.#master = master;
-    this.#standing = standing;
+    this.#campaign = campaign;
     master.tick(this.#now, this.#random);
   }
 
   #tookOver(): void {
-    this.#election?.won();
+    this.#timer?.won();
     this.tally.elections.won += 1;
     this.tally.lastFailure = null;
     this.#logEvent({ level: 'info', event: 'elected', fields: { epoch: this.epoch } });
-    this.#endStanding(this.#factsOf(this.#config.nodeId, this.epoch));
+    this.#endCampaign(this.#factsOf(this.#config.nodeId, this.epoch));
   }
 
   #over(master: Master, reason: string): void {
@@ -449,10 +443,10 @@ export class Node extends Role {
     const isNews = reason !== this.tally.lastFailure;
     this.tally.lastFailure = reason;
     if (!wasMaster) this.tally.elections.lost += 1;
-    if (wasMaster) this.#election?.steppedDown(this.#now, this.#random());
+    if (wasMaster) this.#timer?.giveWay(this.#now, this.#random());
     // Who was offered a handover that is over has promised nothing, and hears that master still.
-    else if (!isSameBallot(this.#election?.masterAt(this.#now) ?? undefined, this.replica.ballot))
-      this.#election?.lost(this.#now, this.#random(), !this.replica.hasLog);
+    else if (!isSameBallot(this.#timer?.masterAt(this.#now) ?? undefined, this.replica.ballot))
+      this.#timer?.lost(this.#now, this.#random(), !this.replica.hasLog);
     // Whoever stands next stands under a newer one, or a reader that was a member once would depose one after the other.
     const met = { epoch: master.fencedBy as number, writer: '' };
     if (compareBallots(met, this.replica.ballot) > 0) this.replica.promise(met);
@@ -461,14 +455,14 @@ export class Node extends Role {
       event: wasMaster ? 'stepped-down' : 'not-elected',
       fields: { reason, epoch: this.epoch },
     });
-    this.#endStanding(reason);
+    this.#endCampaign(reason);
   }
 
   /** It stands no more; an operator who let it is told how that ended. */
-  #endStanding(end: MasterFacts | string): void {
-    const standing = this.#standing;
-    this.#standing = null;
-    if (standing?.why === 'accept-loss') standing.onEnd(end);
+  #endCampaign(end: MasterFacts | string): void {
+    const campaign = this.#campaign;
+    this.#campaign = null;
+    if (campaign?.why === 'accept-loss') campaign.onEnd(end);
   }
 
   /** Whether it has lost nothing of its log. One that has only promised the birth of a log waits for the log. */
@@ -550,18 +544,18 @@ export class Node extends Role {
       this.#leave(this.activeMaster, now);
     }
     this.withoutMasterMs(now);
-    if (this.#master === null && this.#election !== null) this.#elect(this.#election);
+    if (this.#master === null && this.#timer !== null) this.#elect(this.#timer);
   }
 
   /** Stands if it is time, or probes the master. */
-  #elect(election: Election): void {
+  #elect(timer: ElectionTimer): void {
     const now = this.#now;
-    if (now >= election.standAt(now, this.#random)) {
+    if (now >= timer.standAt(now, this.#random)) {
       if (this.#hasWholeLog || this.#beginsLog) this.#stand({ why: 'no-master' });
-      else election.lost(now, this.#random(), false);
+      else timer.lost(now, this.#random(), false);
       return;
     }
-    const probed = election.takeProbe(now);
+    const probed = timer.takeProbe(now);
     const url = probed && this.#membership?.urlOf(probed.id);
     if (probed && url) this.#effects.probe(probed.id, url);
   }
@@ -569,7 +563,7 @@ export class Node extends Role {
   nextWakeAt(): number {
     const never = Number.POSITIVE_INFINITY;
     // A node that stops does not stand.
-    const standsAt = this.#isStopping ? never : (this.#election?.nextWakeAt ?? never);
+    const standsAt = this.#isStopping ? never : (this.#timer?.nextWakeAt ?? never);
     const own = this.#master?.nextWakeAt() ?? standsAt;
     return Math.min(own, this.secondary.nextWakeAt(), this.#handover?.nextWakeAt ?? never);
   }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { FLUSH_ON_STOP_MS_MAX } from '../../../src/lib/core/master.ts';
 import { FRAME_MESSAGE_BYTES_MAX } from '../../../src/lib/core/replication/frame-end.ts';
 import { LINGER } from '../../../src/lib/core/replication/linger.ts';
 import { STREAM_IDLE_MS } from '../../../src/lib/core/replication/outgoing-stream.ts';
 import { PAUSE_MS } from '../../../src/lib/core/replication/pause.ts';
 import type { SecondaryHealth } from '../../../src/lib/core/replication/secondary-health.ts';
-import { FLUSH_ON_STOP_MS_MAX } from '../../../src/lib/core/stop.ts';
 import { messagesOf } from '../support.ts';
 import { NEVER, Stage, type StageOptions } from './stage.ts';
 

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import type { AppendRequest } from '../../../src/lib/core/appends.ts';
 import type { WaitEnd, WriteConcern } from '../../../src/lib/core/concerns/write-concern.ts';
 import type { HandoverEnd } from '../../../src/lib/core/election/handover.ts';
+import type { ChangeRequest } from '../../../src/lib/core/election/member-changes.ts';
 import { firstDisk, type MemberList } from '../../../src/lib/core/election/member-list.ts';
-import type { SeatRequest } from '../../../src/lib/core/electorate.ts';
 import type { EpochStart } from '../../../src/lib/core/log/epochs.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
@@ -220,7 +220,7 @@ export class NodeStage extends MasterStage {
   }
 
   /** An operator wants this node to be a member, or none; returns what that comes to. */
-  changes(id: string, isMember: boolean): { ends: unknown[]; request: SeatRequest } {
+  changes(id: string, isMember: boolean): { ends: unknown[]; request: ChangeRequest } {
     const ends: unknown[] = [];
     const onEnd = (end: MemberList | Refusal) =>
       ends.push('kind' in end ? end.problem : end.members.map((one) => one.id).join(''));

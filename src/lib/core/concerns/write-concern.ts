@@ -4,7 +4,7 @@
  * counts of acks, so a repeated ack or a node that comes back empty can never be counted wrongly.
  * The model is hashicorp/raft's `commitment.go`.
  */
-import { majorityOf } from '../replication/quorum.ts';
+import { majorityOf } from '../quorum.ts';
 import { WaitQueue } from './wait-queue.ts';
 
 /** How many nodes must hold a message, the master included. */
@@ -90,7 +90,7 @@ export class WriteConcernTracker {
   }
 
   /** Up to where the log is on at least `w` nodes, 1 to all of them. */
-  lengthHeldBy(w: number): number {
+  lengthOn(w: number): number {
     return this.#lengths[w - 1] as number;
   }
 

@@ -51,11 +51,6 @@ export function bestLog(
   return logs.find((one) => isVouchedFor(one.logId)) ?? logs[0] ?? null;
 }
 
-/** Which log it is; null for none. */
-export function logIdOf(offered: OfferedLog | null): string | null {
-  return offered?.logId ?? null;
-}
-
 /** Which log the secondary has, if it has taken a frame of one; null if not. */
 export function logOf({ logId, length, prepareReply }: Heartbeat): string | null {
   return length > 0 || (prepareReply?.lastEpoch ?? 0) > 0 ? logId : null;

@@ -9,11 +9,11 @@
  * Two rules, each below the sentence of the contract: when a node becomes complete, and who may take over.
  */
 
-import { majorityOf } from '../replication/quorum.ts';
+import { majorityOf } from '../quorum.ts';
 import { type Ballot, compareBallots } from './ballot.ts';
 
 /** What a node knows of itself and of the master it listens to. */
-export interface Standpoint {
+interface OwnState {
   /** The newest ballot it has promised: the master it listens to. */
   readonly promised: Ballot;
   /** The newest begin mark of its log: everything is here that this master had when it took over. */
@@ -27,7 +27,7 @@ export interface Standpoint {
  * "A node becomes complete when it listens to this master, has the begin mark of its epoch, and its
  * length has reached L." What has not reached the disk is not counted: entries and mark come first.
  */
-export function hasCaughtUp(node: Standpoint): boolean {
+export function hasCaughtUp(node: OwnState): boolean {
   const { promised, newestMark, durableLength, completeFrom } = node;
   if (completeFrom === null || newestMark.epoch === 0) return false;
   return compareBallots(newestMark, promised) === 0 && durableLength >= completeFrom;
@@ -110,7 +110,7 @@ export function mayBeElected(members: readonly PolledMember[], logId: string | n
   const answered = members.filter(({ state }) => state === 'answered');
   if (logId === null) {
     if (answered.length === members.length) return { rule: 'new-log' };
-    const away = members.filter(({ state }) => state !== 'answered').map(({ id }) => id);
+    const away = awayOf(members);
     const verb = away.length === 1 ? 'has' : 'have';
     return {
       rule: null,
@@ -134,16 +134,21 @@ export function mayBeElected(members: readonly PolledMember[], logId: string | n
  * be elected afterwards.
  */
 export function whoeverAnswers(members: readonly PolledMember[]): Verdict {
-  const away = members.filter(({ state }) => state !== 'answered').map(({ id }) => id);
+  const away = awayOf(members);
   const [answered, required] = [members.length - away.length, majorityOf(members.length)];
   if (answered >= required) return { rule: 'whoever-answers' };
   const advice = `start nodes without data as ${listed(away)}, so that a majority answers`;
   return { rule: null, reason: `${answered} of ${required} required members answer; ${advice}` };
 }
 
+/** The names of those that have not answered. */
+export function awayOf(members: readonly PolledMember[]): string[] {
+  return members.filter(({ state }) => state !== 'answered').map(({ id }) => id);
+}
+
 /** Fewer than a majority have answered, which is all that is missing; for people. */
 function tooFew(members: readonly PolledMember[], majority: number): string {
-  const away = members.filter(({ state }) => state !== 'answered').map(({ id }) => id);
+  const away = awayOf(members);
   const who = `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not answer`;
   const answered = members.length - away.length;
   return `${who}; ${answered} of ${majority} required nodes have answered, the master included`;
@@ -151,11 +156,9 @@ function tooFew(members: readonly PolledMember[], majority: number): string {
 
 /** Which nodes are missing, and why the master waits for them; for people. */
 function reasonOf(members: readonly PolledMember[], logId: string | null): string {
-  const names = (state: PolledMember['state']) =>
-    members.filter((one) => one.state === state).map(({ id }) => id);
-  const away = members.filter(({ state }) => state !== 'answered').map(({ id }) => id);
+  const silent = members.filter(({ state }) => state === 'silent').map(({ id }) => id);
   // A node that is down and has no disk has lost all it had, but nobody can tell that from outside.
-  const missing = logId === null ? names('silent') : away;
+  const missing = logId === null ? silent : awayOf(members);
   const forgetful = members
     .filter((one) => one.state === 'answered' && !(one.isComplete && one.logId === logId))
     .map(({ id }) => id);

@@ -5,16 +5,14 @@
  */
 
 import type { Member } from '../election/member-list.ts';
-import { type Answered, NEVER_ANSWERED, Questions } from '../election/questions.ts';
-import type { Electorate } from '../electorate.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Ack, Heartbeat, Prepare } from '../protocol.ts';
-import type { Ballot } from '../recovery/ballot.ts';
-import type { LogEvent, Refusal } from '../refusal.ts';
-import type { Status } from './failure-detector.ts';
+import { majorityOf } from '../quorum.ts';
+import type { Refusal } from '../refusal.ts';
+import type { Voters } from '../voters.ts';
+import { type Confirmed, NEVER_CONFIRMED } from './heartbeat.ts';
 import { Peer } from './peer.ts';
 import type { PeerConfig, PeerContext, PeerEffects } from './peer-ports.ts';
-import { majorityOf } from './quorum.ts';
 
 export interface ClusterConfig extends PeerConfig {
   /** The name of the master. */
@@ -60,43 +58,41 @@ export class Cluster {
   readonly #context: PeerContext;
   /** How much each node holds that counts, the master first; reused, for it is filled at every append. */
   readonly #countedLengths: number[] = [];
-  /** The questions of this master, in the order in which they were asked. */
-  readonly questions = new Questions();
-  readonly #logEvent: (event: LogEvent) => void;
+  /** The number of the question that was asked last, of any peer. */
+  readonly questions = { last: 0 };
 
   /** @param lastAwaited gives the largest seq that a client waits for; 0 if none does */
   constructor(
     config: ClusterConfig,
     replica: Replica,
-    electorate: Electorate,
+    voters: Voters,
     lastAwaited: () => number,
     effects: PeerEffects,
   ) {
     this.#nodeId = config.nodeId;
     this.#replica = replica;
-    this.#logEvent = (event) => effects.logEvent(event);
     const { questions } = this;
     const readers = () => this.#readers.length;
-    this.#context = { config, replica, electorate, questions, effects, lastAwaited, readers };
+    this.#context = { config, replica, voters, questions, effects, lastAwaited, readers };
     this.setMembers(config.secondaries);
   }
 
   /** From now on these are the members beside this node. Who was one and is not any more is a reader. */
   setMembers(listed: readonly Member[]): void {
-    const before = [...this.#members, ...this.#readers];
+    const before = this.peers;
     this.#members = listed.map((one) => this.#peerOf(one));
     this.#readers = before.filter((peer) => !this.#members.includes(peer));
     for (const peer of this.#members) peer.isMember = true;
     for (const peer of this.#readers) {
       peer.isMember = false;
-      peer.questions.withdrawHandover();
+      peer.offered = undefined;
     }
   }
 
   /** The peer of this name, at this address from now on. */
   #peerOf({ id, url }: Member): Peer {
-    const known = this.peers.find((peer) => peer.id === id);
-    if (known !== undefined) {
+    const known = this.peerOf(id);
+    if (known !== null) {
       known.url = url;
       return known;
     }
@@ -128,6 +124,12 @@ export class Cluster {
     return this.#byNumber[secondary];
   }
 
+  /** The peer of this number, if this is its open stream. */
+  peerOn(secondary: number, stream: number): Peer | null {
+    const peer = this.peerAt(secondary);
+    return peer?.hasStream(stream) ? peer : null;
+  }
+
   /** The peer of this name; null if there is none. */
   peerOf(id: string): Peer | null {
     return this.peers.find((peer) => peer.id === id) ?? null;
@@ -149,7 +151,11 @@ export class Cluster {
     if (peer === before) return null;
     this.#readers = [...this.#readers, peer];
     peer.begin(leadership, undefined, now);
-    this.#logEvent({ level: 'info', event: 'reader-joined', fields: { reader: id, url } });
+    this.#context.effects.logEvent({
+      level: 'info',
+      event: 'reader-joined',
+      fields: { reader: id, url },
+    });
     return null;
   }
 
@@ -161,7 +167,11 @@ export class Cluster {
     for (const peer of gone) {
       peer.end();
       delete this.#byNumber[peer.number];
-      this.#logEvent({ level: 'info', event: 'reader-gone', fields: { reader: peer.id } });
+      this.#context.effects.logEvent({
+        level: 'info',
+        event: 'reader-gone',
+        fields: { reader: peer.id },
+      });
     }
   }
 
@@ -214,7 +224,7 @@ export class Cluster {
    * The last question before which a majority has answered every one: this node, and the others that have lost
    * nothing. Those who have may have forgotten that they promised a newer ballot.
    */
-  confirmed(): Answered {
+  confirmed(): Confirmed {
     return this.#answeredByMajority(this.#members.filter((peer) => peer.isComplete));
   }
 
@@ -222,37 +232,28 @@ export class Cluster {
    * The same, of all that answer. A master stays the master by it: the others are too few to elect another one. It must,
    * while members that have lost their disks are refilled, for without it nobody could be elected then.
    */
-  answered(): Answered {
+  answered(): Confirmed {
     return this.#answeredByMajority(this.#members);
   }
 
-  #answeredByMajority(peers: readonly Peer[]): Answered {
+  #answeredByMajority(peers: readonly Peer[]): Confirmed {
     const others = majorityOf(this.nodes) - 1;
     if (others === 0)
       return { question: this.questions.last + 1, askedAt: Number.POSITIVE_INFINITY };
     const answered = peers
-      .map(({ questions }) => questions.answered)
+      .map(({ heartbeats }) => heartbeats.confirmed)
       .toSorted((a, b) => b.question - a.question);
-    return answered[others - 1] ?? NEVER_ANSWERED;
+    return answered[others - 1] ?? NEVER_CONFIRMED;
   }
 
   /** Asks every member a new question at once. */
   wantAnswers(now: number): void {
-    for (const peer of this.peers) peer.questions.hasten(now);
+    for (const peer of this.peers) peer.heartbeats.hasten(now);
   }
 
   quorum(): Quorum {
     const available = 1 + this.#members.filter((peer) => peer.isAvailable).length;
     return { required: majorityOf(this.nodes), available, nodes: this.nodes };
-  }
-
-  /** Logs that the health of a secondary has changed, and what that makes of the cluster. */
-  logStatus({ id, status }: Peer, from: Status, cluster: string): void {
-    this.#logEvent({
-      level: status === 'Healthy' ? 'info' : 'warn',
-      event: 'secondary-status',
-      fields: { secondary: id, from, to: status, cluster },
-    });
   }
 
   /** What an append is told that needs a quorum, while there is none. */
@@ -262,64 +263,13 @@ export class Cluster {
     return { kind: 'refused', problem: 'read-only', required, available, missing };
   }
 
-  /** An ack arrived. Returns the epoch of the newer master that it tells of; null if it tells of none. */
-  acked(
-    secondary: number,
-    stream: number,
-    ack: Ack,
-    leadership: Prepare | null,
-    now: number,
-    random: number,
-  ): number | null {
-    const peer = this.peerAt(secondary);
-    if (!peer?.hasStream(stream)) return null;
-    const isOurLog = leadership !== null && ack.logId === leadership.logId;
-    if (isOurLog && ack.epoch > leadership.epoch) return ack.epoch;
+  /** An ack arrived on the open stream of this peer: it counts unless that node is known by another name. */
+  acked(peer: Peer, ack: Ack, now: number, random: number): void {
     const { bootId, nodeId } = peer.progress;
     // A new incarnation may be of another node than the one before: the last name says nothing of it.
-    const name = ack.bootId === bootId ? nodeId : null;
-    const duplicate = this.findDuplicate(peer, ack.bootId, name);
+    const duplicate = this.#findDuplicate(peer, ack.bootId, ack.bootId === bootId ? nodeId : null);
     if (duplicate === null) peer.acked(ack, now, random);
     else peer.fail(duplicate, now, random);
-    return null;
-  }
-
-  /** A stream has taken bytes that waited for it. */
-  advanced(secondary: number, stream: number, now: number): void {
-    const peer = this.peerAt(secondary);
-    if (peer?.hasStream(stream)) peer.advanced(now);
-  }
-
-  /** A stream ended. Returns the epoch of the newer master for which it was refused, 0 if it was not said; else null. */
-  streamFailed(
-    secondary: number,
-    stream: number,
-    { reason, staleBy, isRestarted }: StreamFailure,
-    now: number,
-    random: number,
-  ): number | null {
-    const peer = this.peerAt(secondary);
-    if (!peer?.hasStream(stream)) return null;
-    // A secondary refuses us as stale only for an epoch that is not below ours; else the answer is nonsense.
-    const { epoch } = this.#replica.ballot;
-    if (staleBy === 0 || (staleBy !== null && staleBy >= epoch)) return staleBy;
-    peer.fail(reason, now, random, isRestarted);
-    return null;
-  }
-
-  /** Whether some secondary could take over: it is Healthy and complete. */
-  get hasSuccessor(): boolean {
-    return this.#members.some(({ status, isComplete }) => status === 'Healthy' && isComplete);
-  }
-
-  /** Offers the handover of this ballot to the peer of this name, or the first, if it may take over; returns whom. */
-  offerHandover(to: string | null, ballot: Ballot, now: number): string | null {
-    const { length } = this.#replica.log;
-    const successor = this.#members.find(
-      (peer) => (to === null || peer.id === to) && peer.mayTakeOver(length),
-    );
-    successor?.questions.offerHandover(ballot, now);
-    return successor?.id ?? null;
   }
 
   /** Whether a node that calls itself so is known by that name, and is not this secondary. */
@@ -331,14 +281,14 @@ export class Cluster {
   /** Why the answer of a secondary counts for nothing; null if it counts. */
   problemOfAnswer(peer: Peer, answer: Heartbeat): string | null {
     const { bootId, nodeId } = answer;
-    const duplicate = this.findDuplicate(peer, bootId, nodeId);
+    const duplicate = this.#findDuplicate(peer, bootId, nodeId);
     if (duplicate === null && nodeId === peer.id && bootId !== peer.progress.bootId) {
       // It has restarted. If its old run answered at the address of another one, what that held would count twice.
       for (const other of this.peers) {
         if (other !== peer && other.progress.nodeId === nodeId) other.forgetIdentity();
       }
     }
-    return duplicate ?? this.#context.electorate.problemOf(peer.id, answer);
+    return duplicate ?? this.#context.voters.problemOf(peer.id, answer);
   }
 
   /**
@@ -349,7 +299,7 @@ export class Cluster {
    * @param nodeId how the node calls itself; null if it did not say
    * @returns why the peer does not count, or null if it has an identity of its own
    */
-  findDuplicate(peer: Peer, bootId: string, nodeId: string | null): string | null {
+  #findDuplicate(peer: Peer, bootId: string, nodeId: string | null): string | null {
     const isSame = ({ progress }: Peer) =>
       progress.bootId === bootId &&
       (progress.nodeId === nodeId || progress.nodeId === null || nodeId === null);

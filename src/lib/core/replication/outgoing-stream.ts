@@ -10,12 +10,12 @@ import {
   indexOfEpoch,
   WHOLE,
 } from '../log/epochs.ts';
-import type { Replica } from '../log/replica.ts';
 import type { OutgoingFrame, Prepare } from '../protocol.ts';
 import type { Status } from './failure-detector.ts';
 import { frameEnd } from './frame-end.ts';
 import { LINGER, type Linger, lingersUntil, readerLingerMs } from './linger.ts';
 import { PauseExcuse } from './pause.ts';
+import type { PeerContext } from './peer-ports.ts';
 import type { Asked, Progress } from './progress.ts';
 
 /** Epochs in one frame. A longer list is sent in several frames, of which only the last has messages. */
@@ -50,13 +50,9 @@ export interface SentFrame {
 }
 
 /** What a stream sends, for whom, and where to. */
-export interface StreamContext {
-  readonly config: StreamConfig;
+export interface StreamContext extends PeerContext {
   readonly leadership: Prepare;
-  readonly replica: Replica;
   readonly progress: Progress;
-  /** The largest seq that a client waits for; 0 if none does. */
-  readonly lastAwaited: () => number;
   /** How many readers there are, if this is one, for which nobody ever waits; 0 if it is a member. */
   readonly readers: () => number;
   /** From which length on the secondary is told to be complete; null if it is not told. */

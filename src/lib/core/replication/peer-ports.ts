@@ -1,10 +1,9 @@
 /** What a peer is told, and asks of its environment. */
 
-import type { Questions } from '../election/questions.ts';
-import type { Electorate } from '../electorate.ts';
 import type { Replica } from '../log/replica.ts';
 import type { HeartbeatRequest, OutgoingFrame } from '../protocol.ts';
 import type { LogEvent } from '../refusal.ts';
+import type { Voters } from '../voters.ts';
 import type { AttemptsConfig } from './attempts.ts';
 import type { FailureDetectorConfig } from './failure-detector.ts';
 import type { HeartbeatConfig } from './heartbeat.ts';
@@ -24,8 +23,9 @@ export interface PeerConfig extends StreamConfig, AttemptsConfig {
 export interface PeerContext {
   readonly config: PeerConfig;
   readonly replica: Replica;
-  readonly electorate: Electorate;
-  readonly questions: Questions;
+  readonly voters: Voters;
+  /** The number of the question that the master has asked last, of any peer. */
+  readonly questions: { last: number };
   readonly effects: PeerEffects;
   /** The largest seq that a client waits for; 0 if none does. */
   lastAwaited(): number;

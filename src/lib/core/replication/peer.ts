@@ -6,38 +6,38 @@
  * not due yet; PROBE and REPLICATE, a stream is open (`outgoing-stream.ts`).
  */
 
-import type { Electorate } from '../electorate.ts';
 import type { Replica } from '../log/replica.ts';
-import type { Ack, Heartbeat, OutgoingFrame, Prepare } from '../protocol.ts';
-import { isSameBallot } from '../recovery/ballot.ts';
+import type { Ack, Heartbeat, HeartbeatRequest, OutgoingFrame, Prepare } from '../protocol.ts';
+import { type Ballot, isSameBallot } from '../recovery/ballot.ts';
 import { ballotOf } from '../recovery/best-log.ts';
 import { type LogEvent, placeOf } from '../refusal.ts';
+import { claimOf } from '../voters.ts';
 import { Attempts } from './attempts.ts';
 import { FailureDetector, type Status } from './failure-detector.ts';
-import type { HeartbeatSchedule } from './heartbeat.ts';
-import { OutgoingStream, type StreamContext } from './outgoing-stream.ts';
-import type { PeerConfig, PeerContext, PeerEffects } from './peer-ports.ts';
-import { PeerQuestions, type Question } from './peer-questions.ts';
+import { Heartbeats, NEVER_CONFIRMED } from './heartbeat.ts';
+import { OutgoingStream } from './outgoing-stream.ts';
+import type { PeerContext } from './peer-ports.ts';
 import { type Asked, type Learned, Progress } from './progress.ts';
 import type { SecondaryHealth } from './secondary-health.ts';
 import { isLogMatched, problemOfAck, problemOfHeartbeat } from './statements.ts';
 
+/** What a peer is asked for. `handover` is the ballot of the master that has handed over to this candidate. */
+type Question = Pick<HeartbeatRequest, 'prepare' | 'handover' | 'isBirth'>;
+
 export class Peer {
   readonly id: string;
   readonly progress: Progress;
-  readonly questions: PeerQuestions;
+  readonly heartbeats: Heartbeats;
   /** By which effects name it. */
   readonly number: number;
   url: string;
   /** Whether it counts; false for a reader. */
   isMember = false;
-  readonly #config: PeerConfig;
+  /** The ballot that is handed over to it; its next heartbeat says so. */
+  offered: Ballot | undefined;
+  readonly #context: PeerContext;
   readonly #replica: Replica;
-  readonly #electorate: Electorate;
-  readonly #waits: Pick<StreamContext, 'lastAwaited' | 'readers'>;
-  readonly #effects: PeerEffects;
   readonly #detector: FailureDetector;
-  readonly #heartbeat: HeartbeatSchedule;
   readonly #attempts: Attempts;
   /** What the master writes, and as who; null until it has recovered. */
   #leadership: Prepare | null = null;
@@ -51,20 +51,15 @@ export class Peer {
   #held: number | null = null;
 
   constructor(number: number, id: string, url: string, context: PeerContext) {
-    const { config, replica, electorate, questions, effects } = context;
+    const { config, replica, effects } = context;
     this.number = number;
     this.id = id;
     this.url = url;
-    this.#config = config;
+    this.#context = context;
     this.#replica = replica;
-    this.#electorate = electorate;
     this.progress = new Progress(() => replica.log.length);
-    const { lastAwaited, readers } = context;
-    this.#waits = { lastAwaited, readers: () => (this.isMember ? 0 : readers()) };
-    this.#effects = effects;
     this.#detector = new FailureDetector(config.failureDetector);
-    this.questions = new PeerQuestions(config.heartbeat, questions, this.progress);
-    this.#heartbeat = this.questions.schedule;
+    this.heartbeats = new Heartbeats(config.heartbeat);
     this.#attempts = new Attempts(id, config, (event) => effects.logEvent(event));
   }
 
@@ -75,22 +70,18 @@ export class Peer {
   get countedLength(): number {
     const start = this.#replica.newest;
     const { acked } = this.progress;
-    return acked >= start.firstSeq - 1 && this.isVoter ? acked : 0;
-  }
-
-  /** Whether what it holds counts for write concerns. */
-  get isVoter(): boolean {
-    return this.isMember && this.#electorate.counts(this.id, this.progress);
+    const isVoter = this.#context.voters.isFixed ? this.isMember : this.isComplete;
+    return acked >= start.firstSeq - 1 && isVoter ? acked : 0;
   }
 
   /** Whether it is complete, by its last heartbeat; false before the first one. */
   get isComplete(): boolean {
-    return this.isMember && this.#electorate.confirms(this.id, this.progress);
+    return this.isMember && this.#context.voters.isComplete(this.id, this.progress);
   }
 
-  /** From which length on it is complete; null if it is not to become so. A reader may miss what counts. */
+  /** From which length on it is complete; null if it is not told so. A reader may miss what counts. */
   get #completeFrom(): number | null {
-    return this.isMember ? this.#electorate.completeFrom(this.progress) : null;
+    return this.isMember && this.#context.voters.isFixed ? this.progress.completeFrom : null;
   }
 
   /** Whether it has said that its log outlives the process. */
@@ -129,20 +120,15 @@ export class Peer {
     return this.status === 'Healthy' && this.#stream !== null && this.#isBehind;
   }
 
-  /** A candidate polls or prepares: asks what the secondary holds. */
-  poll(question: Question, timeoutMs: number, now: number): void {
-    this.#ask(question, timeoutMs, now);
-  }
-
   /** The outcome of the candidate's question: an answer, or a few words why there is none. */
   pollAnswered(outcome: Heartbeat | string, now: number): void {
     if (typeof outcome === 'string') {
-      this.#heartbeat.missed(now);
+      this.heartbeats.missed(now);
       this.#detector.missed();
       this.#attempts.lastError = outcome;
       return;
     }
-    const asked = this.#heartbeat.answered();
+    const asked = this.heartbeats.answered();
     if (asked === null) return;
     this.#detector.answered();
     this.#lastSeenAt = now;
@@ -188,16 +174,15 @@ export class Peer {
     // What is known of its epochs may be outdated, so after a failure every other attempt tells all of them.
     const tellsAllEpochs = this.#attempts.failures % 2 === 1;
     const context = {
-      config: this.#config,
+      ...this.#context,
+      readers: () => (this.isMember ? 0 : this.#context.readers()),
       leadership,
-      replica: this.#replica,
       progress: this.progress,
-      ...this.#waits,
       completeFrom: this.#completeFrom,
-      sendFrame: (frame: OutgoingFrame) => this.#effects.sendFrame(this.number, frame),
+      sendFrame: (frame: OutgoingFrame) => this.#context.effects.sendFrame(this.number, frame),
     };
     this.#stream = new OutgoingStream(this.#streams, context, tellsAllEpochs, now);
-    this.#effects.openStream(this.number, this.#streams);
+    this.#context.effects.openStream(this.number, this.#streams);
   }
 
   /** An ack arrived on the open stream. */
@@ -211,17 +196,16 @@ export class Peer {
       this.fail(problem ?? 'an ack without a frame', now, random);
       return;
     }
-    if (this.#config.isVerbose && frame.from <= frame.to) {
+    if (this.#context.config.isVerbose && frame.from <= frame.to) {
       const fields = { ...placeOf(frame.from, frame.to), length: ack.length };
       this.#log({ level: 'debug', event: 'acked', fields });
     }
     const { acked, completeFrom } = progress;
-    const learned = progress.learn(ack.bootId, ack.length, isLogMatched, frame.asked);
-    this.questions.learned(learned);
+    const learned = this.#learnLength(ack, isLogMatched, frame.asked);
     // This ack has most likely made it complete: ask it once.
     const mayBeComplete = isLogMatched && ack.length >= completeFrom;
     const isNews = mayBeComplete && (stream.isProbing || acked < completeFrom);
-    if (isNews && progress.isComplete === false) this.questions.hasten(now);
+    if (isNews && progress.isComplete === false) this.heartbeats.hasten(now);
     stream.acked(now);
     this.#lastSeenAt = now;
     if (learned === 'new-incarnation') this.#logRestart();
@@ -253,7 +237,7 @@ export class Peer {
     this.#abort();
     this.#failed(reason, now, this.#attempts.delayMs(random));
     // The new incarnation must be met first.
-    if (isRestarted) this.questions.hasten(now);
+    if (isRestarted) this.heartbeats.hasten(now);
   }
 
   #failed(reason: string, now: number, delayMs: number): void {
@@ -261,7 +245,7 @@ export class Peer {
     // A heartbeat tells whether the node is gone or only the ack was lost, and repairs the latter. It is asked once and
     // not after every failure, so that a node in trouble is not asked ever faster.
     const isFirst = this.#attempts.failures === 1;
-    if (isFirst && this.status === 'Healthy') this.questions.hasten(now);
+    if (isFirst && this.status === 'Healthy') this.heartbeats.hasten(now);
   }
 
   /** A heartbeat was answered with something well-formed. */
@@ -274,7 +258,7 @@ export class Peer {
       this.heartbeatMissed(problem, now);
       return;
     }
-    const asked = this.#heartbeat.answered();
+    const asked = this.heartbeats.answered();
     if (asked === null) return;
     this.#meetingDelayMs = null;
     const statusBefore = this.status;
@@ -285,7 +269,7 @@ export class Peer {
     if (learned === 'new-incarnation') this.#logRestart();
     const isNew = learned === 'met' || learned === 'new-incarnation';
     // A member was only polled until it was met: it learns now who the master is.
-    if (isNew && this.#electorate.timeoutMs !== null) this.questions.hasten(now);
+    if (isNew && !this.#context.voters.isFixed) this.heartbeats.hasten(now);
     const isArriving = this.progress.received(answer.receivedBytes ?? 0);
     if (isArriving) this.advanced(now);
     // A new or shorter incarnation cannot go on with an old stream, and one towards a node that could
@@ -301,7 +285,7 @@ export class Peer {
     if (isBack && this.#isBehind) {
       this.#log({ level: 'info', event: 'catching-up', fields: this.#lacking });
     }
-    this.questions.confirmed(asked);
+    this.heartbeats.confirm(asked);
     this.pump(now);
   }
 
@@ -310,40 +294,62 @@ export class Peer {
     const meetingDelayMs = this.#meetingDelayMs;
     this.#meetingDelayMs = null;
     if (meetingDelayMs !== null) this.#failed(reason, now, meetingDelayMs);
-    if (!this.#heartbeat.missed(now)) return;
+    if (!this.heartbeats.missed(now)) return;
     this.#detector.missed();
     this.#held = null;
     this.#attempts.lastError = reason;
   }
 
-  #ask(question: Question, timeoutMs: number, now: number): void {
-    const log = this.#leadership === null ? null : this.#replica;
-    const request = this.questions.next(question, log, this.#completeFrom, now);
-    const { told } = this.#electorate;
-    const isCandidate = told.sender !== undefined && log === null ? { isCandidate: true } : {};
-    this.#effects.askHeartbeat(this.number, { ...request, ...told, ...isCandidate }, timeoutMs);
+  /** Asks a heartbeat, a poll or a prepare. A prepare is made to one incarnation, so only who is known gets it. */
+  ask(question: Question, timeoutMs: number, now: number): void {
+    const { voters, questions, effects } = this.#context;
+    const { prepare, handover = this.offered } = question;
+    this.offered = undefined;
+    questions.last += 1;
+    this.heartbeats.ask(questions.last, this.progress.asking(now));
+    const { bootId } = this.progress;
+    const written = bootId === null || this.#leadership === null ? null : this.#replica;
+    const start = written?.log.start ?? 1;
+    const request = {
+      ...question,
+      ...voters.told,
+      prepare: bootId === null ? null : prepare,
+      bootId,
+      completeFrom: written && this.#completeFrom,
+      committed: written?.committed ?? 0,
+      ...(start > 1 && { start }),
+      ...(handover && { handover }),
+      ...(!voters.isFixed && this.#leadership === null && { isCandidate: true }),
+    };
+    effects.askHeartbeat(this.number, request, timeoutMs);
+  }
+
+  #learnLength({ bootId, length }: Ack | Heartbeat, isLogMatched: boolean, asked: Asked): Learned {
+    const learned = this.progress.learn(bootId, length, isLogMatched, asked);
+    // A handover was offered to the run before.
+    if (learned === 'met' || learned === 'new-incarnation') this.offered = undefined;
+    return learned;
   }
 
   /** Takes note of what an answer says, of which incarnation. */
   #learn(answer: Heartbeat, isLogMatched: boolean, asked: Asked): Learned {
     const { bootId, length } = answer;
     const { acked } = this.progress;
-    const learned = this.progress.learn(bootId, length, isLogMatched, asked);
-    if (learned === 'raised' && this.#config.isVerbose) {
+    const learned = this.#learnLength(answer, isLogMatched, asked);
+    if (learned === 'raised' && this.#context.config.isVerbose) {
       const fields = { ...placeOf(acked + 1, length), length };
       this.#log({ level: 'debug', event: 'acked-by-heartbeat', fields });
     }
-    this.questions.learned(learned);
     if (this.progress.bootId === bootId) {
       const isHeard = this.#leadership !== null && isSameBallot(ballotOf(answer), this.#leadership);
-      this.progress.describe(answer, this.#electorate.diskOf(this.id, answer), isHeard);
+      this.progress.describe(answer, claimOf(this.id, answer), isHeard);
     }
     return learned;
   }
 
   /** It turned out to be a node that is known by another name: nothing is known of this one. */
   forgetIdentity(): void {
-    this.questions.forget();
+    this.heartbeats.confirmed = NEVER_CONFIRMED;
     this.#abort();
     this.progress.forgetIdentity();
   }
@@ -352,11 +358,11 @@ export class Peer {
   tick(now: number, random: () => number): void {
     const mustMeet = this.progress.bootId === null && now >= this.#attemptAt();
     if (mustMeet) {
-      this.questions.hasten(now);
+      this.heartbeats.hasten(now);
       this.#meetingDelayMs = this.#attempts.delayMs(random());
     }
-    if (now >= this.#heartbeat.nextAt) {
-      this.#ask({ prepare: this.#leadership }, this.#config.heartbeat.timeoutMs, now);
+    if (now >= this.heartbeats.nextAt) {
+      this.ask({ prepare: this.#leadership }, this.#context.config.heartbeat.timeoutMs, now);
     }
     const stream = this.#stream;
     if (stream !== null && now >= stream.quietUntil) this.#endQuiet(stream, now, random());
@@ -367,7 +373,7 @@ export class Peer {
   nextWakeAt(): number {
     const { quietUntil = Number.POSITIVE_INFINITY, frameAt = Number.POSITIVE_INFINITY } =
       this.#stream ?? {};
-    return Math.min(this.#heartbeat.nextAt, this.#attemptAt(), quietUntil, frameAt);
+    return Math.min(this.heartbeats.nextAt, this.#attemptAt(), quietUntil, frameAt);
   }
 
   health(now: number): SecondaryHealth {
@@ -395,7 +401,7 @@ export class Peer {
    */
   #attemptAt(): number {
     const { progress } = this;
-    const isAsking = progress.bootId === null && this.#heartbeat.isAsking;
+    const isAsking = progress.bootId === null && this.heartbeats.isAsking;
     const hasWork = this.#isBehind || progress.mustCompare;
     if (this.#stream !== null || !hasWork || isAsking) return Number.POSITIVE_INFINITY;
     return this.#attempts.retryAt;
@@ -406,7 +412,7 @@ export class Peer {
     const [oldest] = stream.inFlight;
     if (oldest === undefined) {
       this.#stream = null;
-      this.#effects.closeStream(this.number);
+      this.#context.effects.closeStream(this.number);
     } else if (!stream.isExcused(now)) {
       const reason = `no ack within ${Math.round(stream.patienceMs)} ms`;
       const isHeard = this.#lastSeenAt !== null && this.#lastSeenAt > oldest.asked.at;
@@ -419,7 +425,7 @@ export class Peer {
   #abort(): void {
     if (this.#stream === null) return;
     this.#stream = null;
-    this.#effects.abortStream(this.number);
+    this.#context.effects.abortStream(this.number);
   }
 
   get #isBehind(): boolean {
@@ -437,6 +443,6 @@ export class Peer {
   }
 
   #log({ fields, ...event }: LogEvent): void {
-    this.#effects.logEvent({ ...event, fields: { secondary: this.id, ...fields } });
+    this.#context.effects.logEvent({ ...event, fields: { secondary: this.id, ...fields } });
   }
 }

@@ -10,6 +10,7 @@
 import { compareLists, type MemberList } from '../election/member-list.ts';
 import type { Heartbeat } from '../protocol.ts';
 import type { Ballot } from '../recovery/ballot.ts';
+import type { Claim } from '../voters.ts';
 
 /** What was known of a secondary at the moment it was asked something. */
 export interface Asked {
@@ -45,7 +46,7 @@ export class Progress {
    * met and when the master took over.
    */
   completeFrom = 0;
-  /** The identity of its disk, in a cluster that elects its master; null while it is not known. */
+  /** The identity of its disk; null while it is not known. */
   disk: string | null = null;
   /** The list of members that it has, as it said when it last listened to this master; null if it did not. */
   list: MemberList | null = null;
@@ -118,17 +119,16 @@ export class Progress {
 
   /**
    * What else a heartbeat says of this incarnation.
-   * @param disk the identity of its disk
    * @param isListening whether it listens to this master
    */
-  describe(answer: Heartbeat, disk: string | null, isListening: boolean) {
+  describe(answer: Heartbeat, claim: Claim, isListening: boolean) {
     const { nodeId, prepareReply, list } = answer;
     this.calling = answer;
     this.nodeId = nodeId;
-    this.disk = disk;
+    this.disk = claim.disk;
     this.isOld = list === undefined;
     if (list !== undefined && isListening) this.list = list;
-    this.isComplete = prepareReply?.isComplete ?? null;
+    this.isComplete = claim.isComplete;
     if (prepareReply === null) return;
     this.newest = { epoch: prepareReply.lastEpoch, writer: prepareReply.lastWriter };
   }

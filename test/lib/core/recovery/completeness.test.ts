@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { majorityOf } from '../../../../src/lib/core/quorum.ts';
 import {
   mayBeElected,
   mayTakeOver,
   type PolledMember,
   type Verdict,
 } from '../../../../src/lib/core/recovery/completeness.ts';
-import { majorityOf } from '../../../../src/lib/core/replication/quorum.ts';
 
 /** `C` holds all of L, `I` a part of it, `0` nothing, `F` all of another log; `d` is down, `s` is silent. */
 function membersOf(text: string): PolledMember[] {

@@ -1,19 +1,25 @@
 /** A recovery on a stage: the test is its secondaries, and what it asks of its environment is a transcript. */
 import assert from 'node:assert/strict';
-import { ElectedElectorate } from '../../../../src/lib/core/election/elected.ts';
+import { ListedVoters } from '../../../../src/lib/core/election/listed-voters.ts';
 import { Membership } from '../../../../src/lib/core/election/membership.ts';
-import { FixedElectorate } from '../../../../src/lib/core/electorate.ts';
 import { Applier } from '../../../../src/lib/core/log/apply.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../../src/lib/core/log/replica.ts';
-import type { Frame, PrepareReply } from '../../../../src/lib/core/protocol.ts';
+import type {
+  Frame,
+  Heartbeat,
+  HeartbeatRequest,
+  PrepareReply,
+} from '../../../../src/lib/core/protocol.ts';
 import type { Ballot } from '../../../../src/lib/core/recovery/ballot.ts';
 import { Recovery } from '../../../../src/lib/core/recovery/recovery.ts';
-import type { Adopted, RecoveryConfig } from '../../../../src/lib/core/recovery/recovery-ports.ts';
 import type { LogEvent } from '../../../../src/lib/core/refusal.ts';
+import { NO_ANSWER_IN_TIME } from '../../../../src/lib/core/replication/peer-ports.ts';
+import { FixedVoters } from '../../../../src/lib/core/voters.ts';
 import { messagesOf } from '../../support.ts';
 import { frameOf } from '../frames.ts';
 import { SlowDisk } from '../log/slow-disk.ts';
+import { MASTER } from '../stage.ts';
 import { Transcript } from '../transcript.ts';
 
 /** What a master says while too few have answered: `s1 and s2 do`, 1, 3. */
@@ -29,7 +35,7 @@ export function missing(who: string, forgetful: string): string {
   return `${may}; ${forgetful} may lack some of them`;
 }
 
-interface Options extends Partial<RecoveryConfig> {
+interface Options {
   /** Whether it waits for a quorum; by default it does. */
   readonly needsQuorum?: boolean;
   /** Whether it stands for election. */
@@ -45,42 +51,41 @@ export class Start extends Transcript {
   /** What its disk had kept of its own promise when it first asked others for theirs. */
   promisedFirst: Ballot | null = null;
   /** What was adopted, once it has recovered. */
-  adopted: Adopted | null = null;
+  adopted: LogEvent['fields'] | null = null;
 
-  constructor(count: number, { needsQuorum = true, isElection = false, ...config }: Options = {}) {
+  constructor(count: number, { needsQuorum = true, isElection = false }: Options = {}) {
     super();
-    const logEvent = (one: LogEvent) => this.logEvents.push(one);
-    const secondaries = Array.from({ length: count }, (_, index) => `s${index}`);
-    const members = ['m', ...secondaries].map((id) => ({ id, url: `http://${id}` }));
-    const election = { members, membersDigest: '', timeoutMs: 3000, heartbeatIntervalMs: 1000 };
-    const own = { id: 'm', bootId: 'boot-m' };
-    const defaults: RecoveryConfig = {
-      nodeId: 'm',
-      secondaries,
-      newLogId: 'NEW',
-      writer: 'W',
-      electorate: isElection
-        ? new ElectedElectorate(new Membership(election, own, this.replica, logEvent), 3000, false)
-        : new FixedElectorate(this.replica, needsQuorum),
+    const logEvent = (one: LogEvent) => {
+      if (one.event !== 'recovered') return void this.logEvents.push(one);
+      this.adopted = one.fields;
+      const { logId, epoch, writer, adoptedFrom, rule } = one.fields;
+      this.note(`recovered ${logId}/${epoch}/${writer} from ${adoptedFrom} by ${rule}`);
     };
-    const applier = new Applier(this.replica, 'boot-m', logEvent);
-    this.recovery = new Recovery({ ...defaults, ...config }, this.replica, applier, {
-      poll: (secondary, prepare) => {
+    const peers = Array.from({ length: count }, (_, index) => {
+      const ask = ({ prepare }: Pick<HeartbeatRequest, 'prepare'>) => {
         if (prepare !== null) this.promisedFirst ??= this.replica.durableBallot;
-        const what =
-          prepare === null ? 'ask' : `prepare ${prepare.logId}/${prepare.epoch}/${prepare.writer}`;
-        this.note(`${what} of ${secondary}`);
-      },
-      fetchLog: (secondary, fetch, from) => {
-        this.note(`fetch #${fetch} of ${secondary} from ${from}`);
-      },
-      retryLater: (reason) => this.note(`retry later: ${reason}`),
-      recovered: ({ logId, epoch, writer }, adopted) => {
-        this.adopted = adopted;
-        const { adoptedFrom, rule } = adopted;
-        this.note(`recovered ${logId}/${epoch}/${writer} from ${adoptedFrom} by ${rule}`);
-      },
-      logEvent,
+        const what = prepare && `prepare ${prepare.logId}/${prepare.epoch}/${prepare.writer}`;
+        this.note(`${what ?? 'ask'} of ${index}`);
+      };
+      return { id: `s${index}`, ask, pollAnswered() {}, begin() {} };
+    });
+    const members = [{ id: 'm' }, ...peers].map(({ id }) => ({ id, url: `http://${id}` }));
+    const election = { members, membersDigest: '', timeoutMs: 3000, heartbeatIntervalMs: 1000 };
+    const { replica } = this;
+    const membership = new Membership(election, { id: 'm', bootId: 'boot-m' }, replica, logEvent);
+    const fetchLog = (secondary: number, fetch: number, from: number) =>
+      this.note(`fetch #${fetch} of ${secondary} from ${from}`);
+    const config = { ...MASTER, nodeId: 'm', newLogId: 'NEW', writer: 'W' };
+    this.recovery = new Recovery(config, {
+      replica,
+      applier: new Applier(replica, 'boot-m', logEvent),
+      voters: isElection
+        ? new ListedVoters(membership, false)
+        : new FixedVoters(replica, needsQuorum),
+      peers,
+      effects: { fetchLog, logEvent },
+      tookOver() {},
+      failed: (reason) => this.note(`retry later: ${reason}`),
     });
   }
 
@@ -102,7 +107,7 @@ export class Start extends Transcript {
   }
 
   begin(): this {
-    this.recovery.begin();
+    this.recovery.tick(0, () => 0);
     return this;
   }
 
@@ -118,8 +123,7 @@ export class Start extends Transcript {
   /** It holds `length` entries of this log and has seen this epoch; it knows nothing of prepares. */
   says(secondary: number, logId: string | null, epoch: number, length: number): this {
     const node = { nodeId: `s${secondary}`, bootId: `boot-${secondary}` };
-    this.recovery.answered(secondary, { ...node, logId, epoch, length, prepareReply: null });
-    return this;
+    return this.#answers(secondary, { ...node, logId, epoch, length, prepareReply: null });
   }
 
   /** The same of a node that is complete if it has a log, in answer to a poll. */
@@ -157,22 +161,22 @@ export class Start extends Transcript {
       isComplete: length > 0,
     };
     const statement = { nodeId: `s${secondary}`, bootId, logId, epoch, length };
-    this.recovery.answered(secondary, {
-      ...statement,
-      prepareReply: { ...usual, ...prepareReply },
-    });
-    return this;
+    return this.#answers(secondary, { ...statement, prepareReply: { ...usual, ...prepareReply } });
   }
 
   /** They do not answer, and yet somebody may be there. */
   fails(...secondaries: number[]): this {
-    for (const secondary of secondaries) this.recovery.failed(secondary, false);
+    for (const secondary of secondaries) this.#answers(secondary, NO_ANSWER_IN_TIME);
     return this;
   }
 
   /** Nobody is there. */
-  down(...secondaries: number[]): this {
-    for (const secondary of secondaries) this.recovery.failed(secondary, true);
+  down(secondary: number): this {
+    return this.#answers(secondary, 'refused', true);
+  }
+
+  #answers(secondary: number, outcome: Heartbeat | string, isDown = false): this {
+    this.recovery.pollAnswered(secondary, outcome, isDown, 0);
     return this;
   }
 
@@ -195,7 +199,7 @@ export class Start extends Transcript {
   }
 
   over(fetch: number, reason: string | null = null): this {
-    this.recovery.fetchOver(fetch, reason);
+    this.recovery.fetchOver(fetch, reason, 0);
     return this;
   }
 

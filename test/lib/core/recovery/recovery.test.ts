@@ -99,7 +99,6 @@ describe('Recovery: the prepare', () => {
       start.stands(0, logId, epoch, 0, { writer, lastEpoch: 0 });
       start.stands(1, 'L', 8, 1, { lastEpoch: 7, isComplete: false });
       start.gaveUp(missing('s0', 'm and s1'));
-      assert.deepEqual([...start.recovery.answers.keys()], [1]);
     });
   }
 });

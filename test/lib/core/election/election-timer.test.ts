@@ -1,32 +1,32 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Election } from '../../../../src/lib/core/election/election.ts';
+import { ElectionTimer } from '../../../../src/lib/core/election/election-timer.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 const MASTER = { id: 'm', bootId: 'm/1', epoch: 2, writer: 'W' };
 
-function election(): Election {
-  return new Election({ timeoutMs: 3000, heartbeatIntervalMs: 1000 });
+function election(): ElectionTimer {
+  return new ElectionTimer({ timeoutMs: 3000, heartbeatIntervalMs: 1000 });
 }
 
 /** One that has heard the master at 1000. */
-function heard(): Election {
+function heard(): ElectionTimer {
   const one = election();
   one.heard(MASTER, 1000);
   return one;
 }
 
-describe('Election: the master that is known', () => {
+describe('ElectionTimer: the master that is known', () => {
   it('is the one that was heard, for the time-out', () => {
     assert.equal(election().masterAt(0), null);
     assert.equal(heard().masterAt(3999), MASTER);
     assert.equal(heard().masterAt(4000), null);
   });
 
-  const ends: [what: string, end: (one: Election) => void][] = [
+  const ends: [what: string, end: (one: ElectionTimer) => void][] = [
     ['is gone', (one) => one.gone(1500, 0)],
     ['was not found by a candidate', (one) => one.lost(1500, 0, false)],
-    ['was this node, which stepped down', (one) => one.steppedDown(1500, 0)],
+    ['was this node, which stepped down', (one) => one.giveWay(1500, 0)],
     ['is this node', (one) => one.won()],
   ];
   for (const [what, end] of ends) {
@@ -39,9 +39,9 @@ describe('Election: the master that is known', () => {
   }
 });
 
-describe('Election: when to stand', () => {
+describe('ElectionTimer: when to stand', () => {
   const draw = (random: number) => () => random;
-  const table: [what: string, act: (one: Election) => void, random: number, at: number][] = [
+  const table: [what: string, act: (one: ElectionTimer) => void, random: number, at: number][] = [
     ['a time-out after it was heard', () => {}, 0, 4000],
     ['half as much later with the largest draw', () => {}, 1, 5500],
     ['at once when the master is gone', (one) => one.gone(2000, 0), 0, 2000],
@@ -49,8 +49,8 @@ describe('Election: when to stand', () => {
     ['soon after it has lost', (one) => one.lost(2000, 0, false), 0, 2500],
     ['or a little later', (one) => one.lost(2000, 1, false), 0, 3500],
     ['sooner where no log was begun', (one) => one.lost(2000, 0, true), 0, 2050],
-    ['a time-out after it was the master', (one) => one.steppedDown(2000, 0), 0, 5000],
-    ['and half as much later', (one) => one.steppedDown(2000, 1), 0, 6500],
+    ['a time-out after it was the master', (one) => one.giveWay(2000, 0), 0, 5000],
+    ['and half as much later', (one) => one.giveWay(2000, 1), 0, 6500],
     ['never while it is the master', (one) => one.won(), 0, NEVER],
   ];
   for (const [what, act, random, at] of table) {
@@ -69,7 +69,7 @@ describe('Election: when to stand', () => {
   });
 });
 
-describe('Election: when to probe the master', () => {
+describe('ElectionTimer: when to probe the master', () => {
   it('is when it was not heard for one and a half intervals, and then each interval', () => {
     const one = heard();
     assert.equal(one.nextWakeAt, 2500);

@@ -1,5 +1,5 @@
 /**
- * Quorum: a majority of master + configured secondaries. Two majorities of one cluster always share
+ * Quorum: a majority of the members, the master included. Two majorities of one cluster always share
  * a node, which is what lets a later master find what an earlier one was trusted with.
  */
 

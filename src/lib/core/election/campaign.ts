@@ -1,10 +1,10 @@
-/** Why a member stands, and what that makes of its candidacy. */
+/** Why a member stands for election (a campaign, as in etcd's raft), and how its candidate is configured for that. */
 import type { MasterConfig } from '../master-ports.ts';
 import type { MasterFacts, NodeConfig } from '../node-ports.ts';
 import type { Ballot } from '../recovery/ballot.ts';
 import type { Member } from './member-list.ts';
 
-export type Standing =
+export type Campaign =
   /** Nobody is the master. */
   | { readonly why: 'no-master' }
   /** The member `from` is the master of this ballot, and hands over to it. */
@@ -22,7 +22,7 @@ export type Standing =
 /** The configuration of a candidate, with a name that no other candidacy has. A log that it begins has the same name. */
 export function candidateConfig(
   config: NodeConfig,
-  standing: Standing,
+  campaign: Campaign,
   secondaries: readonly Member[],
 ): MasterConfig {
   const writer = config.drawWriter();
@@ -31,7 +31,7 @@ export function candidateConfig(
     writer,
     newLogId: writer,
     secondaries,
-    ...(standing.why === 'no-master' || standing.of === null ? {} : { handover: standing.of }),
-    ...(standing.why === 'handover' ? { handedOverBy: standing.from } : {}),
+    ...(campaign.why === 'no-master' || campaign.of === null ? {} : { handover: campaign.of }),
+    ...(campaign.why === 'handover' ? { handedOverBy: campaign.from } : {}),
   };
 }

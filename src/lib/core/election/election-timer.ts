@@ -28,7 +28,7 @@ const GONE_PART = 0.1;
 /** Where no log was begun yet, a node stands again after this part of the usual time. */
 const FIRST_START_PART = 0.1;
 
-export class Election {
+export class ElectionTimer {
   readonly #config: ElectionConfig;
   #master: KnownMaster | null = null;
   #hasHeard = false;
@@ -55,9 +55,8 @@ export class Election {
   }
 
   /** The master that was heard last, if it writes under this ballot; null if not, or if it is known to be gone. */
-  masterOf({ epoch, writer }: Ballot): KnownMaster | null {
-    const known = this.#master;
-    return known?.epoch === epoch && known.writer === writer ? known : null;
+  masterOf(ballot: Ballot): KnownMaster | null {
+    return isSameBallot(this.#master ?? undefined, ballot) ? this.#master : null;
   }
 
   /** The master for whose sake this candidate is not listened to; null if it is. */
@@ -118,15 +117,10 @@ export class Election {
   }
 
   /**
-   * This node has promised the ballot of a candidate: no older master is listened to any more, and the candidate gets the
-   * time to take over (Raft, 5.2). To stand soon would take the promise back from one that is slow.
+   * This node has stepped down, or promised the ballot of a candidate: it gives another one the time to take over (Raft,
+   * 5.2). To stand soon would take the promise back from a candidate that is slow.
    */
-  promised(now: number, random: number): void {
-    this.steppedDown(now, random);
-  }
-
-  /** This node was the master: it gives the others the time to elect one before it stands. */
-  steppedDown(now: number, random: number): void {
+  giveWay(now: number, random: number): void {
     this.#forget();
     this.#standAt = now + (1 + random / 2) * this.#config.timeoutMs;
   }
