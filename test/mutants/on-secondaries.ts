@@ -4,13 +4,13 @@ import type { Bugs } from './mutant.ts';
 export const ON_SECONDARIES: Bugs = {
   'secondary.ts': {
     'a secondary acks a frame before it has applied it': {
-      text: 'refusal = this.#applyWithFaults(frame, draws);',
+      text: 'let refusal: Refusal | null;',
       replacement: `const early = frame.from + frame.messages.ends.length - 1;
       unanswered.onAnswer({
         kind: 'ack',
         ack: { bootId: this.bootId, logId: frame.logId, epoch: frame.epoch, length: early },
       });
-      refusal = this.#applyWithFaults(frame, draws);`,
+      let refusal: Refusal | null;`,
       breaks: ['ack-is-a-fact'],
     },
     'an ack counts what is held back': {

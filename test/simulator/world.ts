@@ -3,8 +3,8 @@
  * and a nemesis that are all drawn from one seed.
  */
 
+import type { Faults } from '../../src/lib/core/faults.ts';
 import type { RetentionLimits } from '../../src/lib/core/retention.ts';
-import type { Faults } from '../../src/lib/core/secondary.ts';
 import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { Clock } from './clock.ts';
 import type { Cluster, Kind } from './cluster.ts';

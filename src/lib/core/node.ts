@@ -15,6 +15,7 @@ import { Handover, type HandoverEnd } from './election/handover.ts';
 import type { Member, MemberList } from './election/member-list.ts';
 import { Membership } from './election/membership.ts';
 import { Tally } from './election/tally.ts';
+import type { FaultDraws } from './faults.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
 import { Master } from './master.ts';
@@ -31,7 +32,7 @@ import { type Ballot, compareBallots, isSameBallot } from './recovery/ballot.ts'
 import { MAY_LACK } from './recovery/completeness.ts';
 import type { LogEvent, Refusal } from './refusal.ts';
 import { Role } from './role.ts';
-import { type FaultDraws, type FrameAnswer, Secondary } from './secondary.ts';
+import { type FrameAnswer, Secondary } from './secondary.ts';
 
 /** A master that too few members can call leaves its office again after so many election time-outs. */
 const LEAVES_AGAIN = 10;

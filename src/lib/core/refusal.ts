@@ -1,4 +1,5 @@
 /** The refusals of the core, and the events it logs. `http/problems.ts` makes HTTP answers of refusals. */
+import type { Frame } from './protocol.ts';
 
 /** Why an append, a read or a frame was refused. It has changed nothing, except where `applied` says so. */
 export type Refusal = { readonly kind: 'refused' } & (
@@ -56,4 +57,10 @@ export interface LogEvent {
 export function placeOf(from: number, to: number): Readonly<Record<string, number>> {
   if (to < from) return {};
   return from === to ? { seq: from } : { from, to };
+}
+
+/** A debug event about the entries of a frame. */
+export function frameEvent({ from, messages }: Frame, event: string, more = {}): LogEvent {
+  const fields = { ...placeOf(from, from + messages.ends.length - 1), ...more };
+  return { level: 'debug', event, fields };
 }

@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { HELD_BYTES_MAX, HELD_MESSAGES_MAX } from '../../../src/lib/core/log/hold-back.ts';
-import { Replica, type Restored } from '../../../src/lib/core/log/replica.ts';
-import type { LogEvent } from '../../../src/lib/core/refusal.ts';
 import {
   DELAYED_BYTES_MAX,
   type FaultDraws,
   type Faults,
   FRAME_OVERHEAD_BYTES,
-  type FrameAnswer,
-  Secondary,
-} from '../../../src/lib/core/secondary.ts';
+} from '../../../src/lib/core/faults.ts';
+import { HELD_BYTES_MAX, HELD_MESSAGES_MAX } from '../../../src/lib/core/log/hold-back.ts';
+import { Replica, type Restored } from '../../../src/lib/core/log/replica.ts';
+import type { LogEvent } from '../../../src/lib/core/refusal.ts';
+import { type FrameAnswer, Secondary } from '../../../src/lib/core/secondary.ts';
 import { Dice, messagesOf, seeds } from '../support.ts';
 import { frameOf, replyOf, requestOf, type Told } from './frames.ts';
 import { SlowDisk } from './log/slow-disk.ts';
