@@ -380,13 +380,10 @@ export class Master extends Role {
   /** A heartbeat was answered with something well-formed. Returns false if another node seems to have done so. */
   heartbeatAnswered(secondary: number, answer: Heartbeat, now: number): boolean {
     if (answer.list !== undefined) this.#member?.met(answer.list);
-    if (this.fencedBy !== null) return true;
-    if (this.leadership !== null && tellsOfNewer(answer, this.leadership)) {
-      this.#fence(answer.epoch);
-      return true;
-    }
+    const isOutbid = this.leadership !== null && tellsOfNewer(answer, this.leadership);
+    if (isOutbid && this.fencedBy === null) this.#fence(answer.epoch);
     const peer = this.#cluster.peerAt(secondary);
-    if (peer === undefined) return true;
+    if (this.fencedBy !== null || peer === undefined) return true;
     const problem = this.#cluster.problemOfAnswer(peer, answer);
     if (answer.logId === this.logId) this.#retention.learn(answer.start ?? 1);
     this.#heard(peer, problem ?? answer, false, now);

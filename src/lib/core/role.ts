@@ -1,6 +1,6 @@
 /**
  * What a node is in every role, be it master or secondary: it works on a replica, which outlives the role,
- * shows what is in it, and is told of time and of the disk.
+ * and shows what is in it.
  */
 import type { KeyIndex } from './log/idempotency.ts';
 import type { Log } from './log/log.ts';
@@ -15,15 +15,6 @@ export abstract class Role {
 
   /** How many messages it shows. */
   abstract get length(): number;
-
-  /** More of what was written has become durable. */
-  abstract synced(): void;
-
-  /** Does what is due at `now`, in ms. `random()` gives numbers in [0, 1). */
-  abstract tick(now: number, random: () => number): void;
-
-  /** When `tick` has something to do next, in ms; Infinity for never. */
-  abstract nextWakeAt(): number;
 
   get log(): Log {
     return this.replica.log;

@@ -53,7 +53,8 @@ export class ReadIndex {
   settle(answered: number, committed: number): void {
     const isOpen = ({ question, length }: ReadWait) => question >= answered || length > committed;
     const count = this.#waits.findIndex(isOpen);
-    this.#end(this.#waits.splice(0, count < 0 ? this.#waits.length : count), 'confirmed');
+    const confirmed = this.#waits.splice(0, count < 0 ? this.#waits.length : count);
+    for (const wait of confirmed) wait.onEnd('confirmed');
   }
 
   /** Ends the waits whose deadline has come. */
@@ -61,15 +62,11 @@ export class ReadIndex {
     const expired = this.#waits.filter(({ deadline }) => deadline <= now);
     if (expired.length === 0) return;
     this.#waits = this.#waits.filter(({ deadline }) => deadline > now);
-    this.#end(expired, 'time-is-up');
+    for (const wait of expired) wait.onEnd('time-is-up');
   }
 
   /** Ends every wait, for this reason. */
   endAll(end: ConfirmEnd): void {
-    this.#end(this.#waits.splice(0), end);
-  }
-
-  #end(waits: readonly ReadWait[], end: ConfirmEnd): void {
-    for (const wait of waits) wait.onEnd(end);
+    for (const wait of this.#waits.splice(0)) wait.onEnd(end);
   }
 }

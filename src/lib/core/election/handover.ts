@@ -26,12 +26,11 @@ export class Handover {
   #offeredTo: string | null = null;
   #isSteppedDown = false;
   #nextAt = 0;
-  #isOver = false;
 
   /**
    * @param to the name of the successor; null for the best one
    * @param deadline when it is given up, in ms
-   * @param onEnd is called once
+   * @param onEnd is called once; nothing may be told to the handover after that
    */
   constructor(
     master: Master,
@@ -67,7 +66,7 @@ export class Handover {
 
   /** When there is something to do next, in ms. */
   get nextWakeAt(): number {
-    return Math.min(this.#deadline, this.#isSteppedDown ? this.#deadline : this.#nextAt);
+    return this.#isSteppedDown ? this.#deadline : Math.min(this.#deadline, this.#nextAt);
   }
 
   tick(now: number): void {
@@ -93,8 +92,6 @@ export class Handover {
   }
 
   #end(end: HandoverEnd): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
     this.#master.withdrawHandover();
     const isDone = typeof end !== 'string';
     const fields = isDone ? { to: end.id, epoch: end.epoch } : { reason: end };

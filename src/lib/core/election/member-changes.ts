@@ -48,7 +48,9 @@ export class MemberChanges {
       (one) => one.list !== null && compareLists(one.list, list) === 0,
     );
     if (!isSettled) return false;
-    if (this.#isWritten && this.#isSeated()) this.#end(list);
+    const [request] = this.#requests;
+    if (request !== undefined && this.#isAsWanted(request) && this.#isSeated(request))
+      this.#end(list);
     const { neededLength } = this.#cluster;
     const isCarried = this.#isSaidByMajority(({ length }) => length >= neededLength);
     if (!isCarried || hasOldMember(this.#cluster)) return false;
@@ -82,9 +84,8 @@ export class MemberChanges {
   }
 
   /** Whether the list is as requested also for a disk: who is to be a member may have come back with another one. */
-  #isSeated(): boolean {
-    const [request] = this.#requests;
-    const seat = this.#membership.list.members.find(({ id }) => id === request?.id);
+  #isSeated(request: ChangeRequest): boolean {
+    const seat = this.#membership.list.members.find(({ id }) => id === request.id);
     return seat === undefined || this.#isThere(seat);
   }
 
@@ -108,9 +109,9 @@ export class MemberChanges {
    * not done; null if it is written.
    */
   giveUp(request: ChangeRequest): Refusal | null {
-    const isWritten = this.#isWritten;
+    const [first] = this.#requests;
     this.#requests = this.#requests.filter((one) => one !== request);
-    if (isWritten) return null;
+    if (first !== undefined && this.#isAsWanted(first)) return null;
     const reader = this.#cluster.peerOf(request.id);
     const members = this.#requested(request);
     const seat = members.find(({ id }) => id === request.id);
@@ -135,12 +136,6 @@ export class MemberChanges {
     const requests = this.#requests;
     this.#requests = [];
     for (const { onEnd } of requests) onEnd(end);
-  }
-
-  /** Whether the list is as it was requested. */
-  get #isWritten(): boolean {
-    const [request] = this.#requests;
-    return request !== undefined && this.#isAsWanted(request);
   }
 
   #isAsWanted({ id, isMember }: ChangeRequest): boolean {

@@ -107,10 +107,9 @@ export const MAY_LACK = 'this node may lack acknowledged messages';
  * @param logId the best log of all answers; null if nobody who answered has one
  */
 export function mayBeElected(members: readonly PolledMember[], logId: string | null): Verdict {
-  const answered = members.filter(({ state }) => state === 'answered');
   if (logId === null) {
-    if (answered.length === members.length) return { rule: 'new-log' };
     const away = awayOf(members);
+    if (away.length === 0) return { rule: 'new-log' };
     const verb = away.length === 1 ? 'has' : 'have';
     return {
       rule: null,
@@ -118,7 +117,7 @@ export function mayBeElected(members: readonly PolledMember[], logId: string | n
     };
   }
   const isComplete = (one: PolledMember) => isCompleteFor(one, logId);
-  const complete = answered.filter(isComplete);
+  const complete = members.filter((one) => one.state === 'answered' && isComplete(one));
   const required = majorityOf(members.length);
   if (members[0] === undefined || !isComplete(members[0])) {
     return { rule: null, reason: MAY_LACK };

@@ -11,7 +11,6 @@ export interface AttemptsConfig {
 }
 
 export class Attempts {
-  readonly #secondary: string;
   readonly #config: AttemptsConfig;
   readonly #logEvent: (event: LogEvent) => void;
   /** Consecutive attempts that failed. */
@@ -23,8 +22,7 @@ export class Attempts {
   /** Consecutive streams that ended in time without any ack, while heartbeats were answered. */
   #silentStreams = 0;
 
-  constructor(secondary: string, config: AttemptsConfig, logEvent: (event: LogEvent) => void) {
-    this.#secondary = secondary;
+  constructor(config: AttemptsConfig, logEvent: (event: LogEvent) => void) {
     this.#config = config;
     this.#logEvent = logEvent;
   }
@@ -48,7 +46,7 @@ export class Attempts {
     this.#logEvent({
       level: failures === 1 ? 'warn' : 'debug',
       event: 'replication-failed',
-      fields: { secondary: this.#secondary, ...lacking, reason, failures, retryInMs },
+      fields: { ...lacking, reason, failures, retryInMs },
     });
   }
 
@@ -58,8 +56,7 @@ export class Attempts {
     if (this.#silentStreams < SILENT_STREAMS_MIN) return reason;
     const told = `${reason}, again, though heartbeats are answered: does a proxy buffer request bodies?`;
     if (this.#silentStreams === SILENT_STREAMS_MIN) {
-      const fields = { secondary: this.#secondary, reason: told };
-      this.#logEvent({ level: 'warn', event: 'frames-not-answered', fields });
+      this.#logEvent({ level: 'warn', event: 'frames-not-answered', fields: { reason: told } });
     }
     return told;
   }

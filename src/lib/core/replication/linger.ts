@@ -16,22 +16,19 @@ export const LINGER: Linger = { awaitedMs: 2, unawaitedMs: 10 };
 /** A frame for a reader waits no longer than this, in ms. */
 const READER_LINGER_MS_MAX = 1000;
 
-/** The same from frame to frame for each of so many readers: together they get no more frames than one member. */
-export function readerLingerMs({ unawaitedMs }: Linger, readers: number): number {
-  return Math.min(readers * unawaitedMs, READER_LINGER_MS_MAX);
-}
-
 /**
- * When a frame that is not full may go, on the clock of `sentAt`, which is when the last one went.
+ * How long after the last frame the next one may go, if it is not full, in ms.
  *
+ * @param readers how many readers there are, if it is for one: together they get no more frames than one member
  * @param inFlight how many frames have no ack
  */
-export function lingersUntil(
+export function lingerMs(
   linger: Linger,
-  sentAt: number,
+  readers: number,
   inFlight: number,
   isAwaited: boolean,
 ): number {
-  if (!isAwaited) return sentAt + linger.unawaitedMs;
-  return inFlight === 0 ? sentAt : sentAt + linger.awaitedMs;
+  if (readers > 0) return Math.min(readers * linger.unawaitedMs, READER_LINGER_MS_MAX);
+  if (!isAwaited) return linger.unawaitedMs;
+  return inFlight === 0 ? 0 : linger.awaitedMs;
 }

@@ -13,7 +13,7 @@ import {
 import type { OutgoingFrame, Prepare } from '../protocol.ts';
 import type { Status } from './failure-detector.ts';
 import { frameEnd } from './frame-end.ts';
-import { LINGER, type Linger, lingersUntil, readerLingerMs } from './linger.ts';
+import { LINGER, type Linger, lingerMs } from './linger.ts';
 import { PauseExcuse } from './pause.ts';
 import type { PeerContext } from './peer-ports.ts';
 import type { Asked, Progress } from './progress.ts';
@@ -67,7 +67,7 @@ export class OutgoingStream {
   readonly inFlight: SentFrame[] = [];
   readonly #context: StreamContext;
   readonly #excuse = new PauseExcuse();
-  #state: 'Probe' | 'Replicate' = 'Probe';
+  isProbing = true;
   /** Behind the last entry that was sent. */
   #next: number;
   /** The epochs of the log when the stream began: a list that comes in parts must not be trimmed between them. */
@@ -97,10 +97,6 @@ export class OutgoingStream {
     this.#quietSince = now;
   }
 
-  get isProbing(): boolean {
-    return this.#state === 'Probe';
-  }
-
   /**
    * The seq the next frame begins with: also what a heartbeat has shown to be there is not sent. The first frame of a
    * stream begins where the log does, if the secondary has less than what is trimmed.
@@ -118,10 +114,10 @@ export class OutgoingStream {
 
   /** Fills the window with frames that are full, or have lingered long enough (`linger.ts`). */
   fill(now: number): void {
-    const { log } = this.#context.replica;
+    const { log, keys } = this.#context.replica;
     if (this.isProbing) this.#probe(now);
     while (this.#maySend) {
-      const to = this.#frameEnd();
+      const to = frameEnd(log, keys, this.next, log.length, this.#context.config.frameBytesMax);
       const isFull = to < log.length;
       if (!isFull && now < this.#lingersUntil()) return;
       this.#send(to, now);
@@ -139,7 +135,7 @@ export class OutgoingStream {
   /** The first ack has told where the secondary is: go on from there, in a window. */
   replicate(): void {
     if (!this.isProbing) return;
-    this.#state = 'Replicate';
+    this.isProbing = false;
     this.#next = this.#context.progress.acked + 1;
   }
 
@@ -210,8 +206,9 @@ export class OutgoingStream {
   #lingersUntil(): number {
     const { config, lastAwaited, readers } = this.#context;
     const linger = config.linger ?? LINGER;
-    if (readers() > 0) return this.#sentAt + readerLingerMs(linger, readers());
-    return lingersUntil(linger, this.#sentAt, this.inFlight.length, lastAwaited() >= this.next);
+    return (
+      this.#sentAt + lingerMs(linger, readers(), this.inFlight.length, lastAwaited() >= this.next)
+    );
   }
 
   /**
@@ -225,13 +222,6 @@ export class OutgoingStream {
     const isNews = isAhead && progress.isComplete !== null;
     if (!isIdle || !isNews) return Number.POSITIVE_INFINITY;
     return this.#sentAt + (config.commitNoticeMs ?? COMMIT_NOTICE_MS);
-  }
-
-  /** The last seq of the next frame: never in the middle of a keyed append. */
-  #frameEnd(): number {
-    const { config, replica } = this.#context;
-    const { log, keys } = replica;
-    return frameEnd(log, keys, this.next, log.length, config.frameBytesMax);
   }
 
   /**
@@ -264,10 +254,9 @@ export class OutgoingStream {
       return;
     }
     const offset = this.#epochsTold;
-    const epochs = this.#epochs;
-    if (offset === 0) this.#sendFrame(to, epochs, WHOLE, now);
-    else
-      this.#sendFrame(to, epochs.slice(offset), { offset, hasMore: false, ...this.#listed }, now);
+    const part = { offset, hasMore: false, ...this.#listed };
+    if (offset === 0) this.#sendFrame(to, this.#epochs, WHOLE, now);
+    else this.#sendFrame(to, this.#epochs.slice(offset), part, now);
   }
 
   /** A frame with epochs says as well for which incarnation it is, and from which length on that is complete. */

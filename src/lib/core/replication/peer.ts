@@ -51,7 +51,7 @@ export class Peer {
   #held: number | null = null;
 
   constructor(number: number, id: string, url: string, context: PeerContext) {
-    const { config, replica, effects } = context;
+    const { config, replica } = context;
     this.number = number;
     this.id = id;
     this.url = url;
@@ -60,7 +60,7 @@ export class Peer {
     this.progress = new Progress(() => replica.log.length);
     this.#detector = new FailureDetector(config.failureDetector);
     this.heartbeats = new Heartbeats(config.heartbeat);
-    this.#attempts = new Attempts(id, config, (event) => effects.logEvent(event));
+    this.#attempts = new Attempts(config, (event) => this.#log(event));
   }
 
   /**

@@ -63,8 +63,6 @@ describe('Handover', () => {
     assert.equal(one.nextWakeAt, 1000);
     one.tick(500);
     one.heard(NEW);
-    one.heard(NEW);
-    one.tick(1000);
     assert.deepEqual(ends, [NEW]);
   });
 
@@ -84,7 +82,6 @@ describe('Handover', () => {
     ['the named one lacks some', 'b', null, tick, 'b is not complete, or has not all messages'],
     ['the successor does not stand', 'b', 'b', tick, 'b did not stand in time'],
     ['the successor loses', 'b', 'b', steppedDown, 'b was to become the master and is not'],
-    ['another one was elected before', null, null, steppedDown, 'it is not the master any more'],
   ];
   it('ends at once where no member could take over, unless one was named', () => {
     const { one, ends } = handover(null, () => null, false);

@@ -1,33 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import {
-  LINGER,
-  lingersUntil,
-  readerLingerMs,
-} from '../../../../src/lib/core/replication/linger.ts';
+import { LINGER, lingerMs } from '../../../../src/lib/core/replication/linger.ts';
 import { Stage, type StageOptions } from '../stage.ts';
 
 const { awaitedMs, unawaitedMs } = LINGER;
 
-describe('lingersUntil', () => {
-  for (const [inFlight, isAwaited, expected] of [
-    [0, true, 100],
-    [1, true, 100 + awaitedMs],
-    [8, true, 100 + awaitedMs],
-    [0, false, 100 + unawaitedMs],
-    [1, false, 100 + unawaitedMs],
-  ] as const) {
-    it(`is ${expected} with ${inFlight} in flight, ${isAwaited ? '' : 'not '}awaited`, () => {
-      assert.equal(lingersUntil(LINGER, 100, inFlight, isAwaited), expected);
-    });
-  }
-});
-
-describe('readerLingerMs', () => {
-  it('grows with the number of readers, up to a second', () => {
-    const waits = [1, 20, 1000].map((readers) => readerLingerMs(LINGER, readers));
-    assert.deepEqual(waits, [unawaitedMs, 20 * unawaitedMs, 1000]);
-  });
+it('a frame for one of very many readers lingers for a second at most', () => {
+  assert.equal(lingerMs(LINGER, 1000, 0, false), 1000);
 });
 
 describe('Master: frames that linger', () => {
@@ -75,8 +54,7 @@ describe('Master: frames that linger', () => {
     for (const id of ['r', 'idle']) {
       assert.equal(stage.master.join({ id, url: `http://${id}:1` }, stage.now), null);
     }
-    const readerMs = readerLingerMs(LINGER, 2);
-    assert.equal(readerMs, 2 * unawaitedMs);
+    const readerMs = 2 * unawaitedMs;
     stage.tick(1000).beat('r', 0).append('a').ack('s1', 1).ack('r', 1).skip();
     stage.append('b', { w: 2 }).append('c', { w: 2 }).did('send s1 2..2');
     stage.tick(1000 + awaitedMs).did('send s1 3..3');
