@@ -6,7 +6,6 @@ const EVENTS_AT_ONCE_MAX = 5000;
 
 interface Event {
   readonly at: number;
-  readonly order: number;
   readonly run: () => void;
 }
 
@@ -14,9 +13,8 @@ export class Clock {
   now = 0;
   /** How many events have happened. */
   events = 0;
-  #orders = 0;
-  /** A binary heap, the next event first. */
-  readonly #heap: Event[] = [];
+  /** The next event is the last. */
+  readonly #queue: Event[] = [];
 
   /** Calls `run` after `delayMs`. */
   after(delayMs: number, run: () => void): void {
@@ -25,15 +23,14 @@ export class Clock {
 
   /** Calls `run` at this time: what is planned for one instant from two others happens in one, without rounding. */
   runAt(at: number, run: () => void): void {
-    this.#orders += 1;
-    this.#push({ at, order: this.#orders, run });
+    this.#queue.splice(this.#queue.findLastIndex((event) => event.at > at) + 1, 0, { at, run });
   }
 
   /** Runs all events that are due by `until`, and calls `onEvent` after each. */
   runUntil(until: number, onEvent: () => void = () => {}): void {
     let atOnce = 0;
-    for (let next = this.#heap[0]; next !== undefined && next.at <= until; next = this.#heap[0]) {
-      this.#pop();
+    while ((this.#queue.at(-1)?.at ?? Number.POSITIVE_INFINITY) <= until) {
+      const next = this.#queue.pop() as Event;
       atOnce = next.at === this.now ? atOnce + 1 : 0;
       must('time-passes', atOnce < EVENTS_AT_ONCE_MAX, 'things happen, and no time passes');
       this.now = next.at;
@@ -43,38 +40,4 @@ export class Clock {
     }
     this.now = until;
   }
-
-  #push(event: Event): void {
-    const heap = this.#heap;
-    let index = heap.push(event) - 1;
-    while (index > 0) {
-      const parent = (index - 1) >> 1;
-      if (!isBefore(event, heap[parent] as Event)) break;
-      heap[index] = heap[parent] as Event;
-      index = parent;
-    }
-    heap[index] = event;
-  }
-
-  #pop(): void {
-    const heap = this.#heap;
-    const last = heap.pop() as Event;
-    if (heap.length === 0) return;
-    let index = 0;
-    for (;;) {
-      let child = 2 * index + 1;
-      if (child >= heap.length) break;
-      if (child + 1 < heap.length && isBefore(heap[child + 1] as Event, heap[child] as Event)) {
-        child += 1;
-      }
-      if (!isBefore(heap[child] as Event, last)) break;
-      heap[index] = heap[child] as Event;
-      index = child;
-    }
-    heap[index] = last;
-  }
-}
-
-function isBefore(a: Event, b: Event): boolean {
-  return a.at < b.at || (a.at === b.at && a.order < b.order);
 }

@@ -76,7 +76,6 @@ export class Judge {
   readonly masters: Masters;
   readonly recoveries: Recoveries;
   readonly rules: readonly Rules[];
-  readonly #listeners = new Map<keyof Events, readonly Rules[]>();
 
   constructor(world: World) {
     this.commitments = new Commitments(world);
@@ -95,17 +94,8 @@ export class Judge {
   }
 
   tell<Name extends keyof Events>(name: Name, ...about: Parameters<Events[Name]>): void {
-    for (const rules of this.#listening(name)) {
-      (rules[name] as (...about: Parameters<Events[Name]>) => void)(...about);
+    for (const rules of this.rules) {
+      (rules[name] as ((...about: Parameters<Events[Name]>) => void) | undefined)?.(...about);
     }
-  }
-
-  #listening(name: keyof Events): readonly Rules[] {
-    let listening = this.#listeners.get(name);
-    if (listening === undefined) {
-      listening = this.rules.filter((rules) => rules[name] !== undefined);
-      this.#listeners.set(name, listening);
-    }
-    return listening;
   }
 }

@@ -53,9 +53,8 @@ export class Nodes implements Rules {
     const isKnown = before?.logId === logId && before.list === list;
     if (isKnown && before.isComplete === isComplete) return;
     this.#complete.set(node, { logId, isComplete, list });
-    // It may have been removed.
-    const isSame = before?.logId === logId && before.list === list;
-    const isLost = before?.isComplete && !isComplete && isSame;
+    // With another list it may have been removed.
+    const isLost = before?.isComplete && !isComplete && isKnown;
     must('complete-is-earned', !isLost, `${id}: who is complete stays so with the same log`);
     if (before === undefined || !isComplete) return;
     // A secondary may take its first frame, and a master take over, in the moment in which it begins a log.

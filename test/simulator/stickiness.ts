@@ -3,7 +3,7 @@
  * candidate anything, and does not stand, unless that master hands over.
  */
 import type { Frame, Heartbeat, HeartbeatRequest } from '../../src/lib/core/protocol.ts';
-import { type Ballot, compareBallots } from '../../src/lib/core/recovery/ballot.ts';
+import { type Ballot, isSameBallot } from '../../src/lib/core/recovery/ballot.ts';
 import type { Refusal } from '../../src/lib/core/refusal.ts';
 import { TIMES } from './config.ts';
 import { REFUSED } from './failures.ts';
@@ -25,8 +25,6 @@ interface Before {
   readonly heard: Heard | null;
 }
 
-const isSame = (a: Ballot | undefined, b: Ballot) => a !== undefined && compareBallots(a, b) === 0;
-
 export class Stickiness implements Rules {
   readonly #world: World;
   readonly #heard = new Map<Machine, Heard>();
@@ -46,16 +44,12 @@ export class Stickiness implements Rules {
   }
 
   started(machine: Machine): void {
-    this.#forget(machine);
+    this.#heard.delete(machine);
   }
 
   /** Who was not heard in time is heard no more, whatever comes of it later. */
   look(machine: Machine): void {
-    if (this.heardBy(machine) === null) this.#forget(machine);
-  }
-
-  #forget(machine: Machine): void {
-    this.#heard.delete(machine);
+    if (this.heardBy(machine) === null) this.#heard.delete(machine);
   }
 
   comes(to: Machine): void {
@@ -70,30 +64,30 @@ export class Stickiness implements Rules {
     const { prepare, sender, bootId, isCandidate, handover } = request;
     const { ballot, isMaster, heard } = this.#before as Before;
     if (prepare === null || (bootId !== null && bootId !== to.node.bootId)) return;
-    if ('kind' in answer || sender === undefined || !isSame(prepare, to.ballot)) return;
+    if ('kind' in answer || sender === undefined || !isSameBallot(prepare, to.ballot)) return;
     if (!isCandidate) {
       const { epoch, writer } = prepare;
       this.#heard.set(to, { id: sender.id, bootId: sender.bootId, epoch, writer, at: to.clock });
       return;
     }
-    if (isSame(prepare, ballot)) return;
+    if (isSameBallot(prepare, ballot)) return;
     const isListening = isMaster
-      ? isSame(handover, ballot)
-      : heard === null || isSame(handover, heard);
+      ? isSameBallot(handover, ballot)
+      : heard === null || isSameBallot(handover, heard);
     const who = isMaster ? 'is the master' : `hears ${heard?.id}`;
     must(
       'sticky',
       isListening,
       `${to.id} ${who}, and promises ${sender.id} epoch ${prepare.epoch}`,
     );
-    this.#forget(to);
+    this.#heard.delete(to);
   }
 
   /** A candidate prepares: it hears no master, but for one that hands over to it. */
   asks({ machine }: Call, { isCandidate, prepare, handover }: HeartbeatRequest): void {
     if (!isCandidate || prepare === null || machine.lossesAccepted > 0) return;
     const heard = this.heardBy(machine);
-    const mayStand = heard === null || isSame(handover, heard);
+    const mayStand = heard === null || isSameBallot(handover, heard);
     must('sticky', mayStand, `${machine.id} prepares, and hears ${heard?.id}`);
   }
 
@@ -103,8 +97,8 @@ export class Stickiness implements Rules {
     if (heard === undefined) return;
     const ballot = to.ballot;
     // By its frame a newer master has deposed the one that was heard.
-    if (!isSame(heard, ballot)) this.#forget(to);
-    else if (isSame(frame, ballot)) heard.at = to.clock;
+    if (!isSameBallot(heard, ballot)) this.#heard.delete(to);
+    else if (isSameBallot(frame, ballot)) heard.at = to.clock;
   }
 
   logged(machine: Machine, event: string, { reason }: Readonly<Record<string, unknown>>): void {
@@ -120,13 +114,13 @@ export class Stickiness implements Rules {
       this.#world.reached('left-by-an-unreachable-master');
     }
     const isOver = event === 'elected' || event === 'not-elected' || event === 'stepped-down';
-    if (isOver) this.#forget(machine);
+    if (isOver) this.#heard.delete(machine);
   }
 
   probed(machine: Machine, to: Machine, outcome: object): void {
     const heard = this.heardBy(machine);
     if (heard === null || heard.id !== to.id) return;
     const isGone = 'bootId' in outcome ? outcome.bootId !== heard.bootId : outcome === REFUSED;
-    if (isGone) this.#forget(machine);
+    if (isGone) this.#heard.delete(machine);
   }
 }

@@ -29,6 +29,17 @@ describe('Master: a linearizable read', () => {
     assert.deepEqual(ends, ['confirmed']);
   });
 
+  it('waits until all is committed that the log had when it came', () => {
+    const stage = elected().answers('a', 0);
+    const before = read(stage);
+    stage.append('x', 1);
+    const after = read(stage);
+    stage.tick(3000).answers('a', 0);
+    assert.deepEqual([before.ends, after.ends], [['confirmed'], []]);
+    stage.ack('a', 1);
+    assert.deepEqual(after.ends, ['confirmed']);
+  });
+
   it('ends when its time is up, the master stops, or the reader goes away', () => {
     const stage = elected();
     const [late, gone] = [read(stage, 3100), read(stage)];

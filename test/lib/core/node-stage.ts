@@ -8,7 +8,6 @@ import type { WaitEnd, WriteConcern } from '../../../src/lib/core/concerns/write
 import type { HandoverEnd } from '../../../src/lib/core/election/handover.ts';
 import type { ChangeRequest } from '../../../src/lib/core/election/member-changes.ts';
 import { firstDisk, type MemberList } from '../../../src/lib/core/election/member-list.ts';
-import type { EpochStart } from '../../../src/lib/core/log/epochs.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
@@ -22,6 +21,7 @@ import type {
   Sender,
 } from '../../../src/lib/core/protocol.ts';
 import type { Refusal } from '../../../src/lib/core/refusal.ts';
+import { frameOf } from './frames.ts';
 import { SlowDisk } from './log/slow-disk.ts';
 import { MASTER, MasterStage } from './stage.ts';
 
@@ -44,16 +44,13 @@ export class NodeStage extends MasterStage {
   readonly replica: Replica;
   override random = 0;
 
-  constructor({
-    id = 'b',
-    texts = [],
-    isComplete = true,
-    hasDisk = false,
-    config = {},
-  }: Options = {}) {
+  constructor(
+    { id = 'b', texts = [], isComplete = true, hasDisk = false, config = {} }: Options = {},
+    replica?: Replica,
+  ) {
     super(['a', 'b', 'c'].filter((one) => one !== id));
-    this.replica = hasDisk ? new Replica(this.disk) : new Replica();
-    if (texts.length > 0 || isComplete) {
+    this.replica = replica ?? new Replica(hasDisk ? this.disk : undefined);
+    if (replica === undefined && (texts.length > 0 || isComplete)) {
       this.replica.begin('L');
       this.replica.promise({ epoch: 1, writer: 'W' });
       this.replica.beginEpoch({ epoch: 1, writer: 'W' });
@@ -154,20 +151,9 @@ export class NodeStage extends MasterStage {
   /** A frame of a master, with its list of epochs. */
   receives(epoch: number, more: Partial<Frame> = {}, id = 'a'): string {
     let told = '';
-    const epochs: EpochStart[] = [
-      { epoch: 1, writer: 'W', firstSeq: 1 },
-      { epoch, writer: `${id}${epoch}`, firstSeq: this.replica.log.length + 1 },
-    ];
-    const frame = {
-      logId: 'L',
-      epoch,
-      writer: `${id}${epoch}`,
-      from: this.replica.log.length + 1,
-      messages: packMessages([]),
-      keys: [],
-      epochs,
-      ...more,
-    };
+    const from = this.replica.log.length + 1;
+    const by = `${epoch}${id}${epoch}`;
+    const frame = { ...frameOf(by, from, [], { epochs: `1W@1 ${by}@${from}` }), ...more };
     this.node.receive(frame, [1, 1], this.now, (answer) => {
       told = answer.kind === 'ack' ? 'ack' : answer.problem;
     });

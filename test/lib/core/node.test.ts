@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MemberList } from '../../../src/lib/core/election/member-list.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import { Node } from '../../../src/lib/core/node.ts';
-import { frameOf, replyOf, requestOf } from './frames.ts';
+import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
+import { epochsOf, frameOf, replyOf, requestOf } from './frames.ts';
 import { MEMBERS, NodeStage } from './node-stage.ts';
 import { MASTER } from './stage.ts';
 
@@ -287,11 +287,7 @@ describe('Node: a master that steps down before its disk has all that it showed'
 
   /** A frame of the new master, whose own entries begin at this seq. */
   const sends = (stage: NodeStage, from: number, text: string) => {
-    const epochs = [
-      { epoch: 1, writer: 'W', firstSeq: 1 },
-      { epoch: 2, writer: 'b1', firstSeq: 2 },
-      { epoch: 9, writer: 'a9', firstSeq: from },
-    ];
+    const epochs = epochsOf(`1W@1 2b1@2 9a9@${from}`);
     return stage.receives(9, { from, epochs, messages: packMessages([text]) });
   };
 
@@ -477,15 +473,11 @@ describe('Node: the loss of entries is accepted', () => {
 
 describe('Node: without members', () => {
   const ignore = () => {};
-  const effects: ConstructorParameters<typeof Node>[1] = {
-    ...{ openStream: ignore, sendFrame: ignore, closeStream: ignore, abortStream: ignore },
-    ...{ askHeartbeat: ignore, fetchLog: ignore, probe: ignore, logEvent: ignore },
-  };
-  const faults = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
-  const fixed = { nodeId: 's', bootId: 's/1', faults, drawWriter: () => 'w', election: null };
+  const nodeWith = (config: Partial<NodeConfig>) =>
+    new NodeStage({ id: 's', isComplete: false, config: { election: null, ...config } }).node;
 
   it('is a secondary for good', () => {
-    const node = new Node({ ...fixed, master: null }, effects);
+    const node = nodeWith({ master: null });
     node.heartbeat(requestOf('1x'), 0, () => 0);
     node.receive({ ...frameOf('1x', 1, []), epochs: [] }, [1, 1], 0, ignore);
     node.streamEnded(0);
@@ -498,7 +490,7 @@ describe('Node: without members', () => {
   it('is a reader that has heard a master once that sends it heartbeats, not when it looks', () => {
     const times = { timeoutMs: 3000, heartbeatIntervalMs: 1000 };
     const election = { members: [], membersDigest: '', ...times };
-    const node = new Node({ ...fixed, master: { ...MASTER, secondaries: [] }, election }, effects);
+    const node = nodeWith({ master: { ...MASTER, secondaries: [] }, election });
     const look = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
     node.heartbeat(look, 0, () => 0);
     // What comes for its run before does not say whose reader it is: it would refuse appends.
@@ -511,7 +503,7 @@ describe('Node: without members', () => {
 
   it('is a master for good', () => {
     const master = { ...MASTER, nodeId: 'm', secondaries: [] };
-    const node = new Node({ ...fixed, master }, effects);
+    const node = nodeWith({ master });
     node.tick(0, () => 0);
     assert.deepEqual([node.role, node.length, node.isHandingOver], ['master', 0, false]);
     assert.equal(node.masterAt(0)?.url, '');

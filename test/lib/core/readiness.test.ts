@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Replica, type Restored } from '../../../src/lib/core/log/replica.ts';
-import { Node } from '../../../src/lib/core/node.ts';
+import type { Node } from '../../../src/lib/core/node.ts';
 import { frameOf, keptOf, requestOf, type Told } from './frames.ts';
 import { SlowDisk } from './log/slow-disk.ts';
 import { NodeStage } from './node-stage.ts';
@@ -18,14 +18,8 @@ class Secondary {
 
   constructor(restored: Restored | null = null) {
     this.disk = new SlowDisk(restored?.log.length ?? 0);
-    const effects: ConstructorParameters<typeof Node>[1] = {
-      ...{ openStream: ignore, sendFrame: ignore, closeStream: ignore, abortStream: ignore },
-      ...{ askHeartbeat: ignore, fetchLog: ignore, probe: ignore, logEvent: ignore },
-    };
-    const faults = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
-    const fixed = { nodeId: 's', bootId: 's/1', faults, drawWriter: () => 'w' };
-    const replica = new Replica(this.disk, restored);
-    this.node = new Node({ ...fixed, election: null, master: null }, effects, replica);
+    const config = { election: null, master: null };
+    this.node = new NodeStage({ id: 's', config }, new Replica(this.disk, restored)).node;
   }
 
   /** A heartbeat of the master `by`, to this run if it names no other one. */

@@ -13,6 +13,7 @@ import { type FrameAnswer, Secondary } from '../../../src/lib/core/secondary.ts'
 import { Dice, messagesOf, seeds } from '../support.ts';
 import { frameOf, replyOf, requestOf, type Told } from './frames.ts';
 import { SlowDisk } from './log/slow-disk.ts';
+import { Transcript } from './transcript.ts';
 
 /** How long a frame waits for the one that overtakes it. */
 const OVERTAKEN_MS_MAX = 8000;
@@ -26,14 +27,14 @@ interface Options extends Partial<Faults> {
 }
 
 /** A secondary on a stage: the test is its clock, its master and its disk, and its answers are a transcript. */
-class Node {
+class Node extends Transcript {
   readonly secondary: Secondary;
   readonly logEvents: LogEvent[] = [];
   now = 0;
   readonly #disk: SlowDisk | undefined;
-  #answers: string[] = [];
 
   constructor({ disk, restored, isVerbose = false, ...faults }: Options = {}) {
+    super();
     this.#disk = disk;
     this.secondary = new Secondary(
       { nodeId: 's1', bootId: 'B', faults: { ...NO_FAULTS, ...faults }, isVerbose },
@@ -49,15 +50,9 @@ class Node {
     { by = '1', draws = [0.5, 0.5], ...told }: Told & { by?: string; draws?: FaultDraws } = {},
   ): this {
     const frame = frameOf(by, from, [...texts], told);
-    this.secondary.receive(frame, draws, this.now, (answer) => this.#answers.push(short(answer)));
+    this.secondary.receive(frame, draws, this.now, (answer) => this.note(short(answer)));
     // The bytes are the caller's again, who may use them for what comes next.
     frame.messages.bytes.fill(0);
-    return this;
-  }
-
-  /** It has answered exactly this since it was last asked: `ack 3`, or `gap {"length":0}`. */
-  did(...answers: string[]): this {
-    assert.deepEqual(this.#answers.splice(0), answers);
     return this;
   }
 
@@ -113,6 +108,7 @@ class Node {
   }
 }
 
+/** `ack 3`, or `gap {"length":0}`. */
 function short(answer: FrameAnswer): string {
   if (answer.kind === 'ack') return `ack ${answer.ack.length}`;
   const { kind: _, problem, ...facts } = answer;

@@ -145,11 +145,11 @@ export abstract class MasterStage extends Transcript {
     return this;
   }
 
-  /** An ack of the usual incarnation on the secondary's newest stream, or another. */
-  ack(name: string, length: number, { stream, ...other }: Partial<Ack> & { stream?: number } = {}) {
+  /** An ack of the usual incarnation on the secondary's newest stream. */
+  ack(name: string, length: number, other: Partial<Ack> = {}) {
     const { master, now } = this;
     const ack = { bootId: `${name}/1`, logId: 'L', epoch: master.epoch, length, ...other };
-    master.acked(this.peers.indexOf(name), this.streamOf(name, stream), ack, now, this.random);
+    master.acked(this.peers.indexOf(name), this.streamOf(name), ack, now, this.random);
     master.flush(now);
     return this;
   }
@@ -248,14 +248,14 @@ export class Stage extends MasterStage {
     return this;
   }
 
-  /** The newest stream, or another, ends without an answer. */
-  fail(name: string, stream?: number): this {
-    return this.#end(name, { reason: 'reset', staleBy: null, isRestarted: false }, stream);
+  /** The newest stream ends without an answer. */
+  fail(name: string): this {
+    return this.#end(name, { reason: 'reset', staleBy: null, isRestarted: false });
   }
 
-  /** The newest stream, or another, is refused because a master of this epoch was heard. */
-  refuse(name: string, epoch: number, stream?: number): this {
-    return this.#end(name, { reason: 'HTTP 409', staleBy: epoch, isRestarted: false }, stream);
+  /** The newest stream is refused because a master of this epoch was heard. */
+  refuse(name: string, epoch: number): this {
+    return this.#end(name, { reason: 'HTTP 409', staleBy: epoch, isRestarted: false });
   }
 
   /** The newest stream is refused because it was for an incarnation that is over. */
@@ -263,8 +263,8 @@ export class Stage extends MasterStage {
     return this.#end(name, { reason: 'HTTP 409 boot-mismatch', staleBy: null, isRestarted: true });
   }
 
-  #end(name: string, failure: Parameters<Master['streamFailed']>[2], stream?: number): this {
-    const number = this.streamOf(name, stream);
+  #end(name: string, failure: Parameters<Master['streamFailed']>[2]): this {
+    const number = this.streamOf(name);
     this.master.streamFailed(this.peers.indexOf(name), number, failure, this.now, this.random);
     return this;
   }
@@ -277,14 +277,8 @@ export class Stage extends MasterStage {
   /** The secondary answers a heartbeat, without a word on the prepare; with length 0 as a empty. */
   isHeard(name: string, length: number, other: Partial<Heartbeat> = {}): boolean {
     const origin = length === 0 ? { logId: null, epoch: 0 } : { logId: 'L', epoch: 1 };
-    const statement = {
-      nodeId: name,
-      bootId: `${name}/1`,
-      ...origin,
-      length,
-      prepareReply: null,
-    };
-    const answer = { ...statement, ...other };
+    const node = { nodeId: name, bootId: `${name}/1` };
+    const answer = { ...node, ...origin, length, prepareReply: null, ...other };
     return this.master.heartbeatAnswered(this.peers.indexOf(name), answer, this.now);
   }
 
@@ -293,8 +287,7 @@ export class Stage extends MasterStage {
     const { isComplete = false, isLogMatched = length > 0, bootId = `${name}/1`, epoch = 1 } = said;
     const [lastEpoch, lastWriter] = length > 0 ? [1, 'W'] : [0, ''];
     const prepareReply = { writer: 'W', lastEpoch, lastWriter, isLogMatched, isComplete };
-    this.beat(name, length, { logId: 'L', epoch, bootId, prepareReply });
-    return this;
+    return this.beat(name, length, { logId: 'L', epoch, bootId, prepareReply });
   }
 
   /** A part of the log that is being fetched comes; returns whether the master wants more. */

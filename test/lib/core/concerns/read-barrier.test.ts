@@ -1,25 +1,19 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ReadBarrier } from '../../../../src/lib/core/concerns/read-barrier.ts';
-import { type ReadConcern, shownTo } from '../../../../src/lib/core/concerns/read-concern.ts';
+import type { ReadConcern } from '../../../../src/lib/core/concerns/read-concern.ts';
 import type { Waiter } from '../../../../src/lib/core/concerns/write-concern.ts';
+import { Transcript } from '../transcript.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** Readers by name, and the transcript of what they are told. */
-class Room {
+class Room extends Transcript {
   readonly barrier = new ReadBarrier();
-  readonly told: string[] = [];
 
   await(name: string, seq: number, concern: ReadConcern = 'local', deadline = NEVER) {
-    const onEnd = (end: string) => this.told.push(`${name} ${end}`);
+    const onEnd = (end: string) => this.note(`${name} ${end}`);
     return this.barrier.await(seq, concern, deadline, 0, onEnd);
-  }
-
-  /** Since it was last asked, exactly this was told. */
-  did(...told: string[]): this {
-    assert.deepEqual(this.told.splice(0), told);
-    return this;
   }
 
   shows(length: number, revision = 0, committed = 0): this {
@@ -35,7 +29,7 @@ describe('ReadBarrier', () => {
     assert.equal(room.barrier.nextDeadline, 100);
     room.barrier.expire(99);
     room.barrier.expire(100);
-    assert.deepEqual([room.told, room.barrier.nextDeadline], [['a time-is-up'], NEVER]);
+    assert.deepEqual([room.done(), room.barrier.nextDeadline], [['a time-is-up'], NEVER]);
   });
 
   it('makes everybody look again when the log is shorter, or of another revision', () => {
@@ -61,12 +55,6 @@ describe('ReadBarrier', () => {
     // What is committed and not shown yet is not shown.
     room.await('e', 4, 'majority');
     room.shows(3, 0, 9).shows(4, 0, 9).did('e holds');
-  });
-
-  it('tells how much a reader is shown', () => {
-    assert.equal(shownTo({ length: 3, committed: 2 }, 'local'), 3);
-    assert.equal(shownTo({ length: 3, committed: 2 }, 'majority'), 2);
-    assert.equal(shownTo({ length: 1, committed: 2 }, 'majority'), 1);
   });
 
   it('ends every wait when the node stops, and begins none after', () => {

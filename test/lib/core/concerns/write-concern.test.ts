@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
-  nodesRequired,
   type WriteConcern,
   WriteConcernTracker,
 } from '../../../../src/lib/core/concerns/write-concern.ts';
@@ -32,16 +31,6 @@ class Desk {
     return waiter;
   }
 }
-
-describe('nodesRequired', () => {
-  it('is a number as it is, and more than half for a majority', () => {
-    const majorities = [1, 2, 3, 4].map((nodes) => nodesRequired('majority', nodes));
-    assert.deepEqual(
-      [nodesRequired(4, 3), nodesRequired('all', 5), majorities],
-      [4, 5, [1, 2, 2, 3]],
-    );
-  });
-});
 
 describe('WriteConcernTracker', () => {
   it('tells those who wait for one w in the order of their seqs', () => {

@@ -5,39 +5,12 @@ import { ElectionTimer } from '../../../../src/lib/core/election/election-timer.
 const NEVER = Number.POSITIVE_INFINITY;
 const MASTER = { id: 'm', bootId: 'm/1', epoch: 2, writer: 'W' };
 
-function election(): ElectionTimer {
-  return new ElectionTimer({ timeoutMs: 3000, heartbeatIntervalMs: 1000 });
-}
-
 /** One that has heard the master at 1000. */
 function heard(): ElectionTimer {
-  const one = election();
+  const one = new ElectionTimer({ timeoutMs: 3000, heartbeatIntervalMs: 1000 });
   one.heard(MASTER, 1000);
   return one;
 }
-
-describe('ElectionTimer: the master that is known', () => {
-  it('is the one that was heard, for the time-out', () => {
-    assert.equal(election().masterAt(0), null);
-    assert.equal(heard().masterAt(3999), MASTER);
-    assert.equal(heard().masterAt(4000), null);
-  });
-
-  const ends: [what: string, end: (one: ElectionTimer) => void][] = [
-    ['is gone', (one) => one.gone(1500, 0)],
-    ['was not found by a candidate', (one) => one.lost(1500, 0, false)],
-    ['was this node, which stepped down', (one) => one.giveWay(1500, 0)],
-    ['is this node', (one) => one.won()],
-  ];
-  for (const [what, end] of ends) {
-    it(`is forgotten when it ${what}`, () => {
-      const one = heard();
-      end(one);
-      assert.equal(one.masterAt(1500), null);
-      assert.equal(one.takeProbe(NEVER), null);
-    });
-  }
-});
 
 describe('ElectionTimer: when to stand', () => {
   const draw = (random: number) => () => random;

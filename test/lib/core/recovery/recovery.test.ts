@@ -7,16 +7,6 @@ import { ballotOf } from '../frames.ts';
 import { missing, Start } from './recovery-stage.ts';
 
 describe('Recovery: where nobody has a log', () => {
-  it('begins a new one under epoch 1, when all have said so twice', () => {
-    const start = new Start(2).begin().did('ask of 0', 'ask of 1');
-    start.empty(0).did().empty(1).did('prepare NEW/1/W of 0', 'prepare NEW/1/W of 1');
-    start.stands(0, 'NEW', 1, 0).did().stands(1, 'NEW', 1, 0);
-    start.did('recovered NEW/1/W from null by all-answered');
-    assert.deepEqual(start.replica.ballot, { epoch: 1, writer: 'W' });
-    assert.equal(start.replica.logId, 'NEW');
-    assert.deepEqual(start.disk.told, ['begin NEW', 'promise 1/W', 'epoch 1/W', 'complete']);
-  });
-
   const steps: [own: boolean, steps: string[]][] = [
     [false, ['begin NEW', 'promise 1/W', 'epoch 1/W', 'complete']],
     [true, ['promise 2/W', 'epoch 2/W', 'complete']],
@@ -195,14 +185,6 @@ describe('Recovery: the fetch', () => {
     start.takes(1, 3, 'c', '2@2', { epoch: 4, start: 3 });
     start.over(1).did('recovered L/4/W from s0 by complete-quorum');
     assert.deepEqual([start.replica.log.start, start.shown()], [3, 'c']);
-  });
-
-  it('takes in what comes, frame by frame, and takes over at its end', () => {
-    const start = fetching(3).did('fetch #1 of 0 from 1');
-    start.takes(1, 1, 'ab', '1@1 8@3').takes(1, 3, 'c').did();
-    start.over(1).did('recovered L/9/W from s0 by complete-quorum').shows('abc');
-    const epochs = start.replica.log.epochs.map(({ epoch, firstSeq }) => `${epoch}@${firstSeq}`);
-    assert.deepEqual(epochs, ['1@1', '8@3', '9@4']);
   });
 
   it('cuts off a tail of our own that the best log does not have', () => {

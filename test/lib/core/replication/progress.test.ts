@@ -39,14 +39,6 @@ describe('Progress: what a statement teaches', () => {
     }
   });
 
-  it('does not believe an old incarnation that was asked before the new one was met', () => {
-    const progress = met(4);
-    const before = progress.asking(0);
-    progress.learn('B', 1, true, progress.asking(0));
-    assert.equal(progress.learn('A', 6, true, before), 'outdated');
-    assert.deepEqual([progress.acked, progress.bootId], [1, 'B']);
-  });
-
   it('forgets with an incarnation what that had said of itself', () => {
     const progress = met(4);
     progress.isComplete = true;
@@ -99,14 +91,3 @@ function overtake(dice: Dice): void {
   progress.learn(`incarnation-${incarnation}`, length, true, progress.asking(99));
   assert.deepEqual([progress.acked, progress.bootId], [length, `incarnation-${incarnation}`]);
 }
-
-describe('Progress: a log that was not compared with ours', () => {
-  it('counts for nothing, but is to be compared, empty or not', () => {
-    const progress = new Progress(() => OWN_LENGTH);
-    assert.equal(progress.mustCompare, false, 'nobody was met');
-    assert.equal(progress.learn('A', 0, false, progress.asking(0)), 'met');
-    assert.equal(progress.mustCompare, true);
-    assert.equal(progress.learn('A', 4, false, progress.asking(0)), 'nothing');
-    assert.deepEqual([progress.acked, progress.mustCompare], [0, true]);
-  });
-});

@@ -117,14 +117,6 @@ export class Member implements NodeEffects {
     return { sent, told };
   }
 
-  #send(message: Message): void {
-    this.#sent.push(message);
-  }
-
-  #tell(told: Told): void {
-    this.#told.push(told);
-  }
-
   /** Whether a sync of its disk is under way. */
   get isSyncing(): boolean {
     return this.#endSync !== null;
@@ -176,7 +168,7 @@ export class Member implements NodeEffects {
       faults: { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 },
       drawWriter: () => {
         this.#candidacies += 1;
-        this.#tell({ kind: 'stands' });
+        this.#told.push({ kind: 'stands' });
         return `${this.#run}.${this.#candidacies}`;
       },
       master: { ...masterConfig(this.id, this.#run, this.#others, TIMES), commitNoticeMs: 0 },
@@ -190,7 +182,7 @@ export class Member implements NodeEffects {
     if (isWiped) this.#disk.wipe();
     else this.#disk.crash(() => (isTorn ? 0 : 0.999), true);
     for (const [of, { from }] of this.#incoming) {
-      this.#send({ kind: 'broken', from: this.id, to: from, of });
+      this.#sent.push({ kind: 'broken', from: this.id, to: from, of });
     }
     for (const index of [...this.#outgoing.keys()]) this.abortStream(index);
     this.#node = null;
@@ -204,9 +196,9 @@ export class Member implements NodeEffects {
     if (!('from' in event)) return;
     const back = { from: this.id, to: event.from, of: event.of };
     const outcome = { reason: 'refused', isDown: true };
-    if (event.kind === 'ask') this.#send({ kind: 'answer', ...back, outcome });
-    if (event.kind === 'fetch') this.#send({ kind: 'log', ...back, frames: null });
-    if (event.kind === 'frame') this.#send({ kind: 'broken', ...back });
+    if (event.kind === 'ask') this.#sent.push({ kind: 'answer', ...back, outcome });
+    if (event.kind === 'fetch') this.#sent.push({ kind: 'log', ...back, frames: null });
+    if (event.kind === 'frame') this.#sent.push({ kind: 'broken', ...back });
   }
 
   #handle(node: Node, event: Event): void {
@@ -251,21 +243,21 @@ export class Member implements NodeEffects {
       deadline: Number.POSITIVE_INFINITY,
     } as const;
     let seq = 0;
-    const acked = () => this.#tell({ kind: 'acked', text, seq });
+    const acked = () => this.#told.push({ kind: 'acked', text, seq });
     const onEnd = (end: string) => {
       if (end === 'holds') acked();
     };
     const outcome = node.activeMaster?.append(request, this.#now, Object.assign(onEnd, { text }));
     if (outcome?.kind !== 'accepted') return;
     seq = outcome.seq;
-    this.#tell({ kind: 'appended', text, seq });
+    this.#told.push({ kind: 'appended', text, seq });
     if (outcome.wait === 'holds') acked();
   }
 
   #read({ length, activeMaster }: Node, read: number): void {
-    this.#tell({ kind: 'reads', read });
+    this.#told.push({ kind: 'reads', read });
     const onEnd = (end: string) => {
-      if (end === 'confirmed') this.#tell({ kind: 'shown', read, length });
+      if (end === 'confirmed') this.#told.push({ kind: 'shown', read, length });
     };
     const asked = Object.assign(onEnd, { read, shows: length });
     activeMaster?.confirmRead(Number.POSITIVE_INFINITY, this.#now, asked);
@@ -278,8 +270,8 @@ export class Member implements NodeEffects {
     const of = `${this.#run}?${this.#questions}`;
     this.#asked.set(of, asked);
     const way = { from: this.id, to, of };
-    if (typeof request === 'number') this.#send({ kind: 'fetch', ...way, first: request });
-    else this.#send({ kind: 'ask', ...way, request });
+    if (typeof request === 'number') this.#sent.push({ kind: 'fetch', ...way, first: request });
+    else this.#sent.push({ kind: 'ask', ...way, request });
   }
 
   askHeartbeat(index: number, request: HeartbeatRequest, timeoutMs: number): void {
@@ -303,7 +295,7 @@ export class Member implements NodeEffects {
   #answer(node: Node, { from, of, request }: Message & { kind: 'ask' }): void {
     const answer = node.heartbeat(request, this.#now, random);
     const outcome = 'kind' in answer ? { reason: answer.problem, isDown: false } : answer;
-    this.#send({ kind: 'answer', from: this.id, to: from, of, outcome });
+    this.#sent.push({ kind: 'answer', from: this.id, to: from, of, outcome });
   }
 
   #answered(node: Node, of: string, outcome: Outcome): void {
@@ -319,7 +311,7 @@ export class Member implements NodeEffects {
 
   #export(node: Node, { from, of, first }: Message & { kind: 'fetch' }): void {
     const frames = exportLog(node.secondary, first).map(lineOf);
-    this.#send({ kind: 'log', from: this.id, to: from, of, frames });
+    this.#sent.push({ kind: 'log', from: this.id, to: from, of, frames });
   }
 
   #fetched({ of, frames }: Message & { kind: 'log' }): void {
@@ -348,7 +340,7 @@ export class Member implements NodeEffects {
     const link = this.#outgoing.get(index) as Outgoing;
     link.sent += 1;
     const { name: of, sent: nr, to } = link;
-    this.#send({ kind: 'frame', from: this.id, to, of, nr, frame: lineOf(outgoing) });
+    this.#sent.push({ kind: 'frame', from: this.id, to, of, nr, frame: lineOf(outgoing) });
   }
 
   closeStream(index: number): void {
@@ -360,7 +352,7 @@ export class Member implements NodeEffects {
     if (link === undefined) return;
     this.#outgoing.delete(index);
     const { name: of, sent, to } = link;
-    this.#send({ kind: 'end', from: this.id, to, of, nr: sent + 1 });
+    this.#sent.push({ kind: 'end', from: this.id, to, of, nr: sent + 1 });
   }
 
   #receive(node: Node, { from, of, nr, frame }: Message & { kind: 'frame' }): void {
@@ -373,7 +365,7 @@ export class Member implements NodeEffects {
       if (this.#incoming.get(of) !== stream) return;
       stream.answered += 1;
       const back = { from: this.id, to: from, of, nr: stream.answered };
-      this.#send({ kind: 'ack', ...back, answer });
+      this.#sent.push({ kind: 'ack', ...back, answer });
       if (answer.kind === 'refused') this.#incoming.delete(of);
     };
     node.receive(parseFrame(frame), [1, 1], this.#now, Object.assign(onAnswer, { of, nr }));
@@ -414,7 +406,7 @@ export class Member implements NodeEffects {
   }
 
   logEvent({ event }: LogEvent): void {
-    this.#tell({ kind: 'logged', event });
+    this.#told.push({ kind: 'logged', event });
   }
 }
 
