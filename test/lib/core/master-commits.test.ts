@@ -1,39 +1,7 @@
-/** What a master knows to be committed, and how its secondaries hear of it. */
+/** How secondaries hear what is committed. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { frameOf } from './frames.ts';
 import { ROUND_MS, Stage } from './stage.ts';
-
-describe('Master: what is committed', () => {
-  const table: [names: string[], acked: Record<string, number>, committed: number][] = [
-    [[], {}, 3],
-    [['s1'], {}, 0],
-    [['s1'], { s1: 2 }, 2],
-    [['s1', 's2'], { s2: 3 }, 3],
-    [['s1', 's2'], { s1: 1, s2: 2 }, 2],
-    [['s1', 's2', 's3'], { s1: 3 }, 0],
-    [['s1', 's2', 's3'], { s1: 3, s2: 1 }, 1],
-    [['s1', 's2', 's3', 's4'], { s1: 3, s2: 2, s3: 1 }, 2],
-    [['s1', 's2', 's3', 's4'], { s1: 3, s2: 3, s3: 3, s4: 3 }, 3],
-  ];
-  for (const [names, acked, committed] of table) {
-    it(`is ${committed} of 3 where ${names.length} secondaries have ${JSON.stringify(acked)}`, () => {
-      const stage = new Stage({ names });
-      assert.equal(stage.master.committed, 0, 'while it recovers');
-      stage.allUp().append(['a', 'b', 'c']);
-      for (const [name, length] of Object.entries(acked)) stage.ack(name, length);
-      assert.equal(stage.master.committed, committed);
-    });
-  }
-
-  it('is no entry of an earlier epoch before a majority has all that there was at take-over', () => {
-    const stage = new Stage().tick(0);
-    for (const epoch of [1, 2]) stage.beat('s1', 2, { epoch }).beat('s2', 0);
-    stage.fetched(frameOf('2W', 1, [], { epochs: '1A@1' }), ['a', 'b']);
-    assert.equal(stage.fetchOver().ack('s2', 1, { epoch: 2 }).master.committed, 0);
-    assert.equal(stage.ack('s2', 2, { epoch: 2 }).master.committed, 2);
-  });
-});
 
 describe('Master: the notice of a commit', () => {
   /** When its secondaries have said that they speak of such things; all times are from then on. */

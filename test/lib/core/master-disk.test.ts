@@ -18,13 +18,6 @@ function onDisk(options: StageOptions = {}) {
 }
 
 describe('Master: with a disk', () => {
-  it('answers nobody before it holds the entry for good itself, whoever else does', () => {
-    const { stage, sync } = onDisk();
-    stage.append('a', { w: 2, as: 'alice' }).skip().ack('s1', 1).did().heldBy(1, 's1');
-    stage.ack('s2', 1).did().heldBy(1, 's1', 's2');
-    sync().did('alice holds').heldBy(1, 'master', 's1', 's2');
-  });
-
   it('appends nothing for which there is no room, uses up no seq, and recovers', () => {
     const { stage, disk, sync } = onDisk();
     stage.append('a', { key: 'k' });

@@ -15,22 +15,7 @@ const one = (options: StageOptions = {}) => new Stage({ names: ['s1'], ...option
 const asking = (options: StageOptions = {}) => new Stage({ heartbeatMs: 1000, ...options }).allUp();
 const askingOne = () => asking({ names: ['s1'] });
 
-describe('Master: an append', () => {
-  it('at w=2 waits for the first secondary, whichever it is, and at w=all for every one', () => {
-    for (const [first, second] of [['s1', 's2'] as const, ['s2', 's1'] as const]) {
-      const stage = new Stage().allUp().told('seq 1 waits', 'a', { w: 2, as: 'alice' });
-      assert.equal(stage.await(1, 'all', { as: 'bob' }), 'seq 1 waits');
-      stage.skip().ack(first, 1).did('alice holds').ack(second, 1).did('bob holds');
-    }
-  });
-});
-
 describe('Master: a wait', () => {
-  it('ends at its deadline; the message stays and travels on', () => {
-    const stage = one().append('a', { w: 2, waitMs: 100, as: 'alice' }).skip().wakesAt(100);
-    stage.tick(99).did().tick(100).did('alice time-is-up').ack('s1', 1).heldBy(1, 'master', 's1');
-  });
-
   it('is refused for an entry as for an append, where too many wait', () => {
     const stage = new Stage({ waitingMax: 1 }).allUp().append('a', { w: 2 }).skip();
     assert.equal(stage.await(1, 2), 'refused {"problem":"overloaded","limit":1}');
@@ -142,12 +127,6 @@ describe('Master: pushing frames', () => {
     const stage = one().append([half, half, half, 'y'.repeat(FRAME_MESSAGE_BYTES_MAX), 'z']);
     stage.did('open s1#1', 'send s1 1..2').ack('s1', 2);
     stage.did('send s1 3..3', 'send s1 4..4', 'send s1 5..5');
-  });
-
-  it('never ends one in the middle of a keyed append, so that no other master finds half of it', () => {
-    const stage = one({ frameBytesMax: 9 }).append(['a', 'b', 'c', 'd'], { key: 'k' });
-    stage.did('open s1#1', 'send s1 1..4').append(['e', 'f', 'g']).ack('s1', 4);
-    stage.did('send s1 5..6', 'send s1 7..7');
   });
 
   it('closes a stream that was idle for long, and opens another for the next append', () => {

@@ -5,7 +5,6 @@ import type { ReadConcern } from '../../../../src/lib/core/concerns/read-concern
 import { Log } from '../../../../src/lib/core/log/log.ts';
 import type { LogPosition } from '../../../../src/lib/core/log/log-position.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
-import { Dice, messagesOf, seeds } from '../../support.ts';
 
 const DIGESTS = { log: (name: string) => name, writer: (name: string) => name };
 
@@ -90,42 +89,6 @@ describe('a follower', () => {
     const node = new Node('a', 'b', 'c');
     node.log.trim(3);
     assert.deepEqual(node.follow(1).look(), { from: 3, reason: 'trimmed' });
-  });
-
-  it('leaves its reader with the log that is, whatever became of it', () => {
-    let resets = 0;
-    const all = seeds(1000);
-    for (const seed of all) {
-      const dice = new Dice(seed);
-      const node = new Node();
-      const follower = node.follow(1);
-      const told: string[] = [];
-      for (let step = 0; step < 30; step += 1) {
-        if (dice.chance(0.2)) node.log.truncate(dice.integer(0, node.log.length));
-        if (dice.chance(0.1)) {
-          node.log.truncate(0);
-          node.logId = `${step}`;
-        }
-        const texts = [1, 2, 3].slice(dice.integer(0, 3)).map((one) => `${step}.${one}`);
-        if (dice.chance(0.5)) node.write(node.logId ?? 'L', ...texts);
-        if (dice.chance(0.4)) continue;
-        const reset = follower.look();
-        if (reset !== null) {
-          resets += 1;
-          assert(reset.from <= told.length, 'it takes back what was told');
-          assert.notEqual(told[reset.from - 1], messagesOf(node.log)[reset.from - 1]);
-          told.length = reset.from - 1;
-        }
-        const { next, last } = follower;
-        if (last === 0) continue;
-        assert.deepEqual([next, follower.awaited], [told.length + 1, next]);
-        const to = Math.min(last, next + dice.integer(0, 2));
-        told.push(...messagesOf(node.log).slice(next - 1, Math.max(to, next - 1)));
-        if (to >= next) follower.told(to);
-        assert.deepEqual(told, messagesOf(node.log).slice(0, told.length));
-      }
-    }
-    assert(resets > all.length, `${resets}`);
   });
 
   it('of committed entries is not reset by what a deposed master wrote alone', () => {

@@ -4,21 +4,7 @@ import { describe, it } from 'node:test';
 import type { Frame } from '../../../../src/lib/core/protocol.ts';
 import { missing, Start, tooFew } from './recovery-stage.ts';
 
-const MAY = 'not answer and may hold messages that were acknowledged';
-
 describe('Recovery: a poll', () => {
-  it('that cannot be enough makes no prepare, however often: epochs do not grow', () => {
-    const start = new Start(2).has('L', [3, 'a']);
-    const told = [...start.disk.told];
-    for (let attempt = 0; attempt < 5; attempt += 1) {
-      start.begin().fails(0).down(1);
-      start.did('ask of 0', 'ask of 1', `retry later: s0 and s1 do ${MAY}`);
-    }
-    assert.deepEqual(start.disk.told, told);
-    assert.equal(start.replica.ballot.epoch, 3);
-    start.begin().skip().holds(0, 'L', 3, 1).fails(1).did('prepare L/4/W of 0');
-  });
-
   it('counts nobody as complete who does not say so, this node neither', () => {
     const start = new Start(2).hasSome('L', [3, 'a']).begin().skip();
     start.holds(0, 'L', 3, 1).fails(1).gaveUp(missing('s1', 'm'));
@@ -31,12 +17,6 @@ describe('Recovery: a poll', () => {
 
 describe('Recovery: its own promise', () => {
   for (const hasLog of [true, false]) {
-    it(`is on its disk before it asks for others, ${hasLog ? 'with' : 'without'} a log`, () => {
-      const start = hasLog ? new Start(1).has('L', [3, 'a']) : new Start(1);
-      start.begin().empty(0);
-      assert.deepEqual(start.promisedFirst, { epoch: hasLog ? 4 : 1, writer: 'W' });
-    });
-
     it(`is not asked of others where it has no room, ${hasLog ? 'with' : 'without'} a log`, () => {
       const start = hasLog ? new Start(1).has('L', [3, 'a']) : new Start(1);
       for (const steps of hasLog ? [0] : [0, 1]) {

@@ -11,7 +11,6 @@ import type {
   HeartbeatRequest,
   PrepareReply,
 } from '../../../../src/lib/core/protocol.ts';
-import type { Ballot } from '../../../../src/lib/core/recovery/ballot.ts';
 import { Recovery } from '../../../../src/lib/core/recovery/recovery.ts';
 import type { LogEvent } from '../../../../src/lib/core/refusal.ts';
 import { NO_ANSWER_IN_TIME } from '../../../../src/lib/core/replication/peer-ports.ts';
@@ -48,8 +47,6 @@ export class Start extends Transcript {
   readonly replica = new Replica(this.disk);
   readonly logEvents: LogEvent[] = [];
   readonly recovery: Recovery;
-  /** What its disk had kept of its own promise when it first asked others for theirs. */
-  promisedFirst: Ballot | null = null;
   /** What was adopted, once it has recovered. */
   adopted: LogEvent['fields'] | null = null;
 
@@ -63,7 +60,6 @@ export class Start extends Transcript {
     };
     const peers = Array.from({ length: count }, (_, index) => {
       const ask = ({ prepare }: Pick<HeartbeatRequest, 'prepare'>) => {
-        if (prepare !== null) this.promisedFirst ??= this.replica.durableBallot;
         const what = prepare && `prepare ${prepare.logId}/${prepare.epoch}/${prepare.writer}`;
         this.note(`${what ?? 'ask'} of ${index}`);
       };

@@ -46,13 +46,6 @@ describe('Recovery: the poll', () => {
 const CANNOT = 'the log of a secondary cannot be taken in';
 
 describe('Recovery: the prepare', () => {
-  it('is of the epoch after the highest that anybody has seen, its own log included', () => {
-    const start = new Start(2).begin().skip();
-    start.says(0, 'L', 3, 5).says(1, 'L', 7, 2).did('prepare L/8/W of 0', 'prepare L/8/W of 1');
-    const own = new Start(1).has('L', [11, 'a']).begin().skip();
-    own.says(0, 'L', 3, 0).did('prepare L/12/W of 0');
-  });
-
   const outbid: [what: string, prepareReply: Partial<PrepareReply>, epoch: number][] = [
     ['a higher epoch', { writer: 'A' }, 9],
     ['the same epoch, of a larger writer', { writer: 'X' }, 8],

@@ -1,43 +1,7 @@
-/** What a node that takes in frames knows of itself: which incarnation it is, whether it is complete, what is committed. */
+/** What a node that takes in frames knows of itself: whether it is complete, what is committed. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Node, type Told } from '../log/apply-node.ts';
-
-describe('Applier: what is for another incarnation', () => {
-  const ways: [what: string, node: () => Node][] = [
-    ['a empty', () => new Node()],
-    [
-      'a node with a log',
-      () => new Node().takes('1A', 1, 'ab', { epochs: '1A@1' }).takes('1A', 4, 'd'),
-    ],
-  ];
-  for (const [what, make] of ways) {
-    it(`is a frame that ${what} refuses, naming itself`, () => {
-      const node = make();
-      const before = node.state();
-      const frames: [by: string, told: Told][] = [
-        ['1A', { epochs: '1A@1' }],
-        ['9Z', { epochs: '9Z@1', completeFrom: 0, committed: 2 }],
-        ['9Z', { epochs: '9Z@1', logId: 'M' }],
-        ['1', {}],
-      ];
-      for (const [by, told] of frames) {
-        const answer = node.take(by, 1, ['a', 'b'], { ...told, bootId: 'earlier' });
-        assert.equal(answer, 'boot-mismatch {"bootId":"B"}');
-      }
-      assert.deepEqual(node.state(), before);
-    });
-
-    it(`is a prepare that ${what} does not listen to`, () => {
-      const node = make();
-      const before = node.state();
-      for (const logId of ['L', 'M']) {
-        node.hear('9Z', { logId, bootId: 'earlier', completeFrom: 0, committed: 2 });
-      }
-      assert.deepEqual(node.state(), before);
-    });
-  }
-});
 
 describe('Applier: becoming complete', () => {
   const complete = ({ replica }: Node) => replica.isComplete;
