@@ -70,7 +70,7 @@ export const ON_COMPLETENESS: Bugs = {
     'a stream for another incarnation is taken in': {
       text: 'if (frame.bootId !== undefined && frame.bootId !== this.#bootId) {',
       replacement: 'if (frame.bootId !== undefined && this.#bootId === undefined) {',
-      breaks: ['meant-for-one-run'],
+      breaks: ['meant-for-one-run', 'complete-is-earned'],
     },
   },
   'log/replica.ts': {
