@@ -47,8 +47,10 @@ export const ON_MEMBERS: Bugs = {
       breaks: ['one-seat-at-a-time'],
     },
     'a list is written whose members could not elect a master': {
-      text: 'return one !== null && this.#lackOf(one) === null;',
-      replacement: 'return one !== null;',
+      text: `return one !== null && this.#lackOf(one) === null;
+    });
+    if (!members || !this.#isProven(members, now)) return false;`,
+      replacement: 'return one !== null; }); if (!members) return false;',
       breaks: ['electable-list'],
     },
   },

@@ -58,7 +58,7 @@ describe('a follower', () => {
   it('takes a seq alone for a position as soon as the log has reached it', () => {
     const node = new Node('a', 'b', 'c', 'd');
     const follower = node.follow(7);
-    assert.deepEqual([follower.look(), follower.next, follower.last], [null, 7, 4]);
+    assert.deepEqual([follower.look(), follower.awaited, follower.last], [null, 7, 4]);
     node.log.truncate(3);
     assert.deepEqual(follower.look(), { from: 4, reason: 'cut' });
     const longer = node.follow(7, () => 2);
