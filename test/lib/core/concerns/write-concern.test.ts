@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
-  nodesRequired,
   type WriteConcern,
   WriteConcernTracker,
 } from '../../../../src/lib/core/concerns/write-concern.ts';
@@ -32,16 +31,6 @@ class Desk {
     return waiter;
   }
 }
-
-describe('nodesRequired', () => {
-  it('is a number as it is, and more than half for a majority', () => {
-    const majorities = [1, 2, 3, 4].map((nodes) => nodesRequired('majority', nodes));
-    assert.deepEqual(
-      [nodesRequired(4, 3), nodesRequired('all', 5), majorities],
-      [4, 5, [1, 2, 2, 3]],
-    );
-  });
-});
 
 describe('WriteConcernTracker', () => {
   it('tells those who wait for one w in the order of their seqs', () => {
@@ -107,11 +96,12 @@ function countNaively(dice: Dice): void {
     }
     const [seq, w] = [dice.integer(1, 20), dice.integer(1, nodes + 1)];
     assert.equal(desk.tracker.holds(seq, w), holders(seq) >= w);
-    const { waiting, nextDeadline, oldestSince } = desk.tracker;
-    const first = (of: 'deadline' | 'since') =>
+    const { waiting, nextDeadline, oldestSince, firstAwaited, lastAwaited } = desk.tracker;
+    const first = (of: 'deadline' | 'since' | 'seq') =>
       Math.min(NEVER, ...waiters.map(({ waiter }) => waiter[of]));
-    const expected = [waiters.length, first('deadline'), first('since')];
-    assert.deepEqual([waiting, nextDeadline, oldestSince], expected);
+    const last = Math.max(0, ...waiters.map(({ waiter }) => waiter.seq));
+    const expected = [waiters.length, first('deadline'), first('since'), first('seq'), last];
+    assert.deepEqual([waiting, nextDeadline, oldestSince, firstAwaited, lastAwaited], expected);
   }
   desk.tracker.endAll('stopping');
   end('stopping', () => true);

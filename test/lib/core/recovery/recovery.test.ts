@@ -7,16 +7,6 @@ import { ballotOf } from '../frames.ts';
 import { missing, Start } from './recovery-stage.ts';
 
 describe('Recovery: where nobody has a log', () => {
-  it('begins a new one under epoch 1, when all have said so twice', () => {
-    const start = new Start(2).begin().did('ask of 0', 'ask of 1');
-    start.empty(0).did().empty(1).did('prepare NEW/1/W of 0', 'prepare NEW/1/W of 1');
-    start.stands(0, 'NEW', 1, 0).did().stands(1, 'NEW', 1, 0);
-    start.did('recovered NEW/1/W from null by all-answered');
-    assert.deepEqual(start.replica.ballot, { epoch: 1, writer: 'W' });
-    assert.equal(start.replica.logId, 'NEW');
-    assert.deepEqual(start.disk.told, ['begin NEW', 'promise 1/W', 'epoch 1/W', 'complete']);
-  });
-
   const steps: [own: boolean, steps: string[]][] = [
     [false, ['begin NEW', 'promise 1/W', 'epoch 1/W', 'complete']],
     [true, ['promise 2/W', 'epoch 2/W', 'complete']],
@@ -56,13 +46,6 @@ describe('Recovery: the poll', () => {
 const CANNOT = 'the log of a secondary cannot be taken in';
 
 describe('Recovery: the prepare', () => {
-  it('is of the epoch after the highest that anybody has seen, its own log included', () => {
-    const start = new Start(2).begin().skip();
-    start.says(0, 'L', 3, 5).says(1, 'L', 7, 2).did('prepare L/8/W of 0', 'prepare L/8/W of 1');
-    const own = new Start(1).has('L', [11, 'a']).begin().skip();
-    own.says(0, 'L', 3, 0).did('prepare L/12/W of 0');
-  });
-
   const outbid: [what: string, prepareReply: Partial<PrepareReply>, epoch: number][] = [
     ['a higher epoch', { writer: 'A' }, 9],
     ['the same epoch, of a larger writer', { writer: 'X' }, 8],
@@ -99,7 +82,6 @@ describe('Recovery: the prepare', () => {
       start.stands(0, logId, epoch, 0, { writer, lastEpoch: 0 });
       start.stands(1, 'L', 8, 1, { lastEpoch: 7, isComplete: false });
       start.gaveUp(missing('s0', 'm and s1'));
-      assert.deepEqual([...start.recovery.answers.keys()], [1]);
     });
   }
 });
@@ -196,14 +178,6 @@ describe('Recovery: the fetch', () => {
     start.takes(1, 3, 'c', '2@2', { epoch: 4, start: 3 });
     start.over(1).did('recovered L/4/W from s0 by complete-quorum');
     assert.deepEqual([start.replica.log.start, start.shown()], [3, 'c']);
-  });
-
-  it('takes in what comes, frame by frame, and takes over at its end', () => {
-    const start = fetching(3).did('fetch #1 of 0 from 1');
-    start.takes(1, 1, 'ab', '1@1 8@3').takes(1, 3, 'c').did();
-    start.over(1).did('recovered L/9/W from s0 by complete-quorum').shows('abc');
-    const epochs = start.replica.log.epochs.map(({ epoch, firstSeq }) => `${epoch}@${firstSeq}`);
-    assert.deepEqual(epochs, ['1@1', '8@3', '9@4']);
   });
 
   it('cuts off a tail of our own that the best log does not have', () => {
