@@ -83,8 +83,8 @@ export const ON_MASTERS: Bugs = {
       breaks: ['w-is-held'],
     },
     'a waiter is answered when the entry before its own is held': {
-      text: `const held = this.#lengths[index] as number;`,
-      replacement: `const held = (this.#lengths[index] as number) + 1;`,
+      text: `const acked = this.#lengths[index] as number;`,
+      replacement: `const acked = (this.#lengths[index] as number) + 1;`,
       breaks: ['w-is-held'],
     },
     'the lengths are sorted the wrong way round': {

@@ -138,7 +138,7 @@ export const ON_RECOVERY: Bugs = {
       breaks: ['takeover-by-rule'],
     },
   },
-  'recovery/ballot.ts': {
+  'ballot.ts': {
     'the epoch is not increased': {
       text: 'epoch: seen.epoch + 1, writer',
       replacement: 'epoch: Math.max(1, seen.epoch), writer',

@@ -173,7 +173,7 @@ export const ON_SECONDARIES: Bugs = {
       breaks: ['epochs-in-order'],
     },
   },
-  'recovery/ballot.ts': {
+  'ballot.ts': {
     'two masters of one epoch look alike': {
       text: 'return a.writer < b.writer ? -1 : 1;',
       replacement: 'return 0;',

@@ -7,7 +7,7 @@
  * then the promise *holds*. It is *void* for good once its conditions are broken.
  */
 import type { Accepted } from '../../src/lib/core/appends.ts';
-import { type Ballot, compareBallots } from '../../src/lib/core/recovery/ballot.ts';
+import { type Ballot, compareBallots } from '../../src/lib/core/ballot.ts';
 import { must, mustEqual } from './invariant-ids.ts';
 import type { Rules } from './judge.ts';
 import { holdsEntry, idAt, textAt } from './logs.ts';

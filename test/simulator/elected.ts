@@ -1,6 +1,7 @@
 /** Clusters whose members elect their master. */
-import { names } from '../../src/lib/core/election/member-list.ts';
+
 import type { Master } from '../../src/lib/core/master.ts';
+import { names } from '../../src/lib/core/member-list.ts';
 import type { NodeConfig } from '../../src/lib/core/node-ports.ts';
 import { breakBirth } from './births.ts';
 import { Cluster, type Kind } from './cluster.ts';

@@ -7,7 +7,7 @@ import {
   firstDisk,
   firstList,
   type MemberList,
-} from '../../src/lib/core/election/member-list.ts';
+} from '../../src/lib/core/member-list.ts';
 import { addressOf } from './config.ts';
 import type { Machine } from './machine.ts';
 import { majorityOf } from './oracle.ts';

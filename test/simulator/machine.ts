@@ -2,13 +2,14 @@
  * A machine that runs one incarnation of a node at a time, on a disk that outlives it, if it has one. It may be paused
  * (nothing happens, then all at once), its clock may jump, stand or run at another rate, and a sync of its disk may hang.
  */
+
+import type { Ballot } from '../../src/lib/core/ballot.ts';
 import { type Journal, MEMORY } from '../../src/lib/core/log/journal.ts';
 import { Log } from '../../src/lib/core/log/log.ts';
 import { Replica } from '../../src/lib/core/log/replica.ts';
 import { Node } from '../../src/lib/core/node.ts';
 import type { NodeConfig } from '../../src/lib/core/node-ports.ts';
 import type { Frame, Heartbeat, HeartbeatRequest } from '../../src/lib/core/protocol.ts';
-import type { Ballot } from '../../src/lib/core/recovery/ballot.ts';
 import type { Refusal } from '../../src/lib/core/refusal.ts';
 import { LINGER } from '../../src/lib/core/replication/linger.ts';
 import type { FrameAnswer } from '../../src/lib/core/secondary.ts';

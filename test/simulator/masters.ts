@@ -3,6 +3,7 @@
  * counts, whom it answers and when it may append is judged by the rules of the contract, and not by its own code.
  */
 import type { Accepted } from '../../src/lib/core/appends.ts';
+import type { Ballot } from '../../src/lib/core/ballot.ts';
 import type { Waiter } from '../../src/lib/core/concerns/write-concern.ts';
 import type { Master } from '../../src/lib/core/master.ts';
 import type {
@@ -12,9 +13,8 @@ import type {
   HeartbeatRequest,
   Prepare,
 } from '../../src/lib/core/protocol.ts';
-import type { Ballot } from '../../src/lib/core/recovery/ballot.ts';
 import type { Refusal } from '../../src/lib/core/refusal.ts';
-import type { SecondaryHealth } from '../../src/lib/core/replication/secondary-health.ts';
+import type { SecondaryHealth } from '../../src/lib/core/replication/peer-ports.ts';
 import type { FrameAnswer } from '../../src/lib/core/secondary.ts';
 import { TIMES, WAITING_MAX } from './config.ts';
 import { must } from './invariant-ids.ts';

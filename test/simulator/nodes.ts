@@ -1,7 +1,8 @@
 /** What holds of every node, whatever its role: what it has promised, whether it is complete, and for whom it listens. */
-import type { MemberList } from '../../src/lib/core/election/member-list.ts';
+
+import type { Ballot } from '../../src/lib/core/ballot.ts';
+import type { MemberList } from '../../src/lib/core/member-list.ts';
 import type { Frame, Heartbeat, HeartbeatRequest } from '../../src/lib/core/protocol.ts';
-import type { Ballot } from '../../src/lib/core/recovery/ballot.ts';
 import type { Refusal } from '../../src/lib/core/refusal.ts';
 import type { FrameAnswer } from '../../src/lib/core/secondary.ts';
 import { must, mustEqual } from './invariant-ids.ts';

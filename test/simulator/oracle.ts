@@ -3,9 +3,9 @@
  * the core itself would be blind to its mistakes.
  */
 
+import type { Ballot } from '../../src/lib/core/ballot.ts';
 import type { WriteConcern } from '../../src/lib/core/concerns/write-concern.ts';
 import type { EpochStart } from '../../src/lib/core/log/epochs.ts';
-import type { Ballot } from '../../src/lib/core/recovery/ballot.ts';
 
 /** The smallest number of nodes that is more than half. */
 export function majorityOf(nodes: number): number {

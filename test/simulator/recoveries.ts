@@ -1,7 +1,8 @@
 /** How a master recovers, or a candidate takes over: what it asks, in which order, and which log it goes on with. */
+
+import { type Ballot, NO_BALLOT } from '../../src/lib/core/ballot.ts';
 import type { Master } from '../../src/lib/core/master.ts';
 import type { Frame, Heartbeat, HeartbeatRequest, Prepare } from '../../src/lib/core/protocol.ts';
-import { type Ballot, NO_BALLOT } from '../../src/lib/core/recovery/ballot.ts';
 import { REFUSED } from './failures.ts';
 import { must } from './invariant-ids.ts';
 import type { Call, Rules } from './judge.ts';

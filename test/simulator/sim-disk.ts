@@ -3,7 +3,7 @@
  * point on, as a torn tail is; what is left is replayed into the memory of the next incarnation.
  */
 
-import type { MemberList, MemberStore } from '../../src/lib/core/election/member-list.ts';
+import { type Ballot, NO_BALLOT, newerBallot } from '../../src/lib/core/ballot.ts';
 import type { EpochStart } from '../../src/lib/core/log/epochs.ts';
 import { type EntryKeys, KeyIndex } from '../../src/lib/core/log/idempotency.ts';
 import type { Journal } from '../../src/lib/core/log/journal.ts';
@@ -14,7 +14,7 @@ import {
   sliceMessages,
 } from '../../src/lib/core/log/messages.ts';
 import type { Restored } from '../../src/lib/core/log/replica.ts';
-import { type Ballot, NO_BALLOT, newerBallot } from '../../src/lib/core/recovery/ballot.ts';
+import type { MemberList, MemberStore } from '../../src/lib/core/member-list.ts';
 
 type Record =
   | {

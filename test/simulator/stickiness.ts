@@ -2,8 +2,9 @@
  * Whom each machine hears as the master, written again in the plainest way: a member that hears a master promises no
  * candidate anything, and does not stand, unless that master hands over.
  */
+
+import { type Ballot, isSameBallot } from '../../src/lib/core/ballot.ts';
 import type { Frame, Heartbeat, HeartbeatRequest } from '../../src/lib/core/protocol.ts';
-import { type Ballot, isSameBallot } from '../../src/lib/core/recovery/ballot.ts';
 import type { Refusal } from '../../src/lib/core/refusal.ts';
 import { TIMES } from './config.ts';
 import { REFUSED } from './failures.ts';

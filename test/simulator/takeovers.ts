@@ -3,10 +3,10 @@
  * entry may be missing only if each node that held it lost its memory or did not answer.
  */
 import type { Accepted } from '../../src/lib/core/appends.ts';
+import { type Ballot, NO_BALLOT } from '../../src/lib/core/ballot.ts';
 import type { Log } from '../../src/lib/core/log/log.ts';
 import type { Master } from '../../src/lib/core/master.ts';
 import type { Heartbeat, HeartbeatRequest, Prepare } from '../../src/lib/core/protocol.ts';
-import { type Ballot, NO_BALLOT } from '../../src/lib/core/recovery/ballot.ts';
 import { must, mustEqual } from './invariant-ids.ts';
 import type { Call, Judge, Rules } from './judge.ts';
 import { holdsEntry, idAt } from './logs.ts';

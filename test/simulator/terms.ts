@@ -2,10 +2,11 @@
  * What each candidate and elected master was told, written down as it came: who promised it, who may count, who has
  * answered when. So its decisions are judged by the rules of the contract, and not by its own code.
  */
-import { compareLists, type MemberList, names } from '../../src/lib/core/election/member-list.ts';
+
+import { type Ballot, compareBallots, isSameBallot } from '../../src/lib/core/ballot.ts';
 import type { Master } from '../../src/lib/core/master.ts';
+import { compareLists, type MemberList, names } from '../../src/lib/core/member-list.ts';
 import type { Ack, Frame, Heartbeat, HeartbeatRequest } from '../../src/lib/core/protocol.ts';
-import { type Ballot, compareBallots, isSameBallot } from '../../src/lib/core/recovery/ballot.ts';
 import type { Refusal } from '../../src/lib/core/refusal.ts';
 import type { FrameAnswer } from '../../src/lib/core/secondary.ts';
 import type { Commitments } from './commitments.ts';

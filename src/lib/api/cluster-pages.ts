@@ -7,7 +7,7 @@
  *   moved as far as the port of this node is (`addressHere` in `../page/data/setup.js`).
  */
 import type { IncomingMessage } from 'node:http';
-import type { Member } from '../core/election/member-list.ts';
+import type { Member } from '../core/member-list.ts';
 import { isLoopback } from '../http/loopback.ts';
 import { originIn, portOf } from '../http/node-address.ts';
 import type { NodePort } from './ports.ts';

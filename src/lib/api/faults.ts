@@ -2,8 +2,9 @@
  * `GET|PUT /faults` on a secondary: the artificial delays and errors of its frames. And `/secondaries/{id}/faults` on a
  * master, which passes the request on to the secondary: the page in a browser may call the master only.
  */
-import type { Member } from '../core/election/member-list.ts';
-import type { Faults } from '../core/secondary.ts';
+
+import type { Faults } from '../core/faults.ts';
+import type { Member } from '../core/member-list.ts';
 import { FAULTS_ANSWER_MS, SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { decoded, parseQuery } from '../http/query.ts';

@@ -1,6 +1,6 @@
 /** Who belongs to the cluster: `GET /members`, how an operator changes that, and how a reader joins. */
 
-import { type Member, type MemberList, memberListOf } from '../core/election/member-list.ts';
+import { type Member, type MemberList, memberListOf } from '../core/member-list.ts';
 import type { MasterFacts } from '../core/node-ports.ts';
 import type { Refusal } from '../core/refusal.ts';
 import { SMALL_BODY_BYTES_MAX, TIMER_MS_MAX } from '../http/limits.ts';

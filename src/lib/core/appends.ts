@@ -122,7 +122,7 @@ export class Appends {
     const { seq, count, w } = place;
     const accepted = { kind: 'accepted', ...place } as const;
     const last = seq + count - 1;
-    if (this.#tracker.holds(last, w)) return { ...accepted, wait: 'holds' };
+    if (this.#tracker.isAckedBy(last, w)) return { ...accepted, wait: 'holds' };
     // Members may have left since the entry was appended.
     if (deadline <= now || w > this.#tracker.nodes) return { ...accepted, wait: 'time-is-up' };
     const refusal = this.#refusalToWait();

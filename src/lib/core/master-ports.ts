@@ -1,7 +1,7 @@
 /** What a master is told, asks of its environment, and tells when it ends. */
 import type { AppendLimits } from './appends.ts';
-import type { MemberList } from './election/member-list.ts';
 import type { Membership } from './election/membership.ts';
+import type { MemberList } from './member-list.ts';
 import type { RecoveryConfig, RecoveryEffects } from './recovery/recovery.ts';
 import type { ClusterConfig } from './replication/cluster.ts';
 import type { PeerEffects } from './replication/peer-ports.ts';

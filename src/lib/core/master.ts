@@ -23,7 +23,6 @@ import {
 } from './concerns/write-concern.ts';
 import { ListedVoters } from './election/listed-voters.ts';
 import { type ChangeRequest, MemberChanges } from './election/member-changes.ts';
-import type { Member } from './election/member-list.ts';
 import { QuorumCheck } from './election/quorum-check.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
@@ -33,13 +32,14 @@ import type {
   MasterConfig,
   MasterEffects,
 } from './master-ports.ts';
+import type { Member } from './member-list.ts';
 import type { Ack, Frame, Heartbeat, Prepare } from './protocol.ts';
 import { majorityOf } from './quorum.ts';
 import { Recovery } from './recovery/recovery.ts';
 import type { Refusal } from './refusal.ts';
 import { Cluster, type Holders, type Quorum, type StreamFailure } from './replication/cluster.ts';
 import type { Peer } from './replication/peer.ts';
-import type { SecondaryHealth } from './replication/secondary-health.ts';
+import type { SecondaryHealth } from './replication/peer-ports.ts';
 import { tellsOfNewer } from './replication/statements.ts';
 import { KEEP_ALL, Retention } from './retention.ts';
 import { Role } from './role.ts';

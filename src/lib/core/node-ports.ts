@@ -1,8 +1,8 @@
 /** What a node is told, asks of its environment, and tells of the master. */
 import type { ElectionConfig } from './election/election-timer.ts';
-import type { Member } from './election/member-list.ts';
 import type { Faults } from './faults.ts';
 import type { MasterConfig, MasterEffects } from './master-ports.ts';
+import type { Member } from './member-list.ts';
 
 export const ROLES = ['master', 'secondary', 'candidate', 'reader'] as const;
 

@@ -9,16 +9,17 @@
  *   either    -> secondary   a newer ballot was met, too few answered, or no majority has answered for so long
  */
 
+import { type Ballot, compareBallots, isSameBallot } from './ballot.ts';
 import { type Campaign, candidateConfig } from './election/campaign.ts';
 import { ElectionTimer, type KnownMaster, type ProbeOutcome } from './election/election-timer.ts';
 import { Handover, type HandoverEnd } from './election/handover.ts';
-import type { Member, MemberList } from './election/member-list.ts';
 import { Membership } from './election/membership.ts';
 import { Tally } from './election/tally.ts';
 import type { FaultDraws } from './faults.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
 import { Master } from './master.ts';
+import type { Member, MemberList } from './member-list.ts';
 import type {
   Called,
   MasterFacts,
@@ -28,7 +29,6 @@ import type {
   ROLES,
 } from './node-ports.ts';
 import type { Frame, HeardMaster, Heartbeat, HeartbeatRequest, Sender } from './protocol.ts';
-import { type Ballot, compareBallots, isSameBallot } from './recovery/ballot.ts';
 import { MAY_LACK } from './recovery/completeness.ts';
 import type { LogEvent, Refusal } from './refusal.ts';
 import { Role } from './role.ts';

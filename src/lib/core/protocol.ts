@@ -1,11 +1,11 @@
 /** What nodes send each other, as the core sees it: frames, acks, prepares and heartbeats. */
 
-import type { MemberList } from './election/member-list.ts';
+import type { Ballot } from './ballot.ts';
 import type { EpochStart, EpochsPart } from './log/epochs.ts';
 import type { EntryKeys, KeyIndex } from './log/idempotency.ts';
 import type { Log } from './log/log.ts';
 import type { PackedMessages } from './log/messages.ts';
-import type { Ballot } from './recovery/ballot.ts';
+import type { MemberList } from './member-list.ts';
 
 /** A run of consecutive messages, pushed by a master or fetched from a secondary. */
 export interface Frame extends Ballot {

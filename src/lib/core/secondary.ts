@@ -4,15 +4,13 @@
  * faults that it passes before are in `faults.ts`.
  */
 
+import { type Ballot, compareBallots } from './ballot.ts';
 import { type FaultDraws, FaultInjector, type Faults } from './faults.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
 import type { Ack, Frame, Heartbeat, HeartbeatRequest, PrepareReply } from './protocol.ts';
-import { type Ballot, compareBallots } from './recovery/ballot.ts';
 import { frameEvent, type LogEvent, placeOf, type Refusal } from './refusal.ts';
 import { Role } from './role.ts';
-
-export type { Faults };
 
 export type FrameAnswer = { readonly kind: 'ack'; readonly ack: Ack } | Refusal;
 

@@ -2,8 +2,9 @@
  * Who counts, and who may take over. With a fixed master every configured node counts; where the master is elected, the
  * disks that the list of members names (`election/listed-voters.ts`).
  */
-import { firstDisk } from './election/member-list.ts';
+
 import type { Replica } from './log/replica.ts';
+import { firstDisk } from './member-list.ts';
 import type { Heartbeat, HeartbeatRequest, Prepare } from './protocol.ts';
 import { mayTakeOver, type PolledMember, type Verdict } from './recovery/completeness.ts';
 

@@ -1,5 +1,5 @@
 /** Tells a node that a reader wants the log: the master sends it from then on, another node says who the master is. */
-import type { MemberList } from '../core/election/member-list.ts';
+import type { MemberList } from '../core/member-list.ts';
 import { type Fields, fieldsOf } from '../wire/fields.ts';
 import { askPeer, reasonOf } from './peer-answers.ts';
 

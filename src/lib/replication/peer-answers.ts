@@ -1,5 +1,5 @@
 /** What all calls to a peer share: the token, refusals, bounded reading of the answer, the reason of a failure. */
-import { EPOCH_MAX } from '../core/recovery/ballot.ts';
+import { EPOCH_MAX } from '../core/ballot.ts';
 import { NO_ANSWER_IN_TIME } from '../core/replication/peer-ports.ts';
 import { chunksOf } from '../http/chunks.ts';
 import { PEER_ANSWER_BYTES_MAX } from '../http/limits.ts';

@@ -1,5 +1,5 @@
 /** Asks the master who only reads the log, which nobody else knows. Its health says so, for which no token is needed. */
-import type { Member } from '../core/election/member-list.ts';
+import type { Member } from '../core/member-list.ts';
 import { type Fields, fieldsOf, isPeerName } from '../wire/fields.ts';
 import { askPeer } from './peer-answers.ts';
 

@@ -2,7 +2,7 @@
  * The secondary's end of a stream: frames come in as lines, and the ack of each goes out as soon as it is applied.
  * A refusal before the first ack is an HTTP status; a later one ends the answer. Both are failures to the master.
  */
-import type { MemberList } from '../core/election/member-list.ts';
+import type { MemberList } from '../core/member-list.ts';
 import type { Frame, Heartbeat, HeartbeatRequest, Sender } from '../core/protocol.ts';
 import type { Refusal } from '../core/refusal.ts';
 import type { FrameAnswer, Secondary } from '../core/secondary.ts';

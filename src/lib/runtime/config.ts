@@ -3,8 +3,8 @@
  */
 
 import type { WriteConcern } from '../core/concerns/write-concern.ts';
+import type { Faults } from '../core/faults.ts';
 import type { MasterConfig } from '../core/master-ports.ts';
-import type { Faults } from '../core/secondary.ts';
 import { readCertificateFiles } from './certificate.ts';
 import { checkNodeId, checkPort, hasPath, itemsOf, NO_PATH, readNodes } from './node-list.ts';
 import { readDataDirectory } from './paths.ts';

@@ -15,9 +15,9 @@ import {
   type Waiter,
   type WriteConcern,
 } from '../core/concerns/write-concern.ts';
-import type { Member, MemberList } from '../core/election/member-list.ts';
 import type { Replica } from '../core/log/replica.ts';
 import type { Master } from '../core/master.ts';
+import type { Member, MemberList } from '../core/member-list.ts';
 import { Node } from '../core/node.ts';
 import type { MasterFacts, NodeConfig, NodeEffects } from '../core/node-ports.ts';
 import type { Frame, Heartbeat, HeartbeatRequest, OutgoingFrame } from '../core/protocol.ts';

@@ -4,7 +4,7 @@
  * answers at those it knows: two nodes that live under one name are two clusters. A member that has moved, and an address that
  * is spelled in another way, are none.
  */
-import type { Member, MemberList } from '../core/election/member-list.ts';
+import type { Member, MemberList } from '../core/member-list.ts';
 import type { Heartbeat, Sender } from '../core/protocol.ts';
 import type { Refusal } from '../core/refusal.ts';
 import type { Logger } from './logger.ts';

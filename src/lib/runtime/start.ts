@@ -2,8 +2,8 @@
 import { randomInt, randomUUID } from 'node:crypto';
 import { ClusterPages } from '../api/cluster-pages.ts';
 import { nodeRoutes } from '../api/routes.ts';
-import type { Member } from '../core/election/member-list.ts';
 import type { Replica } from '../core/log/replica.ts';
+import type { Member } from '../core/member-list.ts';
 import { callDirectly } from '../http/direct-calls.ts';
 import { isLoopback } from '../http/loopback.ts';
 import { nameIn } from '../replication/peer-fetch.ts';

@@ -2,13 +2,14 @@
  * The journal of a log on disk: turns each change of the core's log into records, and writes them with one write. A
  * change without room does not happen; a failed sync ends the process.
  */
-import type { MemberList, MemberStore } from '../core/election/member-list.ts';
+
+import { type Ballot, compareBallots, newerBallot } from '../core/ballot.ts';
 import { type EpochStart, startsKept } from '../core/log/epochs.ts';
 import type { EntryKeys, KeyIndex } from '../core/log/idempotency.ts';
 import type { Journal } from '../core/log/journal.ts';
 import type { Log, LogBase } from '../core/log/log.ts';
 import { type PackedMessages, sliceMessages } from '../core/log/messages.ts';
-import { type Ballot, compareBallots, newerBallot } from '../core/recovery/ballot.ts';
+import type { MemberList, MemberStore } from '../core/member-list.ts';
 import type { Directory } from './directory.ts';
 import { setAside } from './discarded.ts';
 import { isFull } from './disk.ts';

@@ -4,12 +4,7 @@
  * synced whatever `FSYNC` says, because others rely on what they are told.
  */
 import { randomBytes } from 'node:crypto';
-import {
-  firstList,
-  type MemberList,
-  type MemberStore,
-  memberListOf,
-} from '../core/election/member-list.ts';
+import { firstList, type MemberList, type MemberStore, memberListOf } from '../core/member-list.ts';
 import { type Directory, MEMBERS_NAME } from './directory.ts';
 import { EXIT_DAMAGED, EXIT_OTHER_MEMBERS, StorageError } from './disk.ts';
 

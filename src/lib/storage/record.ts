@@ -3,8 +3,9 @@
  * bytes before it, which tells whether the line is whole:
  * `{"seq":3,"epoch":1,"key":"k","message":"Msg3","crc":"1a2b3c4d"}`
  */
+
+import { type Ballot, NO_BALLOT } from '../core/ballot.ts';
 import type { EpochStart } from '../core/log/epochs.ts';
-import { type Ballot, NO_BALLOT } from '../core/recovery/ballot.ts';
 
 /** The name of this format; it is in the first record of every file. */
 export const FORMAT = 'replicated-log/2';

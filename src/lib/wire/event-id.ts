@@ -7,10 +7,10 @@
  * A reader sends the id that it saw last as `Last-Event-ID`. A seq alone is a position in any log.
  */
 import { createHash } from 'node:crypto';
+import { type Ballot, NO_BALLOT } from '../core/ballot.ts';
 import type { FollowedLog } from '../core/concerns/follower.ts';
 import { type EpochStart, endOfStart, startAt } from '../core/log/epochs.ts';
 import type { LogPosition, NameDigests } from '../core/log/log-position.ts';
-import { type Ballot, NO_BALLOT } from '../core/recovery/ballot.ts';
 import { HttpProblem } from '../http/problems.ts';
 
 /** Characters of the digest of a log, six bits each; it must differ from those of all other logs. */

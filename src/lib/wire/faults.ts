@@ -1,5 +1,5 @@
 /** The body of `PUT /faults`. */
-import type { Faults } from '../core/secondary.ts';
+import type { Faults } from '../core/faults.ts';
 import { TIMER_MS_MAX } from '../http/limits.ts';
 import { bad, isWithin, requireObject } from './fields.ts';
 

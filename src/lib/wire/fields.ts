@@ -2,7 +2,7 @@
  * What the readers of all formats share: JSON in, checked values out. No value is converted to another type. Unknown
  * fields of a client are an error. Only named own fields are read, so that a `__proto__` in a body has no effect.
  */
-import { EPOCH_MAX } from '../core/recovery/ballot.ts';
+import { EPOCH_MAX } from '../core/ballot.ts';
 import { PEER_NAME_LENGTH_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { mistakeIn } from './json-mistakes.ts';

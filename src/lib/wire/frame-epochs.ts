@@ -1,6 +1,7 @@
 /** The list of epochs in a frame, or one part of a longer list. */
+
+import { compareBallots, NO_BALLOT } from '../core/ballot.ts';
 import type { EpochStart, EpochsPart } from '../core/log/epochs.ts';
-import { compareBallots, NO_BALLOT } from '../core/recovery/ballot.ts';
 import { bad, type Fields, isCount, isSeq, isWriter } from './fields.ts';
 
 /**

@@ -2,10 +2,11 @@
  * A frame as a line: written from the log's own bytes, and read as a view of the line. There are two ways to read it,
  * as for the body of an append.
  */
+
+import { EPOCH_MAX, isEpoch } from '../core/ballot.ts';
 import { isIdempotencyKey } from '../core/log/idempotency.ts';
 import { isTime, type PackedMessages, packMessages, type TimeRun } from '../core/log/messages.ts';
 import type { EntryTrace, Frame, OutgoingFrame } from '../core/protocol.ts';
-import { EPOCH_MAX, isEpoch } from '../core/recovery/ballot.ts';
 import { FRAME_JOINED_BYTES_MAX, FRAME_MESSAGES_TAKEN_MAX } from '../http/limits.ts';
 import { parsePosition } from '../http/query.ts';
 import { parseTrace } from '../http/trace.ts';

@@ -4,9 +4,9 @@
  * where the log is committed. A server that does not know these headers ignores them. The answer is JSON.
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import { memberListOf } from '../core/election/member-list.ts';
+import { EPOCH_MAX, isEpoch } from '../core/ballot.ts';
+import { memberListOf } from '../core/member-list.ts';
 import type { HeardMaster, Heartbeat, HeartbeatRequest, PrepareReply } from '../core/protocol.ts';
-import { EPOCH_MAX, isEpoch } from '../core/recovery/ballot.ts';
 import { originIn } from '../http/node-address.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { parsePosition } from '../http/query.ts';

@@ -3,9 +3,9 @@
  * members, whether it is a candidate, whether it begins a log, and by whose handover.
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import { memberListOf } from '../core/election/member-list.ts';
+import { type Ballot, isEpoch } from '../core/ballot.ts';
+import { memberListOf } from '../core/member-list.ts';
 import type { HeartbeatRequest, Sender } from '../core/protocol.ts';
-import { type Ballot, isEpoch } from '../core/recovery/ballot.ts';
 import { parsePosition } from '../http/query.ts';
 import { bad, decodeName, fieldsOf } from './fields.ts';
 

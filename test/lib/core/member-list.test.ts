@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { firstList, memberListOf } from '../../../src/lib/core/election/member-list.ts';
+import { firstList, memberListOf } from '../../../src/lib/core/member-list.ts';
 
 const [A, B] = ['a', 'b'].map((id) => ({ id, url: `http://${id}:1`, disk: `disk-${id}` }));
 const LIST = { logId: 'L', epoch: 2, writer: 'a2', version: 3, members: [A, B] };

@@ -7,10 +7,10 @@ import type { AppendRequest } from '../../../src/lib/core/appends.ts';
 import type { WaitEnd, WriteConcern } from '../../../src/lib/core/concerns/write-concern.ts';
 import type { HandoverEnd } from '../../../src/lib/core/election/handover.ts';
 import type { ChangeRequest } from '../../../src/lib/core/election/member-changes.ts';
-import { firstDisk, type MemberList } from '../../../src/lib/core/election/member-list.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
+import { firstDisk, type MemberList } from '../../../src/lib/core/member-list.ts';
 import { Node } from '../../../src/lib/core/node.ts';
 import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
 import type {

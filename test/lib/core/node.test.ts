@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { MemberList } from '../../../src/lib/core/election/member-list.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
+import type { MemberList } from '../../../src/lib/core/member-list.ts';
 import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
 import { epochsOf, frameOf, replyOf, requestOf } from './frames.ts';
 import { MEMBERS, NodeStage } from './node-stage.ts';

@@ -1,7 +1,7 @@
 /** Who belongs to another cluster, by what two lists of members say and who answers where. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { MemberList } from '../../../src/lib/core/election/member-list.ts';
+import type { MemberList } from '../../../src/lib/core/member-list.ts';
 import type { Heartbeat } from '../../../src/lib/core/protocol.ts';
 import { Logger } from '../../../src/lib/runtime/logger.ts';
 import { OtherClusters } from '../../../src/lib/runtime/other-clusters.ts';

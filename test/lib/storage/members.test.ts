@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import type { MemberList } from '../../../src/lib/core/election/member-list.ts';
 import type { Replica } from '../../../src/lib/core/log/replica.ts';
+import type { MemberList } from '../../../src/lib/core/member-list.ts';
 import { append, diskWith, failing, open, refusal, temporary, using } from './support.ts';
 
 const LIST = 'a=http://a:1,b=http://b:1,c=http://c:1';

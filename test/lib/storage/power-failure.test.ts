@@ -1,10 +1,10 @@
 /** The files of a log after a crash at any call, or after a sync that failed: what was durable is there, and nothing that was never written. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { type Ballot, compareBallots } from '../../../src/lib/core/ballot.ts';
 import { type EpochStart, startAt } from '../../../src/lib/core/log/epochs.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { Replica, TIME_NOTED_EVERY_MS } from '../../../src/lib/core/log/replica.ts';
-import { type Ballot, compareBallots } from '../../../src/lib/core/recovery/ballot.ts';
 import { Directory } from '../../../src/lib/storage/directory.ts';
 import { EXIT_IO, type StorageError } from '../../../src/lib/storage/disk.ts';
 import { DiskJournal } from '../../../src/lib/storage/disk-journal.ts';

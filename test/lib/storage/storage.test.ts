@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { NO_BALLOT } from '../../../src/lib/core/ballot.ts';
 import { LOG_BEGIN, Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { type Replica, TIME_NOTED_EVERY_MS } from '../../../src/lib/core/log/replica.ts';
-import { NO_BALLOT } from '../../../src/lib/core/recovery/ballot.ts';
 import {
   append,
   diskWith,

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { crc32 } from 'node:zlib';
+import { type Ballot, NO_BALLOT, newerBallot } from '../../../src/lib/core/ballot.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { Replica, type Restored } from '../../../src/lib/core/log/replica.ts';
-import { type Ballot, NO_BALLOT, newerBallot } from '../../../src/lib/core/recovery/ballot.ts';
 import type { Disk, StorageError } from '../../../src/lib/storage/disk.ts';
 import {
   openStorage,

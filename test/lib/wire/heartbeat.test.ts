@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { EPOCH_MAX } from '../../../src/lib/core/ballot.ts';
 import type { HeartbeatRequest } from '../../../src/lib/core/protocol.ts';
-import { EPOCH_MAX } from '../../../src/lib/core/recovery/ballot.ts';
 import { PEER_NAME_LENGTH_MAX } from '../../../src/lib/http/limits.ts';
 import {
   heartbeatHeaders,

@@ -95,7 +95,7 @@ export class WriteConcernTracker {
   }
 
   /** Whether the entry at `seq` is on at least `w` nodes. */
-  holds(seq: number, w: number): boolean {
+  isAckedBy(seq: number, w: number): boolean {
     return seq <= (this.#lengths[w - 1] ?? 0);
   }
 
@@ -141,9 +141,9 @@ export class WriteConcernTracker {
     this.#sort(lengths);
     for (let index = 0; index < this.#bySeq.length; index += 1) {
       const waiters = this.#bySeq[index] as WaitQueue;
-      const held = this.#lengths[index] as number;
-      if (waiters.first === undefined || waiters.first.seq > held) continue;
-      this.#end(waiters.upTo(held), 'holds');
+      const acked = this.#lengths[index] as number;
+      if (waiters.first === undefined || waiters.first.seq > acked) continue;
+      this.#end(waiters.upTo(acked), 'holds');
     }
   }
 

@@ -1,8 +1,9 @@
 /** Why a member stands for election (a campaign, as in etcd's raft), and how its candidate is configured for that. */
+
+import type { Ballot } from '../ballot.ts';
 import type { MasterConfig } from '../master-ports.ts';
+import type { Member } from '../member-list.ts';
 import type { MasterFacts, NodeConfig } from '../node-ports.ts';
-import type { Ballot } from '../recovery/ballot.ts';
-import type { Member } from './member-list.ts';
 
 export type Campaign =
   /** Nobody is the master. */

@@ -4,8 +4,9 @@
  * 5.2). A master whose address refuses the connection, or where another run answers, is gone: nobody waits for the
  * time-out then. So a node asks (probes) the master when its stream ends, or when it is not heard in time.
  */
+
+import { type Ballot, isSameBallot } from '../ballot.ts';
 import type { HeartbeatRequest } from '../protocol.ts';
-import { type Ballot, isSameBallot } from '../recovery/ballot.ts';
 
 export interface ElectionConfig {
   /** Without hearing a master for so long a node stands, in ms; drawn between this and 1.5 times as long. */

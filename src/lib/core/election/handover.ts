@@ -2,10 +2,11 @@
  * A master hands over to another member: it takes no appends, waits until that one has all, and lets it stand at once.
  * The successor's prepare says by whose handover it comes, so that members listen to it though they hear the master.
  */
+
+import { type Ballot, isSameBallot } from '../ballot.ts';
 import type { Master } from '../master.ts';
 import type { MasterFacts } from '../node-ports.ts';
 import type { HeartbeatRequest } from '../protocol.ts';
-import { type Ballot, isSameBallot } from '../recovery/ballot.ts';
 import type { LogEvent } from '../refusal.ts';
 
 /** The new master, or a few words why there is none. */

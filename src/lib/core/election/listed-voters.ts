@@ -3,6 +3,7 @@
  * lost one has forgotten what that one had promised, so it counts only once a list names it (`member-changes.ts`).
  */
 
+import { names } from '../member-list.ts';
 import type { Heartbeat, Prepare } from '../protocol.ts';
 import {
   mayBeElected,
@@ -11,7 +12,6 @@ import {
   whoeverAnswers,
 } from '../recovery/completeness.ts';
 import type { Claim, Voters } from '../voters.ts';
-import { names } from './member-list.ts';
 import type { Membership } from './membership.ts';
 
 export class ListedVoters implements Voters {

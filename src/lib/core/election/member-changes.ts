@@ -10,11 +10,11 @@
  * it was heard last.
  */
 
+import { compareLists, type ListedMember, type MemberList, names } from '../member-list.ts';
 import { majorityOf } from '../quorum.ts';
 import type { Refusal } from '../refusal.ts';
 import type { Cluster } from '../replication/cluster.ts';
 import type { Said } from '../replication/progress.ts';
-import { compareLists, type ListedMember, type MemberList, names } from './member-list.ts';
 import type { Membership } from './membership.ts';
 
 type ListedMembers = readonly ListedMember[];

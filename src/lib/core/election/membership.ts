@@ -3,9 +3,6 @@
  * counts. Lists travel with polls, prepares, heartbeats and their answers.
  */
 import type { Replica } from '../log/replica.ts';
-import type { MembersConfig } from '../node-ports.ts';
-import type { HeartbeatRequest, Sender } from '../protocol.ts';
-import type { LogEvent, Refusal } from '../refusal.ts';
 import {
   compareLists,
   firstDisk,
@@ -15,7 +12,10 @@ import {
   type MemberList,
   type MemberStore,
   names,
-} from './member-list.ts';
+} from '../member-list.ts';
+import type { MembersConfig } from '../node-ports.ts';
+import type { HeartbeatRequest, Sender } from '../protocol.ts';
+import type { LogEvent, Refusal } from '../refusal.ts';
 
 /** So many nodes with other lists are remembered; then all are news again. */
 const STRANGERS_MAX = 100;

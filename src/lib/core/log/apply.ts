@@ -6,8 +6,8 @@
  * because the master's log is trimmed beyond it, this log is dropped and begins where the master's does.
  */
 
+import { type Ballot, compareBallots, goesWith } from '../ballot.ts';
 import type { Frame, HeartbeatRequest, Prepare } from '../protocol.ts';
-import { type Ballot, compareBallots, goesWith } from '../recovery/ballot.ts';
 import { hasCaughtUp } from '../recovery/completeness.ts';
 import type { LogEvent, Refusal } from '../refusal.ts';
 import {

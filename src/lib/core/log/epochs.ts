@@ -6,7 +6,7 @@
  * A log may have as many epochs as entries, so nothing here walks a list for each entry: a place is
  * found by halving, and two lists are compared in one pass.
  */
-import { type Ballot, compareBallots, goTogether } from '../recovery/ballot.ts';
+import { type Ballot, compareBallots, goTogether } from '../ballot.ts';
 
 /** From `firstSeq` on, entries were written under this epoch, by this incarnation of a master. */
 export interface EpochStart extends Ballot {

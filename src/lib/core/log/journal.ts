@@ -2,8 +2,9 @@
  * Where a node stores its entries beside its memory: on a disk, or nowhere. Writing is synchronous, so an append
  * is one step that happens or does not. What was written survives a crash only later: up to `durableLength`.
  */
-import type { MemberStore } from '../election/member-list.ts';
-import type { Ballot } from '../recovery/ballot.ts';
+
+import type { Ballot } from '../ballot.ts';
+import type { MemberStore } from '../member-list.ts';
 import type { EpochStart } from './epochs.ts';
 import type { EntryKeys, KeyIndex } from './idempotency.ts';
 import type { Log, LogBase } from './log.ts';

@@ -3,7 +3,7 @@
  * this node's log, is the node behind, or do the two logs part? Two logs that agree on the ballot of an entry
  * agree on all before it (`epochs.ts`), so the reader brings the ballot of its last entry, and the one before.
  */
-import { type Ballot, goTogether } from '../recovery/ballot.ts';
+import { type Ballot, goTogether } from '../ballot.ts';
 import { type EpochStart, endOfStart, startAt, startsOfEpoch } from './epochs.ts';
 
 /** The last entry that a reader was told, and what it was written under; writers are named by a short digest. */

@@ -7,7 +7,7 @@
  * heap. What a reader or a peer gets is a list of slices of those bytes; a message never spans two
  * chunks, so a slice always begins and ends at a message.
  */
-import { type Ballot, goesWith } from '../recovery/ballot.ts';
+import { type Ballot, goesWith } from '../ballot.ts';
 import { type Chunk, fill, lastWithin, newChunk, newestIn, shortened } from './chunk.ts';
 import { countStarts, type EpochStart, startAt, startsKept } from './epochs.ts';
 import { messageText, type PackedMessages, sameBytes } from './messages.ts';

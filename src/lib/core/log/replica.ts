@@ -3,14 +3,9 @@
  * and a journal that may keep it all for longer than the process lives. Every change goes to the
  * journal first: what has no room there did not happen.
  */
-import type { MemberStore } from '../election/member-list.ts';
-import {
-  type Ballot,
-  compareBallots,
-  goesWith,
-  NO_BALLOT,
-  newerBallot,
-} from '../recovery/ballot.ts';
+
+import { type Ballot, compareBallots, goesWith, NO_BALLOT, newerBallot } from '../ballot.ts';
+import type { MemberStore } from '../member-list.ts';
 import { Ages, type LengthAt } from './ages.ts';
 import { type EpochStart, isSameAt, sharedLength } from './epochs.ts';
 import type { HashKey } from './half-sip-hash.ts';

@@ -4,9 +4,10 @@
  * before all others: it may have begun, with epoch 1, while all who had another were away. And what an answer says of a
  * node's log.
  */
+
+import { type Ballot, compareBallots, goTogether } from '../ballot.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Heartbeat, Prepare } from '../protocol.ts';
-import { type Ballot, compareBallots, goTogether } from './ballot.ts';
 
 /** A log that a master could go on with; `secondary` is null for its own. */
 export interface OfferedLog {

@@ -9,8 +9,8 @@
  * Two rules, each below the sentence of the contract: when a node becomes complete, and who may take over.
  */
 
+import { type Ballot, compareBallots } from '../ballot.ts';
 import { majorityOf } from '../quorum.ts';
-import { type Ballot, compareBallots } from './ballot.ts';
 
 /** What a node knows of itself and of the master it listens to. */
 interface OwnState {

@@ -10,6 +10,7 @@
  * Whose answers are enough is in `completeness.ts`, which log is the best in `best-log.ts`.
  */
 
+import { type Ballot, compareBallots, NO_BALLOT, newerBallot, nextBallot } from '../ballot.ts';
 import type { Applier } from '../log/apply.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Frame, Heartbeat, Prepare } from '../protocol.ts';
@@ -18,7 +19,6 @@ import { backoffMs } from '../replication/backoff.ts';
 import type { Peer } from '../replication/peer.ts';
 import { NO_ANSWER_IN_TIME, type PeerConfig } from '../replication/peer-ports.ts';
 import { type Claim, claimOf, type Voters } from '../voters.ts';
-import { type Ballot, compareBallots, NO_BALLOT, newerBallot, nextBallot } from './ballot.ts';
 import { ballotOf, bestLog, isDeaf, isForeign, logOf, type OfferedLog } from './best-log.ts';
 import { awayOf, isCompleteFor, type PolledMember, type Verdict } from './completeness.ts';
 

@@ -4,8 +4,8 @@
  * there is a quorum, and whether two names lead to one node.
  */
 
-import type { Member } from '../election/member-list.ts';
 import type { Replica } from '../log/replica.ts';
+import type { Member } from '../member-list.ts';
 import type { Ack, Heartbeat, Prepare } from '../protocol.ts';
 import { majorityOf } from '../quorum.ts';
 import type { Refusal } from '../refusal.ts';

@@ -6,9 +6,9 @@
  * not due yet; PROBE and REPLICATE, a stream is open (`outgoing-stream.ts`).
  */
 
+import { type Ballot, isSameBallot } from '../ballot.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Ack, Heartbeat, HeartbeatRequest, OutgoingFrame, Prepare } from '../protocol.ts';
-import { type Ballot, isSameBallot } from '../recovery/ballot.ts';
 import { ballotOf } from '../recovery/best-log.ts';
 import { type LogEvent, placeOf } from '../refusal.ts';
 import { claimOf } from '../voters.ts';
@@ -16,9 +16,8 @@ import { Attempts } from './attempts.ts';
 import { FailureDetector, type Status } from './failure-detector.ts';
 import { Heartbeats, NEVER_CONFIRMED } from './heartbeat.ts';
 import { OutgoingStream } from './outgoing-stream.ts';
-import type { PeerContext } from './peer-ports.ts';
+import type { PeerContext, SecondaryHealth } from './peer-ports.ts';
 import { type Asked, type Learned, Progress } from './progress.ts';
-import type { SecondaryHealth } from './secondary-health.ts';
 import { isLogMatched, problemOfAck, problemOfHeartbeat } from './statements.ts';
 
 /** What a peer is asked for. `handover` is the ballot of the master that has handed over to this candidate. */

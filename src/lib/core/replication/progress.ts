@@ -7,9 +7,10 @@
  * one that is below what was known WHEN IT WAS ASKED may lower it, and one that was asked before a
  * new incarnation of the secondary was met says nothing at all.
  */
-import { compareLists, type MemberList } from '../election/member-list.ts';
+
+import type { Ballot } from '../ballot.ts';
+import { compareLists, type MemberList } from '../member-list.ts';
 import type { Heartbeat } from '../protocol.ts';
-import type { Ballot } from '../recovery/ballot.ts';
 import type { Claim } from '../voters.ts';
 
 /** What was known of a secondary at the moment it was asked something. */

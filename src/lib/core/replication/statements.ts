@@ -1,6 +1,7 @@
 /** Which acks and heartbeats a master believes. A problem is told in a few words for people; null means none. */
+
+import { compareBallots } from '../ballot.ts';
 import type { Ack, Heartbeat, Prepare } from '../protocol.ts';
-import { compareBallots } from '../recovery/ballot.ts';
 import { ballotOf } from '../recovery/best-log.ts';
 
 /** @param ownLength the length of the master's log */

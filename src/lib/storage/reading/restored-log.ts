@@ -3,12 +3,12 @@
  * writer. Entries are added to the log in batches. A record that is not valid behind those before it is refused.
  */
 import { randomInt } from 'node:crypto';
+import { type Ballot, EPOCH_MAX, NO_BALLOT, newerBallot } from '../../core/ballot.ts';
 import type { LengthAt } from '../../core/log/ages.ts';
 import { startsKept } from '../../core/log/epochs.ts';
 import { KeyIndex } from '../../core/log/idempotency.ts';
 import { Log } from '../../core/log/log.ts';
 import type { TimeRun } from '../../core/log/messages.ts';
-import { type Ballot, EPOCH_MAX, NO_BALLOT, newerBallot } from '../../core/recovery/ballot.ts';
 import {
   type CompleteRecord,
   type EntryRecord,

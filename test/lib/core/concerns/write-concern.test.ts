@@ -95,7 +95,7 @@ function countNaively(dice: Dice): void {
       for (const _ of [1, 2]) desk.tracker.remove((leaver as (typeof waiters)[0]).waiter);
     }
     const [seq, w] = [dice.integer(1, 20), dice.integer(1, nodes + 1)];
-    assert.equal(desk.tracker.holds(seq, w), holders(seq) >= w);
+    assert.equal(desk.tracker.isAckedBy(seq, w), holders(seq) >= w);
     const { waiting, nextDeadline, oldestSince, firstAwaited, lastAwaited } = desk.tracker;
     const first = (of: 'deadline' | 'since' | 'seq') =>
       Math.min(NEVER, ...waiters.map(({ waiter }) => waiter[of]));

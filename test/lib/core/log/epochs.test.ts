@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { goTogether } from '../../../../src/lib/core/ballot.ts';
 import {
   type EpochStart,
   endOfStart,
@@ -9,7 +10,6 @@ import {
   startsOfEpoch,
   startsWithin,
 } from '../../../../src/lib/core/log/epochs.ts';
-import { goTogether } from '../../../../src/lib/core/recovery/ballot.ts';
 import { Dice, seeds } from '../../support.ts';
 
 describe('a list of epochs', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { NO_BALLOT } from '../../../../src/lib/core/ballot.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../../src/lib/core/log/replica.ts';
-import { NO_BALLOT } from '../../../../src/lib/core/recovery/ballot.ts';
 import { messagesOf } from '../../support.ts';
 import { withoutMemory } from './no-memory.ts';
 import { SlowDisk } from './slow-disk.ts';

@@ -3,12 +3,12 @@
  * says `sync`, and there is room unless the test says `isFull`. It lists what it was told.
  */
 
+import type { Ballot } from '../../../../src/lib/core/ballot.ts';
 import type { EpochStart } from '../../../../src/lib/core/log/epochs.ts';
 import type { EntryKeys, KeyIndex } from '../../../../src/lib/core/log/idempotency.ts';
 import type { Journal } from '../../../../src/lib/core/log/journal.ts';
 import type { Log, LogBase } from '../../../../src/lib/core/log/log.ts';
 import type { PackedMessages } from '../../../../src/lib/core/log/messages.ts';
-import type { Ballot } from '../../../../src/lib/core/recovery/ballot.ts';
 import { messagesOf } from '../../support.ts';
 
 export class SlowDisk implements Journal {

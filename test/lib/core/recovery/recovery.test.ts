@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { EPOCH_MAX } from '../../../../src/lib/core/ballot.ts';
 import { HELD_MESSAGES_MAX } from '../../../../src/lib/core/log/hold-back.ts';
 import type { PrepareReply } from '../../../../src/lib/core/protocol.ts';
-import { EPOCH_MAX } from '../../../../src/lib/core/recovery/ballot.ts';
 import { ballotOf } from '../frames.ts';
 import { missing, Start } from './recovery-stage.ts';
 

@@ -2,7 +2,7 @@
  * What must hold in a small world whatever happens in which order: what a client was told stays true. It is judged by what
  * members show and tell, and not by what they think of each other.
  */
-import { type Ballot, compareBallots } from '../../../../src/lib/core/recovery/ballot.ts';
+import { type Ballot, compareBallots } from '../../../../src/lib/core/ballot.ts';
 import { must, mustEqual } from '../../invariant-ids.ts';
 import type { View } from './member.ts';
 import type { Event, Told } from './messages.ts';

@@ -4,6 +4,7 @@
  * without the others. All that it remembers is in its fields.
  */
 
+import { type Ballot, NO_BALLOT } from '../../../../src/lib/core/ballot.ts';
 import { Log } from '../../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../../src/lib/core/log/replica.ts';
@@ -11,7 +12,6 @@ import type { Master } from '../../../../src/lib/core/master.ts';
 import { Node } from '../../../../src/lib/core/node.ts';
 import type { NodeEffects } from '../../../../src/lib/core/node-ports.ts';
 import type { HeartbeatRequest, OutgoingFrame } from '../../../../src/lib/core/protocol.ts';
-import { type Ballot, NO_BALLOT } from '../../../../src/lib/core/recovery/ballot.ts';
 import type { LogEvent } from '../../../../src/lib/core/refusal.ts';
 import type { FrameAnswer } from '../../../../src/lib/core/secondary.ts';
 import { encodeFrame, parseFrame } from '../../../../src/lib/wire/frame.ts';

@@ -3,7 +3,7 @@
  * and remembers: the one that replaces a lost one is another node. A master alone writes lists, each under its ballot; the
  * newer one replaces an older one wherever the two meet.
  */
-import { type Ballot, compareBallots, isEpoch, NO_BALLOT } from '../recovery/ballot.ts';
+import { type Ballot, compareBallots, isEpoch, NO_BALLOT } from './ballot.ts';
 
 export interface Member {
   readonly id: string;

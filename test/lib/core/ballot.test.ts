@@ -10,8 +10,8 @@ import {
   NO_BALLOT,
   newerBallot,
   nextBallot,
-} from '../../../../src/lib/core/recovery/ballot.ts';
-import { ballotOf } from '../frames.ts';
+} from '../../../src/lib/core/ballot.ts';
+import { ballotOf } from './frames.ts';
 
 const ballot = (epoch: number, writer: string): Ballot => ({ epoch, writer });
 

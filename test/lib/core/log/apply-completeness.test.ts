@@ -1,7 +1,7 @@
 /** What a node that takes in frames knows of itself: whether it is complete, what is committed. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Node, type Told } from '../log/apply-node.ts';
+import { Node, type Told } from './apply-node.ts';
 
 describe('Applier: becoming complete', () => {
   const complete = ({ replica }: Node) => replica.isComplete;
