@@ -1,12 +1,17 @@
 /** Many tabs of one browser, which opens only six connections to a node. */
-import { describe } from 'node:test';
-import type { Page } from 'playwright-core';
+import { describe, type TestContext } from 'node:test';
+import type { Page, Request } from 'playwright-core';
 import { appended } from '../support/client.ts';
-import { startDegraded } from '../support/local.ts';
+import { startCluster, startDegraded, startSecondary } from '../support/local.ts';
+import { waitFor } from '../support/wait.ts';
 import { compose, itSees, open, skip, untilMode, untilSaid } from './browser.ts';
 
-/** More than a browser opens connections to a node. */
-const TABS = 7;
+/** Opens more tabs than a browser opens connections to a node. */
+async function openTabs(t: TestContext, node: { url: string }, tolerated = /^$/) {
+  const pages: Page[] = [];
+  while (pages.length < 7) pages.push((await open(t, node, { beside: pages[0], tolerated })).page);
+  return pages as [Page, ...Page[]];
+}
 
 /** Halts or wakes the page, as browsers do with tabs in the background. */
 async function setState(page: Page, state: 'frozen' | 'active'): Promise<void> {
@@ -15,14 +20,12 @@ async function setState(page: Page, state: 'frozen' | 'active'): Promise<void> {
 }
 
 describe('the tabs of a browser', { skip }, () => {
-  itSees('do what one does, also when the one that follows the node is gone', async (t) => {
+  itSees('do what one does, also when the one that has the stream is gone', async (t) => {
     const { master, startSecond } = await startDegraded(t);
-    const first = (await open(t, master)).page;
-    const pages = [first];
-    while (pages.length < TABS) pages.push((await open(t, master, { beside: first })).page);
+    const pages = await openTabs(t, master);
     // An append waits in each, and another one is answered.
     for (const page of pages) await compose(page, 'waits', 'all', 'waits');
-    await compose(first, 'passes', 'majority', 'holds');
+    await compose(pages[0], 'passes', 'majority', 'holds');
     for (const page of pages) await untilSaid(page, '8 messages');
 
     await (pages.pop() as Page).close();
@@ -40,15 +43,36 @@ describe('the tabs of a browser', { skip }, () => {
       await page.locator('#log [data-state="waits"]').first().waitFor({ state: 'detached' });
   });
 
-  itSees('do what one does at a secondary, too', async (t) => {
-    const { master, s1 } = await startDegraded(t);
-    const pages = [(await open(t, s1)).page];
-    while (pages.length < TABS) pages.push((await open(t, s1, { beside: pages[0] })).page);
-    await appended(master, { message: 'for all', w: 2 });
-    for (const page of pages) await page.locator('#rows', { hasText: 'for all' }).waitFor();
+  itSees('leave the stream to the one that is looked at, until it is halted', async (t) => {
+    const pages = await openTabs(t, (await startCluster(t)).master);
+    const streams = new Map<Request, Page>();
+    for (const page of pages) {
+      page.on('request', (request) => {
+        const isStream = request.headers().accept === 'text/event-stream';
+        if (isStream && request.url().endsWith('/health')) streams.set(request, page);
+      });
+      page.on('requestfailed', (request) => streams.delete(request));
+    }
+    for (const page of pages) {
+      await page.evaluate("document.dispatchEvent(new Event('visibilitychange'))");
+      await waitFor('one stream', () => streams.size === 1 && [...streams.values()][0] === page);
+    }
+    await pages.at(-1)?.evaluate("document.dispatchEvent(new Event('freeze'))");
+    await waitFor('no stream', () => streams.size === 0);
   });
 
-  itSees('ask now and then in a browser that lets none hear another', async (t) => {
+  itSees('do so at a secondary too, and all know when it is away and back', async (t) => {
+    const { master, s1 } = await startDegraded(t);
+    const pages = await openTabs(t, s1, /ERR_/);
+    await appended(master, { message: 'for all', w: 2 });
+    for (const page of pages) await page.locator('#rows', { hasText: 'for all' }).waitFor();
+    await s1.stop('SIGKILL');
+    for (const page of pages) await untilMode(page, 'no-contact');
+    await startSecondary(t, { NODE_ID: 's1', PORT: s1.port });
+    for (const page of pages) await untilMode(page, 'secondary');
+  });
+
+  itSees('poll in a browser that lets none hear another', async (t) => {
     const { master } = await startDegraded(t);
     const { page } = await open(t, master);
     await page.addInitScript('delete globalThis.BroadcastChannel');

@@ -5,16 +5,13 @@ import {
   aliveAt,
   hasContact,
   health,
-  heard,
-  heardSomething,
   isElected,
   isMaster,
   isSilent,
-  lostContact,
   onCluster,
   shownNodes,
 } from './data/cluster.js';
-import { HealthFollower } from './data/follow.js';
+import { followHealth, goOnAt } from './data/follow.js';
 import { throttled } from './data/pace.js';
 import { findPlace, placeUrl } from './data/place.js';
 import { takeSamples } from './data/samples.js';
@@ -40,8 +37,6 @@ const LOOKS_MAX = 30;
 /** For how long a silent master is taken for one, in ms. */
 const SURE_MS = 2500;
 
-const follower = new HealthFollower({ heard, heardSomething, lostContact, findPlace });
-
 let looks = 0;
 
 /** Goes to the master while the node that is asked is none. */
@@ -56,7 +51,7 @@ const lookForMaster = throttled(LOOK_MS, async () => {
   // Behind a proxy it may never be found.
   if (looks > LOOKS_MAX && looks % 10 > 0) return;
   const found = await findPlace();
-  if (found?.isMaster) follower.moveTo(found.url);
+  if (found?.isMaster) goOnAt(found.url);
 });
 
 /** What to do to see a node die. */
@@ -124,4 +119,4 @@ setInterval(() => {
   showMode();
 }, LOOK_MS);
 takeSamples();
-follower.start();
+followHealth();

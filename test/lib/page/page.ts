@@ -11,10 +11,8 @@ const NUMBERED = `export async function resolve(name, context, next) {
 register(`data:text/javascript,${encodeURIComponent(NUMBERED)}`);
 
 interface Modules {
-  'data/api.js': typeof import('../../../src/lib/page/data/api.js');
   'data/appends.js': typeof import('../../../src/lib/page/data/appends.js');
   'data/cluster.js': typeof import('../../../src/lib/page/data/cluster.js');
-  'data/follow.js': typeof import('../../../src/lib/page/data/follow.js');
   'views/curl.js': typeof import('../../../src/lib/page/views/curl.js');
   'views/history.js': typeof import('../../../src/lib/page/views/history.js');
   'data/setup.js': typeof import('../../../src/lib/page/data/setup.js');

@@ -79,6 +79,18 @@ export async function call(path, options = {}) {
   throw new Refused(response.status, words, appended);
 }
 
+/** The lines of an answer as they come, those of one piece together. @param {Response} response */
+export async function* linesOf({ body }) {
+  // Safari cannot iterate over a stream.
+  const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  for (let piece = await reader?.read(); piece?.done === false; piece = await reader?.read()) {
+    const lines = (rest + piece.value).split('\n');
+    rest = lines.pop() ?? '';
+    yield lines;
+  }
+}
+
 /**
  * Checks a token with one request before others use it; why it cannot be used, or null.
  * @param {string} token @returns {Promise<string | null>}

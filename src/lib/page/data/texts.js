@@ -1,6 +1,6 @@
 /** The texts of messages, and when they were appended: those that were read to be shown, and those that a search has found. */
 
-import { call } from './api.js';
+import { call, linesOf } from './api.js';
 import { hasContact, health, logStart } from './cluster.js';
 
 /** How much of each text is kept; the whole is read when somebody wants it. */
@@ -68,15 +68,9 @@ function loaded(text, length, time, of) {
  */
 async function eachMessage(which, use, options = {}) {
   const response = await call(`/messages?${which}`, { accept: 'application/x-ndjson', ...options });
-  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = '';
   /** @type {EpochOf | null} */
   let last = null;
-  for (;;) {
-    const { value, done } = (await reader?.read()) ?? { done: true };
-    if (done) return;
-    const lines = (rest + value).split('\n');
-    rest = lines.pop() ?? '';
+  for await (const lines of linesOf(response)) {
     for (const line of lines) {
       const [, epoch, firstSeq] = EVENT_ID.exec(line) ?? [];
       if (epoch !== undefined) last = { epoch: Number(epoch), firstSeq: Number(firstSeq) };
