@@ -3,17 +3,7 @@ import { describe } from 'node:test';
 import { appended, put } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 import { suitsReaders } from './axe.ts';
-import {
-  compose,
-  itSees,
-  open,
-  openNode,
-  row,
-  skip,
-  untilHead,
-  untilMode,
-  untilStates,
-} from './browser.ts';
+import { itSees, open, skip } from './browser.ts';
 
 /** More than fit, and too long for a line. */
 const MESSAGES = Array(300).fill('x'.repeat(300));
@@ -28,22 +18,20 @@ describe('everybody can read the page', { skip, concurrency: 2 }, () => {
       secondary: environment,
     });
     const as = { authorization: 'Bearer a-secret' };
-    const { page } = await open(t, master, OPTIONS);
-    await untilMode(page, 'ok');
+    const page = await open(t, master, OPTIONS);
+    await page.untilMode('ok');
     await suitsReaders(page, 'a token is asked for');
-    await page.fill('#token', 'wrong');
-    await page.keyboard.press('Enter');
+    await page.enter('#token', 'wrong');
     await page.getByText('That token is not the right one.').waitFor();
     await suitsReaders(page, 'a token is wrong');
-    await page.fill('#token', 'a-secret');
-    await page.keyboard.press('Enter');
+    await page.enter('#token', 'a-secret');
     await page.locator('#token-form').waitFor({ state: 'hidden' });
     // Later than axe takes on a busy machine.
     await put(`${master.url}/secondaries/s2/faults`, { delayMs: 600_000 }, as);
     await appended(master, { messages: MESSAGES, w: 2 }, as);
-    await untilStates(page, '300', 'visible', 'visible', 'buffered');
-    await compose(page, 'waits', 'all');
-    await openNode(page, 's2');
+    await page.untilStates('300', 'visible', 'visible', 'buffered');
+    await page.compose('waits', 'all');
+    await page.openNode('s2');
     await page.locator('#delayMs-s2:enabled').waitFor();
     await suitsReaders(page, 'a secondary is late, and its faults are open');
     // On a phone it covers what is below.
@@ -54,17 +42,16 @@ describe('everybody can read the page', { skip, concurrency: 2 }, () => {
     await page.keyboard.press('Escape');
     await page.locator('#self-check-start').waitFor();
     await secondaries[1]?.stop('SIGKILL');
-    await untilMode(page, 'degraded');
-    await untilHead(page, 's2', 'Unhealthy');
+    await page.untilMode('degraded');
+    await page.untilHead('s2', 'Unhealthy');
     await suitsReaders(page, 'degraded');
     await secondaries[0]?.stop('SIGKILL');
-    await untilMode(page, 'read-only');
-    await page.fill('#text', 'refused');
-    await page.click('#append');
+    await page.untilMode('read-only');
+    await page.submit('refused');
     await page.getByText(/Nothing was appended/).waitFor();
     await suitsReaders(page, 'read-only');
     await master.stop('SIGKILL');
-    await untilMode(page, 'no-contact');
+    await page.untilMode('no-contact');
     await suitsReaders(page, 'no contact');
   });
 
@@ -72,17 +59,17 @@ describe('everybody can read the page', { skip, concurrency: 2 }, () => {
     const { master } = await startCluster(t);
     await appended(master, { messages: MESSAGES });
     const viewport = { width: 390, height: 844 };
-    const { page } = await open(t, master, { ...OPTIONS, viewport, isMobile: true });
-    await row(page, '300').waitFor();
-    await compose(page, 'from a phone', 'all', 'holds');
+    const page = await open(t, master, { ...OPTIONS, viewport, isMobile: true });
+    await page.row('300').waitFor();
+    await page.compose('from a phone', 'all', 'holds');
     const isSeen = `[...document.querySelectorAll('#mode-word, th.node, #rows tr:nth-last-child(2), #text, #append')]
       .every((one) => {
         const { top, bottom, left, right } = one.getBoundingClientRect();
         return top >= 0 && bottom <= innerHeight && left >= 0 && right <= innerWidth;
       })`;
     assert.equal(await page.evaluate(isSeen), true);
-    await row(page, 'from a phone').click();
-    await page.locator('#panel pre', { hasText: 'from a phone' }).waitFor();
+    await page.row('from a phone').click();
+    await page.until('#panel pre', 'from a phone');
     await suitsReaders(page, 'a message is open');
   });
 });

@@ -11,52 +11,39 @@ import {
   startSecondary,
 } from '../support/local.ts';
 import { freePort } from '../support/port.ts';
-import {
-  compose,
-  itSees,
-  open,
-  openNode,
-  row,
-  skip,
-  untilAppend,
-  untilHead,
-  untilMode,
-  untilSaid,
-  untilStates,
-} from './browser.ts';
+import { itSees, open, skip } from './browser.ts';
 
 describe('the appends of the page', { skip, concurrency: 2 }, () => {
   itSees('wait for whom the row says, and let others pass', async (t) => {
     const { master, startSecond } = await startDegraded(t);
-    const { page } = await open(t, master);
-    await untilMode(page, 'degraded');
-    await untilSaid(page, 's2 is away · appends go on');
+    const page = await open(t, master, { mode: 'degraded' });
+    await page.untilSaid('s2 is away · appends go on');
     // More than a browser has connections, so that waiting appends must not occupy them.
-    for (let i = 1; i <= 8; i += 1) await compose(page, `waits ${i}`, 'all');
+    for (let i = 1; i <= 8; i += 1) await page.compose(`waits ${i}`, 'all');
     await page.click('#more-open');
     await page.selectOption('#wait', '0');
-    await compose(page, 'not at all', 'all');
+    await page.compose('not at all', 'all');
     await page.selectOption('#wait', '');
-    await compose(page, 'passes', 'majority', 'holds');
+    await page.compose('passes', 'majority', 'holds');
     const waiting = page.locator('#rows tr[data-state="waits"]', { hasText: 'w=3 waits for s2' });
     await waiting.nth(7).waitFor();
-    await untilStates(page, 'waits 8', 'visible', 'visible', 'absent');
-    const panel = await openNode(page, 's2');
+    await page.untilStates('waits 8', 'visible', 'visible', 'absent');
+    const panel = await page.openNode('s2');
     await panel
       .getByText(/It was not heard yet.*(Next attempt in|Trying now).*ECONNREFUSED/)
       .waitFor();
     // The appends that the page follows count as waiting clients, like the one that the master knows.
-    await untilSaid(page, '8 clients wait');
+    await page.untilSaid('8 clients wait');
     const client = new AbortController();
     append(master, { message: 'elsewhere', w: 3 }, {}, client.signal).catch(() => {});
-    await untilSaid(page, '9 clients wait');
+    await page.untilSaid('9 clients wait');
     client.abort();
-    await untilSaid(page, '8 clients wait');
-    await untilAppend(page, 'it goes on replicating', 'given-up');
+    await page.untilSaid('8 clients wait');
+    await page.untilAppend('it goes on replicating', 'given-up');
     await startSecond();
-    await untilAppend(page, 'waits 1', 'holds');
-    await untilAppend(page, 'it holds by now', 'given-up');
-    await untilMode(page, 'ok');
+    await page.untilAppend('waits 1', 'holds');
+    await page.untilAppend('it holds by now', 'given-up');
+    await page.untilMode('ok');
     assert.equal(await waiting.count(), 0);
   });
 
@@ -66,46 +53,45 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
     const master = await startRecovered(t, ports, FAST);
     // A stopped process would not end.
     t.after(() => s1.wake());
-    const { page } = await open(t, master, { tolerated: /ERR_|503|Content Security Policy/ });
-    await untilMode(page, 'degraded');
-    await compose(page, 'patient', 'all', 'waits');
+    const page = await open(t, master, {
+      mode: 'degraded',
+      tolerated: /ERR_|503|Content Security Policy/,
+    });
+    await page.compose('patient', 'all', 'waits');
     s1.pause();
     await master.stop('SIGKILL');
-    await untilMode(page, 'no-contact');
+    await page.untilMode('no-contact');
     await startMaster(t, ports, { ...FAST, PORT: master.port });
-    await untilMode(page, 'recovering');
+    await page.untilMode('recovering');
     s1.wake();
     // To a master without memory, the remaining secondary may hold what was acknowledged.
-    await untilSaid(
-      page,
+    await page.untilSaid(
       'It waits: s2 does not answer and may hold messages that were acknowledged',
     );
     await startSecondary(t, { NODE_ID: 's2', PORT: ports[1] as number });
-    await untilMode(page, 'ok');
-    await untilAppend(page, 'patient', 'holds');
+    await page.untilMode('ok');
+    await page.untilAppend('patient', 'holds');
   });
 
   itSees('are told of when their log is gone, or nobody hears them', async (t) => {
     const s1 = await startSecondary(t, { NODE_ID: 's1' });
     const master = await startRecovered(t, [s1.port], FAST);
-    const { page } = await open(t, master, { tolerated: /ERR_|Content Security Policy/ });
-    await untilMode(page, 'ok');
-    await compose(page, 'lost', 'all', 'holds');
+    const page = await open(t, master, { mode: 'ok', tolerated: /ERR_|Content Security Policy/ });
+    await page.compose('lost', 'all', 'holds');
     await master.stop('SIGKILL');
     await s1.stop('SIGKILL');
-    await untilMode(page, 'no-contact');
-    await compose(page, 'nobody hears it', 'all', 'unknown');
-    await untilAppend(page, 'it may be in the log, or not', 'unknown');
+    await page.untilMode('no-contact');
+    await page.compose('nobody hears it', 'all', 'unknown');
+    await page.untilAppend('it may be in the log, or not', 'unknown');
     await startMaster(t, [], { ...FAST, PORT: master.port });
-    await untilMode(page, 'ok');
-    await page.locator('#outbox li', { hasText: /lost.*is gone/ }).waitFor();
+    await page.untilMode('ok');
+    await page.until('#outbox li', /lost.*is gone/);
     await page.locator('th[data-node="s1"]').waitFor({ state: 'detached' });
   });
 
   itSees('need the keyboard alone, in an order that makes sense', async (t) => {
     const { master } = await startCluster(t, { master: { FAULT_INJECTION: true } });
-    const { page } = await open(t, master);
-    await untilMode(page, 'ok');
+    const page = await open(t, master, { mode: 'ok' });
     await page.locator('th[data-node="s2"]').waitFor();
     const focused = () =>
       page.evaluate('document.activeElement.id || document.activeElement.innerText.slice(0, 2)');
@@ -126,13 +112,13 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
     await page.keyboard.press('Enter');
     await page.locator('#delayMs-s2:enabled').focus();
     await page.keyboard.press('ArrowRight');
-    await page.locator('.slider', { hasText: '0.1 s' }).waitFor();
+    await page.until('.slider', '0.1 s');
     await page.keyboard.press('Escape');
     assert.equal(await focused(), 's2');
     await page.focus('#text');
     await page.keyboard.type('by keyboard');
     await page.keyboard.press('Enter');
-    await row(page, 'by keyboard').waitFor();
+    await page.row('by keyboard').waitFor();
     assert.equal(await focused(), 'text');
   });
 
@@ -142,16 +128,10 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
       master: environment,
       secondary: environment,
     });
-    const tolerated = /401/;
-    const { page, requests } = await open(t, master, { tolerated });
-    await untilMode(page, 'ok');
-    assert.deepEqual([...new Set(requests)], ['GET /', 'GET /health']);
-    const give = async (token: string) => {
-      await page.getByLabel('API token').fill(token);
-      await page.getByRole('button', { name: 'Use it' }).click();
-    };
-    await page.fill('#text', 'with a token');
-    await page.click('#append');
+    const page = await open(t, master, { mode: 'ok', tolerated: /401/ });
+    assert.deepEqual([...new Set(page.asked)], ['GET /', 'GET /health']);
+    const give = (token: string) => page.enter('#token', token);
+    await page.submit('with a token');
     await page.getByText('Nothing was appended. The node requires a token').waitFor();
     // It cannot be sent in a header.
     await give('falsch→');
@@ -161,17 +141,17 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
     await give('a-wrong-one');
     const trial = await tried;
     await secondaries[0]?.stop();
-    await untilHead(page, 's1', 'Unhealthy');
+    await page.untilHead('s1', 'Unhealthy');
     await trial.continue();
     await page.unroute('**/messages?limit=1');
     await page.getByText('That token is not the right one.').waitFor();
     await give('a-secret');
     await page.locator('#token-form').waitFor({ state: 'hidden' });
     assert.equal(await page.inputValue('#text'), 'with a token');
-    await compose(page, 'with a token', 'majority', 'holds');
+    await page.compose('with a token', 'majority', 'holds');
     await appended(master, { message: 'x', w: 2 }, { authorization: 'Bearer a-secret' });
-    await row(page, 'x').waitFor();
-    await openNode(page, 's2');
+    await page.row('x').waitFor();
+    await page.openNode('s2');
     await page.locator('#delayMs-s2:enabled').waitFor();
   });
 });

@@ -15,6 +15,7 @@ import {
 import { atEnd } from '../support/at-end.ts';
 import { answersOf } from '../support/described.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
+import { logPage } from './page.ts';
 
 /** The headless shell is the same browser without its own windows: it needs half the time. */
 const INSTALLED = ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium'];
@@ -27,13 +28,7 @@ export const skip = existsSync(CHROMIUM) ? false : `there is no browser: ${CHROM
 export const PLAYED = 'x-played';
 
 /** For each test, how its pages are closed. */
-const closing = new WeakMap<TestContext, (() => Promise<void>)[]>();
-
-function closers(t: TestContext): (() => Promise<void>)[] {
-  const known = closing.get(t) ?? [];
-  closing.set(t, known);
-  return known;
-}
+const closers = new WeakMap<TestContext, (() => Promise<void>)[]>();
 
 /**
  * A test whose pages are closed before its nodes are stopped: hooks run in the order in which they were
@@ -41,10 +36,11 @@ function closers(t: TestContext): (() => Promise<void>)[] {
  */
 export function itSees(name: string, body: (t: TestContext) => Promise<void>): void {
   it(name, async (t) => {
+    closers.set(t, []);
     try {
       await body(t);
     } finally {
-      for (const close of closers(t)) await close();
+      for (const close of closers.get(t) ?? []) await close();
     }
   });
 }
@@ -71,62 +67,58 @@ atEnd(quit);
  */
 const NOT_OURS = /ERR_NETWORK_CHANGED|\/health.{1,40}violates/;
 
-/** What was seen of a page. */
-export interface Watched {
-  readonly page: Page;
-  /** Warnings and errors on its console, uncaught errors, and violations of its policy. */
-  readonly complaints: string[];
-  /** The origins of its requests. */
-  readonly origins: Set<string>;
-  /** The methods and paths of its requests. */
-  readonly requests: string[];
-}
-
 interface OpenOptions extends BrowserContextOptions {
   readonly tolerated?: RegExp;
+  /** Waits until the page shows this mode. */
+  readonly mode?: string;
   /** Opens it as another tab of the same browser. */
   readonly beside?: Page | undefined;
 }
 
-/** Opens the page of a node. Every complaint fails the test, except those that `tolerated` matches. */
+/**
+ * Opens the page of a node. Each of its `complaints` (warnings and errors on its console, uncaught errors, violations of its
+ * policy) fails the test, unless `tolerated` matches it. `asked` has the methods and paths of its requests.
+ */
 export async function open(
   t: TestContext,
   node: { readonly url: string },
   options: OpenOptions = {},
-): Promise<Watched> {
-  const { tolerated, beside, ...contextOptions } = options;
+) {
+  const { tolerated, mode, beside, ...contextOptions } = options;
   const context =
     beside?.context() ??
     (await (await launch()).newContext({ locale: 'en-GB', ...contextOptions }));
   context.setDefaultTimeout(DEADLINE_MS);
-  const page = await context.newPage();
-  const watched: Watched = { page, complaints: [], origins: new Set(), requests: [] };
+  const page = logPage(await context.newPage());
+  const complaints: string[] = [];
+  const asked: string[] = [];
+  const hosts = new Set<string>();
   page.on('console', (message) => {
     if (message.type() !== 'error' && message.type() !== 'warning') return;
-    watched.complaints.push(`${message.text()} (${message.location().url})`);
+    complaints.push(`${message.text()} (${message.location().url})`);
   });
-  page.on('pageerror', (error) => watched.complaints.push(String(error)));
+  page.on('pageerror', (error) => complaints.push(String(error)));
   page.on('request', (request) => {
-    const { protocol, origin, pathname } = new URL(request.url());
-    if (protocol !== 'data:') watched.origins.add(origin);
-    watched.requests.push(`${request.method()} ${pathname}`);
+    const { protocol, hostname, pathname } = new URL(request.url());
+    if (protocol !== 'data:') hosts.add(hostname);
+    asked.push(`${request.method()} ${pathname}`);
   });
   const held: Promise<void>[] = [];
   page.on('requestfinished', (request) => {
-    held.push(hold(request).catch((error) => void watched.complaints.push(String(error))));
+    held.push(hold(request).catch((error) => void complaints.push(String(error))));
   });
-  closers(t).push(async () => {
+  closers.get(t)?.push(async () => {
     await Promise.all(held);
     await context.close();
-    const serious = watched.complaints.filter(
+    const serious = complaints.filter(
       (text) => !NOT_OURS.test(text) && tolerated?.test(text) !== true,
     );
     assert.deepEqual(serious, [], 'the page complained');
-    const hosts = new Set([...watched.origins].map((origin) => new URL(origin).hostname));
     assert.deepEqual([...hosts], [new URL(node.url).hostname], 'a request left the cluster');
   });
   await page.goto(node.url);
-  return watched;
+  if (mode !== undefined) await page.untilMode(mode);
+  return Object.assign(page, { complaints, asked });
 }
 
 /** Checks a node's answer to the page against the description; a stream of events never ends. */
@@ -148,50 +140,4 @@ async function answerTo(request: Request) {
   // All headers of a 304 are few; the others are those of the answer that the browser had kept.
   const headers = Object.entries({ ...response.headers(), ...(await response.allHeaders()) });
   return { status: response.status(), headers, body: await response.text() };
-}
-
-/** Waits until the page shows this mode. */
-export async function untilMode(page: Page, mode: string, timeout = DEADLINE_MS): Promise<void> {
-  await page.locator(`#mode[data-mode="${mode}"]`).waitFor({ timeout });
-}
-
-/** Waits until the page says this of the cluster. */
-export async function untilSaid(page: Page, words: string | RegExp): Promise<void> {
-  await page.locator('#mode', { hasText: words }).waitFor();
-}
-
-/** Waits until the head of a node's column shows this. */
-export async function untilHead(page: Page, id: string, words: string | RegExp): Promise<void> {
-  await page.locator(`th[data-node="${id}"]`, { hasText: words }).waitFor();
-}
-
-/** Opens what is known of a node, and what can be done with it. */
-export async function openNode(page: Page, id: string) {
-  await page.locator(`th[data-node="${id}"] button`).click();
-  return page.locator('#panel');
-}
-
-/** The row of a message. */
-export function row(page: Page, text: string | RegExp) {
-  return page.locator('#rows tr:not(.space)', { hasText: text });
-}
-
-/** Waits until a message is in these states on the nodes, in the order of their columns. */
-export async function untilStates(page: Page, text: string, ...states: string[]): Promise<void> {
-  const shown = states.map((state, i) => `:has(td:nth-child(${i + 4}) [data-shown="${state}"])`);
-  await page.locator(`#rows tr${shown.join('')}`, { hasText: text }).waitFor();
-}
-
-/** Appends a message by the form of the page, and waits until that shows it, in this state if one is given. */
-export async function compose(page: Page, text: string, w?: string, state?: string): Promise<void> {
-  await page.fill('#text', text);
-  if (w !== undefined) await page.selectOption('#w', w);
-  await page.click('#append');
-  await untilAppend(page, text, state);
-}
-
-/** Waits until the page shows an append of its own, in this state if one is given. */
-export async function untilAppend(page: Page, text: string, state?: string): Promise<void> {
-  const place = state === undefined ? '#log [data-state]' : `#log [data-state="${state}"]`;
-  await page.locator(place, { hasText: text }).last().waitFor();
 }

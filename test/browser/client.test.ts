@@ -1,11 +1,11 @@
 /** The client in the page of a front end, whose server passes its requests on to the nodes. */
 import assert from 'node:assert/strict';
-import { after, describe, it } from 'node:test';
+import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { startCluster } from '../support/cluster.ts';
 import { waitFor } from '../support/wait.ts';
-import { itSees, open, quit, skip } from './browser.ts';
+import { itSees, open, skip } from './browser.ts';
 import { startProxy } from './proxy.ts';
 
 /** The program of the page. Without https there is no `randomUUID`. */
@@ -37,8 +37,6 @@ async function bundled(): Promise<string> {
 }
 
 describe('the client in a browser', () => {
-  after(quit);
-
   it('is bundled without anything of Node', async () => {
     assert.doesNotMatch(await bundled(), /(?:from|import|require)[ (]*["']node:/);
   });
@@ -50,7 +48,7 @@ describe('the client in a browser', () => {
       const html = `<!doctype html><link rel="icon" href="data:,"><script type="module">${await bundled()}</script>`;
       const url = await startProxy(t, { master, s1 }, html);
       const tolerated = /Failed to load resource.*(412|nobody)|append\(\) goes on trying/;
-      const { page, complaints } = await open(t, { url }, { tolerated });
+      const page = await open(t, { url }, { tolerated });
       const title = await waitFor('the page', async () => (await page.title()) || null);
       assert.deepEqual(JSON.parse(title), {
         acked: 3,
@@ -59,7 +57,7 @@ describe('the client in a browser', () => {
         refused: 'length-differs',
       });
       await waitFor('a warning', () =>
-        complaints.some((text) => / goes on trying .*nobody/.test(text)),
+        page.complaints.some((text) => / goes on trying .*nobody/.test(text)),
       );
     });
   });

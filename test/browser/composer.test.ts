@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { describe } from 'node:test';
-import type { Page, Route } from 'playwright-core';
+import type { Route } from 'playwright-core';
 import { appended, messages } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { itSees, open, row, skip, untilMode } from './browser.ts';
+import { itSees, open, skip } from './browser.ts';
 
 const LONG = 'long '.repeat(5000);
 
@@ -16,22 +16,11 @@ async function inShell(command: string): Promise<string> {
   return (await shell.stdout.toArray()).join('');
 }
 
-/** Does something with the next append of the page, in place of the node. */
-async function onAppend(page: Page, act: (route: Route) => Promise<unknown>): Promise<void> {
-  let isDue = true;
-  await page.route('**/messages', async (route) => {
-    if (!isDue || route.request().method() !== 'POST') return route.fallback();
-    isDue = false;
-    await act(route);
-  });
-}
-
 describe('the composer, by its text and its answer', { skip }, () => {
   itSees('takes what the API takes, says the same by curl, and sends again', async (t) => {
     const { master } = await startCluster(t, { master: { DEFAULT_W: 2 } });
     const permissions = ['clipboard-read', 'clipboard-write'];
-    const { page } = await open(t, master, { permissions, tolerated: /ERR_FAILED/ });
-    await untilMode(page, 'ok');
+    const page = await open(t, master, { mode: 'ok', permissions, tolerated: /ERR_FAILED/ });
     const options = await page.locator('#w option').allTextContents();
     assert.deepEqual(options, ['w=3 all nodes', 'w=2 a majority', 'w=1 master alone']);
     assert.equal(await page.inputValue('#w'), 'majority');
@@ -62,8 +51,8 @@ describe('the composer, by its text and its answer', { skip }, () => {
     await page.fill('#text', `it's "$HOME"\n\\`);
     await page.selectOption('#w', 'all');
     await page.click('#more-open');
-    await page.locator('#curl', { hasText: '"w":"all"' }).waitFor();
-    await page.getByRole('button', { name: 'Copy the command' }).first().click();
+    await page.until('#curl', '"w":"all"');
+    await page.button('Copy the command').first().click();
     const command = (await page.evaluate('navigator.clipboard.readText()')) as string;
     assert.match(await inShell(command), /"acked":\["master","s1","s2"\]/);
     wanted.push(`it's "$HOME"\n\\`);
@@ -71,13 +60,12 @@ describe('the composer, by its text and its answer', { skip }, () => {
 
     // What got no answer can be sent again, and the log has it once.
     const lose = async (text: string, act: (route: Route) => Promise<unknown>) => {
-      await onAppend(page, act);
-      await page.fill('#text', text);
-      await page.click('#append');
+      await page.route('**/messages', act, { times: 1 });
+      await page.submit(text);
       const item = page.locator('#outbox li', { hasText: text });
       await item.getByText('no answer came: it may be in the log, or not').waitFor();
       await item.getByRole('button', { name: 'Send again, safely' }).click();
-      return row(page, text);
+      return page.row(text);
     };
     const kept = await lose('answer lost', async (route) => {
       await route.fetch();
@@ -91,14 +79,12 @@ describe('the composer, by its text and its answer', { skip }, () => {
 
   itSees('appends only to the log that its reader has seen, if that is wanted', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
-    const { page } = await open(t, master, { tolerated: /412/ });
-    await untilMode(page, 'ok');
+    const page = await open(t, master, { mode: 'ok', tolerated: /412/ });
     await page.click('#more-open');
     await page.check('#expected');
     await appended(master, { message: 'theirs' });
     await page.getByText('Only if the log still has 0 messages').waitFor();
-    await page.fill('#text', 'mine');
-    await page.click('#append');
+    await page.submit('mine');
     await page.getByText('another length: the length of the log is 1').waitFor();
     await page.getByText('Only if the log still has 1 message').waitFor();
     await page.click('#append');

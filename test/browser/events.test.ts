@@ -16,7 +16,7 @@ describe("a browser's EventSource", { skip }, () => {
     const [s1] = secondaries as [RunningNode, RunningNode];
     // A document of the same origin that has no policy.
     const document = { url: `${s1.url}/livez` };
-    const { page } = await open(t, document, { tolerated: /Failed to load|ERR_/ });
+    const page = await open(t, document, { tolerated: /Failed to load|ERR_/ });
     await page.evaluate(`{
       globalThis.seen = [];
       globalThis.source = new EventSource('/messages');

@@ -1,22 +1,11 @@
 /** The pages of members that elect their master: each shows the log of the master, also when another one takes over. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
-import type { Page } from 'playwright-core';
 import { appended, request } from '../support/client.ts';
 import { type Member, startMembers } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
-import {
-  compose,
-  itSees,
-  open,
-  openNode,
-  row,
-  skip,
-  untilHead,
-  untilMode,
-  untilSaid,
-  untilStates,
-} from './browser.ts';
+import { itSees, open, skip } from './browser.ts';
+import type { LogPage } from './page.ts';
 
 /** The node is away for a while. */
 const TOLERATED = { tolerated: /ERR_|Failed to load/ };
@@ -29,7 +18,7 @@ const EVERYWHERE = ['visible', 'visible', 'visible'];
 const PATIENT = { ELECTION_TIMEOUT_MS: 10_000, HEARTBEAT_TIMEOUT_MS: 5000 };
 
 /** Waits until the page marks this node, and no other one, as the master. */
-async function untilMaster(page: Page, id: string): Promise<void> {
+async function untilMaster(page: LogPage, id: string): Promise<void> {
   await page.locator(`th[data-role="master"][data-node="${id}"]`).waitFor();
   assert.equal(await page.locator('th[data-role="master"]').count(), 1);
 }
@@ -47,74 +36,67 @@ describe('the pages of members', { skip, concurrency: 2 }, () => {
     const { members, master, one } = await cluster(t);
     const pages = await Promise.all([master, one].map((member) => open(t, member, TOLERATED)));
     // That of a secondary is the same.
-    for (const { page } of pages) {
-      await untilMode(page, 'ok');
+    for (const page of pages) {
+      await page.untilMode('ok');
       await untilMaster(page, master.id);
-      await untilStates(page, 'm2', ...EVERYWHERE);
+      await page.untilStates('m2', ...EVERYWHERE);
     }
     await master.kill();
     const next = await members.master();
     const said = new RegExp(
       `${next.id} has taken over from ${master.id}, after .* without a master`,
     );
-    for (const { page } of pages) {
-      await untilMode(page, 'degraded');
+    for (const page of pages) {
+      await page.untilMode('degraded');
       await untilMaster(page, next.id);
-      await untilHead(page, master.id, /Unhealthy.*had all/);
-      await untilSaid(page, said);
-      await page.locator('#history', { hasText: said }).waitFor();
+      await page.untilHead(master.id, /Unhealthy.*had all/);
+      await page.untilSaid(said);
+      await page.until('#history', said);
     }
-    const [{ page }] = pages as [(typeof pages)[0]];
-    await compose(page, 'by the new master', 'majority', 'holds');
-    await row(page, 'by the new master')
+    const [page] = pages as [(typeof pages)[0]];
+    await page.compose('by the new master', 'majority', 'holds');
+    await page
+      .row('by the new master')
       .filter({ hasText: `epoch 2: ${next.id}` })
       .waitFor();
     await master.restart();
-    await untilStates(page, 'by the new master', ...EVERYWHERE);
-    await untilMode(page, 'ok');
+    await page.untilStates('by the new master', ...EVERYWHERE);
+    await page.untilMode('ok');
     await untilMaster(page, next.id);
   });
 
   itSees('hand over by a button, and follow', async (t) => {
     const { master, one } = await cluster(t);
-    const { page } = await open(t, master);
-    await untilMode(page, 'ok');
-    const panel = await openNode(page, one.id);
+    const page = await open(t, master, { mode: 'ok' });
+    const panel = await page.openNode(one.id);
     await panel.getByRole('button', { name: 'Hand over to it' }).click();
     await untilMaster(page, one.id);
-    await untilSaid(page, `${one.id} has taken over from ${master.id}`);
-    await untilMode(page, 'ok');
-    await compose(page, 'after the handover', 'all', 'holds');
+    await page.untilSaid(`${one.id} has taken over from ${master.id}`);
+    await page.untilMode('ok');
+    await page.compose('after the handover', 'all', 'holds');
   });
 
-  itSees(
-    'keep the token of the cluster out of the browser, and show what is not committed',
-    async (t) => {
-      const { master, one, two } = await cluster(t, { CLUSTER_TOKEN: 'a-token-of-nodes' });
-      const { page } = await open(t, master);
-      await untilMode(page, 'ok');
-      const panel = await openNode(page, one.id);
-      await panel.getByText('Handing over and removing need the CLUSTER_TOKEN').waitFor();
-      assert.equal(await panel.getByRole('button', { name: /Hand over/ }).count(), 0);
-      assert.doesNotMatch(await page.content(), /a-token-of-nodes/);
-      for (const { id } of [one, two]) {
-        await openNode(page, id);
-        await panel.getByRole('slider', { name: `Delay, ${id}` }).fill('10000');
-        await panel.locator('.slider', { hasText: '10 s' }).waitFor();
-        await waitFor('the delay to be set', async () => {
-          const { body } = await request(`${master.url}/secondaries/${id}/faults`);
-          return body.delayMs === 10_000;
-        });
-      }
-      await appended(master, { message: 'm3', w: 1 });
-      const states = [master, one, two]
-        .toSorted((a, b) => (a.id < b.id ? -1 : 1))
-        .map((member) => {
-          return member === master ? 'uncommitted' : 'buffered';
-        });
-      await untilStates(page, 'm3', ...states);
-      await untilStates(page, 'm2', ...EVERYWHERE);
-      await untilSaid(page, '2 committed');
-    },
-  );
+  itSees('keep the token of the cluster to a terminal, and show what is uncommitted', async (t) => {
+    const { members, master, one, two } = await cluster(t, { CLUSTER_TOKEN: 'a-token-of-nodes' });
+    const page = await open(t, master, { mode: 'ok' });
+    const panel = await page.openNode(one.id);
+    await panel.getByText('Handing over and removing need the CLUSTER_TOKEN').waitFor();
+    await panel.getByText(`-X DELETE ${master.url}/members/${one.id}`).waitFor();
+    assert.equal(await panel.getByRole('button', { name: /Hand over/ }).count(), 0);
+    assert.doesNotMatch(await page.content(), /a-token-of-nodes/);
+    for (const { id } of [one, two]) {
+      await page.openNode(id);
+      await panel.getByRole('slider', { name: `Delay, ${id}` }).fill('10000');
+      await panel.locator('.slider', { hasText: '10 s' }).waitFor();
+      await waitFor('the delay to be set', async () => {
+        const { body } = await request(`${master.url}/secondaries/${id}/faults`);
+        return body.delayMs === 10_000;
+      });
+    }
+    await appended(master, { message: 'm3', w: 1 });
+    const states = members.list.map((member) => (member === master ? 'uncommitted' : 'buffered'));
+    await page.untilStates('m3', ...states);
+    await page.untilStates('m2', ...EVERYWHERE);
+    await page.untilSaid('2 committed');
+  });
 });

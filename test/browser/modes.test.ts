@@ -1,20 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { appended, put, request } from '../support/client.ts';
 import * as processes from '../support/cluster.ts';
 import { FAST, type RunningNode, startCluster, startRecovered } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-import {
-  itSees,
-  open,
-  openNode,
-  PLAYED,
-  skip,
-  untilHead,
-  untilMode,
-  untilSaid,
-  untilStates,
-} from './browser.ts';
+import { itSees, open, PLAYED, skip } from './browser.ts';
 
 const WITH_FAULTS = { master: { FAULT_INJECTION: true } };
 
@@ -23,18 +14,21 @@ describe('the page tells how the cluster is', { skip, concurrency: 2 }, () => {
     // A browser makes a small machine busy: no node is to be suspected that is only slow.
     const { master } = await startCluster(t, { master: { HEARTBEAT_TIMEOUT_MS: 5000 } });
     for (const message of ['a', 'b', 'c']) await appended(master, { message });
-    const { page } = await open(t, master);
-    await untilSaid(page, /All 3 nodes are there.*3 messages.*quorum 2 of 3.*epoch 1/s);
+    const page = await open(t, master);
+    await page.untilSaid(/All 3 nodes are there.*3 messages.*quorum 2 of 3.*epoch 1/s);
     assert.equal(await page.title(), 'All 3 nodes are there – replicated log');
-    await untilHead(page, 'master', /takes appends.*has all/);
-    for (const id of ['s1', 's2']) await untilHead(page, id, /Healthy.*has all/);
+    await page.untilHead('master', /takes appends.*has all/);
+    for (const id of ['s1', 's2']) await page.untilHead(id, /Healthy.*has all/);
     await page.getByRole('img', { name: 's1: visible' }).nth(2).waitFor();
+    await page.compose('timed', 'all', 'holds');
+    await page.click('#charts-open');
+    await page.until('#panel', /by all clients.*last .* median .*s1 0s2 0/);
   });
 
   itSees('faults that others set, without taking the slider out of a hand', async (t) => {
     const { master } = await startCluster(t, WITH_FAULTS);
-    const { page } = await open(t, master);
-    await openNode(page, 's2');
+    const page = await open(t, master);
+    await page.openNode('s2');
     const slider = page.locator('#delayMs-s2');
     await slider.waitFor();
     const set = (delayMs: number) => put(`${master.url}/secondaries/s2/faults`, { delayMs });
@@ -64,41 +58,37 @@ describe('the page tells how the cluster is', { skip, concurrency: 2 }, () => {
 
   itSees('messages in the wrong order, and a node that is too old for that', async (t) => {
     const { master } = await startCluster(t, WITH_FAULTS);
-    const { page } = await open(t, master, { tolerated: /400/ });
-    const put: unknown[] = [];
-    let faults = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
-    await page.route('**/secondaries/*/faults', async (route) => {
-      const headers = { [PLAYED]: 'true' };
-      const change = route.request().postDataJSON();
-      if (change !== null) put.push(change);
-      if (route.request().url().includes('/s2/') && change?.reorder !== undefined) {
-        const problem = { type: '/problems/bad-request', title: 'Bad request', status: 400 };
-        const contentType = 'application/problem+json';
-        return route.fulfill({ status: 400, headers, contentType, json: problem });
-      }
-      faults = { ...faults, ...change };
-      return route.fulfill({ headers, json: faults });
-    });
-    const order = async (id: string) => {
-      await openNode(page, id);
-      return page.getByLabel(`Messages come in the wrong order, ${id}`);
-    };
-    // It is refused, perhaps before `check` has looked.
-    const ofOlder = await order('s2');
-    await ofOlder.click();
-    await page.getByText('Not set: s2 is older, and does not know that fault').waitFor();
-    assert.equal(await ofOlder.isChecked(), false);
-    await page.getByRole('button', { name: 'No faults on s2' }).click();
-    const ofNewer = await order('s1');
-    await ofNewer.check();
+    const page = await open(t, master, { tolerated: /400/ });
+    const untilSet = (id: string, wanted: object) =>
+      waitFor('the faults to be set', async () => {
+        const { body } = await request(`${master.url}/secondaries/${id}/faults`);
+        return isDeepStrictEqual(body, { errorRate: 0, errorAfterApplyRate: 0, ...wanted });
+      });
+    const order = page.getByLabel('Messages come in the wrong order');
+    await page.openNode('s1');
+    await order.check();
     await page.getByText('the second waits until the first is there').waitFor();
-    await waitFor('the fault to be set', () => put.length === 3);
-    assert.equal(await ofNewer.isChecked(), true);
-    await page.getByRole('button', { name: 'No faults on s1' }).click();
-    await waitFor('the faults to be over', () => put.length === 4);
-    const none = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
-    const gap = { reorder: true, delayMs: 5000 };
-    assert.deepEqual(put, [gap, none, gap, { ...none, reorder: false }]);
+    await untilSet('s1', { delayMs: 5000, reorder: true });
+    assert.equal(await order.isChecked(), true);
+    await page.button('No faults on s1').click();
+    await untilSet('s1', { delayMs: 0 });
+
+    await page.route('**/s2/faults', (route) => {
+      if (route.request().postDataJSON()?.reorder === undefined) return route.fallback();
+      return route.fulfill({
+        status: 400,
+        headers: { [PLAYED]: 'true' },
+        json: { title: 'Too new' },
+      });
+    });
+    await put(`${master.url}/secondaries/s2/faults`, { delayMs: 1000 });
+    await page.openNode('s2');
+    // It is refused, perhaps before `check` has looked.
+    await order.click();
+    await page.getByText('Not set: Too new').waitFor();
+    await waitFor('the switch to go back', async () => !(await order.isChecked()));
+    await page.button('No faults on s2').click();
+    await untilSet('s2', { delayMs: 0 });
   });
 
   itSees('read-only, and what for; back by itself', async (t) => {
@@ -109,19 +99,17 @@ describe('the page tells how the cluster is', { skip, concurrency: 2 }, () => {
     });
     const { master, secondaries } = await startCluster(t);
     stopped.push(...secondaries);
-    const { page } = await open(t, master, { tolerated: /503/ });
-    await untilMode(page, 'ok');
+    const page = await open(t, master, { mode: 'ok', tolerated: /503/ });
     await page.evaluate(`{
       globalThis.announced = [];
       new MutationObserver(() => globalThis.announced.push(announcer.textContent))
         .observe(announcer, { childList: true, characterData: true, subtree: true });
     }`);
     for (const node of secondaries) node.pause();
-    await untilMode(page, 'read-only');
-    await untilSaid(page, '2 of 3 nodes must be there to append, and 1 is');
-    await untilHead(page, 'master', 'no appends');
-    await page.fill('#text', 'refused');
-    await page.click('#append');
+    await page.untilMode('read-only');
+    await page.untilSaid('2 of 3 nodes must be there to append, and 1 is');
+    await page.untilHead('master', 'no appends');
+    await page.submit('refused');
     await page.getByText(/Nothing was appended. Read-only/).waitFor();
     // Screen readers announce the mode and its cause, not each heartbeat.
     const said = await waitFor('the mode to be announced', async () => {
@@ -133,55 +121,47 @@ describe('the page tells how the cluster is', { skip, concurrency: 2 }, () => {
     }
     assert.ok(said.length <= 8, said.join('; '));
     for (const node of secondaries) node.wake();
-    await untilMode(page, 'ok');
+    await page.untilMode('ok');
     // What is over is not shown any longer.
     await page.getByText('Nothing was appended').waitFor({ state: 'hidden' });
   });
 
-  itSees(
-    'a fixed master that is gone: the page goes on at a secondary, and comes back',
-    async (t) => {
-      const { master, secondaries } = await processes.startCluster(t);
-      await appended(master, { message: 'kept', w: 'all' });
-      const { page } = await open(t, master, { tolerated: /ERR_|Failed to load/ });
-      await untilMode(page, 'ok');
-      await master.stop('SIGKILL');
-      await untilSaid(page, /master does not answer · no appends.*live from s[12]/s);
-      await page.locator('#rows [data-shown="visible"]').waitFor();
-      assert.equal(await page.isDisabled('#append'), true);
-      const ports = secondaries.map(({ port }) => port);
-      await processes.startMaster(t, ports, { ...FAST, PORT: master.port });
-      await untilMode(page, 'ok');
-      await untilStates(page, 'kept', 'visible', 'visible', 'visible');
-      await page.locator('#history', { hasText: 'master answers again.' }).waitFor();
-    },
-  );
+  itSees('a fixed master that is gone: it goes on at a secondary, and comes back', async (t) => {
+    const { master, secondaries } = await processes.startCluster(t);
+    await appended(master, { message: 'kept', w: 'all' });
+    const page = await open(t, master, { mode: 'ok', tolerated: /ERR_|Failed to load/ });
+    await master.stop('SIGKILL');
+    await page.untilSaid(/master does not answer · no appends.*live from s[12]/s);
+    await page.locator('#rows [data-shown="visible"]').waitFor();
+    assert.equal(await page.isDisabled('#append'), true);
+    const ports = secondaries.map(({ port }) => port);
+    await processes.startMaster(t, ports, { ...FAST, PORT: master.port });
+    await page.untilMode('ok');
+    await page.untilStates('kept', 'visible', 'visible', 'visible');
+    await page.until('#history', 'master answers again.');
+  });
 
   itSees('fenced: another master has taken over', async (t) => {
     const { master, secondaries } = await startCluster(t);
-    const { page } = await open(t, master);
-    await untilMode(page, 'ok');
-    await startRecovered(
-      t,
-      secondaries.map(({ port }) => port),
-      FAST,
-    );
-    await untilMode(page, 'fenced');
-    await untilSaid(page, 'Another master has taken over under epoch 2');
+    const page = await open(t, master, { mode: 'ok' });
+    const ports = secondaries.map(({ port }) => port);
+    await startRecovered(t, ports, FAST);
+    await page.untilMode('fenced');
+    await page.untilSaid('Another master has taken over under epoch 2');
   });
 
   itSees('no contact with a master that hangs, soon, and contact again', async (t) => {
     const master = await processes.startRecovered(t, []);
     // A stopped process would not end.
     t.after(() => master.wake());
-    const { page } = await open(t, master, {
+    const page = await open(t, master, {
       tolerated: /ERR_|Failed to load|Content Security Policy/,
     });
-    await untilMode(page, 'ok');
-    await untilSaid(page, 'master is the master, and alone');
+    await page.untilMode('ok');
+    await page.untilSaid('master is the master, and alone');
     master.pause();
-    await untilMode(page, 'no-contact', 15_000);
+    await page.locator('#mode[data-mode="no-contact"]').waitFor({ timeout: 15_000 });
     master.wake();
-    await untilMode(page, 'ok');
+    await page.untilMode('ok');
   });
 });

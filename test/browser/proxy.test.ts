@@ -1,30 +1,28 @@
 /** The page behind a proxy that puts a path before those of the node. */
 import assert from 'node:assert/strict';
-import { after, describe } from 'node:test';
+import { describe } from 'node:test';
 import { appended } from '../support/client.ts';
 import { startCluster } from '../support/cluster.ts';
-import { compose, itSees, open, quit, skip, untilStates } from './browser.ts';
+import { itSees, open, skip } from './browser.ts';
 import { startProxy } from './proxy.ts';
 
 describe('the page behind a proxy', { skip }, () => {
-  after(quit);
-
   itSees('talks to its own node, also if another one is open beside it', async (t) => {
     const { master, secondaries } = await startCluster(t);
     const [s1] = secondaries as [(typeof secondaries)[0]];
     const url = await startProxy(t, { master, s1 });
-    const { page } = await open(t, { url: `${url}/master/` });
-    await compose(page, 'behind a proxy', 'all', 'holds');
+    const page = await open(t, { url: `${url}/master/` });
+    await page.compose('behind a proxy', 'all', 'holds');
     await page.click('#more-open');
     assert.match(
       await page.locator('#curl').innerText(),
       new RegExp(`curl ${url}/master/messages`),
     );
 
-    const beside = (await open(t, { url: `${url}/s1/` }, { beside: page })).page;
-    await untilStates(beside, 'behind a proxy', 'visible');
+    const beside = await open(t, { url: `${url}/s1/` }, { beside: page });
+    await beside.untilStates('behind a proxy', 'visible');
     await appended(master, { message: 'more', w: 'all' });
-    await untilStates(beside, 'more', 'visible');
-    await untilStates(page, 'more', 'visible', 'visible', 'visible');
+    await beside.untilStates('more', 'visible');
+    await page.untilStates('more', 'visible', 'visible', 'visible');
   });
 });

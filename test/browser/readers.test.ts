@@ -10,7 +10,7 @@ import { startCluster, startSecondary } from '../support/cluster.ts';
 import { type Member, startMembers } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
 import { suitsReaders } from './axe.ts';
-import { itSees, open, openNode, skip, untilHead, untilStates } from './browser.ts';
+import { itSees, open, skip } from './browser.ts';
 
 /** No election unless a node dies; see members.test.ts. */
 const PATIENT = { ELECTION_TIMEOUT_MS: 10_000 };
@@ -39,7 +39,7 @@ describe('the page while nodes come and go', { skip, concurrency: 2 }, () => {
       ({ id }) => `${id} ${id === master.id ? 'master' : 'secondary'}`,
     );
     await appended(master, { messages: ['m1', 'm2'], w: 'all' });
-    const { page } = await open(t, master, TOLERATED);
+    const page = await open(t, master, TOLERATED);
     await untilColumns(page, ...listed);
 
     // Before it has joined it does not know what it may become.
@@ -49,28 +49,25 @@ describe('the page while nodes come and go', { skip, concurrency: 2 }, () => {
     await untilColumns(page, ...listed, 'r1 reader');
     const r2 = await startReader(t, 'r2', master);
     await untilColumns(page, ...listed, 'r1 reader', 'r2 reader');
-    await untilStates(page, 'm2', ...Array(5).fill('visible'));
-    const panel = await openNode(page, 'r2');
+    await page.untilStates('m2', ...Array(5).fill('visible'));
+    const panel = await page.openNode('r2');
     await panel.getByText('counts for no w and no quorum').waitFor();
     await panel.getByRole('button', { name: 'Make it a member' }).click();
     await panel.getByText('Not done: A member needs').waitFor();
     await page.selectOption('#w', { label: 'w=1 master alone' });
-    await openNode(page, 'r1');
+    await page.openNode('r1');
     await panel.getByRole('button', { name: 'Make it a member' }).click();
     await untilColumns(page, ...listed, 'r1 secondary', 'r2 reader');
-    await page.getByText('r1 is a member now. Of 4 members 3 are a majority.').first().waitFor();
+    await page.until('#history', 'r1 is a member now. Of 4 members 3 are a majority.');
     assert.equal(await page.inputValue('#w'), '1');
 
-    await openNode(page, two.id);
+    await page.openNode(two.id);
     await panel.getByRole('button', { name: 'Remove it from the members' }).click();
     const left = listed.filter((text) => !text.startsWith(two.id));
     await page.locator(`th[data-node="${two.id}"][data-role="reader"]`).waitFor();
     await r2.stop();
     await untilColumns(page, ...left, 'r1 secondary', `${two.id} reader`);
-    await page
-      .getByText('r2, a reader, was away for so long that it is forgotten.')
-      .first()
-      .waitFor();
+    await page.until('#history', 'r2, a reader, was away for so long that it is forgotten.');
     await r1.stop();
   });
 
@@ -80,9 +77,9 @@ describe('the page while nodes come and go', { skip, concurrency: 2 }, () => {
     await Promise.all(ids.map((id) => startReader(t, id, master)));
     await appended(master, { messages: Array(30).fill('x'.repeat(300)), w: 'all' });
     const options = { ...TOLERATED, hasTouch: true, bypassCSP: true };
-    const { page } = await open(t, master, options);
-    for (const id of ids) await untilHead(page, id, /reader.*has all/);
-    const panel = await openNode(page, 'r1');
+    const page = await open(t, master, options);
+    for (const id of ids) await page.untilHead(id, /reader.*has all/);
+    const panel = await page.openNode('r1');
     await panel.locator('input:enabled').first().waitFor();
     assert.equal(await panel.getByRole('button', { name: /member/ }).count(), 0);
     await suitsReaders(page);

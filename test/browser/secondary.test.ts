@@ -4,7 +4,7 @@ import { describe } from 'node:test';
 import { appended } from '../support/client.ts';
 import { startCluster, startSecondary } from '../support/local.ts';
 import { suitsReaders } from './axe.ts';
-import { itSees, open, skip, untilHead, untilMode, untilSaid, untilStates } from './browser.ts';
+import { itSees, open, skip } from './browser.ts';
 
 const AWAY = { tolerated: /ERR_|Failed to load|Content Security Policy/ };
 
@@ -13,26 +13,25 @@ describe('the page of a secondary', { skip, concurrency: 2 }, () => {
     const { master, secondaries } = await startCluster(t);
     const [s1] = secondaries as [(typeof secondaries)[0]];
     await appended(master, { messages: ['a', 'b'] });
-    const { page } = await open(t, s1, { ...AWAY, hasTouch: true, bypassCSP: true });
-    await untilMode(page, 'secondary');
-    await untilSaid(page, 's1 is a secondary');
+    const page = await open(t, s1, { mode: 'secondary', ...AWAY, hasTouch: true, bypassCSP: true });
+    await page.untilSaid('s1 is a secondary');
     await appended(master, { message: '<b>live</b>' });
-    await untilStates(page, '<b>live</b>', 'visible');
+    await page.untilStates('<b>live</b>', 'visible');
     assert.equal(await page.isDisabled('#append'), true);
     await suitsReaders(page);
     await s1.stop('SIGKILL');
-    await untilMode(page, 'no-contact');
-    await untilHead(page, 's1', /Unhealthy.*had all/);
-    await untilStates(page, '<b>live</b>', 'was');
+    await page.untilMode('no-contact');
+    await page.untilHead('s1', /Unhealthy.*had all/);
+    await page.untilStates('<b>live</b>', 'was');
   });
 
   itSees('says that no master has written to it, and asks for a token', async (t) => {
     const alone = await startSecondary(t, { NODE_ID: 's9', API_TOKEN: 'a-secret' });
-    const { page } = await open(t, alone);
-    await untilMode(page, 'no-master');
-    await untilSaid(page, /s9 waits for its master.*No master has written to it yet/s);
+    const page = await open(t, alone);
+    await page.untilMode('no-master');
+    await page.untilSaid(/s9 waits for its master.*No master has written to it yet/s);
     await page.getByLabel('API token').fill('a-secret');
-    await page.getByRole('button', { name: 'Use it' }).click();
+    await page.button('Use it').click();
     await page.getByText('The log is not known yet.').waitFor();
   });
 });

@@ -5,7 +5,7 @@ import { appended } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
-import { compose, itSees, open, row, skip, untilMode } from './browser.ts';
+import { itSees, open, skip } from './browser.ts';
 
 /** More than a search reads at once. */
 const LENGTH = 12_000;
@@ -20,43 +20,39 @@ describe('the table of messages', { skip, concurrency: 2 }, () => {
     for (const at of [0, LENGTH / 2]) {
       await appended(master, { messages: texts.slice(at, at + LENGTH / 2) });
     }
-    const { page } = await open(t, master, { tolerated: /400/ });
-    await row(page, 'm12000.').waitFor();
+    const page = await open(t, master, { tolerated: /400/ });
+    await page.row('m12000.').waitFor();
     await appended(master, { message: 'live' });
-    await row(page, 'live').waitFor();
+    await page.row('live').waitFor();
 
-    const go = async (place: string) => {
-      await page.fill('#place', place);
-      await page.press('#place', 'Enter');
-    };
+    const go = (place: string) => page.enter('#place', place);
     await go('4,000');
-    await row(page, 'm4000.').waitFor();
-    assert.equal(await row(page, 'live').count(), 0);
+    await page.row('m4000.').waitFor();
+    assert.equal(await page.row('live').count(), 0);
     // What comes meanwhile does not move the rows.
     await appended(master, { message: 'later' });
-    await page.getByRole('button', { name: 'To the end, 12,002' }).waitFor();
-    await row(page, 'm4000.').waitFor();
+    await page.button('To the end, 12,002').waitFor();
+    await page.row('m4000.').waitFor();
     await go('1m');
-    await page.locator('#found', { hasText: '1 is the first since 1m.' }).waitFor();
-    await row(page, 'm1.').waitFor();
+    await page.until('#found', '1 is the first since 1m.');
+    await page.row('m1.').waitFor();
     await go('never');
-    await page.locator('#found', { hasText: 'must be a time' }).waitFor();
+    await page.until('#found', 'must be a time');
 
-    await page.fill('#search', 'nEEDLE');
-    await page.press('#search', 'Enter');
-    await page.locator('#found', { hasText: '3 messages have it.' }).waitFor();
+    await page.enter('#search', 'nEEDLE');
+    await page.until('#found', '3 messages have it.');
     assert.deepEqual(await page.locator('#rows mark').allTextContents(), Array(3).fill('Needle'));
-    await row(page, '5,700').click();
-    await page.getByRole('button', { name: 'Show it among the others' }).click();
-    await row(page, 'm5699.').waitFor();
-    await page.getByRole('button', { name: 'To the end' }).click();
-    await row(page, 'later').waitFor();
+    await page.row('5,700').click();
+    await page.button('Show it among the others').click();
+    await page.row('m5699.').waitFor();
+    await page.button('To the end').click();
+    await page.row('later').waitFor();
     await page.fill('#search', 'nowhere');
     await page.getByRole('button', { name: 'Find', exact: true }).click();
     await page.getByText('No message has that text.').waitFor();
     // An append ends the search: it is to be seen.
-    await compose(page, 'mine', 'all', 'holds');
-    await row(page, 'later').waitFor();
+    await page.compose('mine', 'all', 'holds');
+    await page.row('later').waitFor();
   });
 
   itSees('shows each text as it is, and all of it when asked', async (t) => {
@@ -64,13 +60,12 @@ describe('the table of messages', { skip, concurrency: 2 }, () => {
     const html = '<img src=x onerror="document.title=1"> & "quotes"';
     await appended(master, { messages: ['', html, '{"order":17,"paid":true}', 'שלום', LONG] });
     const permissions = ['clipboard-read', 'clipboard-write'];
-    const { page } = await open(t, master, { permissions });
-    await untilMode(page, 'ok');
-    await row(page, 'empty').waitFor();
-    await row(page, html).waitFor();
+    const page = await open(t, master, { mode: 'ok', permissions });
+    await page.row('empty').waitFor();
+    await page.row(html).waitFor();
     assert.equal(await page.locator('main img').count(), 0);
     const whole = page.locator('#panel pre');
-    await row(page, '"paid"').click();
+    await page.row('"paid"').click();
     await waitFor('the JSON to be readable', async () => {
       return (await whole.textContent()) === '{\n  "order": 17,\n  "paid": true\n}';
     });
@@ -81,7 +76,7 @@ describe('the table of messages', { skip, concurrency: 2 }, () => {
     await page.keyboard.press('Enter');
     await whole.filter({ hasText: 'and more' }).waitFor();
     await page.getByText('100,000 characters').waitFor();
-    await page.getByRole('button', { name: 'Copy message 5' }).click();
+    await page.button('Copy message 5').click();
     await page.getByText('Copied', { exact: true }).waitFor();
     assert.equal(await page.evaluate('navigator.clipboard.readText()'), LONG);
     await page.keyboard.press('Escape');

@@ -1,20 +1,21 @@
 /** Many tabs of one browser, which opens only six connections to a node. */
 import { describe, type TestContext } from 'node:test';
-import type { Page, Request } from 'playwright-core';
+import type { Request } from 'playwright-core';
 import { appended } from '../support/client.ts';
 import { startCluster, startDegraded, startSecondary } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { compose, itSees, open, skip, untilMode, untilSaid } from './browser.ts';
+import { itSees, open, skip } from './browser.ts';
+import type { LogPage } from './page.ts';
 
 /** Opens more tabs than a browser opens connections to a node. */
 async function openTabs(t: TestContext, node: { url: string }, tolerated = /^$/) {
-  const pages: Page[] = [];
-  while (pages.length < 7) pages.push((await open(t, node, { beside: pages[0], tolerated })).page);
-  return pages as [Page, ...Page[]];
+  const pages: LogPage[] = [];
+  while (pages.length < 7) pages.push(await open(t, node, { beside: pages[0], tolerated }));
+  return pages as [LogPage, ...LogPage[]];
 }
 
 /** Halts or wakes the page, as browsers do with tabs in the background. */
-async function setState(page: Page, state: 'frozen' | 'active'): Promise<void> {
+async function setState(page: LogPage, state: 'frozen' | 'active'): Promise<void> {
   const session = await page.context().newCDPSession(page);
   await session.send('Page.setWebLifecycleState', { state });
 }
@@ -24,19 +25,19 @@ describe('the tabs of a browser', { skip }, () => {
     const { master, startSecond } = await startDegraded(t);
     const pages = await openTabs(t, master);
     // An append waits in each, and another one is answered.
-    for (const page of pages) await compose(page, 'waits', 'all', 'waits');
-    await compose(pages[0], 'passes', 'majority', 'holds');
-    for (const page of pages) await untilSaid(page, '8 messages');
+    for (const page of pages) await page.compose('waits', 'all', 'waits');
+    await pages[0].compose('passes', 'majority', 'holds');
+    for (const page of pages) await page.untilSaid('8 messages');
 
-    await (pages.pop() as Page).close();
+    await (pages.pop() as LogPage).close();
     await appended(master, { message: 'after a tab was closed', w: 2 });
-    for (const page of pages) await untilSaid(page, '9 messages');
-    const frozen = pages.pop() as Page;
+    for (const page of pages) await page.untilSaid('9 messages');
+    const frozen = pages.pop() as LogPage;
     await setState(frozen, 'frozen');
     await appended(master, { message: 'after a tab was frozen', w: 2 });
-    for (const page of pages) await untilSaid(page, '10 messages');
+    for (const page of pages) await page.untilSaid('10 messages');
     await setState(frozen, 'active');
-    await untilSaid(frozen, '10 messages');
+    await frozen.untilSaid('10 messages');
 
     await startSecond();
     for (const page of pages)
@@ -45,7 +46,7 @@ describe('the tabs of a browser', { skip }, () => {
 
   itSees('leave the stream to the one that is looked at, until it is halted', async (t) => {
     const pages = await openTabs(t, (await startCluster(t)).master);
-    const streams = new Map<Request, Page>();
+    const streams = new Map<Request, LogPage>();
     for (const page of pages) {
       page.on('request', (request) => {
         const isStream = request.headers().accept === 'text/event-stream';
@@ -65,20 +66,20 @@ describe('the tabs of a browser', { skip }, () => {
     const { master, s1 } = await startDegraded(t);
     const pages = await openTabs(t, s1, /ERR_/);
     await appended(master, { message: 'for all', w: 2 });
-    for (const page of pages) await page.locator('#rows', { hasText: 'for all' }).waitFor();
+    for (const page of pages) await page.until('#rows', 'for all');
     await s1.stop('SIGKILL');
-    for (const page of pages) await untilMode(page, 'no-contact');
+    for (const page of pages) await page.untilMode('no-contact');
     await startSecondary(t, { NODE_ID: 's1', PORT: s1.port });
-    for (const page of pages) await untilMode(page, 'secondary');
+    for (const page of pages) await page.untilMode('secondary');
   });
 
   itSees('poll in a browser that lets none hear another', async (t) => {
     const { master } = await startDegraded(t);
-    const { page } = await open(t, master);
+    const page = await open(t, master);
     await page.addInitScript('delete globalThis.BroadcastChannel');
     await page.reload();
-    await untilMode(page, 'degraded');
+    await page.untilMode('degraded');
     await appended(master, { message: 'a', w: 2 });
-    await untilSaid(page, '1 message');
+    await page.untilSaid('1 message');
   });
 });

@@ -1,27 +1,24 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { messages, request } from '../support/client.ts';
-import { FAST, startCluster, startMaster, startSecondary } from '../support/local.ts';
-import { freePort } from '../support/port.ts';
+import { type RunningNode, startCluster, startSecondary } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { itSees, open, openNode, row, skip, untilMode } from './browser.ts';
+import { itSees, open, skip } from './browser.ts';
 
 const TEXTS = ['Msg1', 'Msg2', 'Msg3', 'Msg4'];
 const TOUR_MS = 40_000;
 /** A browser makes a small machine busy: no node is suspected that is only slow, or appends would be refused. */
 const CALM = { HEARTBEAT_TIMEOUT_MS: 5000 };
+const WITH_FAULTS = { master: { FAULT_INJECTION: true, ...CALM } };
 
 describe('the self-check of the page', { skip, concurrency: 3 }, () => {
   itSees('passes beside the log, and leaves the faults as they were', async (t) => {
-    const { master, secondaries } = await startCluster(t, {
-      master: { FAULT_INJECTION: true, ...CALM },
-    });
+    const { master, secondaries } = await startCluster(t, WITH_FAULTS);
     const faults = `${master.url}/secondaries/s2/faults`;
-    const { page } = await open(t, master, { viewport: { width: 1280, height: 800 } });
-    await untilMode(page, 'ok');
+    const page = await open(t, master, { mode: 'ok', viewport: { width: 1280, height: 800 } });
     await page.click('#self-check-start');
-    await row(page, 'Msg3').filter({ hasText: 'waits for s2' }).waitFor();
-    await page.locator('.step', { hasText: /^✓Msg3, w=3: waits/ }).waitFor();
+    await page.row('Msg3').filter({ hasText: 'waits for s2' }).waitFor();
+    await page.until('.step', /^✓Msg3, w=3: waits/);
     const isSeen = `[...document.querySelectorAll('#mode, th, #rows tr, .step, #append')].every((one) => {
       const { top, bottom } = one.getBoundingClientRect();
       return top >= 0 && bottom <= innerHeight;
@@ -33,49 +30,40 @@ describe('the self-check of the page', { skip, concurrency: 3 }, () => {
     assert.equal((await request(faults)).body.delayMs, 0);
   });
 
-  itSees(
-    'can be stopped in the middle, and puts things right; so does closing the page',
-    async (t) => {
-      const { master } = await startCluster(t, { master: { FAULT_INJECTION: true, ...CALM } });
-      const faults = `${master.url}/secondaries/s2/faults`;
-      const isLate = async () => (await request(faults)).body.delayMs > 0;
-      const { page } = await open(t, master);
-      await untilMode(page, 'ok');
-      const focused = () => page.evaluate('document.activeElement.id');
-      await page.focus('#self-check-start');
-      await page.keyboard.press('Enter');
-      await waitFor('s2 to be late', isLate);
-      assert.equal(await focused(), 'self-check-stop');
-      await page.keyboard.press('Escape');
-      await page.getByText('Stopped before its end.').waitFor();
-      await waitFor('the focus to be back', async () => (await focused()) === 'self-check-start');
-      await waitFor('s2 to be as before', async () => !(await isLate()));
-      await page.click('#self-check-start');
-      await waitFor('s2 to be late again', isLate);
-      await page.goto('about:blank');
-      await waitFor('s2 to be as before', async () => !(await isLate()));
-    },
-  );
+  itSees('puts things right when it is stopped, or the page is closed', async (t) => {
+    const { master } = await startCluster(t, WITH_FAULTS);
+    const faults = `${master.url}/secondaries/s2/faults`;
+    const isLate = async () => (await request(faults)).body.delayMs > 0;
+    const page = await open(t, master, { mode: 'ok' });
+    const focused = () => page.evaluate('document.activeElement.id');
+    await page.focus('#self-check-start');
+    await page.keyboard.press('Enter');
+    await waitFor('s2 to be late', isLate);
+    assert.equal(await focused(), 'self-check-stop');
+    await page.keyboard.press('Escape');
+    await page.getByText('Stopped before its end.').waitFor();
+    await waitFor('the focus to be back', async () => (await focused()) === 'self-check-start');
+    await waitFor('s2 to be as before', async () => !(await isLate()));
+    await page.click('#self-check-start');
+    await waitFor('s2 to be late again', isLate);
+    await page.goto('about:blank');
+    await waitFor('s2 to be as before', async () => !(await isLate()));
+  });
 
   itSees('asks for a hand where faults cannot be injected', async (t) => {
-    const port = await freePort();
-    const [s1, s2] = await Promise.all([
-      startSecondary(t, { NODE_ID: 's1' }),
-      startSecondary(t, { NODE_ID: 's2', PORT: port }),
-    ]);
-    const master = await startMaster(t, [s1.port, port], { ...FAST, ...CALM });
-    const { page, requests } = await open(t, master);
-    await untilMode(page, 'ok');
-    await (await openNode(page, 's2'))
+    const { master, secondaries } = await startCluster(t, { master: CALM });
+    const [, s2] = secondaries as [RunningNode, RunningNode];
+    const page = await open(t, master, { mode: 'ok' });
+    await (await page.openNode('s2'))
       .getByText('Start the nodes with FAULT_INJECTION=true')
       .waitFor();
     await page.click('#self-check-start');
     await page.getByText('Now stop s2: press Ctrl-C in its terminal').waitFor();
     await s2.stop();
     await page.getByText('Now start s2: run its command in its terminal').waitFor();
-    const again = await startSecondary(t, { NODE_ID: 's2', PORT: port });
+    const again = await startSecondary(t, { NODE_ID: 's2', PORT: s2.port });
     await page.getByText('Passed: all 9 steps.').waitFor({ timeout: TOUR_MS });
     assert.deepEqual(await messages(again), TEXTS);
-    assert.ok(!requests.some((line) => line.includes('/faults')));
+    assert.ok(!page.asked.some((line) => line.includes('/faults')));
   });
 });

@@ -14,7 +14,7 @@ import {
 import { followHealth, goOnAt } from './data/follow.js';
 import { throttled } from './data/pace.js';
 import { findPlace, placeUrl } from './data/place.js';
-import { takeSamples } from './data/samples.js';
+import { takeSample } from './data/samples.js';
 import { needsToken } from './data/setup.js';
 import { startOutbox } from './views/appends.js';
 import { openCharts } from './views/chart.js';
@@ -30,7 +30,7 @@ import { startToken } from './views/token.js';
 
 /** How often what changes with time is updated, in ms. */
 const TICK_MS = 200;
-/** How often a page looks for the master whose node is none, in ms. */
+/** How often the page takes a sample, and looks for the master if its node is none, in ms. */
 const LOOK_MS = 1000;
 /** After so many looks in vain it looks less often. */
 const LOOKS_MAX = 30;
@@ -86,7 +86,7 @@ function openCurl() {
   const items = Object.entries(commands).map(([what, command]) => {
     return element('p', '', `${what}: `, ...commandWords(command));
   });
-  openPanel('curl', 'By curl', items);
+  openPanel('By curl', items);
 }
 
 // On a phone the log takes what the state of the cluster leaves of the first screen.
@@ -107,7 +107,7 @@ startComposer();
 startSelfCheck();
 byId('legend-open').addEventListener('click', () => {
   const { content } = /** @type {HTMLTemplateElement} */ (byId('legend'));
-  openPanel('legend', 'What the squares mean', [content.cloneNode(true)]);
+  openPanel('What the squares mean', [content.cloneNode(true)]);
 });
 byId('charts-open').addEventListener('click', openCharts);
 byId('curl-open').addEventListener('click', openCurl);
@@ -117,6 +117,6 @@ setInterval(() => {
 setInterval(() => {
   lookForMaster();
   showMode();
+  takeSample();
 }, LOOK_MS);
-takeSamples();
 followHealth();

@@ -2,10 +2,10 @@
 import { writeFile } from 'node:fs/promises';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Page } from 'playwright-core';
 import { appended, setFaults } from '../../support/client.ts';
 import { type Member, type Members, startMembers } from '../../support/members.ts';
-import { compose, launch, untilAppend, untilMode, untilStates } from '../browser.ts';
+import { launch } from '../browser.ts';
+import { type LogPage, logPage } from '../page.ts';
 import { encodeApng, type Frame } from './apng.ts';
 
 const VIEWPORT = { width: 1280, height: 720 };
@@ -29,7 +29,7 @@ export async function film(t: TestContext): Promise<void> {
   const members = await startMembers(t, 3, { STARTED_BY: 'make' });
   const master = await members.whole();
   await appended(master, { messages: ['3 apples', 'a loaf of bread', '2 × tea'], w: 'all' });
-  const page = await (await launch()).newPage({ viewport: VIEWPORT });
+  const page = logPage(await (await launch()).newPage({ viewport: VIEWPORT }));
   await page.goto(master.url);
   await page.evaluate(`{
     const style = new CSSStyleSheet();
@@ -38,50 +38,50 @@ export async function film(t: TestContext): Promise<void> {
     document.body.appendChild(document.createElement('p')).id = 'caption';
     document.body.style.height = 'calc(100dvh - 56px)';
   }`);
-  await untilMode(page, 'ok');
+  await page.untilMode('ok');
   const shots = await record(page, () => play(members, master, page));
   await page.goto('about:blank');
   await writeFile('docs/page.png', await encodeApng(page, framesOf(shots)));
   await page.close();
 }
 
-async function play(members: Members, master: Member, page: Page) {
+async function play(members: Members, master: Member, page: LogPage) {
   const late = members.others(master).at(-1) as Member;
   const everywhere = ['visible', 'visible', 'visible'];
   await caption(page, 'A message gets a row, and a square for each node that has it.');
-  await compose(page, 'Hello', 'all', 'holds');
+  await page.compose('Hello', 'all', 'holds');
   await sleep(READ_MS);
 
   await caption(page, `${late.id} becomes four seconds late. An append at w=3 waits for it.`);
   await setFaults(late.process, { delayMs: LATE_MS });
-  await compose(page, 'All must hold this', 'all', 'waits');
-  await compose(page, 'Two are enough', 'majority');
-  await untilAppend(page, 'All must hold this', 'holds');
+  await page.compose('All must hold this', 'all', 'waits');
+  await page.compose('Two are enough', 'majority');
+  await page.untilAppend('All must hold this', 'holds');
   await setFaults(late.process, { delayMs: 0 });
-  await untilStates(page, 'Two are enough', ...everywhere);
+  await page.untilStates('Two are enough', ...everywhere);
 
   await caption(page, `${master.id}, the master, is killed. Nobody touches the page.`);
   await master.kill();
-  await untilMode(page, 'degraded');
+  await page.untilMode('degraded');
   await sleep(READ_MS);
-  await compose(page, 'by the new master', 'majority', 'holds');
+  await page.compose('by the new master', 'majority', 'holds');
   await sleep(READ_MS);
 
   await caption(page, `${master.id} starts again, and gets what it lacks.`);
   await master.restart();
-  await untilStates(page, 'by the new master', ...everywhere);
-  await untilMode(page, 'ok');
+  await page.untilStates('by the new master', ...everywhere);
+  await page.untilMode('ok');
 }
 
 /** Shows a caption below the page. */
-async function caption(page: Page, words: string): Promise<void> {
+async function caption(page: LogPage, words: string): Promise<void> {
   await page.mouse.move(640, 700);
   await page.evaluate(`caption.textContent = ${JSON.stringify(words)}`);
   await sleep(READ_MS);
 }
 
 /** Takes pictures of the page, one after the other, while the story goes on. */
-async function record(page: Page, story: () => Promise<void>): Promise<Shot[]> {
+async function record(page: LogPage, story: () => Promise<void>): Promise<Shot[]> {
   const shots: Shot[] = [];
   let isOver = false;
   const shoot = async () => {

@@ -3,18 +3,19 @@
  * `npm run pictures -- FOLDER` takes whole pages, to look at.
  */
 import { after, it } from 'node:test';
-import type { BrowserContextOptions, Page } from 'playwright-core';
+import type { BrowserContextOptions } from 'playwright-core';
 import { appended, setFaults } from '../../support/client.ts';
 import { type NodeProcess, startCluster } from '../../support/cluster.ts';
 import { range } from '../../support/range.ts';
 import type { Cluster } from '../../support/starters.ts';
-import { compose, launch, quit, row, skip, untilMode, untilStates } from '../browser.ts';
+import { launch, quit, skip } from '../browser.ts';
+import { type LogPage, logPage } from '../page.ts';
 import { film } from './film.ts';
 
 interface Shot {
   readonly options?: BrowserContextOptions;
   /** Brings the cluster and its page into the state that the picture shows. */
-  readonly play: (cluster: Cluster<NodeProcess>, page: Page) => Promise<void>;
+  readonly play: (cluster: Cluster<NodeProcess>, page: LogPage) => Promise<void>;
 }
 
 const ORDERS = ['3 apples', 'a loaf of bread', '{"order":17,"paid":true}', '2 × tea', 'קפה אחד'];
@@ -25,8 +26,8 @@ const SHOTS: Readonly<Record<string, Shot>> = {
     play: async ({ master }, page) => {
       await appended(master, { messages: ORDERS });
       await page.click('#self-check-start');
-      await page.locator('.step[data-state="running"]', { hasText: 'Msg4, w=1' }).waitFor();
-      await row(page, 'Msg4').waitFor();
+      await page.until('.step[data-state="running"]', 'Msg4, w=1');
+      await page.row('Msg4').waitFor();
     },
   },
   'page-phone': {
@@ -34,9 +35,9 @@ const SHOTS: Readonly<Record<string, Shot>> = {
     play: async ({ master, secondaries }, page) => {
       await appended(master, { messages: [...ORDERS, ...ORDERS], w: 'all' });
       await setFaults(secondaries[1] as NodeProcess, { delayMs: 600_000 });
-      await compose(page, 'for all', 'all', 'waits');
-      await compose(page, 'for two', 'majority', 'holds');
-      await untilStates(page, 'for two', 'visible', 'visible', 'buffered');
+      await page.compose('for all', 'all', 'waits');
+      await page.compose('for two', 'majority', 'holds');
+      await page.untilStates('for two', 'visible', 'visible', 'buffered');
     },
   },
   'page-search': {
@@ -48,9 +49,8 @@ const SHOTS: Readonly<Record<string, Shot>> = {
         });
         await appended(master, { messages });
       }
-      await page.fill('#search', 'loaf');
-      await page.press('#search', 'Enter');
-      await page.getByRole('button', { name: 'Show all messages' }).waitFor();
+      await page.enter('#search', 'loaf');
+      await page.button('Show all messages').waitFor();
     },
   },
 };
@@ -63,9 +63,11 @@ for (const [name, { options, play }] of Object.entries(SHOTS)) {
   it(path, { skip }, async (t) => {
     const cluster = await startCluster(t, { master: { FAULT_INJECTION: true } });
     const viewport = { width: 1280, height: 720 };
-    const page = await (await launch()).newPage({ viewport, reducedMotion: 'reduce', ...options });
+    const page = logPage(
+      await (await launch()).newPage({ viewport, reducedMotion: 'reduce', ...options }),
+    );
     await page.goto(cluster.master.url);
-    await untilMode(page, 'ok');
+    await page.untilMode('ok');
     await play(cluster, page);
     // The pointer and the caret would be visible.
     await page.evaluate('document.activeElement.blur()');

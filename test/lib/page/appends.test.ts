@@ -1,14 +1,8 @@
 /** What the page shows of its own appends when another master has gone on without them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { answerOf, HERE, healthOf, openPage, turn } from './page.ts';
-
-interface Own {
-  readonly state: string;
-  readonly needed: number;
-  readonly problem: string;
-  readonly acked: readonly string[];
-}
+import { setImmediate as turn } from 'node:timers/promises';
+import { HERE, healthOf, openPage } from './page.ts';
 
 /** The appends of a page whose node answers like this. */
 async function open(answer: () => { status: number; body: object }, kind = 'classic') {
@@ -16,7 +10,7 @@ async function open(answer: () => { status: number; body: object }, kind = 'clas
   const fetch = async (url: string) => {
     asked.push(url.replace(HERE, ''));
     const { status, body } = answer();
-    return answerOf(status, body);
+    return { status, ok: status < 400, json: async () => body };
   };
   const load = openPage({ cluster: kind }, { fetch });
   const [cluster, appends] = await Promise.all([load('data/cluster.js'), load('data/appends.js')]);
@@ -28,7 +22,7 @@ async function open(answer: () => { status: number; body: object }, kind = 'clas
   await hear(1);
   const append = (messages: string[], w: 'all' | 'majority' | number, waitS: number | null) =>
     appends.append({ messages, w, expectedLength: null }, waitS);
-  return { asked, hear, append, own: () => appends.ownAppends as Own[] };
+  return { asked, hear, append, own: () => appends.ownAppends };
 }
 
 const SECONDARIES = ['s1', 's2'].map((id) => ({ id, length: 3 }));

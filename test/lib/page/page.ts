@@ -41,14 +41,3 @@ export function openPage(setup: Record<string, string>, globals: object = {}) {
 
 /** As much of a health as a test needs. */
 export const healthOf = (some: object) => some as HealthBody;
-
-/** An answer of the node. */
-export function answerOf(status: number, body: object | string) {
-  const text = typeof body === 'string' ? body : JSON.stringify(body);
-  return { status, ok: status < 400, text: async () => text, json: async () => JSON.parse(text) };
-}
-
-/** Until all that is already resolved has been handled. */
-export function turn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
-}

@@ -15,10 +15,8 @@ export class Refused extends Error {
 
 /** Kept in memory only; null until the reader has entered one. @type {string | null} */
 let apiToken = null;
-/** @type {(() => void)[]} */
-const tokenListeners = [];
-/** They are told why the token is not used any more. @type {((why: string) => void)[]} */
-export const refusalListeners = [];
+/** Called with why a token is not used, or with null once one is. @type {((problem: string | null) => void)[]} */
+export const tokenListeners = [];
 const WRONG_TOKEN = 'That token is not the right one.';
 
 /** Whether the page can send requests that may require a token. */
@@ -26,10 +24,10 @@ export function mayAsk() {
   return !needsToken || apiToken !== null;
 }
 
-/** Calls the listener now if no token is missing, and whenever one is entered. @param {() => void} listener */
-export function whenAllowed(listener) {
-  tokenListeners.push(listener);
-  if (mayAsk()) listener();
+/** @param {string | null} token @param {string | null} problem */
+function setToken(token, problem) {
+  apiToken = token;
+  for (const listener of tokenListeners) listener(problem);
 }
 
 /**
@@ -57,23 +55,15 @@ export async function call(path, options = {}) {
   if (key !== undefined) headers['idempotency-key'] = key;
   if (body !== undefined) headers['content-type'] = 'application/json';
   const text = body === undefined ? null : JSON.stringify(body);
-  const request = {
-    method,
-    headers,
-    body: text,
-    cache: /** @type {const} */ ('no-store'),
-    ...rest,
-  };
+  /** @type {RequestInit} */
+  const request = { method, headers, body: text, cache: 'no-store', ...rest };
   const response = await fetch(placeUrl + path, request).catch((cause) => {
     throw new Error('no answer', { cause });
   });
   if (response.ok) return response;
   const problem = await response.json().catch(() => ({}));
   // A late answer to an older token says nothing about the one entered since.
-  if (response.status === 401 && token === apiToken) {
-    apiToken = null;
-    for (const listener of refusalListeners) listener(WRONG_TOKEN);
-  }
+  if (response.status === 401 && token === apiToken) setToken(null, WRONG_TOKEN);
   const { title = `HTTP ${response.status}`, detail = '', appended = false } = problem;
   const words = detail === '' ? title : `${title}: ${detail}`;
   throw new Refused(response.status, words, appended);
@@ -91,21 +81,13 @@ export async function* linesOf({ body }) {
   }
 }
 
-/**
- * Checks a token with one request before others use it; why it cannot be used, or null.
- * @param {string} token @returns {Promise<string | null>}
- */
+/** Checks a token with one request before others use it. @param {string} token */
 export async function useToken(token) {
   // Other characters cannot be sent in a header, and nodes accept no such token.
   if (!/^[\x21-\x7e]+$/.test(token)) {
-    return 'A token has letters, digits and signs of ASCII only, and no spaces.';
+    return setToken(null, 'A token has letters, digits and signs of ASCII only, and no spaces.');
   }
-  try {
-    await call('/messages?limit=1', { token });
-  } catch (error) {
-    if (error instanceof Refused && error.status === 401) return WRONG_TOKEN;
-  }
-  apiToken = token;
-  for (const listener of tokenListeners) listener();
-  return null;
+  const { status } = await call('/messages?limit=1', { token }).catch((error) => error);
+  if (status === 401) setToken(null, WRONG_TOKEN);
+  else setToken(token, null);
 }

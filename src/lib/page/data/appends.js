@@ -29,7 +29,6 @@ const ANSWER_MS = 15_000;
  * @property {number} needed how many nodes `w` is
  * @property {string | null} logId the log it went to
  * @property {number} seq its last seq, 0 until it is known
- * @property {number} count its number of messages
  * @property {number} epoch the epoch of its entries
  * @property {number} seenEpoch the master's epoch when it was last confirmed
  * @property {number} startedAt
@@ -39,7 +38,7 @@ const ANSWER_MS = 15_000;
  * @property {'sent' | 'waits' | 'holds' | 'given-up' | 'failed' | 'unknown'} state `unknown`: no answer came, so it is in
  *   the log or not; `failed`: it was in the log, and is not any more
  * @property {number} tookMs
- * @property {boolean} isAsked whether a request about it is under way
+ * @property {boolean} isAsked whether a question about it is under way
  * @property {string} problem
  * @property {string} lesson what sending it again has shown
  */
@@ -56,20 +55,27 @@ function newKey() {
 }
 
 /**
- * An append that has not been answered.
- * @param {Pick<OwnAppend, 'key' | 'messages' | 'w' | 'expectedLength'>} what @param {number | null} waitS @returns {OwnAppend}
+ * The body of the request of an append.
+ * @param {string[]} messages @param {WriteConcern} w @param {number | null} expectedLength
  */
-export function newAppend({ key, messages, w, expectedLength }, waitS) {
+export function appendBody(messages, w, expectedLength) {
+  const content = messages.length === 1 ? { message: messages[0] } : { messages };
+  return { ...content, w, expectedLength: expectedLength ?? undefined };
+}
+
+/**
+ * Appends messages and then follows them; throws a refusal.
+ * @param {Pick<OwnAppend, 'messages' | 'w' | 'expectedLength'>} what @param {number | null} waitS
+ */
+export async function append(what, waitS) {
   const startedAt = performance.now();
-  return {
-    key,
-    messages,
-    w,
-    expectedLength,
-    needed: nodesFor(w),
+  /** @type {OwnAppend} */
+  const own = {
+    ...what,
+    key: newKey(),
+    needed: nodesFor(what.w),
     logId: health?.logId ?? null,
     seq: 0,
-    count: messages.length,
     epoch: 0,
     seenEpoch: 0,
     startedAt,
@@ -82,14 +88,6 @@ export function newAppend({ key, messages, w, expectedLength }, waitS) {
     problem: '',
     lesson: '',
   };
-}
-
-/**
- * Appends messages and then follows them; throws a refusal.
- * @param {Pick<OwnAppend, 'messages' | 'w' | 'expectedLength'>} what @param {number | null} waitS
- */
-export async function append(what, waitS) {
-  const own = newAppend({ key: newKey(), ...what }, waitS);
   ownAppends.unshift(own);
   try {
     await send(own, waitS ?? FIRST_WAIT_S);
@@ -110,20 +108,16 @@ export async function append(what, waitS) {
 async function send(own, waitS) {
   const { key, messages, w, expectedLength, startedAt } = own;
   const wait = ownAppends.some(({ state }) => state === 'sent') ? 0 : Math.min(FIRST_WAIT_S, waitS);
-  Object.assign(own, { state: 'sent', isAsked: true, needed: nodesFor(w) });
+  Object.assign(own, { state: 'sent', needed: nodesFor(w) });
   tellAppends();
   try {
-    const body = {
-      ...(messages.length === 1 ? { message: messages[0] } : { messages }),
-      ...(expectedLength === null ? {} : { expectedLength }),
-      w,
-    };
+    const body = appendBody(messages, w, expectedLength);
     const signal = AbortSignal.timeout(wait * 1000 + ANSWER_MS);
     const response = await call('/messages', { method: 'POST', body, wait, key, signal });
     /** @type {Receipt} */
     const { seq, epoch, acked, pending, duplicate = false } = await response.json();
     const state = response.status === 202 ? 'waits' : 'holds';
-    const place = { seq: seq + own.count - 1, epoch, seenEpoch: epoch };
+    const place = { seq: seq + messages.length - 1, epoch, seenEpoch: epoch };
     const tookMs = performance.now() - startedAt;
     const logId = health?.logId ?? own.logId;
     Object.assign(own, { ...place, logId, acked, pending, state, tookMs, problem: '' });
@@ -134,8 +128,6 @@ async function send(own, waitS) {
     const problem = error instanceof Refused ? error.message : 'no answer came';
     Object.assign(own, { state: 'unknown', problem });
     return false;
-  } finally {
-    own.isAsked = false;
   }
 }
 
@@ -171,33 +163,33 @@ export function waitingHere() {
 export function followAppends() {
   // A recovering master does not know its log yet.
   const canTell = mayAppend() && (health?.logId ?? null) !== null;
-  if (canTell) for (const own of ownAppends) judge(own);
-  if (canTell && health?.status !== 'recovering') {
-    for (const own of ownAppends) {
-      if (own.isAsked || ['sent', 'failed', 'unknown'].includes(own.state)) continue;
-      // Another member does not know who holds an entry, and asks the master.
-      const isAnswered = own.state === 'waits' && (!isMaster() || own.acked.length >= own.needed);
-      // A new master may have cut it off, and have another message at its seq.
-      if (isAnswered || own.seenEpoch !== health?.epoch) question(own);
-    }
-  }
+  // The others have no place in the log.
+  const placed = ownAppends.filter(({ state }) => ['waits', 'holds', 'given-up'].includes(state));
+  if (canTell) for (const own of placed) judge(own);
   forgetOld();
   tellAppends();
 }
 
-/** Updates an append by what `/health` says. @param {OwnAppend} own */
+/** The append is not in the log any more. @param {OwnAppend} own @param {string} problem */
+function lose(own, problem) {
+  Object.assign(own, { state: 'failed', problem, acked: [], pending: [] });
+}
+
+/** Updates an append by what `/health` says, and asks the master where that is not enough. @param {OwnAppend} own */
 function judge(own) {
-  if (own.state === 'sent' || own.state === 'failed' || own.state === 'unknown') return;
   if (own.logId !== health?.logId) {
-    const problem = 'the log it was appended to is gone: no node had kept it';
-    Object.assign(own, { state: 'failed', problem, acked: [], pending: [] });
-    return;
+    return lose(own, 'the log it was appended to is gone: no node had kept it');
   }
   if (isMaster() && own.seq <= health.length) Object.assign(own, holdersOf(own.seq));
   // A majority, and all, are those of the members of the moment.
   if (own.state !== 'holds') own.needed = nodesFor(own.w);
   const isOver = performance.now() >= own.giveUpAt || own.needed > nodesFor('all');
   if (own.state === 'waits' && isOver) own.state = 'given-up';
+  if (own.isAsked || health.status === 'recovering') return;
+  // Another member does not know who holds an entry, and asks the master.
+  const isAnswered = own.state === 'waits' && (!isMaster() || own.acked.length >= own.needed);
+  // A new master may have cut it off, and have another message at its seq.
+  if (isAnswered || own.seenEpoch !== health.epoch) question(own);
 }
 
 /** Asks the master whether `w` nodes hold it. @param {OwnAppend} own */
@@ -210,8 +202,10 @@ async function question(own) {
     const { epoch, acked, pending } = await response.json();
     own.seenEpoch = health?.epoch ?? own.seenEpoch;
     if (epoch !== own.epoch) {
-      const problem = `it was cut off: a master went on without it, and seq ${own.seq} is another message`;
-      Object.assign(own, { state: 'failed', problem, acked: [], pending: [] });
+      lose(
+        own,
+        `it was cut off: a master went on without it, and seq ${own.seq} is another message`,
+      );
     } else if (response.status === 200 && own.state === 'waits') {
       const tookMs = performance.now() - own.startedAt;
       Object.assign(own, { state: 'holds', tookMs, acked, pending });
@@ -222,9 +216,7 @@ async function question(own) {
     }
   } catch (error) {
     // Without an answer nothing changes; the next event of the health causes the next request.
-    if (error instanceof Refused && error.status === 404) {
-      Object.assign(own, { state: 'failed', problem: error.message, acked: [], pending: [] });
-    }
+    if (error instanceof Refused && error.status === 404) lose(own, error.message);
   }
   own.isAsked = false;
   tellAppends();

@@ -66,7 +66,7 @@ export function onCluster(listener) {
  * role is told by that.
  * @param {HealthBody} body @returns {Health}
  */
-function filledIn(body) {
+export function filledIn(body) {
   const { master = null, members = [], waiting = 0, secondaries = [], readers = [] } = body;
   const { role = body.secondaries === undefined ? 'secondary' : 'master' } = body;
   const nodes = Math.max(1, members.length);
@@ -230,11 +230,6 @@ export function logStart() {
   return health?.start ?? 1;
 }
 
-/** Up to where entries are told to be committed. */
-export function committedEnd() {
-  return isElected() && health !== null ? health.committed : Number.POSITIVE_INFINITY;
-}
-
 /** The ends of this node's own lane. @param {Health} now @returns {Ends} */
 export function ownEnds({ length, held = 0 }) {
   return { visible: length, overtaken: length, buffered: length + held, sent: length + held };
@@ -261,7 +256,7 @@ export function isSilent({ status }) {
 }
 
 /** When the secondary was last heard, by `performance.now()`; null if it never was. @param {SecondaryHealth} secondary */
-export function lastHeardAt({ status, lastSeenMsAgo }) {
+function lastHeardAt({ status, lastSeenMsAgo }) {
   if (lastSeenMsAgo === null) return null;
   // A heartbeat that is answered in time is no news.
   return status === 'Healthy' ? aliveAt : healthAt - lastSeenMsAgo;
@@ -270,7 +265,8 @@ export function lastHeardAt({ status, lastSeenMsAgo }) {
 /** How a message is shown on a node. @param {Ends} ends @param {number} seq @param {boolean} isSilent @returns {ShownState} */
 export function stateAt(ends, seq, isSilent) {
   if (isSilent) return seq <= ends.visible ? 'was' : 'absent';
-  if (seq <= ends.visible) return seq > committedEnd() ? 'uncommitted' : 'visible';
+  if (seq <= ends.visible)
+    return isElected() && seq > (health?.committed ?? seq) ? 'uncommitted' : 'visible';
   if (seq <= ends.overtaken) return 'sent';
   if (seq <= ends.buffered) return 'buffered';
   return seq <= ends.sent ? 'sent' : 'absent';

@@ -3,8 +3,7 @@
  * goes on at a node that lives.
  */
 
-/** @import { HealthBody } from './answers.d.ts' */
-import { knownUrls } from './cluster.js';
+import { filledIn, knownUrls } from './cluster.js';
 import { masterUrl, ownUrl } from './setup.js';
 
 /** How long a node may take to say how it is, in ms. */
@@ -18,20 +17,15 @@ export function goTo(url) {
   placeUrl = url;
 }
 
-/** @param {string} url @returns {Promise<{url: string, body: HealthBody} | null>} */
+/** @param {string} url */
 async function look(url) {
   try {
     const signal = AbortSignal.timeout(ANSWER_WITHIN_MS);
     const response = await fetch(`${url}/health`, { cache: 'no-store', signal });
-    return { url, body: await response.json() };
+    return { ...filledIn(await response.json()), url };
   } catch {
     return null;
   }
-}
-
-/** Whether a node says that it is the master; in a cluster whose master is fixed only that one names secondaries. @param {HealthBody} body */
-function isMasterBody({ role, secondaries, fenced }) {
-  return fenced === undefined && (role ?? (secondaries ? 'master' : '')) === 'master';
 }
 
 /** The master if one answers, else a node that lives; null if none does. @returns {Promise<{url: string, isMaster: boolean} | null>} */
@@ -39,9 +33,9 @@ export async function findPlace() {
   const urls = new Set([placeUrl, ownUrl, masterUrl, ...knownUrls()].filter((url) => url !== ''));
   const looks = await Promise.all([...urls].map(look));
   const alive = looks.filter((one) => one !== null);
-  const masters = alive.filter(({ body }) => isMasterBody(body));
+  const masters = alive.filter(({ role, fenced }) => role === 'master' && fenced === undefined);
   // A master that was cut off may not know yet that there is a newer one.
-  masters.sort((a, b) => b.body.epoch - a.body.epoch);
+  masters.sort((a, b) => b.epoch - a.epoch);
   const best = masters[0] ?? alive[0];
   return best === undefined ? null : { url: best.url, isMaster: masters.length > 0 };
 }

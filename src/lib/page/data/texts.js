@@ -13,7 +13,7 @@ const SEARCH_STEP = 5000;
 /** A search ends with so many matches. */
 export const MATCHES_MAX = 1000;
 
-/** @typedef {{text: string, length: number, at: Date | null, of: string, epoch: EpochOf | null}} LoadedText a message: its text, or a part of it, the length of the whole, when it was appended, and in which state of the log it was read */
+/** @typedef {{seq: number, text: string, length: number, at: Date | null, of: string, epoch: EpochOf | null}} LoadedText a message: its text, or a part of it, the length of the whole, when it was appended, and in which state of the log it was read */
 /** @typedef {{epoch: number, firstSeq: number}} EpochOf under which master a message was written, and where that epoch begins */
 
 /** The id of an event names the epoch of its entry, and the first seq of that epoch (`wire/event-id.ts`). */
@@ -36,37 +36,32 @@ export function forgetOtherLog() {
 
 /** Reads the texts from `from` to `to` that are missing; false if none is. @param {number} from @param {number} to */
 export async function readTexts(from, to) {
-  const of = textsOf;
-  const isRead = (/** @type {number} */ seq) => texts.get(seq)?.of === of;
+  const isRead = (/** @type {number} */ seq) => texts.get(seq)?.of === textsOf;
   let [first, last] = [from, to];
   while (first <= last && isRead(first)) first += 1;
   while (last >= first && isRead(last)) last -= 1;
   if (first > last) return false;
   // Messages that were cut off meanwhile never come.
   const options = { accept: 'text/event-stream', signal: AbortSignal.timeout(EVENTS_MS) };
-  const use = (/** @type {Read} */ { seq, message, time }, /** @type {EpochOf | null} */ epoch) => {
-    const text = loaded(message.slice(0, KEPT_LENGTH), message.length, time, of);
-    texts.set(seq, { ...text, epoch });
-  };
-  await eachMessage(`from=${first}&limit=${last - first + 1}`, use, options);
+  const keep = (/** @type {LoadedText} */ one) => texts.set(one.seq, partOf(one, 0));
+  await eachMessage(`from=${first}&limit=${last - first + 1}`, keep, options);
   if (texts.size > KEPT_MAX) {
     for (const seq of texts.keys()) if (seq < from || seq > to) texts.delete(seq);
   }
   return true;
 }
 
-/** @param {string} text @param {number} length @param {string | undefined} time @param {string} of @returns {LoadedText} */
-function loaded(text, length, time, of) {
-  return { text, length, at: time === undefined ? null : new Date(time), of, epoch: null };
+/** As much of a message as is kept. @param {LoadedText} whole @param {number} first where it begins */
+function partOf(whole, first) {
+  return { ...whole, text: (first > 0 ? '…' : '') + whole.text.slice(first, first + KEPT_LENGTH) };
 }
-
-/** @typedef {{seq: number, message: string, time?: string}} Read */
 
 /**
  * Reads messages, a line for each, so that of long ones only one is in memory at a time; as events they have their epochs.
- * @param {string} which @param {(read: Read, epoch: EpochOf | null) => void} use @param {{accept?: string, signal?: AbortSignal}} [options]
+ * @param {string} which @param {(whole: LoadedText) => void} use @param {{accept?: string, signal?: AbortSignal}} [options]
  */
 async function eachMessage(which, use, options = {}) {
+  const of = textsOf;
   const response = await call(`/messages?${which}`, { accept: 'application/x-ndjson', ...options });
   /** @type {EpochOf | null} */
   let last = null;
@@ -74,8 +69,10 @@ async function eachMessage(which, use, options = {}) {
     for (const line of lines) {
       const [, epoch, firstSeq] = EVENT_ID.exec(line) ?? [];
       if (epoch !== undefined) last = { epoch: Number(epoch), firstSeq: Number(firstSeq) };
-      const read = /^(data: )?\{/.test(line) ? JSON.parse(line.replace(/^data: /, '')) : {};
-      if (read.message !== undefined) use(read, last);
+      const json = /^(data: )?\{/.test(line) ? line.replace(/^data: /, '') : '{}';
+      const { seq, message: text, time } = JSON.parse(json);
+      const at = time === undefined ? null : new Date(time);
+      if (text !== undefined) use({ seq, text, length: text.length, at, of, epoch: last });
     }
   }
 }
@@ -83,7 +80,7 @@ async function eachMessage(which, use, options = {}) {
 /**
  * Searches the whole log from its end to its beginning, in any case of letters. Tells what it has found of each part, the last
  * one first, and how much of the log it has read, from 0 to 1.
- * @param {string} wanted @param {AbortSignal} signal @param {(found: [number, LoadedText][], share: number) => void} tell
+ * @param {string} wanted @param {AbortSignal} signal @param {(found: LoadedText[], share: number) => void} tell
  */
 export async function searchLog(wanted, signal, tell) {
   const low = wanted.toLowerCase();
@@ -91,15 +88,12 @@ export async function searchLog(wanted, signal, tell) {
   let count = 0;
   for (let to = end; to >= start && count < MATCHES_MAX; to -= SEARCH_STEP) {
     const from = Math.max(start, to - SEARCH_STEP + 1);
-    /** @type {[number, LoadedText][]} */
+    /** @type {LoadedText[]} */
     const found = [];
-    const look = (/** @type {Read} */ { seq, message, time }) => {
-      const at = message.toLowerCase().indexOf(low);
-      if (at < 0) return;
+    const look = (/** @type {LoadedText} */ one) => {
+      const at = one.text.toLowerCase().indexOf(low);
       // What stands before a match is shown as far as there is room.
-      const first = at + wanted.length > KEPT_LENGTH / 10 ? at - 20 : 0;
-      const part = `${first > 0 ? '…' : ''}${message.slice(first, first + KEPT_LENGTH)}`;
-      found.push([seq, loaded(part, message.length, time, textsOf)]);
+      if (at >= 0) found.push(partOf(one, at + wanted.length > KEPT_LENGTH / 10 ? at - 20 : 0));
     };
     await eachMessage(`from=${from}&limit=${to - from + 1}`, look, { signal });
     count += found.length;
@@ -115,9 +109,4 @@ export async function seqSince(time) {
     found = seq;
   });
   return found;
-}
-
-/** @param {number} seq @returns {Promise<Read>} */
-export async function wholeText(seq) {
-  return (await call(`/messages/${seq}`)).json();
 }

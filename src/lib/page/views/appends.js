@@ -10,8 +10,8 @@ import { counted, duration, shortened } from './format.js';
 const QUICK_MS = 2000;
 
 /** For whom an append waits, or what became of it. @param {OwnAppend} own */
-export function appendWords({ needed, acked, pending, state, tookMs, problem, lesson, count }) {
-  const all = count === 1 ? '' : `${counted(count, 'message')}, `;
+export function appendWords({ needed, acked, pending, state, tookMs, problem, lesson, messages }) {
+  const all = messages.length === 1 ? '' : `${counted(messages.length, 'message')}, `;
   const asked = `${all}w=${needed}`;
   switch (state) {
     case 'waits': {
@@ -44,34 +44,25 @@ const outboxItems = new WeakMap();
 
 /** @param {OwnAppend} own */
 function outboxItem(own) {
-  const { state, messages, count, problem } = own;
+  const { state, messages, problem } = own;
   const said = JSON.stringify([state, problem, mayAppend()]);
   const known = outboxItems.get(own);
   if (known?.said === said) return known.item;
-  const text = `${shortened(messages[0] ?? '', 60) || 'empty'}${count === 1 ? '' : ` × ${count}`}`;
-  const isSent = state === 'sent';
-  const words = {
-    sent: 'sent, no answer yet',
-    unknown: `${problem}: it may be in the log, or not.`,
-  }[String(state)];
-  const item = element(
-    'li',
-    '',
-    element('bdi', '', text),
-    ' ',
-    element('span', 'muted', words ?? problem),
+  const times = messages.length === 1 ? '' : ` × ${messages.length}`;
+  const text = element('bdi', '', `${shortened(messages[0], 60) || 'empty'}${times}`);
+  const doubt = state === 'unknown' ? ': it may be in the log, or not.' : '';
+  const words = element(
+    'span',
+    'muted',
+    state === 'sent' ? 'sent, no answer yet' : problem + doubt,
   );
-  item.dataset.state = state;
-  if (!isSent) {
+  const item = element('li', { 'data-state': state }, text, ' ', words);
+  if (state !== 'sent') {
     const again = smallButton('Send again, safely', () => sendAgain(own));
     again.title = 'It has a key, by which the log takes it once, however often it is sent.';
     again.disabled = !mayAppend();
-    item.append(
-      ' ',
-      again,
-      ' ',
-      smallButton('Forget it', () => forget(own)),
-    );
+    const drop = smallButton('Forget it', () => forget(own));
+    item.append(' ', again, ' ', drop);
   }
   outboxItems.set(own, { item, said });
   return item;

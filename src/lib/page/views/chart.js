@@ -2,7 +2,7 @@
 
 import { health, peersOf } from '../data/cluster.js';
 import { answerTimes, samples } from '../data/samples.js';
-import { element, setText } from './dom.js';
+import { element, setAttributes, setText } from './dom.js';
 import { duration, number } from './format.js';
 import { openPanel } from './panel.js';
 
@@ -15,9 +15,7 @@ const GAP_MS = 5000;
 
 /** @param {string} name @param {Record<string, string | number>} attributes */
 function svg(name, attributes) {
-  const made = document.createElementNS(SVG, name);
-  for (const [key, value] of Object.entries(attributes)) made.setAttribute(key, String(value));
-  return made;
+  return setAttributes(document.createElementNS(SVG, name), attributes);
 }
 
 /** @param {Line} line @param {number} highest @returns {string} */
@@ -67,44 +65,39 @@ function chart(title, scale, linesNow) {
   };
 }
 
-/** How long the appends of this page took, in words. */
-function answerWords() {
-  const times = answerTimes.map(({ tookMs }) => tookMs).sort((a, b) => a - b);
-  if (times.length === 0) return 'nothing was appended on this page';
-  const median = times[Math.floor((times.length - 1) / 2)] ?? 0;
-  return `last ${duration(answerTimes.at(-1)?.tookMs ?? 0)}, median ${duration(median)}`;
+/** @returns {Line[]} */
+function rateLines() {
+  const points = samples.map(({ atMs, appendsPerSecond: value }) => ({ atMs, value }));
+  return [{ points, words: `${number(Math.round(points.at(-1)?.value ?? 0))} by all clients` }];
+}
+
+/** @returns {Line[]} */
+function answerLines() {
+  const times = answerTimes.map(({ value }) => value);
+  if (times.length === 0) return [{ points: [], words: 'nothing was appended on this page' }];
+  const median = times.toSorted((a, b) => a - b)[Math.floor((times.length - 1) / 2)];
+  const words = `last ${duration(times[times.length - 1])}, median ${duration(median)}`;
+  return [{ points: answerTimes, words, isDots: true }];
+}
+
+/** @returns {Line[]} */
+function lagLines() {
+  return (health === null ? [] : peersOf(health)).map(({ id }) => {
+    const points = samples.map(({ atMs, lags }) => ({ atMs, value: lags[id] }));
+    const now = points.at(-1)?.value;
+    return { points, words: `${id} ${now === undefined ? 'is not heard' : number(now)}` };
+  });
 }
 
 /** Opens the charts of the last minutes. */
 export function openCharts() {
   const charts = [
-    chart(
-      'Messages per second',
-      (rate) => number(Math.ceil(rate)),
-      () => {
-        const points = samples.map(({ atMs, appendsPerSecond }) => ({
-          atMs,
-          value: appendsPerSecond ?? undefined,
-        }));
-        return [
-          { points, words: `${number(Math.round(points.at(-1)?.value ?? 0))} by all clients` },
-        ];
-      },
-    ),
-    chart('Time to answer appends of this page', duration, () => {
-      const points = answerTimes.map(({ atMs, tookMs: value }) => ({ atMs, value }));
-      return [{ points, words: answerWords(), isDots: true }];
-    }),
-    chart('Messages that a node lacks', number, () => {
-      return (health === null ? [] : peersOf(health)).map(({ id }) => {
-        const points = samples.map(({ atMs, lags }) => ({ atMs, value: lags[id] }));
-        const now = points.at(-1)?.value;
-        return { points, words: `${id} ${now === undefined ? 'is not heard' : number(now)}` };
-      });
-    }),
+    chart('Messages per second', (rate) => number(Math.ceil(rate)), rateLines),
+    chart('Time to answer appends of this page', duration, answerLines),
+    chart('Messages that a node lacks', number, lagLines),
   ];
   const roots = charts.map(({ root }) => root);
-  openPanel('charts', 'The last minutes', roots, () => {
+  openPanel('The last minutes', roots, () => {
     for (const { refresh } of charts) refresh();
   });
 }

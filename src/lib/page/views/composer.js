@@ -4,12 +4,11 @@
 /** @import { WriteConcern } from '../data/answers.d.ts' */
 import { append, followAppends } from '../data/appends.js';
 import { hasContact, health, isWritable, mayAppend, nodesFor, onCluster } from '../data/cluster.js';
-import { throttled } from '../data/pace.js';
 import { placeUrl } from '../data/place.js';
 import { defaultW } from '../data/setup.js';
 import { copyButton } from './commands.js';
 import { curlOf } from './curl.js';
-import { byId, element, inputById, setData, setText } from './dom.js';
+import { byId, inputById, onSubmit, setData, setText } from './dom.js';
 import { counted, number, shortened } from './format.js';
 import { modeOf } from './mode.js';
 import { followEnd } from './table.js';
@@ -26,23 +25,16 @@ let refusedIn = '';
 /** How long the log must be for the next append; null: that does not matter. @type {number | null} */
 let expectedLength = null;
 
-function textArea() {
-  return /** @type {HTMLTextAreaElement} */ (byId('text'));
-}
-
 export function startComposer() {
-  const [form, text] = [/** @type {HTMLFormElement} */ (byId('composer')), textArea()];
-  form.addEventListener('submit', (event) => {
-    event.preventDefault();
-    compose();
-  });
+  const text = inputById('text');
+  onSubmit('composer', compose);
   text.addEventListener('keydown', (event) => {
     const isNewLine = event.shiftKey || event.isComposing || hasNoShift.matches;
     if (event.key !== 'Enter' || (isNewLine && !event.ctrlKey && !event.metaKey)) return;
     event.preventDefault();
     // A second Enter must not append an empty message behind the first.
     if (text.value === '') note('good', 'To append an empty message, press the button.');
-    else if (!event.repeat) form.requestSubmit();
+    else if (!event.repeat) compose();
   });
   inputById('expected').addEventListener('change', expectLength);
   byId('append').addEventListener('click', (event) => {
@@ -51,12 +43,9 @@ export function startComposer() {
   });
   // The note is about the last message, not about the one that is being typed.
   text.addEventListener('input', () => note('good', ''));
-  form.addEventListener('input', showCurl);
+  byId('composer').addEventListener('input', showForm);
   byId('w').addEventListener('change', () => setData(byId('w'), 'chosen', inputById('w').value));
-  byId('curl-copy').append(
-    ' ',
-    copyButton(() => curlOfForm(), 'the command'),
-  );
+  byId('curl-copy').append(' ', copyButton(curlOfForm, 'the command'));
   byId('more-open').addEventListener('click', () => {
     const isOpen = byId('more').hidden;
     byId('more').hidden = !isOpen;
@@ -64,8 +53,7 @@ export function startComposer() {
   });
   onCluster(() => {
     offerWriteConcerns();
-    showExpected();
-    showCurl();
+    showForm();
     // A secondary of a fixed master passes nothing on.
     inputById('append').disabled = hasContact && !mayAppend();
     if (refusedIn !== '' && refusedIn !== modeOf().mode && isWritable()) note('good', '');
@@ -76,7 +64,7 @@ export function startComposer() {
 /** What the form says. */
 function composed() {
   return {
-    text: textArea().value,
+    text: inputById('text').value,
     count: Number(inputById('count').value),
     w: writeConcern(inputById('w').value),
     wait: inputById('wait').value,
@@ -92,32 +80,32 @@ function copiesOf(text, count) {
 /** From now on the log must be as long as it is shown, if the box is ticked. */
 function expectLength() {
   expectedLength = inputById('expected').checked ? (health?.length ?? 0) : null;
-  showExpected();
-  showCurl();
+  showForm();
 }
 
-function showExpected() {
+/** Shows what follows from the fields: the length that is expected, and the command. */
+function showForm() {
+  setText(byId('curl'), shortened(curlOfForm(CURL_SHOWN_MAX), CURL_SHOWN_MAX));
   setText(byId('expected-length'), counted(expectedLength ?? health?.length ?? 0, 'message'));
 }
 
-export async function compose() {
+async function compose() {
   const { text, count, w, wait } = composed();
   if (text.length * count > SENT_LENGTH_MAX) {
     note('bad', 'Nothing was appended. That is more than a node takes at once.');
     return;
   }
-  const input = textArea();
+  const input = inputById('text');
   input.value = '';
   input.focus();
   followEnd();
   note('good', '');
-  showCurl();
+  showForm();
   try {
     const what = { messages: copiesOf(text, count), w, expectedLength };
     const own = await append(what, wait === '' ? null : Number(wait));
     if (own.seq === 0) return;
     if (expectedLength !== null) expectedLength = own.seq;
-    showExpected();
     if (count > 1) note('good', `${number(count)} messages are in the log.`);
   } catch (error) {
     const { message, status } = /** @type {Refused} */ (error);
@@ -126,7 +114,8 @@ export async function compose() {
     if (input.value === '') input.value = text;
     // The reader sees now what has come in between.
     if (status === 412) expectLength();
-    showCurl();
+  } finally {
+    showForm();
   }
 }
 
@@ -145,10 +134,6 @@ function curlOfForm(lengthMax = Number.POSITIVE_INFINITY) {
   return curlOf(placeUrl, messages, w, wait, expectedLength);
 }
 
-const showCurl = throttled(100, () => {
-  setText(byId('curl'), shortened(curlOfForm(CURL_SHOWN_MAX), CURL_SHOWN_MAX));
-});
-
 /** Offers each number of nodes once; `majority` and `all` are the names of two of them. */
 function offerWriteConcerns() {
   const select = inputById('w');
@@ -162,25 +147,17 @@ function offerWriteConcerns() {
   const selected = chosen === undefined ? byDefault : nodesFor(writeConcern(chosen));
   const options = Array.from({ length: nodes }, (_, index) => {
     const w = index + 1;
-    const option = element('option', '', `w=${w}${nameOf(w, nodes)}`);
-    option.value = concernOf(w, nodes);
-    option.selected = w === Math.min(selected, nodes);
-    return option;
+    const [value, name] = concernOf(w, nodes);
+    return new Option(`w=${w}${name}`, value, false, w === Math.min(selected, nodes));
   });
   select.replaceChildren(...options.reverse());
 }
 
-/** @param {number} w @param {number} nodes */
-function nameOf(w, nodes) {
-  if (w === nodes) return nodes === 1 ? '' : ' all nodes';
-  if (w === 1) return ' master alone';
-  return w === nodesFor('majority') ? ' a majority' : '';
-}
-
-/** @param {number} w @param {number} nodes */
+/** How so many nodes are asked for, and what they are called. @param {number} w @param {number} nodes */
 function concernOf(w, nodes) {
-  if (w === nodes) return 'all';
-  return w === nodesFor('majority') ? 'majority' : String(w);
+  if (w === nodes) return ['all', nodes === 1 ? '' : ' all nodes'];
+  if (w === nodesFor('majority')) return ['majority', ' a majority'];
+  return [String(w), w === 1 ? ' master alone' : ''];
 }
 
 /** @param {string} text @returns {WriteConcern} */

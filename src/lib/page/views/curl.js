@@ -1,6 +1,7 @@
 /** The append in the form as a command for a terminal. */
 
 /** @import { WriteConcern } from '../data/answers.d.ts' */
+import { appendBody } from '../data/appends.js';
 import { needsToken } from '../data/setup.js';
 
 /** Linux takes no longer argument than 128 KiB, so what is longer is sent from the command's input. */
@@ -25,13 +26,7 @@ function shellJson(value) {
  * @param {number | null} [expectedLength] of the log; null for any
  */
 export function curlOf(url, messages, w, wait, expectedLength = null) {
-  const [message = ''] = messages;
-  const condition = expectedLength === null ? {} : { expectedLength };
-  const json = shellJson({
-    ...(messages.length === 1 ? { message } : { messages }),
-    w,
-    ...condition,
-  });
+  const json = shellJson(appendBody(messages, w, expectedLength));
   const options = ["-H 'content-type: application/json'"];
   if (needsToken) options.push('-H "authorization: Bearer $API_TOKEN"');
   if (wait !== '') options.push(`-H 'prefer: wait=${wait}'`);

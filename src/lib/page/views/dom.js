@@ -15,17 +15,32 @@ export function inputById(id) {
 }
 
 /**
- * A new element with a class and children.
+ * A new element.
  * @template {keyof HTMLElementTagNameMap} Name
  * @param {Name} name
- * @param {string} className
+ * @param {string | Record<string, string | number>} attributes a text is its class
  * @param {...(Node | string)} children
  */
-export function element(name, className, ...children) {
+export function element(name, attributes, ...children) {
   const made = document.createElement(name);
-  if (className !== '') made.className = className;
+  if (typeof attributes === 'object') setAttributes(made, attributes);
+  else if (attributes !== '') made.className = attributes;
   made.append(...children);
   return made;
+}
+
+/** @template {Element} Made @param {Made} node @param {Record<string, string | number>} attributes */
+export function setAttributes(node, attributes) {
+  for (const [name, value] of Object.entries(attributes)) node.setAttribute(name, String(value));
+  return node;
+}
+
+/** Handles a form in place of the browser. @param {string} id @param {() => void} act */
+export function onSubmit(id, act) {
+  byId(id).addEventListener('submit', (event) => {
+    event.preventDefault();
+    act();
+  });
 }
 
 /** Sets the text if it has changed, because each change costs a layout. @param {Node} node @param {string} text */
@@ -64,8 +79,7 @@ export function announce(text) {
 
 /** A small button. @param {string} words @param {() => void} onClick @param {string} [label] its name, if the words alone say too little */
 export function smallButton(words, onClick, label = '') {
-  const button = element('button', 'quiet small', words);
-  button.type = 'button';
+  const button = element('button', { class: 'quiet small', type: 'button' }, words);
   if (label !== '') button.setAttribute('aria-label', label);
   button.addEventListener('click', onClick);
   return button;

@@ -6,6 +6,13 @@ import { disordered } from '../data/cluster.js';
 import { throttled } from '../data/pace.js';
 import { element, setText, smallButton } from './dom.js';
 
+const RATE = {
+  max: 1,
+  step: 0.05,
+  presets: [0.5],
+  words: (/** @type {number} */ rate) => (rate === 0 ? 'never' : `${Math.round(rate * 100)} %`),
+};
+
 /** `presets` are the values that many want to see. @type {{name: Exclude<keyof Faults, 'reorder'>, label: string, max: number, step: number, presets: number[], words: (value: number) => string}[]} */
 const FAULT_SLIDERS = [
   {
@@ -16,31 +23,16 @@ const FAULT_SLIDERS = [
     presets: [1000, 5000],
     words: (ms) => (ms === 0 ? 'none' : `${ms / 1000} s`),
   },
-  {
-    name: 'errorRate',
-    label: 'Fails before it applies',
-    max: 1,
-    step: 0.05,
-    presets: [0.5],
-    words: percent,
-  },
-  {
-    name: 'errorAfterApplyRate',
-    label: 'Applies, but the ack is lost',
-    max: 1,
-    step: 0.05,
-    presets: [0.5],
-    words: percent,
-  },
+  { name: 'errorRate', label: 'Fails before it applies', ...RATE },
+  { name: 'errorAfterApplyRate', label: 'Applies, but the ack is lost', ...RATE },
 ];
 
+const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 /** How long a gap can be seen if messages come out of order, in ms. */
 const ORDER_GAP_MS = 5000;
 
-/** @param {number} rate */
-function percent(rate) {
-  return rate === 0 ? 'never' : `${Math.round(rate * 100)} %`;
-}
+/** How often the faults are read, in ms: other clients may set them as well. */
+const FAULTS_MS = 2000;
 
 /** @param {string} id */
 function faultsPath(id) {
@@ -54,150 +46,131 @@ export async function getFaults(id) {
 
 /** @param {string} id @param {Partial<Faults>} faults @param {boolean} [isFarewell] whether the page is closing @returns {Promise<Faults>} */
 export async function putFaults(id, faults, isFarewell = false) {
-  const body = faults;
-  const response = await call(faultsPath(id), { method: 'PUT', body, keepalive: isFarewell });
-  return response.json();
+  const request = { method: 'PUT', body: faults, keepalive: isFarewell };
+  return (await call(faultsPath(id), request)).json();
 }
 
 export class FaultPanel {
   root = element('fieldset', 'fault');
   #id;
   #note = element('p', 'note');
-  /** @type {Map<keyof Faults, {input: HTMLInputElement, output: HTMLElement}>} */
-  #sliders = new Map();
-  #reorder = element('input', '');
+  /** What is shown. Older nodes refuse `reorder`, so it is only sent to change it. @type {Faults} */
+  #faults = NO_FAULTS;
+  /** Each makes one control show `#faults`. @type {(() => void)[]} */
+  #controls = [];
+  /** How often the reader has changed something. */
+  #changes = 0;
   /** The changes that were not sent yet. @type {Partial<Faults>} */
   #due = {};
   #send = throttled(200, () => this.#sendDue());
-  #isSending = false;
-  /** How often the reader has changed something. */
-  #changes = 0;
-  /** Whether the secondary accepts no faults, so that it is not asked again. */
-  #isRefused = false;
+  /** When the faults are read next; never while a change is on its way, or if the secondary accepts none. */
+  #readAt = 0;
 
   /** @param {string} id */
   constructor(id) {
     this.#id = id;
-    const none = () => {
-      // Older nodes refuse a fault that they do not know.
-      const order = this.#reorder.checked ? { reorder: false } : {};
-      return { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0, ...order };
-    };
-    const reset = smallButton('No faults', () => this.#change(none()), `No faults on ${id}`);
+    const none = () =>
+      this.#change({ ...NO_FAULTS, ...(this.#faults.reorder && { reorder: false }) });
+    const reset = smallButton('No faults', none, `No faults on ${id}`);
     const head = element('div', 'fault-head', element('h3', '', 'Disturb it'), reset);
     const sliders = FAULT_SLIDERS.map((slider) => this.#slider(slider));
     this.root.append(head, ...sliders, this.#orderSwitch(), this.#note);
-    this.#note.hidden = true;
+    for (const show of this.#controls) show();
   }
 
-  /** Shows the faults that the node has, unless the reader is changing them. @param {Faults} faults */
-  tell(faults) {
-    const isBusy = this.#isSending || Object.keys(this.#due).length > 0;
-    if (isBusy || this.root.querySelector('input:active') !== null) return;
-    // The panel was closed; its note says why.
-    if (this.root.disabled) this.#note.hidden = true;
-    this.#show({ reorder: false, ...faults });
-  }
-
-  /** @param {Partial<Faults>} faults */
-  #show(faults) {
-    for (const { name, words } of FAULT_SLIDERS) {
-      const value = faults[name];
-      const slider = this.#sliders.get(name);
-      if (value === undefined || slider === undefined) continue;
-      slider.input.value = String(value);
-      slider.input.setAttribute('aria-valuetext', words(value));
-      setText(slider.output, words(value));
-    }
-    const { reorder = this.#reorder.checked } = faults;
-    this.#reorder.checked = reorder;
-    if (reorder) disordered.add(this.#id);
-    else disordered.delete(this.#id);
-    this.root.disabled = false;
-  }
-
-  /** Reads the faults, because other clients may set them as well. @param {string} status */
+  /** Shows the faults that the node has, unless the reader is changing them. @param {string} status */
   async refresh(status) {
     if (status === 'Unhealthy') {
-      this.#isRefused = false;
-      this.#close('It does not answer; its faults cannot be set now.');
+      this.#readAt = 0;
+      return this.#close('It does not answer; its faults cannot be set now.');
     }
-    if (status === 'Unhealthy' || this.#isRefused) return;
+    if (performance.now() < this.#readAt) return;
+    this.#readAt = performance.now() + FAULTS_MS;
     const changes = this.#changes;
     try {
       const faults = await getFaults(this.#id);
-      if (changes === this.#changes) this.tell(faults);
+      if (changes !== this.#changes || this.root.querySelector('input:active') !== null) return;
+      // The note said why the panel was closed.
+      if (this.root.disabled) setText(this.#note, '');
+      this.root.disabled = false;
+      this.#show(faults);
     } catch (error) {
-      this.#isRefused = error instanceof Refused && error.status === 404;
+      if (error instanceof Refused && error.status === 404) this.#readAt = Number.POSITIVE_INFINITY;
       this.#close(/** @type {Error} */ (error).message);
     }
+  }
+
+  /** @param {Faults} faults */
+  #show(faults) {
+    this.#faults = faults;
+    for (const show of this.#controls) show();
+    if (faults.reorder) disordered.add(this.#id);
+    else disordered.delete(this.#id);
   }
 
   /** @param {string} why */
   #close(why) {
     this.root.disabled = true;
-    this.#say(why);
-  }
-
-  /** @param {string} text */
-  #say(text) {
-    this.#note.hidden = false;
-    setText(this.#note, text);
+    setText(this.#note, why);
   }
 
   /** @param {typeof FAULT_SLIDERS[number]} slider */
   #slider({ name, label, max, step, presets, words }) {
-    const input = element('input', '');
-    Object.assign(input, { type: 'range', min: 0, max, step, value: 0, id: `${name}-${this.#id}` });
-    const output = element('span', '', words(0));
-    output.setAttribute('aria-hidden', 'true');
+    const [id, full] = [`${name}-${this.#id}`, `${label}, ${this.#id}`];
+    const input = element('input', { type: 'range', min: 0, max, step, id, 'aria-label': full });
+    const output = element('span', { 'aria-hidden': 'true' });
     input.addEventListener('input', () => this.#change({ [name]: Number(input.value) }));
-    input.setAttribute('aria-valuetext', words(0));
-    const text = element('label', '', label);
-    text.htmlFor = input.id;
-    input.setAttribute('aria-label', `${label}, ${this.#id}`);
-    this.#sliders.set(name, { input, output });
-    const buttons = presets.map((value) => {
-      const full = `${label}, ${this.#id}: ${words(value)}`;
-      return smallButton(words(value), () => this.#change({ [name]: value }), full);
+    this.#controls.push(() => {
+      const value = this.#faults[name];
+      input.value = String(value);
+      input.setAttribute('aria-valuetext', words(value));
+      setText(output, words(value));
     });
-    return element('div', 'slider', text, ...buttons, output, input);
+    const buttons = presets.map((value) =>
+      smallButton(words(value), () => this.#change({ [name]: value }), `${full}: ${words(value)}`),
+    );
+    return element(
+      'div',
+      'slider',
+      element('label', { for: id }, label),
+      ...buttons,
+      output,
+      input,
+    );
   }
 
   /** Lets each second message come first. The delay is then how long the gap stays. */
   #orderSwitch() {
-    const input = this.#reorder;
-    Object.assign(input, { type: 'checkbox', id: `reorder-${this.#id}` });
-    input.setAttribute('aria-label', `Messages come in the wrong order, ${this.#id}`);
+    const label = 'Messages come in the wrong order';
+    const input = element('input', { type: 'checkbox', 'aria-label': `${label}, ${this.#id}` });
     input.addEventListener('change', () => {
       const reorder = input.checked;
-      this.#change({ reorder, delayMs: reorder ? ORDER_GAP_MS : 0 });
-      if (reorder) this.#say('Append two messages: the second waits until the first is there.');
+      const advice = 'Append two messages: the second waits until the first is there.';
+      this.#change({ reorder, delayMs: reorder ? ORDER_GAP_MS : 0 }, reorder ? advice : '');
     });
-    const label = element('label', '', input, ' Messages come in the wrong order');
-    return element('div', 'slider', label);
+    this.#controls.push(() => {
+      input.checked = this.#faults.reorder === true;
+    });
+    return element('div', 'slider', element('label', '', input, ` ${label}`));
   }
 
   /** @param {Partial<Faults>} faults */
-  #change(faults) {
+  #change(faults, advice = '') {
     this.#changes += 1;
-    this.#note.hidden = true;
-    this.#show(faults);
+    this.#readAt = Number.POSITIVE_INFINITY;
+    setText(this.#note, advice);
+    this.#show({ ...this.#faults, ...faults });
     Object.assign(this.#due, faults);
     this.#send();
   }
 
+  /** Sends the changes. After the last one the faults are read again, which takes back what the node has refused. */
   async #sendDue() {
-    const due = this.#due;
+    const [due, changes] = [this.#due, this.#changes];
     this.#due = {};
-    this.#isSending = true;
-    const answer = await putFaults(this.#id, due).catch((error) => {
-      const isUnknown = due.reorder !== undefined && error.status === 400;
-      if (isUnknown) this.#show({ reorder: false });
-      const why = isUnknown ? `${this.#id} is older, and does not know that fault` : error.message;
-      this.#say(`Not set: ${why}`);
-    });
-    this.#isSending = false;
-    if (answer) this.tell(answer);
+    await putFaults(this.#id, due).catch(({ message }) =>
+      setText(this.#note, `Not set: ${message}`),
+    );
+    if (changes === this.#changes) this.#readAt = 0;
   }
 }

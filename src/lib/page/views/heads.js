@@ -10,46 +10,30 @@ import { openNode } from './node.js';
 const WORDS_MAX = 5;
 const STATUS_SIGNS = { Healthy: '✓', Suspected: '!', Unhealthy: '✕', unknown: '?' };
 
-class Head {
-  root;
-  #id;
-  #badge = element('span', 'badge');
-  #far = element('span', 'far');
-  #bar = element('span', 'bar');
-  #button;
+/** @param {string} id */
+function newHead(id) {
+  const parts = ['badge', 'far', 'bar'].map((name) => element('span', name));
+  const title = `${id}: its state, its faults, how to stop or start it`;
+  const button = element('button', { type: 'button', title }, element('b', '', id), ...parts);
+  button.addEventListener('click', () => openNode(id));
+  return element('th', { class: 'node', scope: 'col', 'data-node': id }, button);
+}
 
-  /** @param {string} id */
-  constructor(id) {
-    this.#id = id;
-    this.#button = element('button', '', element('b', '', id), this.#badge, this.#far, this.#bar);
-    this.#button.type = 'button';
-    this.#button.addEventListener('click', () => openNode(id));
-    this.root = element('th', 'node', this.#button);
-    this.root.scope = 'col';
-    this.root.dataset.node = id;
-  }
-
-  /** @param {ShownNode} node */
-  show(node) {
-    const { role, ends, isSilent } = node;
-    const length = health?.length ?? 0;
-    const isStuck = role === 'master' && !isSilent && !isWritable();
-    const status = isStuck ? 'Suspected' : node.status;
-    const isLeading = role === 'master' && status === 'Healthy';
-    setData(this.root, 'role', isSilent && role === 'master' ? 'gone' : role);
-    setData(this.root, 'status', status);
-    setText(this.#badge, badgeOf(node));
-    // For narrow columns.
-    setData(this.#badge, 'sign', isLeading ? '★' : STATUS_SIGNS[status]);
-    const lacks = Math.max(0, length - ends.visible);
-    const last = isSilent ? 'had' : 'has';
-    setText(
-      this.#far,
-      lacks === 0 ? `${last} ${length === 0 ? 'none' : 'all'}` : `lacks ${number(lacks)}`,
-    );
-    this.#bar.style.setProperty('--share', String(length === 0 ? 1 : ends.visible / length));
-    this.#button.title = `${this.#id}: its state, its faults, how to stop or start it`;
-  }
+/** @param {HTMLElement} head @param {ShownNode} node */
+function showHead(head, node) {
+  const [badge, far, bar] = head.querySelectorAll('span');
+  const { role, ends, isSilent } = node;
+  const length = health?.length ?? 0;
+  const isStuck = role === 'master' && !isSilent && !isWritable();
+  const status = isStuck ? 'Suspected' : node.status;
+  setData(head, 'role', isSilent && role === 'master' ? 'gone' : role);
+  setData(head, 'status', status);
+  setText(badge, badgeOf(node));
+  // For narrow columns.
+  setData(badge, 'sign', role === 'master' && status === 'Healthy' ? '★' : STATUS_SIGNS[status]);
+  const whole = `${isSilent ? 'had' : 'has'} ${length === 0 ? 'none' : 'all'}`;
+  setText(far, ends.visible >= length ? whole : `lacks ${number(length - ends.visible)}`);
+  bar.style.setProperty('--share', String(length === 0 ? 1 : ends.visible / length));
 }
 
 /** @param {ShownNode} node */
@@ -60,19 +44,16 @@ function badgeOf({ role, status }) {
   return role === 'secondary' || status !== 'Healthy' ? status : role;
 }
 
-/** @type {Map<string, Head>} */
-const columnHeads = new Map();
-
 /** @param {ShownNode[]} nodes */
 export function showHeads(nodes) {
-  const shown = nodes.map((node) => {
-    const head = columnHeads.get(node.id) ?? new Head(node.id);
-    columnHeads.set(node.id, head);
-    head.show(node);
-    return head.root;
+  const row = /** @type {HTMLTableRowElement} */ (byId('heads'));
+  const cells = [...row.cells];
+  const heads = nodes.map((node) => {
+    const head = cells.find(({ dataset }) => dataset.node === node.id) ?? newHead(node.id);
+    showHead(head, node);
+    return head;
   });
-  const row = byId('heads');
-  setChildren(row, [...[...row.children].slice(0, 3), ...shown]);
+  setChildren(row, [...cells.slice(0, 3), ...heads]);
   setData(byId('log'), 'columns', nodes.length > WORDS_MAX ? 'many' : 'few');
   byId('log').style.setProperty('--nodes', String(nodes.length));
 }

@@ -4,8 +4,6 @@
  */
 
 /** @import { Health, SecondaryHealth } from '../data/answers.d.ts' */
-/** @import { Takeover } from '../data/cluster.js' */
-/** @import { Mode } from './mode.js' */
 import { hasContact, health, isElected, isMaster, isWritable, takeover } from '../data/cluster.js';
 import { announce, byId, element } from './dom.js';
 import { clock } from './format.js';
@@ -23,16 +21,27 @@ function happened(words) {
 }
 
 /**
- * What was told of: `statuses` and `readers` are those that a master knows, and `readers` is null on the page of another node.
- * @typedef {{nodeId: string, hasContact: boolean, mode: Mode, isWritable: boolean, statuses: Map<string, string>, members: string[], readers: string[] | null}} Told
+ * What was told of. `statuses` and `readers` are those that a master knows; `readers` is null on the page of another node.
+ * @typedef {ReturnType<typeof toldOf>} Told
  */
 
 /** @type {Told | null} */
 let told = null;
-/** The last change of the master that was told of. @type {Takeover | null} */
-let toldTakeover = null;
-/** Whether it was told that there is no master. */
-let isToldMasterless = false;
+
+/** @param {Health} now @param {Map<string, string>} statuses */
+function toldOf({ nodeId, master, members, readers }, statuses) {
+  return {
+    nodeId,
+    hasContact,
+    statuses,
+    takeover,
+    mode: modeOf().mode,
+    isWritable: isWritable(),
+    isMasterless: !isMaster() && master === null,
+    members: members.map(({ id }) => id),
+    readers: isMaster() ? readers.map(({ id }) => id) : null,
+  };
+}
 
 /** Tells what has changed. */
 export function tellChanges() {
@@ -41,30 +50,20 @@ export function tellChanges() {
   if (before !== null && !hasContact) {
     // All else is compared with what it will say when it answers again.
     if (before.hasContact) happened(goneWords(health));
-    told = { ...before, hasContact };
+    before.hasContact = false;
     return;
   }
-  const { nodeId } = health;
-  const peers = watchedIn(health, before);
+  const { nodeId, secondaries, readers } = health;
+  // A reader that joins is not Healthy at first, which is no news.
+  const watched = readers.filter(({ id, status }) => {
+    return status === 'Healthy' || before === null || before.statuses.has(id);
+  });
+  const peers = [...secondaries, ...watched];
   // Who is not the master says nothing of others.
-  const known = isMaster() ? [] : (before?.statuses ?? []);
-  const statuses = new Map([
-    ...known,
-    ...peers.map(({ id, status }) => /** @type {const} */ ([id, status])),
-  ]);
-  told = {
-    nodeId,
-    hasContact,
-    mode: modeOf().mode,
-    isWritable: isWritable(),
-    statuses,
-    ...listsIn(health),
-  };
-  if (before === null) {
-    happened('You opened this page.');
-    toldTakeover = takeover;
-    return;
-  }
+  const statuses = new Map(isMaster() ? [] : before?.statuses);
+  for (const { id, status } of peers) statuses.set(id, status);
+  told = toldOf(health, statuses);
+  if (before === null) return happened('You opened this page.');
   const isElsewhere = before.nodeId !== nodeId;
   if (isElsewhere && !isElected() && !isMaster()) {
     happened(`This page goes on at ${nodeId}, which has the log too.`);
@@ -74,23 +73,8 @@ export function tellChanges() {
     const last = before.statuses.get(one.id);
     if (last !== undefined && last !== one.status) happened(statusWords(one));
   }
-  if (isElected()) tellMaster();
-  else if (told.isWritable !== before.isWritable || told.mode !== before.mode)
-    tellWhetherWritable(before.isWritable);
-}
-
-/** Whose status is told: that of a reader once it is Healthy, because who joins is not yet. @param {Health} now @param {Told | null} before */
-function watchedIn({ secondaries, readers }, before) {
-  const watched = readers.filter(({ id, status }) => {
-    return status === 'Healthy' || before === null || before.statuses.has(id);
-  });
-  return [...secondaries, ...watched];
-}
-
-/** @param {Health} now @returns {Pick<Told, 'members' | 'readers'>} */
-function listsIn({ members, readers }) {
-  const ids = readers.map(({ id }) => id);
-  return { members: members.map(({ id }) => id), readers: isMaster() ? ids : null };
+  if (isElected()) tellMaster(before, told);
+  else tellWhetherWritable(before, told, health);
 }
 
 /** Tells who has become a member or a reader, and who is none any more. @param {Told} before @param {Told} now @param {Health} health */
@@ -132,35 +116,22 @@ function statusWords({ id, status, lag }) {
   return `${id} answers now, and ${lag === 0 ? 'shows every message' : 'gets what it lacks'}.`;
 }
 
-/** Tells of another master than before, or of none. */
-function tellMaster() {
-  if (takeover !== null && takeover !== toldTakeover) {
-    happened(takeoverWords(takeover));
-    toldTakeover = takeover;
-  }
-  const isMasterless = !isMaster() && health?.master === null;
-  if (isMasterless && !isToldMasterless && told?.hasContact)
+/** Tells of another master than before, or of none. @param {Told} before @param {Told} now */
+function tellMaster(before, { takeover, isMasterless }) {
+  if (takeover !== null && takeover !== before.takeover) happened(takeoverWords(takeover));
+  if (isMasterless && !before.isMasterless)
     happened('No master is known now. The members elect one.');
-  isToldMasterless = isMasterless;
 }
 
-/** Tells whether the master takes appends, and why not. @param {boolean} wasWritable */
-function tellWhetherWritable(wasWritable) {
-  if (told?.isWritable) {
-    if (!wasWritable) happened('Messages can be appended again.');
-    return;
-  }
-  const { nodeId = '', quorum } = health ?? {};
-  if (told?.mode === 'read-only') {
-    const are = quorum?.available === 1 ? 'is' : 'are';
-    happened(
-      `Nothing can be appended now: ${quorum?.required} of ${quorum?.nodes} nodes must be there, and ${quorum?.available} ${are}. Reading goes on.`,
-    );
-  } else if (told?.mode === 'recovering') {
-    happened(
-      `${nodeId} has started, and asks the other nodes for their messages. Nothing can be appended until it has them.`,
-    );
-  } else if (told?.mode === 'fenced') {
-    happened(`Another master has taken over from ${nodeId}. Append there.`);
-  }
+/** Tells whether the master takes appends, and why not. @param {Told} before @param {Told} now @param {Health} health */
+function tellWhetherWritable(before, { isWritable, mode, nodeId }, { quorum }) {
+  if (isWritable && !before.isWritable) happened('Messages can be appended again.');
+  if (mode === before.mode) return;
+  const there = `${quorum.available} ${quorum.available === 1 ? 'is' : 'are'}`;
+  const why = {
+    'read-only': `Nothing can be appended now: ${quorum.required} of ${quorum.nodes} nodes must be there, and ${there}. Reading goes on.`,
+    recovering: `${nodeId} has started, and asks the other nodes for their messages. Nothing can be appended until it has them.`,
+    fenced: `Another master has taken over from ${nodeId}. Append there.`,
+  }[String(mode)];
+  if (why !== undefined) happened(why);
 }

@@ -1,6 +1,6 @@
 /** How the cluster is, in words: what it can do now, and why. */
 
-/** @import { Health, SecondaryHealth } from '../data/answers.d.ts' */
+/** @import { Health } from '../data/answers.d.ts' */
 /** @import { Takeover } from '../data/cluster.js' */
 import { waitingHere } from '../data/appends.js';
 import {
@@ -45,17 +45,13 @@ export function takeoverWords({ from, to, gapMs, length, lengthBefore }) {
   return `${to} has taken over from ${from}${after}. Meanwhile ${messagesWere(length - lengthBefore)} appended.`;
 }
 
-/** Which of the nodes have this status; empty if none has. @param {readonly SecondaryHealth[]} nodes @param {SecondaryHealth['status']} status @param {string} word */
-function areWords(nodes, status, word) {
-  const ids = nodes.filter((one) => one.status === status).map(({ id }) => id);
-  return ids.length === 0 ? '' : `${listed(ids)} ${ids.length === 1 ? 'is' : 'are'} ${word}`;
-}
-
-/** Who does not answer, as a sentence without its end; empty if all do. */
-function whoIsSilent() {
-  const gone = shownNodes().filter(({ status }) => status === 'Unhealthy');
-  if (gone.length === 0) return '';
-  return `${listed(gone.map(({ id }) => id))} ${gone.length === 1 ? 'does' : 'do'} not answer`;
+/**
+ * Names the nodes with this status, such as `s1 and s2 are away`; empty if none has it.
+ * @param {readonly {id: string, status: string}[]} nodes @param {string} status @param {string} one @param {string} several
+ */
+function whoIs(nodes, status, one, several) {
+  const ids = nodes.filter((node) => node.status === status).map(({ id }) => id);
+  return ids.length === 0 ? '' : `${listed(ids)} ${ids.length === 1 ? one : several}`;
 }
 
 /** @returns {ModeInWords} */
@@ -72,7 +68,7 @@ function withoutContact() {
 /** The mode while the node that is asked is not the master. @param {Health} now @returns {ModeInWords} */
 function modeOfOther({ role, master, reason, nodeId, logId }) {
   const isReader = role === 'reader';
-  const gone = whoIsSilent();
+  const gone = whoIs(shownNodes(), 'Unhealthy', 'does not answer', 'do not answer');
   const word = `${nodeId} is a ${isReader ? 'reader' : 'secondary'}`;
   if (!isElected()) {
     if (logId === null) {
@@ -106,6 +102,7 @@ export function modeOf() {
   if (!isMaster()) return modeOfOther(health);
   const { quorum, secondaries, fenced, nodeId } = health;
   const are = `${number(quorum.available)} ${quorum.available === 1 ? 'is' : 'are'}`;
+  const away = whoIs(secondaries, 'Unhealthy', 'is away', 'are away');
   if (fenced !== undefined) {
     const by = fenced.byEpoch === null ? '' : ` under epoch ${fenced.byEpoch}`;
     const why = `Another master has taken over${by}. ${nodeId} accepts nothing any more.`;
@@ -124,8 +121,7 @@ export function modeOf() {
       return { mode: 'ok', word, why };
     }
     case 'degraded': {
-      const away = areWords(secondaries, 'Unhealthy', 'away');
-      const late = areWords(secondaries, 'Suspected', 'late');
+      const late = whoIs(secondaries, 'Suspected', 'is late', 'are late');
       const word = `${away}${away && late && ', '}${late} · appends go on`;
       const why = `${number(quorum.required)} of ${counted(quorum.nodes, 'node')} are enough to append, and ${are} there. Who comes back gets what it lacks.`;
       return { mode: 'degraded', word, why };
@@ -137,11 +133,7 @@ export function modeOf() {
     }
     case 'read-only': {
       const why = `${number(quorum.required)} of ${counted(quorum.nodes, 'node')} must be there to append, and ${are}. Reading goes on.`;
-      return {
-        mode: 'read-only',
-        word: `${areWords(secondaries, 'Unhealthy', 'away')} · no appends`,
-        why,
-      };
+      return { mode: 'read-only', word: `${away} · no appends`, why };
     }
   }
 }

@@ -19,34 +19,31 @@ import { FaultPanel } from './faults.js';
 import { ago, counted, number, plainly, shortened, within } from './format.js';
 import { openPanel } from './panel.js';
 
-/** How often the faults of the open node are read, in ms: others may set them as well. */
-const FAULTS_MS = 2000;
-
 /** @param {string} id */
 const memberPath = (id) => `/members/${encodeURIComponent(id)}`;
 
 /**
  * What an operator does with another node; `suits` says for which one it works now.
- * @type {{words: string, of: 'secondary' | 'reader', suits: (node: ShownNode) => boolean, request: (id: string) => Promise<Response>}[]}
+ * @type {{words: string, of: 'secondary' | 'reader', suits: (node: ShownNode) => boolean, request: (id: string) => {method: string, path: string, body?: object}}[]}
  */
 const OPERATIONS = [
   {
     words: 'Hand over to it',
     of: 'secondary',
     suits: ({ status, peer }) => status === 'Healthy' && peer?.complete === true,
-    request: (id) => call('/handover', { method: 'POST', body: { to: id } }),
+    request: (id) => ({ method: 'POST', path: '/handover', body: { to: id } }),
   },
   {
     words: 'Remove it from the members',
     of: 'secondary',
     suits: () => true,
-    request: (id) => call(memberPath(id), { method: 'DELETE' }),
+    request: (id) => ({ method: 'DELETE', path: memberPath(id) }),
   },
   {
     words: 'Make it a member',
     of: 'reader',
     suits: ({ status }) => status === 'Healthy',
-    request: (id) => call(memberPath(id), { method: 'PUT' }),
+    request: (id) => ({ method: 'PUT', path: memberPath(id) }),
   },
 ];
 
@@ -61,16 +58,7 @@ function stateWords({ role, status, ends, isSilent, at, peer, id }) {
     said.push(status === 'Unhealthy' ? 'It does not answer.' : 'Nobody says how it is now.');
     said.push(`${when}${at === null ? '' : `, and showed ${counted(visible, 'message')}`}.`);
   } else {
-    if (role === 'master')
-      said.push(`It is the master, and takes ${isWritable() ? '' : 'no '}appends now.`);
-    else if (role === 'reader')
-      said.push('It is a reader: it gets the log, and counts for no w and no quorum.');
-    else
-      said.push(
-        status === 'Suspected'
-          ? 'It has not answered in time.'
-          : 'It gets the log from the master.',
-      );
+    said.push(roleWords(role, status));
     said.push(`It shows ${number(visible)} of ${number(length)}.`);
     if (buffered > overtaken) {
       const until = overtaken > visible ? ` until ${number(overtaken)} is there` : '';
@@ -84,6 +72,17 @@ function stateWords({ role, status, ends, isSilent, at, peer, id }) {
   if (id === health?.nodeId && (health.start ?? 1) > 1)
     said.push(`${number(health.start - 1)} are trimmed.`);
   return [...said, ...(peer === null || !hasContact ? [] : timeWords(peer))].join(' ');
+}
+
+/** @param {ShownNode['role']} role @param {ShownNode['status']} status */
+function roleWords(role, status) {
+  if (role === 'master')
+    return `It is the master, and takes ${isWritable() ? '' : 'no '}appends now.`;
+  if (role === 'reader')
+    return 'It is a reader: it gets the log, and counts for no w and no quorum.';
+  return status === 'Suspected'
+    ? 'It has not answered in time.'
+    : 'It gets the log from the master.';
 }
 
 /** @param {NonNullable<ShownNode['peer']>} peer */
@@ -106,8 +105,7 @@ function timeWords({ status, lastSeenMsAgo, nextAttemptInMs, lastError }) {
 
 /** The buttons for what an operator may do with a node; the note says what became of it. @param {string} id */
 function operations(id) {
-  const note = element('p', 'note');
-  note.setAttribute('role', 'status');
+  const note = element('p', { class: 'note', role: 'status' });
   let isBusy = false;
   /** @param {typeof OPERATIONS[number]} operation */
   const operate = async ({ words, request }) => {
@@ -115,7 +113,8 @@ function operations(id) {
     setData(note, 'kind', 'good');
     setText(note, `${words}: under way.`);
     try {
-      const { status } = await request(id);
+      const { path, ...options } = request(id);
+      const { status } = await call(path, options);
       setText(note, status === 202 ? 'Written, but not certain until a majority has it.' : 'Done.');
     } catch (error) {
       setData(note, 'kind', 'bad');
@@ -127,9 +126,8 @@ function operations(id) {
   const refresh = (/** @type {ShownNode | undefined} */ node) => {
     const isOpen = isElected() && hasFaultInjection && !needsClusterToken && isMaster() && mayAsk();
     for (const [i, { of, suits }] of OPERATIONS.entries()) {
-      const button = /** @type {HTMLButtonElement} */ (buttons[i]);
-      button.hidden = !isOpen || node?.peer === null || node?.role !== of;
-      button.disabled = isBusy || node === undefined || !suits(node);
+      buttons[i].hidden = !isOpen || node?.peer === null || node?.role !== of;
+      buttons[i].disabled = isBusy || node === undefined || !suits(node);
     }
   };
   return { root: element('div', 'operations', ...buttons, note), refresh };
@@ -138,14 +136,11 @@ function operations(id) {
 /** The same for a terminal, where the cluster has a token that does not belong into a browser. @param {string} id @param {boolean} isReader */
 function operationCommands(id, isReader) {
   if (!needsClusterToken || !isElected() || !hasFaultInjection || id === health?.nodeId) return [];
-  const json = `-H 'content-type: application/json' -d '${JSON.stringify({ to: id })}'`;
-  const member = placeUrl + memberPath(id);
-  const requests = isReader
-    ? [`-X PUT ${member}`]
-    : [`${placeUrl}/handover ${json}`, `-X DELETE ${member}`];
-  const shown = requests.map((request) => {
-    const command = `curl -H "authorization: Bearer $CLUSTER_TOKEN" ${request}`;
-    return element('p', '', ...commandWords(command));
+  const shown = OPERATIONS.filter(({ of }) => (of === 'reader') === isReader).map(({ request }) => {
+    const { method, path, body } = request(id);
+    const json = body ? ` -H 'content-type: application/json' -d '${JSON.stringify(body)}'` : '';
+    const command = `curl -H "authorization: Bearer $CLUSTER_TOKEN" -X ${method} ${placeUrl}${path}`;
+    return element('p', '', ...commandWords(command + json));
   });
   const what = isReader ? 'Making it a member needs' : 'Handing over and removing need';
   return [element('p', 'muted', `${what} the CLUSTER_TOKEN, in a terminal:`), ...shown];
@@ -157,32 +152,19 @@ export function openNode(id) {
   const state = element('p', '');
   const run = element('div', '');
   const { url = '', role } = now() ?? {};
-  const link = element('a', '', `Open the page of ${id}`);
-  link.href = `${url}/`;
+  const link = element('a', { href: `${url}/` }, `Open the page of ${id}`);
   link.hidden = url === '';
   const commands = operationCommands(id, role === 'reader');
   const { root, refresh } = operations(id);
-  const faults = element('div', '');
-  /** @type {FaultPanel | null} */
-  let panel = null;
-  let askedAt = Number.NEGATIVE_INFINITY;
-  const showFaults = (/** @type {ShownNode} */ { status, peer }) => {
-    if (peer === null) return;
-    if (!hasFaultInjection) {
-      setText(
-        faults,
-        'Start the nodes with FAULT_INJECTION=true, also the master, to delay it here, or let it fail.',
-      );
-    } else if (mayAsk() && performance.now() - askedAt > FAULTS_MS) {
-      askedAt = performance.now();
-      panel ??= new FaultPanel(id);
-      if (panel.root.parentNode === null) faults.replaceChildren(panel.root);
-      panel.refresh(status);
-    }
-  };
-  openPanel(`node ${id}`, id, [state, run, root, faults, ...commands, link], () => {
+  const panel = hasFaultInjection ? new FaultPanel(id) : null;
+  const how =
+    'Start the nodes with FAULT_INJECTION=true, also the master, to delay it here, or let it fail.';
+  const faults = element('div', '', panel?.root ?? how);
+  openPanel(id, [state, run, root, faults, ...commands, link], () => {
     const node = now();
     refresh(node);
+    // Only a master passes faults on.
+    faults.hidden = !node?.peer || !mayAsk();
     if (node === undefined) return setText(state, `${id} is not there any more.`);
     setText(state, stateWords(node));
     const verb = node.status === 'Unhealthy' ? 'start' : 'stop';
@@ -190,6 +172,6 @@ export function openNode(id) {
       run.replaceChildren(`To ${verb} it: `, ...runWords(verb, id, node.role !== 'reader'));
     }
     run.dataset.verb = verb;
-    showFaults(node);
+    if (!faults.hidden) panel?.refresh(node.status);
   });
 }

@@ -6,19 +6,14 @@ import { byId, setText } from './dom.js';
 /** How often what changes with time is shown anew, in ms. */
 const REFRESH_MS = 500;
 
-/** `name` says what is shown; `refresh` brings it up to date. @type {{name: string, refresh: () => void, opener: HTMLElement | null} | null} */
+/** `refresh` brings what is open up to date. @type {{refresh: () => void, opener: HTMLElement | null} | null} */
 let shown = null;
 
-/** The name of what is open; empty if nothing is. */
-export function openedPanel() {
-  return shown?.name ?? '';
-}
-
-/** @param {string} name @param {string} title @param {(Node | string)[]} content @param {() => void} [refresh] */
-export function openPanel(name, title, content, refresh = () => {}) {
+/** @param {string} title @param {(Node | string)[]} content @param {() => void} [refresh] */
+export function openPanel(title, content, refresh = () => {}) {
   const opener = /** @type {HTMLElement | null} */ (document.activeElement);
   const isInside = byId('panel').contains(opener);
-  shown = { name, refresh, opener: isInside ? (shown?.opener ?? null) : opener };
+  shown = { refresh, opener: isInside ? (shown?.opener ?? null) : opener };
   setText(byId('panel-title'), title);
   byId('panel-body').replaceChildren(...content);
   byId('panel').hidden = false;

@@ -2,15 +2,15 @@
 
 /** @import { ShownNode } from '../data/cluster.js' */
 /** @import { LoadedText } from '../data/texts.js' */
+import { call } from '../data/api.js';
 import { ownAppends } from '../data/appends.js';
 import { mastersByEpoch, STATE_WORDS, shownNodes, stateAt } from '../data/cluster.js';
-import { texts, wholeText } from '../data/texts.js';
+import { texts } from '../data/texts.js';
 import { appendWords } from './appends.js';
-import { showSquare, square } from './cell.js';
 import { copyButton } from './commands.js';
-import { element, setData, setText } from './dom.js';
+import { element, setAttributes, setData, setText } from './dom.js';
 import { counted, number, whenOf } from './format.js';
-import { openedPanel, openPanel } from './panel.js';
+import { openPanel } from './panel.js';
 
 /** More of a text than fits in any row. */
 const PREVIEW_LENGTH = 300;
@@ -19,7 +19,7 @@ export class Row {
   root;
   seq;
   /** Opens the message. */
-  button = element('button', 'text');
+  button = element('button', { class: 'text', type: 'button', dir: 'auto' });
   #time = element('td', 'time');
   #epoch = element('span', 'tag');
   #note = element('span', 'for-whom');
@@ -30,14 +30,8 @@ export class Row {
   /** @param {number} seq */
   constructor(seq) {
     this.seq = seq;
-    this.button.type = 'button';
-    this.button.tabIndex = -1;
-    this.button.dir = 'auto';
-    const message = element(
-      'td',
-      'message',
-      element('div', '', this.#epoch, this.button, this.#note),
-    );
+    const parts = element('div', '', this.#epoch, this.button, this.#note);
+    const message = element('td', 'message', parts);
     this.root = element('tr', '', element('td', 'seq', number(seq)), this.#time, message);
   }
 
@@ -55,13 +49,23 @@ export class Row {
     const own = ownAppends.find(({ seq }) => seq === this.seq);
     setText(this.#note, own === undefined ? '' : appendWords(own));
     setData(this.root, 'state', own?.state ?? '');
-    const others = this.root.children.length - 3;
-    for (let i = others; i < nodes.length; i += 1) this.root.append(square());
-    for (let i = others; i > nodes.length; i -= 1) this.root.lastElementChild?.remove();
+    const { cells } = this.root;
+    while (cells.length > 3 + nodes.length) this.root.deleteCell(-1);
     for (const [i, node] of nodes.entries()) {
-      showSquare(/** @type {Element} */ (this.root.children[i + 3]), node, this.seq);
+      if (cells.length === 3 + i)
+        this.root.append(element('td', 'node', element('i', { role: 'img' })));
+      const [state, words] = stateOn(node, this.seq);
+      const square = cells[3 + i].children[0];
+      if (square.getAttribute('title') === words) continue;
+      setAttributes(square, { 'data-shown': state, title: words, 'aria-label': words });
     }
   }
+}
+
+/** How a message is on a node, and the same in words. @param {ShownNode} node @param {number} seq */
+function stateOn({ id, ends, isSilent }, seq) {
+  const state = stateAt(ends, seq, isSilent);
+  return [state, `${id}: ${STATE_WORDS[state]}`];
 }
 
 /** The beginning of a text in one line, with what is wanted marked. @param {LoadedText} text @param {string} wanted */
@@ -73,11 +77,8 @@ function preview({ text, length }, wanted) {
   const line = text.slice(0, PREVIEW_LENGTH).replace(/\s*\n\s*/g, ' ↵ ');
   const at = wanted === '' ? -1 : line.toLowerCase().indexOf(wanted.toLowerCase());
   const end = at + wanted.length;
-  const parts =
-    at < 0
-      ? [line]
-      : [line.slice(0, at), element('mark', '', line.slice(at, end)), line.slice(end)];
-  return parts;
+  if (at < 0) return [line];
+  return [line.slice(0, at), element('mark', '', line.slice(at, end)), line.slice(end)];
 }
 
 /** A text as people read it: JSON with a line for each value. @param {string} text */
@@ -92,35 +93,26 @@ function readable(text) {
 
 /** Opens the whole message, and who has it. @param {number} seq @param {...Element} more what else can be done with it */
 export async function showMessage(seq, ...more) {
-  const name = `message ${seq}`;
-  const whole = element('pre', '', element('bdi', '', '…'));
-  whole.tabIndex = 0;
+  const whole = element('bdi', '', '…');
   const about = element('p', 'muted');
   const tools = element('p', 'operations', ...more);
   const holders = element('ul', 'holders');
   const refresh = () => {
-    const words = shownNodes().map(({ id, ends, isSilent }) => {
-      return `${id}: ${STATE_WORDS[stateAt(ends, seq, isSilent)]}`;
-    });
+    const words = shownNodes().map((node) => stateOn(node, seq)[1]);
     if (holders.textContent !== words.join('')) {
       holders.replaceChildren(...words.map((text) => element('li', '', text)));
     }
   };
-  openPanel(name, `Message ${number(seq)}`, [whole, tools, about, holders], refresh);
+  const box = element('pre', { tabindex: 0 }, whole);
+  openPanel(`Message ${number(seq)}`, [box, tools, about, holders], refresh);
   try {
-    const { message, time } = await wholeText(seq);
-    if (openedPanel() !== name) return;
-    setText(
-      /** @type {Element} */ (whole.firstChild),
-      message === '' ? '(empty)' : readable(message),
-    );
+    const { message, time } = await (await call(`/messages/${seq}`)).json();
+    setText(whole, message === '' ? '(empty)' : readable(message));
     const epoch = texts.get(seq)?.epoch?.epoch;
     const at = time === undefined ? '' : `, ${new Date(time).toLocaleString('en-GB')}`;
-    setText(
-      about,
-      `${counted(message.length, 'character')}${at}${epoch === undefined ? '' : `, epoch ${epoch}`}`,
-    );
-    tools.append(copyButton(() => message, name));
+    const under = epoch === undefined ? '' : `, epoch ${epoch}`;
+    setText(about, `${counted(message.length, 'character')}${at}${under}`);
+    tools.append(copyButton(() => message, `message ${seq}`));
   } catch (error) {
     setText(whole, /** @type {Error} */ (error).message);
   }

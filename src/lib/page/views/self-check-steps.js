@@ -16,32 +16,33 @@ import { counted, duration, listed, number } from './format.js';
 /** The delay of the secondary that plays one that is away; the check ends it. */
 const AWAY_MS = 600_000;
 const CONDITION_MS = 20_000;
+/** How long a node may take to go or to come: without fault injection a person stops and starts it. */
+const HAND_MS = hasFaultInjection ? CONDITION_MS : Number.POSITIVE_INFINITY;
 
-/** @typedef {{title: string, run: () => Promise<string>}} Step `run` resolves with what it saw, in words; an error says what was wrong */
-
-export class CheckFailed extends Error {}
+/**
+ * `run` resolves with what it saw, in words; an error says what was wrong. `hand` is what the reader must do with the node
+ * if faults cannot be injected.
+ * @typedef {{title: string, run: () => Promise<string>, hand?: 'stop' | 'start'}} Step
+ */
 
 /** @param {unknown} holds @param {string} otherwise */
 function expect(holds, otherwise) {
-  if (!holds) throw new CheckFailed(otherwise);
+  if (!holds) throw new Error(otherwise);
 }
 
 export class SelfCheck {
-  #signal;
-  /** @type {string} */
+  /** Stops the check. */
+  abort = new AbortController();
   away;
   #nodes;
   #master;
-  /** The faults it had before. @type {Faults | null} */
+  /** The faults that `away` had before. @type {Faults | null} */
   #before = null;
-  /** @type {number[]} */
-  #seqs = [];
-  /** @type {OwnAppend | null} */
-  #third = null;
+  /** @type {OwnAppend[]} */
+  #appends = [];
 
-  /** @param {AbortSignal} signal stops the check @param {Health} start */
-  constructor(signal, start) {
-    this.#signal = signal;
+  /** @param {Health} start */
+  constructor(start) {
     this.away = start.secondaries.at(-1)?.id ?? '';
     this.#nodes = start.quorum.nodes;
     this.#master = start.nodeId;
@@ -49,19 +50,18 @@ export class SelfCheck {
 
   /** @returns {Step[]} */
   steps() {
-    const { away } = this;
-    const all = this.#nodes;
+    const [away, all] = [this.away, this.#nodes];
     const leave = hasFaultInjection ? `${away} is taken away` : `You stop ${away}`;
     const comeBack = hasFaultInjection ? `${away} comes back` : `You start ${away} again`;
     return [
       { title: 'All nodes are there', run: () => this.#allThere() },
-      { title: leave, run: () => this.#leave() },
-      { title: 'Msg1, w=1: answered', run: () => this.#appendNow('Msg1', 1) },
-      { title: `Msg2, w=${all - 1}: answered`, run: () => this.#appendNow('Msg2', all - 1) },
-      { title: `Msg3, w=${all}: waits`, run: () => this.#appendThird() },
-      { title: 'Msg4, w=1: answered, and Msg3 still waits', run: () => this.#appendFourth() },
-      { title: comeBack, run: () => this.#comeBack() },
-      { title: 'Msg3 is answered', run: () => this.#thirdAnswered() },
+      { title: leave, run: () => this.#leave(), hand: 'stop' },
+      { title: 'Msg1, w=1: answered', run: () => this.#append(1) },
+      { title: `Msg2, w=${all - 1}: answered`, run: () => this.#append(all - 1) },
+      { title: `Msg3, w=${all}: waits`, run: () => this.#append(all) },
+      { title: 'Msg4, w=1: answered, and Msg3 still waits', run: () => this.#append(1) },
+      { title: comeBack, run: () => this.#comeBack(), hand: 'start' },
+      { title: 'Msg3 is answered', run: () => this.#answered(this.#appends[2]) },
       { title: `${away} shows all four, in order`, run: () => this.#inOrder() },
     ];
   }
@@ -86,24 +86,26 @@ export class SelfCheck {
       await putFaults(this.away, { ...this.#before, delayMs: AWAY_MS });
       return 'It gets messages, but shows none: for w it is away.';
     }
-    await this.#until(`${this.away} to be gone`, () => this.#isGone(), Number.POSITIVE_INFINITY);
+    await this.#until(`${this.away} to be gone`, (_, away) => away?.status !== 'Healthy', HAND_MS);
     return `${this.away} does not answer any more.`;
   }
 
-  #isGone() {
-    return this.#awayNow()?.status !== 'Healthy';
-  }
-
-  #awayNow() {
-    return health?.secondaries.find(({ id }) => id === this.away);
-  }
-
-  /** Appends as the form does, so that it is listed there. @param {string} message @param {number} w */
-  async #append(message, w) {
-    const own = await append({ messages: [message], w, expectedLength: null }, null);
+  /** Appends the next message as the form does, so that its row says for whom it waits. @param {number} w */
+  async #append(w) {
+    const messages = [`Msg${this.#appends.length + 1}`];
+    const own = await append({ messages, w, expectedLength: null }, null);
     expect(own.state !== 'unknown', own.problem);
-    this.#seqs.push(own.seq);
-    return own;
+    this.#appends.push(own);
+    let words = `It is in the log. No answer: ${this.away} must hold it first.`;
+    if (w < this.#nodes) {
+      words = await this.#answered(own);
+      expect(!own.acked.includes(this.away), `${this.away} holds it, though it should be away`);
+    }
+    const third = this.#appends[2];
+    if (third === undefined || third.state === 'waits') return words;
+    // The answer may be here before the news of the members that it is right for.
+    this.#expectSameMembers(await (await call('/health')).json());
+    throw new Error(`Msg3 was answered, though ${this.away} is away`);
   }
 
   /** Waits until the append is answered. @param {OwnAppend} own */
@@ -114,25 +116,26 @@ export class SelfCheck {
     return `Seq ${number(seq)}: ${listed(acked)} ${acked.length === 1 ? 'holds' : 'hold'} it.`;
   }
 
-  /** @param {string} message @param {number} w */
-  async #appendNow(message, w) {
-    const own = await this.#append(message, w);
-    const words = await this.#answered(own);
-    expect(!own.acked.includes(this.away), `${this.away} holds it, though it should be away`);
-    return words;
+  async #comeBack() {
+    await this.restore();
+    await this.#until(`${this.away} to be back`, (_, away) => away?.status === 'Healthy', HAND_MS);
+    return `${this.away} is Healthy, and gets what it missed.`;
   }
 
-  async #appendThird() {
-    this.#third = await this.#append('Msg3', this.#nodes);
-    await this.#expectWaiting();
-    return `It is in the log. No answer: ${this.away} must hold it first.`;
-  }
-
-  async #expectWaiting() {
-    if (this.#third?.state === 'waits') return;
-    // The answer may be here before the news of the members that it is right for.
-    this.#expectSameMembers(await (await call('/health')).json());
-    throw new CheckFailed(`Msg3 was answered, though ${this.away} is away`);
+  async #inOrder() {
+    const seqs = this.#appends.map(({ seq }) => seq);
+    const last = seqs[3];
+    await this.#until(`${this.away} to show seq ${last}`, (_, away) => (away?.length ?? 0) >= last);
+    const isAscending = seqs.every((seq, i) => i === 0 || seq > seqs[i - 1]);
+    expect(isAscending, `the places are ${seqs.join(', ')}`);
+    const texts = [];
+    for (const seq of seqs) {
+      const response = await call(`/messages/${seq}?w=all`, { wait: 5, signal: this.abort.signal });
+      expect(response.status === 200, `not all nodes hold seq ${seq}`);
+      texts.push((await response.json()).message);
+    }
+    expect(texts.join() === 'Msg1,Msg2,Msg3,Msg4', `the log has ${texts.join(', ')} there`);
+    return `${texts.join(', ')} at ${seqs.map(number).join(', ')}.`;
   }
 
   /** @param {Pick<Health, 'quorum'>} now */
@@ -140,52 +143,19 @@ export class SelfCheck {
     expect(quorum.nodes === this.#nodes, 'the members have changed meanwhile');
   }
 
-  async #appendFourth() {
-    const words = await this.#appendNow('Msg4', 1);
-    await this.#expectWaiting();
-    return words;
-  }
-
-  async #comeBack() {
-    if (hasFaultInjection) await this.restore();
-    const limitMs = hasFaultInjection ? CONDITION_MS : Number.POSITIVE_INFINITY;
-    await this.#until(`${this.away} to be back`, () => !this.#isGone(), limitMs);
-    return `${this.away} is Healthy, and gets what it missed.`;
-  }
-
-  #thirdAnswered() {
-    return this.#answered(/** @type {OwnAppend} */ (this.#third));
-  }
-
-  async #inOrder() {
-    const last = this.#seqs.at(-1) ?? 0;
-    await this.#until(
-      `${this.away} to show seq ${last}`,
-      () => (this.#awayNow()?.length ?? 0) >= last,
-    );
-    const isAscending = this.#seqs.every((seq, i) => i === 0 || seq > Number(this.#seqs[i - 1]));
-    expect(isAscending, `the places are ${this.#seqs.join(', ')}`);
-    const texts = await Promise.all(this.#seqs.map((seq) => this.#textAt(seq)));
-    expect(texts.join() === 'Msg1,Msg2,Msg3,Msg4', `the log has ${texts.join(', ')} there`);
-    return `${texts.join(', ')} at ${this.#seqs.map(number).join(', ')}.`;
-  }
-
-  /** @param {number} seq */
-  async #textAt(seq) {
-    const response = await call(`/messages/${seq}?w=all`, { wait: 5, signal: this.#signal });
-    const { message } = await response.json();
-    expect(response.status === 200, `not all nodes hold seq ${seq}`);
-    return /** @type {string} */ (message);
-  }
-
-  /** Waits until `holds` is true of `/health`. @param {string} what @param {(now: Health) => boolean} holds @param {number} [limitMs] */
+  /**
+   * Waits until `holds` is true of `/health`, and of what that says of the secondary that is away.
+   * @param {string} what @param {(now: Health, away?: Health['secondaries'][0]) => boolean} holds
+   */
   async #until(what, holds, limitMs = CONDITION_MS) {
     const end = performance.now() + limitMs;
-    while (health === null || !hasContact || !holds(health)) {
-      if (this.#signal.aborted) throw new CheckFailed('stopped');
-      const isSame = health === null || health.nodeId === this.#master;
-      expect(isSame, 'another master has taken over');
-      if (health !== null) this.#expectSameMembers(health);
+    for (;;) {
+      const now = /** @type {Health} */ (health);
+      const away = now.secondaries.find(({ id }) => id === this.away);
+      if (hasContact && holds(now, away)) return;
+      this.abort.signal.throwIfAborted();
+      expect(now.nodeId === this.#master, 'another master has taken over');
+      this.#expectSameMembers(now);
       expect(performance.now() < end, `waited ${duration(limitMs)} for ${what}`);
       await pause(50);
     }

@@ -3,11 +3,10 @@
  * any length costs the same. It follows the end as long as the reader is there. A search leaves the rows that it has found.
  */
 
-import { mayAsk, whenAllowed } from '../data/api.js';
+import { mayAsk, tokenListeners } from '../data/api.js';
 /** @import { LoadedText } from '../data/texts.js' */
 import { appendListeners } from '../data/appends.js';
 import { hasContact, health, logStart, onCluster, shownNodes } from '../data/cluster.js';
-import { throttled } from '../data/pace.js';
 import {
   forgetOtherLog,
   MATCHES_MAX,
@@ -16,7 +15,16 @@ import {
   seqSince,
   texts,
 } from '../data/texts.js';
-import { announce, byId, element, inputById, setChildren, setText, smallButton } from './dom.js';
+import {
+  announce,
+  byId,
+  element,
+  inputById,
+  onSubmit,
+  setChildren,
+  setText,
+  smallButton,
+} from './dom.js';
 import { counted, number } from './format.js';
 import { showHeads } from './heads.js';
 import { Row, showMessage } from './row.js';
@@ -30,25 +38,32 @@ const MORE_ROWS = 4;
 
 /** @type {Map<number, Row>} */
 let rows = new Map();
-const [spaceAbove, spaceBelow] = [element('tr', 'space'), element('tr', 'space')];
+/** They take the room of the rows that are not drawn. */
+const [spaceAbove, spaceBelow] = [0, 1].map(() =>
+  element('tr', { class: 'space', 'aria-hidden': 'true' }, element('td', { colspan: 3 })),
+);
 /** Whether the end of the log is followed. */
 let isFollowing = true;
 let lastTopPx = 0;
-/** What a search has found, in the order of the log; null without one. @type {Map<number, LoadedText> | null} */
+/** What a search has found, in the order of the log; null without one. @type {LoadedText[] | null} */
 let matches = null;
-/** The seqs of `matches`. @type {number[]} */
-let matchSeqs = [];
 let wanted = '';
 let searching = new AbortController();
 let isReading = false;
+let nextFrame = 0;
 
 function rowCount() {
-  return matches === null ? (health?.length ?? 0) - logStart() + 1 : matchSeqs.length;
+  return matches?.length ?? (health?.length ?? 0) - logStart() + 1;
 }
 
 /** @param {number} index @returns {number} */
 function seqAt(index) {
-  return matches === null ? logStart() + index : /** @type {number} */ (matchSeqs[index]);
+  return matches?.[index].seq ?? logStart() + index;
+}
+
+/** @param {number} seq */
+function indexOf(seq) {
+  return matches?.findIndex((one) => one.seq === seq) ?? seq - logStart();
 }
 
 /** The rows that are in view, by their indexes, and where they stand. */
@@ -67,17 +82,10 @@ function viewOf() {
   return { first, end, abovePx, heightPx, scale, viewPx };
 }
 
-const requestTable = (() => {
-  let isDue = false;
-  return () => {
-    if (isDue) return;
-    isDue = true;
-    requestAnimationFrame(() => {
-      isDue = false;
-      showTable();
-    });
-  };
-})();
+function requestTable() {
+  cancelAnimationFrame(nextFrame);
+  nextFrame = requestAnimationFrame(showTable);
+}
 
 function showTable() {
   if (health === null) return;
@@ -96,7 +104,7 @@ function showTable() {
   for (let i = first; i < end; i += 1) {
     const seq = seqAt(i);
     const row = rows.get(seq) ?? new Row(seq);
-    row.show(nodes, (matches ?? texts).get(seq), wanted);
+    row.show(nodes, matches?.[i] ?? texts.get(seq), wanted);
     row.button.tabIndex = i === end - 1 ? 0 : -1;
     row.root.ariaRowIndex = String(i + 2);
     next.set(seq, row);
@@ -134,9 +142,9 @@ async function readRows(first, end) {
   }
 }
 
-/** Shows a message in the middle of the table. @param {number} seq */
+/** Shows a message in the middle of the table, or the nearest one. @param {number} seq */
 function goToSeq(seq) {
-  const index = Math.min(Math.max(0, seq - logStart()), rowCount() - 1);
+  const index = Math.min(Math.max(0, indexOf(seq)), rowCount() - 1);
   isFollowing = false;
   const { scale, viewPx, heightPx } = viewOf();
   // There may have been fewer rows until now.
@@ -156,8 +164,8 @@ async function goToPlace(text) {
   }
   // A time of the day is one here, and the node may be elsewhere.
   const minutes = -new Date().getTimezoneOffset();
-  const two = (/** @type {number} */ value) => String(Math.floor(value)).padStart(2, '0');
-  const zone = `${minutes < 0 ? '-' : '+'}${two(Math.abs(minutes) / 60)}:${two(Math.abs(minutes) % 60)}`;
+  const offset = new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16);
+  const zone = `${minutes < 0 ? '-' : '+'}${offset}`;
   const isLocal = /:|-\d\d|day$/.test(text) && !/z$|[+-]\d\d:?\d\d$/i.test(text);
   try {
     const seq = await seqSince(isLocal ? `${text} ${zone}` : text);
@@ -183,27 +191,24 @@ async function findText() {
   const text = inputById('search').value;
   endSearch();
   if (text === '') return;
-  wanted = text;
   const search = new AbortController();
-  searching = search;
-  /** @type {Map<number, LoadedText>} */
-  const found = new Map();
-  [matches, matchSeqs, isFollowing] = [found, [], true];
+  /** @type {LoadedText[]} */
+  const found = [];
+  [wanted, searching, matches, isFollowing] = [text, search, found, true];
   const bar = /** @type {HTMLProgressElement} */ (byId('progress'));
   [bar.value, bar.hidden] = [0, false];
   const total = number(health?.length ?? 0);
   const words = () =>
-    found.size === 1 ? '1 message has it' : `${counted(found.size, 'message')} have it`;
+    `${counted(found.length, 'message')} ${found.length === 1 ? 'has' : 'have'} it`;
   say(`Searching ${total} messages`, 'Stop');
   try {
     await searchLog(text, search.signal, (news, share) => {
-      for (const [seq, match] of news) found.set(seq, match);
-      matchSeqs = [...news.map(([seq]) => seq), ...matchSeqs];
+      found.unshift(...news);
       bar.value = share;
       say(`${words()}, ${Math.floor(share * 100)} % of ${total} searched`, 'Stop');
       requestTable();
     });
-    const isCut = found.size >= MATCHES_MAX ? ' or more; these are the last' : '';
+    const isCut = found.length >= MATCHES_MAX ? ' or more; these are the last' : '';
     say(`${words()}${isCut}.`, 'Show all messages');
   } catch (error) {
     if (matches !== found) return;
@@ -238,10 +243,8 @@ function moveFocus(event) {
   const row = [...rows.values()].find(({ button }) => button === document.activeElement);
   if (step === undefined || row === undefined) return;
   event.preventDefault();
-  const index = matches === null ? row.seq - logStart() : matchSeqs.indexOf(row.seq);
-  const to = Math.min(Math.max(0, index + step), rowCount() - 1);
-  const seq = seqAt(to);
-  const target = rows.get(seq) ?? goToSeq(matches === null ? seq : to + logStart());
+  const seq = seqAt(Math.min(Math.max(0, indexOf(row.seq) + step), rowCount() - 1));
+  const target = rows.get(seq) ?? goToSeq(seq);
   target?.button.focus();
 }
 
@@ -263,11 +266,6 @@ function openRow({ target }) {
 
 export function startTable() {
   const box = byId('scroll');
-  const cell = () => Object.assign(element('td', ''), { colSpan: 3 });
-  for (const space of [spaceAbove, spaceBelow]) {
-    space.append(cell());
-    space.setAttribute('aria-hidden', 'true');
-  }
   box.addEventListener('scroll', () => {
     const isAtEnd = box.scrollTop + box.clientHeight >= box.scrollHeight - ROW_PX / 2;
     // Only who scrolls up leaves the end: the table may as well have become lower.
@@ -282,10 +280,7 @@ export function startTable() {
     followEnd();
     byId('text').focus();
   });
-  byId('find').addEventListener('submit', (event) => {
-    event.preventDefault();
-    findText();
-  });
+  onSubmit('find', findText);
   // The cross of the field, in browsers that have one.
   inputById('search').addEventListener('search', () => {
     if (inputById('search').value === '') endSearch();
@@ -295,12 +290,9 @@ export function startTable() {
     inputById('search').value = '';
     endSearch();
   });
-  byId('go').addEventListener('submit', (event) => {
-    event.preventDefault();
-    goToPlace(inputById('place').value.trim());
-  });
+  onSubmit('go', () => goToPlace(inputById('place').value.trim()));
   onCluster(forgetOtherLog);
   onCluster(requestTable);
   appendListeners.push(requestTable);
-  whenAllowed(throttled(0, requestTable));
+  tokenListeners.push(requestTable);
 }

@@ -1,0 +1,49 @@
+/** What tests do with the page of a node, and what they wait for on it. */
+import type { Page } from 'playwright-core';
+
+export type LogPage = ReturnType<typeof logPage>;
+
+export function logPage(page: Page) {
+  const until = (place: string, hasText: string | RegExp = '') =>
+    page.locator(place, { hasText }).last().waitFor();
+  /** Waits for an append of the page's own, in this state if one is given. */
+  const untilAppend = (text: string, state?: string) =>
+    until(state === undefined ? '#log [data-state]' : `#log [data-state="${state}"]`, text);
+  /** Appends by the form. */
+  const submit = async (text: string, w?: string) => {
+    await page.fill('#text', text);
+    if (w !== undefined) await page.selectOption('#w', w);
+    await page.click('#append');
+  };
+  return Object.assign(page, {
+    until,
+    untilAppend,
+    submit,
+    untilMode: (mode: string) => until(`#mode[data-mode="${mode}"]`),
+    /** Waits until the page says this of the cluster. */
+    untilSaid: (words: string | RegExp) => until('#mode', words),
+    /** Waits until the head of a node's column shows this. */
+    untilHead: (id: string, words: string | RegExp) => until(`th[data-node="${id}"]`, words),
+    /** Waits until a message is in these states on the nodes, in the order of their columns. */
+    untilStates(text: string, ...states: string[]) {
+      const shown = states.map((one, i) => `:has(td:nth-child(${i + 4}) [data-shown="${one}"])`);
+      return until(`#rows tr${shown.join('')}`, text);
+    },
+    row: (hasText: string | RegExp) => page.locator('#rows tr:not(.space)', { hasText }),
+    button: (name: string | RegExp) => page.getByRole('button', { name }),
+    async compose(text: string, w?: string, state?: string) {
+      await submit(text, w);
+      await untilAppend(text, state);
+    },
+    /** Types into a field, and presses Enter. */
+    async enter(field: string, text: string) {
+      await page.fill(field, text);
+      await page.press(field, 'Enter');
+    },
+    /** Opens what is known of a node, and returns that panel. */
+    async openNode(id: string) {
+      await page.click(`th[data-node="${id}"] button`);
+      return page.locator('#panel');
+    },
+  });
+}
