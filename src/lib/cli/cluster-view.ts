@@ -35,15 +35,13 @@ type Secondary = MasterHealth['secondaries'][number];
 /** Joins what the nodes that a client knows have answered. */
 export function viewOf(answers: readonly Answer[]): ClusterView {
   const master = masterIn(answers);
-  const readers = new Set(master?.readers);
-  const left = new Set([...(master?.secondaries ?? []), ...readers]);
+  const left = new Set([...(master?.secondaries ?? []), ...(master?.readers ?? [])]);
   const nodes = answers.map(({ url, health }) => {
     const known = [...left].find((one) => one.id === health?.nodeId || one.url === url);
     if (known !== undefined) left.delete(known);
-    if (health !== null) return answering(url, health, known, master);
-    return silent(url, known, readers);
+    return rowOf({ url, health }, known, master);
   });
-  const others = [...left].map((one) => silent(one.url, one, readers));
+  const others = [...left].map((one) => rowOf({ url: one.url, health: null }, one, master));
   const follower = answers
     .map(({ health }) => health)
     .find((health) => health?.role === 'secondary' && health.master);
@@ -62,28 +60,17 @@ function masterIn(answers: readonly Answer[]): MasterHealth | undefined {
   return (masters as MasterHealth[]).sort((one, other) => other.epoch - one.epoch)[0];
 }
 
-function answering(
-  url: string,
-  health: AnyHealth,
-  known: Secondary | undefined,
-  master: MasterHealth | undefined,
-): NodeRow {
-  const { nodeId: node, role, epoch, length } = health;
-  const status = known?.status ?? health.status;
-  // Counted from what this table shows: the master may have heard of the node earlier or later than this.
-  const isFollower = health === master || known !== undefined;
-  const lag = isFollower && master ? Math.max(0, master.length - length) : null;
-  return { node, role, status, epoch, length, lag, url };
-}
-
-/** A node that does not answer, or that is known from the master alone. */
-function silent(
-  url: string,
-  known: Secondary | undefined,
-  readers: ReadonlySet<Secondary>,
-): NodeRow {
+/** A node by its own answer, and by what the master knows of it. */
+function rowOf({ url, health }: Answer, known?: Secondary, master?: MasterHealth): NodeRow {
+  if (health !== null) {
+    const { nodeId: node, role, epoch, length } = health;
+    // Counted from what this table shows: the master may have heard of the node earlier or later than this.
+    const isFollower = health === master || known !== undefined;
+    const lag = isFollower && master ? Math.max(0, master.length - length) : null;
+    return { node, role, status: known?.status ?? health.status, epoch, length, lag, url };
+  }
   const { id = null, status = 'no answer' } = known ?? {};
-  const role = known === undefined ? null : readers.has(known) ? 'reader' : 'secondary';
+  const role = known ? (master?.readers?.includes(known) ? 'reader' : 'secondary') : null;
   // What a dead one showed when it was heard last says nothing of now.
   const { length = null, lag = null } = known?.status === 'Unhealthy' ? {} : (known ?? {});
   return { node: id, role, status, epoch: null, length, lag, url };

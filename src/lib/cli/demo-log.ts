@@ -45,17 +45,11 @@ export class DemoLog {
     });
   }
 
-  /** Prints all lines from now on, and of those before what this node has written; by default all. */
-  tell(only?: string): void {
-    this.#lines = this.#lines.filter(({ name }) => name === (only ?? name));
+  /** Prints all lines from now on, and those that these nodes have written before. */
+  begin(names: readonly string[]): void {
+    this.#lines = this.#lines.filter(({ name }) => names.includes(name));
     this.#isPrinting = true;
     this.#print();
-  }
-
-  /** Prints all lines from now on, and none of those before. */
-  forget(): void {
-    this.#lines = [];
-    this.#isPrinting = true;
   }
 
   #print(): void {

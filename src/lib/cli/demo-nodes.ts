@@ -19,26 +19,23 @@ const PATIENCE_MS = 10_000;
 
 interface DemoNode {
   readonly name: string;
-  readonly command: 'master' | 'secondary';
   readonly port: number;
 }
 
+/** The master is first. */
+const NAMES = ['master', 's1', 's2'];
+
 export class DemoNodes {
   readonly #nodes: readonly DemoNode[];
-  readonly #running = new Map<DemoNode, ChildProcess>();
+  readonly #running = new Map<string, ChildProcess>();
   readonly #ends: Promise<void>[];
-  readonly #log: DemoLog;
+  readonly #log = new DemoLog(NAMES);
   #isReady = false;
   #isStopping = false;
 
   /** Starts a master and two secondaries on this port and the next ones. */
   constructor(port: number) {
-    this.#nodes = [
-      { name: 'master', command: 'master', port },
-      { name: 's1', command: 'secondary', port: port + 1 },
-      { name: 's2', command: 'secondary', port: port + 2 },
-    ];
-    this.#log = new DemoLog(this.#nodes.map(({ name }) => name));
+    this.#nodes = NAMES.map((name, index) => ({ name, port: port + index }));
     this.#ends = this.#nodes.map((node) => this.#keepRunning(node));
     // Behind the ^C that the terminal shows.
     process.once('SIGINT', () => process.stderr.isTTY && process.stderr.write('\n'));
@@ -53,18 +50,14 @@ export class DemoNodes {
   /** Resolves when all nodes are there. If that takes long, what they log is printed, which tells why. */
   async ready(): Promise<void> {
     const client = new ReplicatedLogClient({ nodes: this.urls.slice(0, 1) });
-    const isOk = () =>
-      client.health().then(
-        ({ status }) => status === 'ok',
-        () => false,
-      );
+    const isOk = async () => (await client.health().catch(() => null))?.status === 'ok';
     const slow = setTimeout(() => {
       note('the nodes are not ready yet; this is what they say:');
-      this.#log.tell();
+      this.#log.begin(NAMES);
     }, PATIENCE_MS);
     while (!(await isOk())) await sleep(LOOK_MS);
     clearTimeout(slow);
-    this.#log.forget();
+    this.#log.begin([]);
     this.#isReady = true;
   }
 
@@ -76,15 +69,15 @@ export class DemoNodes {
   async #keepRunning(node: DemoNode): Promise<void> {
     while (!this.#isStopping) {
       const child = this.#start(node);
-      this.#running.set(node, child);
+      this.#running.set(node.name, child);
       // Its last lines, which tell why, are there when it is closed.
       const [code, signal] = await once(child, 'close');
-      this.#running.delete(node);
+      this.#running.delete(node.name);
       if (this.#isStopping) return;
       const how = `${node.name} has ended (${signal ?? code})`;
       if (!this.#isReady) {
         this.#stop();
-        this.#log.tell(node.name);
+        this.#log.begin([node.name]);
         throw new CommandError(`${how}, so the nodes cannot start`, code || EXIT.unavailable);
       }
       note(`${how}; it starts again in ${AWAY_MS / 1000} s`);
@@ -92,7 +85,7 @@ export class DemoNodes {
     }
   }
 
-  #start({ name, command, port }: DemoNode): ChildProcess {
+  #start({ name, port }: DemoNode): ChildProcess {
     const { FAULT_INJECTION, LOG_FORMAT, LOG_LEVEL } = process.env;
     const folder = process.env.DATA_DIR?.trim();
     const [, ...secondaries] = this.#nodes;
@@ -105,7 +98,7 @@ export class DemoNodes {
       TLS_CERT_FILE: '',
       TLS_KEY_FILE: '',
       SECONDARIES: secondaries.map((node) => `${node.name}=${urlOf(node)}`).join(),
-      MASTER_URL: urlOf(this.#nodes[0] as DemoNode),
+      MASTER_URL: this.urls[0],
       DATA_DIR: folder ? join(folder, name) : '',
       // So that the page can disturb the secondaries.
       FAULT_INJECTION: FAULT_INJECTION || 'true',
@@ -114,6 +107,7 @@ export class DemoNodes {
       LOG_LEVEL: LOG_LEVEL || 'debug',
     };
     const [, script] = process.argv as [string, string];
+    const command = name === 'master' ? 'master' : 'secondary';
     const child = spawn(process.execPath, [...process.execArgv, script, command], {
       env,
       detached: true,
@@ -126,7 +120,7 @@ export class DemoNodes {
   /** Lets the master stop, which still replicates to the secondaries, and then them. */
   #stop(): void {
     this.#isStopping = true;
-    const master = this.#running.get(this.#nodes[0] as DemoNode);
+    const master = this.#running.get('master');
     if (master === undefined) this.#stopAll();
     else master.once('exit', () => this.#stopAll()).kill('SIGTERM');
   }

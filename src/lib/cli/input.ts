@@ -12,11 +12,9 @@ export const PART_END = { pauseMs: 100, bytes: 16 * 1024 * 1024 } as const;
 
 const STDIN = 0;
 
-type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
-
 export interface Part {
   /** Reads it from its beginning. */
-  chunks(): Chunks;
+  chunks(): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
   /** Whether the input ends with it. */
   readonly isLast: boolean;
 }
@@ -64,19 +62,15 @@ function fileOnStdin(signal: AbortSignal): Part {
   // Not `process.stdin`, which on Bun leaves the position as it is.
   const options = { fd: STDIN, autoClose: false, signal };
   let range: { readonly start: number; readonly end: number } | null = null;
-  async function* first(): AsyncGenerator<Uint8Array> {
-    let bytes = 0;
-    for await (const chunk of createReadStream('', options)) {
-      bytes += chunk.length;
-      yield chunk;
-    }
-    const start = positionOfStdin() - bytes;
-    range = { start, end: start + bytes - 1 };
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    if (range !== null && range.end < range.start) return;
+    const stream = createReadStream('', { ...options, ...range });
+    yield* stream;
+    if (range !== null) return;
+    const position = positionOfStdin();
+    range = { start: position - stream.bytesRead, end: position - 1 };
   }
-  function again({ start, end }: { start: number; end: number }): Chunks {
-    return end < start ? [] : createReadStream('', { ...options, start, end });
-  }
-  return { chunks: () => (range === null ? first() : again(range)), isLast: true };
+  return { chunks, isLast: true };
 }
 
 /** How far a file on stdin has been read whose end was reached: node cannot ask for it. */

@@ -1,17 +1,30 @@
 /**
- * Splits a stream into lines, as editors and shells of any system save them: a line comes without the carriage return
- * before its end and without a byte-order mark, which each file of several that are joined may have. Where no line feed
- * comes at all, each carriage return ends a line, as in a "CSV (Macintosh)".
+ * Splits a stream into lines, as editors and shells of any system save them. It is UTF-8, or UTF-16 if a byte-order mark
+ * says so. A line comes without the carriage return before its end and without a byte-order mark, which each file of
+ * several that are joined may have. Where no line feed comes at all, each carriage return ends a line, as in a
+ * "CSV (Macintosh)".
  */
 import { MESSAGE_BYTES_CEILING } from '../http/limits.ts';
 import { CommandError, EXIT } from './failures.ts';
-import { ToUtf8 } from './to-utf8.ts';
 
 const [NEWLINE, RETURN] = [0x0a, 0x0d];
+const TOO_LONG = `has more than ${MESSAGE_BYTES_CEILING} bytes, the most that any node takes`;
+const HAS_NUL = 'begins or ends with a NUL: if this is UTF-16, save it as UTF-8';
+
+/** `width` is the bytes of a code unit, and `low` the place of its low byte among them. */
+const encoding = (name: string, width: number, low: number) => {
+  return { decoder: new TextDecoder(name, { fatal: true }), width, low };
+};
+
+/** By the first two bytes of the stream. */
+function encodingOf([first, second]: Buffer) {
+  if (first === 0xff && second === 0xfe) return encoding('utf-16le', 2, 0);
+  if (first === 0xfe && second === 0xff) return encoding('utf-16be', 2, 1);
+  return encoding('utf-8', 1, 0);
+}
 
 export class InputLines {
-  readonly #toUtf8 = new ToUtf8();
-  readonly #decoder = new TextDecoder('utf-8', { fatal: true });
+  #encoding = encodingOf(Buffer.of());
   /** The unfinished line. */
   #parts: Uint8Array[] = [];
   #bytes = 0;
@@ -22,68 +35,58 @@ export class InputLines {
    * @throws CommandError for one that is no text, or too long
    */
   *push(chunk: Uint8Array): Generator<string> {
-    yield* this.#split(this.#toUtf8.push(chunk));
+    this.#parts.push(chunk);
+    this.#bytes += chunk.length;
+    const isTooLong = () => this.#bytes > this.#encoding.width * MESSAGE_BYTES_CEILING;
+    // A long line is joined once, not for each of its chunks.
+    if (chunk.includes(NEWLINE) || isTooLong()) yield* this.#split(NEWLINE);
+    if (!isTooLong()) return;
+    const isOld = this.#number === 1 && this.#parts[0]?.includes(RETURN);
+    const advice = "; if a carriage return ends each line, change them: tr '\\r' '\\n'";
+    this.#fail(isOld ? TOO_LONG + advice : TOO_LONG);
   }
 
   /** The text behind the last line end, if there is any. Throws as `push` does. */
   *end(): Generator<string> {
-    yield* this.#split(this.#toUtf8.end());
-    if (this.#number === 1) yield* this.#split(this.#take(), RETURN);
+    yield* this.#split(NEWLINE);
+    if (this.#number === 1) yield* this.#split(RETURN);
     // Nothing but a byte-order mark is how Windows saves an empty file.
-    const text = this.#bytes > 0 ? this.#finish() : '';
+    const text = this.#textOf(Buffer.concat(this.#parts));
     if (text !== '') yield text;
   }
 
-  *#split(chunk: Uint8Array, lineEnd = NEWLINE): Generator<string> {
+  *#split(lineEnd: number): Generator<string> {
+    const bytes = Buffer.concat(this.#parts);
+    if (this.#number === 1) this.#encoding = encodingOf(bytes);
+    const { width, low } = this.#encoding;
     let start = 0;
-    for (let end = chunk.indexOf(lineEnd); end >= 0; end = chunk.indexOf(lineEnd, start)) {
-      this.#keep(chunk.subarray(start, end));
-      yield this.#finish();
-      start = end + 1;
+    for (let at = bytes.indexOf(lineEnd); at >= 0; at = bytes.indexOf(lineEnd, at + 1)) {
+      const end = at - low;
+      // In UTF-16 this byte is also a half of other characters.
+      if (width === 2 && (end % 2 !== 0 || bytes[end + 1 - low] !== 0)) continue;
+      yield this.#textOf(bytes.subarray(start, end));
+      start = end + width;
     }
-    this.#keep(chunk.subarray(start));
+    this.#parts = [bytes.subarray(start)];
+    this.#bytes = bytes.length - start;
   }
 
-  #keep(part: Uint8Array): void {
-    if (part.length === 0) return;
-    this.#parts.push(part);
-    this.#bytes += part.length;
-    if (this.#bytes <= MESSAGE_BYTES_CEILING) return;
-    const isOld = this.#number === 1 && this.#parts.some((one) => one.includes(RETURN));
-    const advice = isOld
-      ? "; if a carriage return ends each line, change them: tr '\\r' '\\n'"
-      : '';
-    this.#fail(
-      `has more than ${MESSAGE_BYTES_CEILING} bytes, the most that any node takes${advice}`,
-    );
-  }
-
-  /** Takes the bytes of the unfinished line. */
-  #take(): Uint8Array {
-    const [only] = this.#parts;
-    const bytes = this.#parts.length === 1 && only ? only : Buffer.concat(this.#parts);
-    this.#parts = [];
-    this.#bytes = 0;
-    return bytes;
-  }
-
-  #finish(): string {
-    const bytes = this.#take();
+  #textOf(bytes: Buffer): string {
+    const { decoder, width } = this.#encoding;
     // In UTF-16 that nothing marks, the line end brings a NUL, at one side or the other.
-    if (bytes.at(0) === 0 || bytes.at(-1) === 0) {
-      this.#fail('begins or ends with a NUL: if this is UTF-16, save it as UTF-8');
-    }
-    const text = this.#textOf(bytes.at(-1) === RETURN ? bytes.subarray(0, -1) : bytes);
-    this.#number += 1;
-    return text;
-  }
-
-  #textOf(bytes: Uint8Array): string {
+    if (width === 1 && (bytes[0] === 0 || bytes.at(-1) === 0)) this.#fail(HAS_NUL);
+    let text: string;
     try {
-      return this.#decoder.decode(bytes);
+      text = decoder.decode(bytes);
     } catch {
       return this.#fail('is no text in UTF-8');
     }
+    // So it is in UTF-32, whose mark begins like that of UTF-16.
+    if (text.startsWith('\0') || text.endsWith('\0')) this.#fail(HAS_NUL);
+    if ((width === 1 ? bytes.length : Buffer.byteLength(text)) > MESSAGE_BYTES_CEILING)
+      this.#fail(TOO_LONG);
+    this.#number += 1;
+    return text.endsWith('\r') ? text.slice(0, -1) : text;
   }
 
   #fail(why: string): never {

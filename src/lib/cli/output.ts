@@ -45,6 +45,13 @@ export class Output {
   }
 }
 
+/** Prints the one result of a command, as JSON or in words. */
+export async function printResult(call: Call, value: object, words: string): Promise<void> {
+  const output = new Output();
+  await output.line(call.isJson ? printableJson(value) : escapeControls(words));
+  await output.end();
+}
+
 /** The option of commands that print entries. */
 export const LONG: Options = {
   long: {

@@ -1,20 +1,13 @@
 /** Writes rows as a table for a terminal. */
 
-/** The rows with aligned columns; numbers stand at the right, and null is a dash. */
-export function table(rows: readonly (readonly (string | number | null)[])[]): string {
-  const texts = rows.map((row) => row.map((cell) => String(cell ?? '-')));
-  const [head = []] = texts;
-  const widths = head.map((_, column) => Math.max(...texts.map((row) => row[column]?.length ?? 0)));
-  const isNumeric = head.map((_, column) => rows.some((row) => typeof row[column] === 'number'));
-  return texts
-    .map((row) =>
-      row
-        .map((cell, column) => {
-          const width = widths[column] as number;
-          return isNumeric[column] ? cell.padStart(width) : cell.padEnd(width);
-        })
-        .join('  ')
-        .trimEnd(),
-    )
-    .join('\n');
+/** A column for each of these fields, below its name in capitals. Numbers stand at the right, and null is a dash. */
+export function table<Row>(rows: readonly Row[], fields: readonly (keyof Row & string)[]): string {
+  const columns = fields.map((field) => {
+    const texts = [field.toUpperCase(), ...rows.map((row) => String(row[field] ?? '-'))];
+    const width = Math.max(...texts.map(({ length }) => length));
+    const isNumeric = rows.some((row) => typeof row[field] === 'number');
+    return texts.map((text) => (isNumeric ? text.padStart(width) : text.padEnd(width)));
+  });
+  const lineAt = (index: number) => columns.map((column) => column[index]).join('  ');
+  return Array.from({ length: 1 + rows.length }, (_, index) => lineAt(index).trimEnd()).join('\n');
 }

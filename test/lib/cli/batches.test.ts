@@ -1,12 +1,8 @@
 /** Lines become messages in bounded batches, and none of a part of the input with a bad line. */
 import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
-import {
-  BATCH_LENGTH,
-  BATCH_MESSAGES,
-  batchesOf,
-  batchesOfLines,
-} from '../../../src/lib/cli/batches.ts';
+import { BATCH_LENGTH, BATCH_MESSAGES, batchesOf, linesOf } from '../../../src/lib/cli/batches.ts';
 import { EXIT } from '../../../src/lib/cli/failures.ts';
 import type { Part } from '../../../src/lib/cli/input.ts';
 
@@ -22,7 +18,7 @@ async function batchesIn(parts: readonly string[] | readonly Buffer[], isFixed =
   }
   const batches: string[][] = [];
   try {
-    for await (const batch of batchesOfLines(input(), isFixed)) batches.push(batch);
+    for await (const batch of batchesOf(linesOf(input(), isFixed))) batches.push(batch);
     return { batches, error: null };
   } catch (error) {
     return { batches, error: error as Error & { exitCode: number } };
@@ -48,13 +44,12 @@ describe('the lines of an input', () => {
 });
 
 describe('a batch', () => {
-  it('ends at a number of messages, and at their length', () => {
+  it('ends at a number of messages, and at their length', async () => {
+    const countsOf = async (messages: string[]) =>
+      (await Readable.from(batchesOf([messages])).toArray()).map(({ length }) => length);
     const many = Array.from({ length: 2 * BATCH_MESSAGES + 1 }, String);
-    const counts = [...batchesOf(many)].map((batch) => batch.length);
-    assert.deepEqual(counts, [BATCH_MESSAGES, BATCH_MESSAGES, 1]);
+    assert.deepEqual(await countsOf(many), [BATCH_MESSAGES, BATCH_MESSAGES, 1]);
     const half = 'x'.repeat(BATCH_LENGTH / 2);
-    const batches = [...batchesOf(['a', half, half, half + half + half, 'b'])];
-    const lengths = batches.map(({ length }) => length);
-    assert.deepEqual(lengths, [2, 1, 1, 1]);
+    assert.deepEqual(await countsOf(['a', half, half, half + half + half, 'b']), [2, 1, 1, 1]);
   });
 });

@@ -6,7 +6,7 @@ import { DemoLog } from '../../../src/lib/cli/demo-log.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /** What is printed of these lines, by node. */
-async function shown(lines: Record<string, string>, begin: (log: DemoLog) => void) {
+async function shown(lines: Record<string, string>, early: string[] = []) {
   let text = '';
   const log = new DemoLog(Object.keys(lines), (more) => {
     text += more;
@@ -20,7 +20,7 @@ async function shown(lines: Record<string, string>, begin: (log: DemoLog) => voi
   };
   write('before');
   await new Promise(setImmediate);
-  begin(log);
+  log.begin(early);
   write('after');
   const count = Object.keys(lines).length;
   await waitFor('the last lines', () => text.match(/after\n/g)?.length === count);
@@ -34,7 +34,7 @@ describe('the log of the demo', () => {
   };
 
   it('has the names in a column, and the lines in the order of their times', async () => {
-    const text = await shown(lines, (log) => log.forget());
+    const text = await shown(lines);
     assert.equal(
       text,
       '10:00:00.001 debug s1      frame  after\n10:00:00.002 debug master  acked  after\n',
@@ -42,7 +42,7 @@ describe('the log of the demo', () => {
   });
 
   it('tells what one node has said before, if it ended at its start', async () => {
-    const text = await shown(lines, (log) => log.tell('s1'));
+    const text = await shown(lines, ['s1']);
     assert.deepEqual(text.match(/\w+ +before/g), ['frame  before']);
   });
 
@@ -51,7 +51,7 @@ describe('the log of the demo', () => {
       s1: '{"time":"2026-01-01T10:00:00.002Z","node":"s1"}',
       s2: '{"time":"2026-01-01T10:00:00.001Z","node":"s2"}',
     };
-    const text = await shown(json, (log) => log.forget());
+    const text = await shown(json);
     assert.equal(text, `${json.s2}  after\n${json.s1}  after\n`);
   });
 });

@@ -25,7 +25,8 @@ describe('lines', () => {
     ['come without byte-order marks, also of joined files', '\ufeffa\n\ufeffb\n', ['a', 'b']],
     ['are none in a file with a byte-order mark alone', '\ufeff', []],
     ['may be UTF-16', utf16('\ufeffGrüße\r\n世਀界\r\n🎉'), ['Grüße', '世਀界', '🎉']],
-    ['may be UTF-16 of the other order', utf16('\ufeffa\n🎉\n').swap16(), ['a', '🎉']],
+    ['may be UTF-16 of the other order', utf16('\ufeffa\nĀਊ🎉\n').swap16(), ['a', 'Āਊ🎉']],
+    ['may have a NUL inside', 'a\0b\n', ['a\0b']],
   ] as const) {
     it(`${what}, however they are cut into chunks`, () => {
       const whole = Buffer.from(input as string);
@@ -44,13 +45,13 @@ describe('lines', () => {
     ['UTF-16 without a mark', utf16('a\r\nb\r\n'), /^line 1 .*UTF-16/],
     ['the same in the other order', utf16('a\nb').swap16(), /^line 1 .*UTF-16/],
     ['the same in Chinese', utf16('世界\n世界\n'), /^line 2 .*UTF-16/],
+    ['UTF-32', utf16('\ufeff\0a\0\n\0'), /^line 1 .*NUL/],
+    ['too long in UTF-8', utf16(`\ufeff${'世'.repeat(4e6)}\n`), /^line 1 has more than/],
   ] as const) {
     it(`are refused if they are ${what}`, () => {
       assert.throws(() => linesIn(input), { message, exitCode: 65 });
     });
   }
-
-  it('may have a NUL inside', () => assert.deepEqual(linesIn(Buffer.from('a\0b\n')), ['a\0b']));
 
   it('are refused before one without end fills the memory', () => {
     const reader = new InputLines();

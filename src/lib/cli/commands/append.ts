@@ -6,7 +6,7 @@ import type { Receipt, WriteConcern } from '../../../client.ts';
 import { isIdempotencyKey } from '../../core/log/idempotency.ts';
 import { printableJson } from '../../runtime/printable.ts';
 import { Appender } from '../appender.ts';
-import { batchesOf, batchesOfLines } from '../batches.ts';
+import { batchesOf, linesOf } from '../batches.ts';
 import { adviseDemo, clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
 import { CommandError, EXIT, note, report, UsageError } from '../failures.ts';
@@ -73,12 +73,8 @@ ${TOKEN_NOTE}`,
       return isHeld ? EXIT.done : EXIT.pending;
     } catch (error) {
       status.clear();
-      const { stored, unsure } = appender;
-      const exitCode = report(interrupt.signal.reason ?? error, call.isJson, {
-        stored,
-        unsure,
-        key,
-      });
+      const facts = { stored: appender.stored, unsure: appender.unsure, key };
+      const exitCode = report(interrupt.signal.reason ?? error, call.isJson, facts);
       if (!call.isJson) note(outcome(input, appender, key));
       adviseDemo(call, error);
       return exitCode;
@@ -88,7 +84,7 @@ ${TOKEN_NOTE}`,
 
 /** What is appended. */
 interface Input {
-  readonly batches: Iterable<string[]> | AsyncIterable<string[]>;
+  readonly batches: AsyncIterable<string[]>;
   /** How many messages there are; null if only the end will tell. */
   readonly count: number | null;
   /** Whether the same input makes the same batches each time, so that a key is good for all of them. */
@@ -103,10 +99,10 @@ function inputOf(call: Call, signal: AbortSignal): Input {
     if (/^\{\s*[\w$-]+\s*:[^"]*\}$/.test(operands.join(' '))) {
       note('the shell has removed the double quotes of this JSON: put single quotes around it');
     }
-    return { batches: batchesOf(operands), count: operands.length, isFixed: true };
+    return { batches: batchesOf([operands]), count: operands.length, isFixed: true };
   }
   const isFixed = call.has('key') || isFile();
-  return { batches: batchesOfLines(partsOfInput(signal), isFixed), count: null, isFixed };
+  return { batches: batchesOf(linesOf(partsOfInput(signal), isFixed)), count: null, isFixed };
 }
 
 /** Throws if an argument is no UTF-8: what is read of it would be another text. */

@@ -1,11 +1,10 @@
 /** `replicated-log demo`: a master and two secondaries in one terminal. */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { printableJson } from '../../runtime/printable.ts';
 import type { Call, Command } from '../command.ts';
 import { DemoNodes } from '../demo-nodes.ts';
 import { CommandError, EXIT, UsageError } from '../failures.ts';
-import { Output } from '../output.ts';
+import { printResult } from '../output.ts';
 import { ownName } from '../own-name.ts';
 
 const PORT = 8080;
@@ -57,12 +56,10 @@ async function announce(call: Call, urls: readonly string[]): Promise<void> {
   const name = ownName();
   const ports = urls.map((url) => url.replace(/.*:/, ''));
   const nodes = ports[0] === String(PORT) ? '' : ` --nodes ${ports}`;
-  const output = new Output();
   const text = `A master and two secondaries are ready. Their page: ${page}
 In another terminal:
   ${name} append Hello${nodes}
   ${name} tail${nodes}
 Ctrl-C stops them.`;
-  await output.line(call.isJson ? printableJson({ page, nodes: urls }) : text);
-  await output.flush();
+  await printResult(call, { page, nodes: urls }, text);
 }

@@ -1,10 +1,9 @@
 /** `replicated-log handover`: makes another member the master. */
 import { NoAnswerError, ProblemError } from '../../../client.ts';
-import { printableJson } from '../../runtime/printable.ts';
 import { clientOf, NODES, PATIENCE, variable } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../failures.ts';
-import { Output } from '../output.ts';
+import { printResult } from '../output.ts';
 
 export const handover: Command = {
   name: 'handover',
@@ -28,12 +27,8 @@ CLUSTER_TOKEN is sent to the master, if it is set.`,
         throw explained(error, client.nodes);
       })
       .finally(() => clearTimeout(timer));
-    const { master, epoch } = successor;
-    const output = new Output();
-    await output.line(
-      call.isJson ? printableJson(successor) : `${master} is the master, epoch ${epoch}`,
-    );
-    await output.end();
+    const words = `${successor.master} is the master, epoch ${successor.epoch}`;
+    await printResult(call, successor, words);
     return EXIT.done;
   },
 };

@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { escapeControls, printableJson } from '../../runtime/printable.ts';
 import { adviseDemo, askAll, NODES } from '../cluster.ts';
 import { type ClusterView, viewOf } from '../cluster-view.ts';
-import type { Command } from '../command.ts';
+import type { Call, Command } from '../command.ts';
 import { EXIT } from '../failures.ts';
-import { Output } from '../output.ts';
+import { Output, printResult } from '../output.ts';
 import { endWithReader } from '../stdout-reader.ts';
 import { table } from '../table.ts';
 
@@ -25,32 +25,24 @@ The exit code is 0 if the cluster takes appends, else 69.`,
 
   async run(call) {
     endWithReader();
-    const output = new Output();
-    let silent: readonly string[] = [];
-    const look = async (): Promise<ClusterView> => {
-      const answers = await askAll(call);
-      silent = answers.filter(({ health }) => health === null).map(({ url }) => url);
-      return viewOf(answers);
-    };
-    const shown = (view: ClusterView) =>
-      call.isJson ? printableJson(view) : escapeControls(inWords(view));
-    let before = '';
-    for (;;) {
-      const view = await look();
-      const text = shown(view);
-      if (text !== before) await output.line(call.isJson ? text : replacing(before) + text);
-      before = text;
-      if (!call.has('watch')) {
-        await output.end();
-        adviseDemo(call, { silent });
-        return ['ok', 'degraded', 'known-master'].includes(view.status)
-          ? EXIT.done
-          : EXIT.unavailable;
-      }
-      await sleep(PAUSE_MS);
-    }
+    if (call.has('watch')) return watch(call);
+    const answers = await askAll(call);
+    const view = viewOf(answers);
+    await printResult(call, view, inWords(view));
+    adviseDemo(call, { silent: answers.filter(({ health }) => health === null) });
+    return ['ok', 'degraded', 'known-master'].includes(view.status) ? EXIT.done : EXIT.unavailable;
   },
 };
+
+async function watch(call: Call): Promise<never> {
+  const output = new Output();
+  for (let before = ''; ; await sleep(PAUSE_MS)) {
+    const view = viewOf(await askAll(call));
+    const text = call.isJson ? printableJson(view) : escapeControls(inWords(view));
+    if (text !== before) await output.line(call.isJson ? text : replacing(before) + text);
+    before = text;
+  }
+}
 
 /** What moves a terminal back to where the text before began; elsewhere one follows the other. */
 function replacing(before: string): string {
@@ -61,9 +53,6 @@ function replacing(before: string): string {
 }
 
 function inWords({ status, summary, nodes }: ClusterView): string {
-  const rows = nodes.map(({ node, role, status, epoch, length, lag, url }) => {
-    return [node, role, status, epoch, length, lag, url];
-  });
-  const head = ['NODE', 'ROLE', 'STATUS', 'EPOCH', 'LENGTH', 'LAG', 'URL'];
-  return `${table([head, ...rows])}\n${status}: ${summary}`;
+  const rows = table(nodes, ['node', 'role', 'status', 'epoch', 'length', 'lag', 'url']);
+  return `${rows}\n${status}: ${summary}`;
 }

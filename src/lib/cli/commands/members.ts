@@ -1,11 +1,10 @@
 /** `replicated-log members`: who the members are and who only reads, and how an operator changes that. */
 import type { ListedMember, MemberList, Retry } from '../../../client.ts';
-import { escapeControls, printableJson } from '../../runtime/printable.ts';
 import { askAll, clientOf, isSilence, NODES, PATIENCE, variable } from '../cluster.ts';
 import { type ClusterView, viewOf } from '../cluster-view.ts';
 import type { Call, Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../failures.ts';
-import { Output } from '../output.ts';
+import { printResult } from '../output.ts';
 import { table } from '../table.ts';
 
 export const members: Command = {
@@ -34,24 +33,8 @@ CLUSTER_TOKEN is sent to the master with a change, and API_TOKEN to ask, if they
     }
     const rows = rowsOf(list, viewOf(await askAll(call)));
     const { epoch, version } = list;
-    const output = new Output();
-    await output.line(
-      call.isJson
-        ? printableJson({ epoch, version, nodes: rows })
-        : escapeControls(
-            table([
-              ['NODE', 'ROLE', 'STATUS', 'LENGTH', 'URL'],
-              ...rows.map(({ node, role, status, length, url }) => [
-                node,
-                role,
-                status,
-                length,
-                url,
-              ]),
-            ]),
-          ),
-    );
-    await output.end();
+    const words = table(rows, ['node', 'role', 'status', 'length', 'url']);
+    await printResult(call, { epoch, version, nodes: rows }, words);
     if (isCertain) return EXIT.done;
     if (!call.isJson) note('too few members know it yet: repeat the command to be certain');
     return EXIT.pending;
@@ -67,9 +50,7 @@ async function change(call: Call, id: string, isMember: boolean): Promise<boolea
   };
   const client = clientOf(call, { onRetry });
   const options = { waitMs, clusterToken: variable('CLUSTER_TOKEN') };
-  const changed = isMember
-    ? await client.addMember(id, options)
-    : await client.removeMember(id, options);
+  const changed = await client[isMember ? 'addMember' : 'removeMember'](id, options);
   return changed.status === 'acknowledged';
 }
 
