@@ -47,20 +47,9 @@ async function clone(t: TestContext) {
     ...Object.fromEntries(ports),
   };
   t.after(() => {
+    const down = 'down --volumes --remove-orphans --rmi local --timeout 1'.split(' ');
     for (const file of COMPOSE_FILES) {
-      const down = [
-        'compose',
-        '-f',
-        file,
-        'down',
-        '--volumes',
-        '--remove-orphans',
-        '--rmi',
-        'local',
-        '--timeout',
-        '1',
-      ];
-      execFileSync('docker', down, { cwd, env, stdio: 'ignore' });
+      execFileSync('docker', ['compose', '-f', file, ...down], { cwd, env, stdio: 'ignore' });
     }
     fs.rmSync(cwd, { recursive: true });
   });

@@ -1,15 +1,15 @@
 /** The image: what its labels say, and that every file that starts it names a command that it has. */
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { COMMANDS } from '../../src/lib/cli/main.ts';
+import { listen } from '../lib/http/listen.ts';
+import { CommandRun } from '../support/command.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const textOf = (path: string) => fs.readFileSync(join(ROOT, path), 'utf8');
@@ -25,16 +25,16 @@ describe('the image', () => {
     // It says which version it is, and what it is to build.
     const docker = '[ "$1" = build ] || exec echo $API; echo "$@" >&3; grep ^HEALTHCHECK "$4" >&3';
     fs.writeFileSync(join(checkout, 'docker'), `#!/bin/sh\n${docker}\n`, { mode: 0o755 });
-    fs.cpSync(join(ROOT, 'Dockerfile'), join(checkout, 'Dockerfile'));
-    fs.cpSync(join(ROOT, 'package.json'), join(checkout, 'package.json'));
-    fs.cpSync(join(ROOT, 'deploy/image.sh'), join(checkout, 'deploy/image.sh'));
+    for (const path of ['Dockerfile', 'package.json', 'deploy/image.sh']) {
+      fs.cpSync(join(ROOT, path), join(checkout, path));
+    }
     run('git', 'init', '--quiet');
     run('git', 'add', '.');
     const author = ['-c', 'user.name=a', '-c', 'user.email=a@example.org'];
     run('git', ...author, 'commit', '--quiet', '--message=All');
     run('git', 'remote', 'add', 'origin', 'https://me:secret@example.org/log.git');
 
-    const built = () => run('sh', '-c', 'deploy/image.sh 3>&1 >/dev/null').trim();
+    const built = () => run('sh', '-c', 'deploy/image.sh 3>&1 >/dev/null').split('\n');
     const labels = (revision: string) =>
       Object.entries({
         version: JSON.parse(textOf('package.json')).version,
@@ -43,46 +43,33 @@ describe('the image', () => {
       }).map(([name, value]) => `--label=org.opencontainers.image.${name}=${value}`);
     const commit = run('git', 'rev-parse', 'HEAD').trim();
     const expected = (revision: string) => `--tag log:2 ${labels(revision).join(' ')} .`;
-    const [command, healthCheck = ''] = built().split('\n');
+    const [command, healthCheck = ''] = built();
     assert(command?.endsWith(expected(commit)));
     fs.appendFileSync(join(checkout, 'package.json'), '\n');
-    assert(
-      built()
-        .split('\n')[0]
-        ?.endsWith(expected(`${commit}-dirty`)),
-    );
+    assert(built()[0]?.endsWith(expected(`${commit}-dirty`)));
 
     // Versions before 25 would build nothing.
     const option = ' --start-interval=1s';
     assert(healthCheck.includes(option));
     for (const api of ['1.41', '1.43', '5.4.0']) {
       env.API = api;
-      assert.equal(built().split('\n')[1], healthCheck.replace(option, ''), api);
+      assert.equal(built()[1], healthCheck.replace(option, ''), api);
     }
     for (const api of ['1.45', '1.51']) {
       env.API = api;
-      assert.equal(built().split('\n')[1], healthCheck, api);
+      assert.equal(built()[1], healthCheck, api);
     }
   });
 
   it('is healthy when the node has the log, and ill when nothing answers', async (t) => {
     const [, text = ''] = textOf('Dockerfile').match(/^HEALTHCHECK .*?CMD (\[.*?\])$/ms) ?? [];
-    const [program, ...args]: string[] = JSON.parse(text.replaceAll('\\\n', ''));
+    const line: string[] = JSON.parse(text.replaceAll('\\\n', ''));
     let status = 200;
     const server = createServer((req, res) =>
       res.writeHead(req.url === '/readyz' ? status : 404).end(),
     );
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    t.after(() => server.close());
-    const { port } = server.address() as AddressInfo;
-    const check = async () => {
-      const child = spawn(program ?? '', args, {
-        env: { PATH: process.env.PATH, PORT: `${port}` },
-        stdio: 'ignore',
-      });
-      const [code] = await once(child, 'exit');
-      return code;
-    };
+    const PORT = String(await listen(t, server));
+    const check = async () => (await new CommandRun(t, line, { PORT }).ended).code;
     assert.equal(await check(), 0);
     // Outside of the image the second half of the check is missing.
     status = 503;
@@ -102,10 +89,7 @@ describe('the image', () => {
     const [, usual] = textOf('Dockerfile').match(/^CMD \["(.*)"\]$/m) ?? [];
     const names = [usual, ...started.map(([, name]) => name)];
     assert(names.length > 6);
-    for (const name of names)
-      assert(
-        COMMANDS.some((command) => command.name === name),
-        name,
-      );
+    const known = COMMANDS.map(({ name }) => name);
+    for (const name of names) assert(known.includes(name ?? ''), name);
   });
 });

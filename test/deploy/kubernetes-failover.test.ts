@@ -1,50 +1,22 @@
-/** deploy/kubernetes/failover: it is valid by the schemas, its parts fit together, and members accept its configuration. */
+/** deploy/kubernetes/failover: its parts fit together, and members accept its configuration. */
 import assert from 'node:assert/strict';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { after, describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { describe, it } from 'node:test';
 import { readMemberConfig } from '../../src/lib/runtime/member-config.ts';
-import { build, checkBuild, containersOf, type Resource, withoutKubectl } from './kustomization.ts';
-import { checkFields, checkValues } from './schemas.ts';
+import { containersOf, deploy, environmentOf } from './kustomization.ts';
 
-const source = fileURLToPath(new URL('../../deploy/kubernetes/failover', import.meta.url));
-const folder = mkdtempSync(`${tmpdir()}/kubernetes-`);
-after(() => rmSync(folder, { recursive: true }));
-cpSync(source, folder, { recursive: true });
-writeFileSync(`${folder}/tokens.env`, 'CLUSTER_TOKEN=0123456789abcdef\n');
-
-const resources = build(folder);
-const all = (kind: string): Resource[] => resources.filter((one) => one.kind === kind);
-const named = (kind: string, name: string) => all(kind).find((one) => one.metadata.name === name);
+const { all, named, finds } = deploy('deploy/kubernetes/failover');
 const set = named('StatefulSet', 'node');
 const reader = named('Deployment', 'reader');
 const [node] = containersOf(set);
-
-/** The environment of a pod's process. */
-function environmentOf(pod: string, of = set): Record<string, string> {
-  const values: Record<string, string> = { CLUSTER_TOKEN: '0123456789abcdef' };
-  for (const { name, value } of containersOf(of)[0].env) {
-    values[name] = (value ?? pod).replace('$(NODE_ID)', pod);
-  }
-  return values;
-}
+const configOf = (pod: string, of = set) => readMemberConfig(environmentOf(of, pod), false);
 
 describe('deploy/kubernetes/failover', () => {
-  it('is what kubectl kustomize makes of it', { skip: withoutKubectl }, () => {
-    checkBuild(folder, resources);
-  });
-
-  it('has values as the schemas want them', () => checkValues(resources));
-
-  it('has no field that Kubernetes does not know', () => checkFields(resources));
-
   it('gives every member the same list, and a name and a disk of its own', () => {
     const { replicas, serviceName, volumeClaimTemplates } = set.spec;
     const pods = Array.from({ length: replicas }, (_, at) => `node-${at}`);
     const expected = pods.map((id) => ({ id, url: `http://${id}.${serviceName}:8080` }));
     for (const pod of pods) {
-      const { nodeId, port, dataDir, election } = readMemberConfig(environmentOf(pod), false);
+      const { nodeId, port, dataDir, election } = configOf(pod);
       assert.deepEqual([nodeId, port, dataDir], [pod, 8080, '/data']);
       assert.deepEqual(election.members, expected);
     }
@@ -55,10 +27,10 @@ describe('deploy/kubernetes/failover', () => {
 
   it('lets further pods join, and each be called where it is', () => {
     const { serviceName, replicas } = set.spec;
-    const { join, election, nodeId } = readMemberConfig(environmentOf(`node-${replicas}`), false);
+    const { join, election, nodeId } = configOf(`node-${replicas}`);
     assert.equal(join?.advertised, `http://${nodeId}.${serviceName}:8080`);
     assert.deepEqual([join.urls.length, election.members], [1 + replicas, []]);
-    const ofReader = readMemberConfig(environmentOf('', reader), false);
+    const ofReader = configOf('', reader);
     assert.deepEqual([ofReader.port, ofReader.dataDir], [8080, null]);
     assert.deepEqual(ofReader.join, { urls: ['http://members:8080'], advertised: null });
     assert.deepEqual(named('Service', 'members').spec.selector, set.spec.selector.matchLabels);
@@ -83,24 +55,12 @@ describe('deploy/kubernetes/failover', () => {
   });
 
   it('has selectors that find pods, and ports that they listen on', () => {
-    const pods = [set, reader];
-    const finds = (selector: Record<string, string>, expressions: Resource[] = []) =>
-      pods.filter(({ spec }) => {
-        const { labels } = spec.template.metadata;
-        return (
-          Object.entries(selector).every(([key, value]) => labels[key] === value) &&
-          expressions.every(({ key, values }) => values.includes(labels[key]))
-        );
-      });
-    const allowed = ({ podSelector }: Resource) =>
-      finds(podSelector.matchLabels, podSelector.matchExpressions);
-    for (const one of pods) {
-      assert.deepEqual(finds(one.spec.selector.matchLabels), [one]);
+    for (const one of [set, reader]) {
       assert.deepEqual(containersOf(one)[0].ports, [{ name: 'http', containerPort: 8080 }]);
     }
     const reached = all('Service').map(({ metadata, spec }) => [
       metadata.name,
-      ...finds(spec.selector).map((one) => one.metadata.name),
+      ...finds(spec.selector),
     ]);
     assert.deepEqual(reached.sort(), [
       ['log', 'node'],
@@ -109,25 +69,11 @@ describe('deploy/kubernetes/failover', () => {
       ['readers', 'reader'],
     ]);
     for (const { spec } of all('Service')) assert.equal(spec.ports[0].port, 8080);
-    for (const { spec } of all('PodDisruptionBudget')) {
-      assert.deepEqual(finds(spec.selector.matchLabels), [set]);
-    }
-    const ofNodes = named('NetworkPolicy', 'node');
-    assert.deepEqual(allowed(ofNodes.spec), pods);
-    assert.deepEqual(allowed(ofNodes.spec.ingress[0].from[0]), pods);
-    assert.deepEqual(allowed(ofNodes.spec.egress[0].to[0]), [set, reader]);
-    assert(named('Secret', node.envFrom[0].secretRef.name) !== undefined);
-  });
-
-  it('runs everything without rights', () => {
-    for (const one of [set, reader]) {
-      const { securityContext, automountServiceAccountToken } = one.spec.template.spec;
-      assert.deepEqual([securityContext.runAsNonRoot, automountServiceAccountToken], [true, false]);
-      assert.deepEqual(containersOf(one)[0].securityContext, {
-        allowPrivilegeEscalation: false,
-        readOnlyRootFilesystem: true,
-        capabilities: { drop: ['ALL'] },
-      });
+    for (const { spec } of all('PodDisruptionBudget'))
+      assert.deepEqual(finds(spec.selector), ['node']);
+    const { spec } = named('NetworkPolicy', 'node');
+    for (const { podSelector } of [spec, spec.ingress[0].from[0], spec.egress[0].to[0]]) {
+      assert.deepEqual(finds(podSelector), ['node', 'reader']);
     }
   });
 });

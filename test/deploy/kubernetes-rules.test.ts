@@ -1,13 +1,16 @@
-/** What the manuals of Kubernetes ask of every deployment, for both folders of deploy/kubernetes. */
+/** What the schemas and the manuals of Kubernetes ask of every deployment, for all that deploy/kubernetes makes. */
 import assert from 'node:assert/strict';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { after, describe, it } from 'node:test';
-import { build, containersOf, type Resource } from './kustomization.ts';
-
-const copy = mkdtempSync(`${tmpdir()}/kubernetes-`);
-after(() => rmSync(copy, { recursive: true }));
-cpSync('deploy/kubernetes', copy, { recursive: true });
+import { describe, it } from 'node:test';
+import {
+  checkBuild,
+  containersOf,
+  deploy,
+  environmentOf,
+  FIXED_MASTER,
+  type Resource,
+  withoutKubectl,
+} from './kustomization.ts';
+import { checkFields, checkValues } from './schemas.ts';
 
 /** How long a node takes to stop: a master hands over first, then clients that wait are answered. */
 const HAND_OVER_SECONDS = 3;
@@ -15,14 +18,42 @@ const WAITING_CLIENTS_SECONDS = 5;
 /** Of a pod that says nothing. */
 const GRACE_SECONDS = 30;
 
-for (const folder of ['', '/failover']) {
-  writeFileSync(`${copy}${folder}/tokens.env`, 'CLUSTER_TOKEN=0123456789abcdef\n');
-  const resources = build(`${copy}${folder}`);
-  const all = (kind: string): Resource[] => resources.filter((one) => one.kind === kind);
-  const workloads = [...all('StatefulSet'), ...all('Deployment')];
-  const labelsOf = (one: Resource) => one.spec.template.metadata.labels;
+const DEPLOYMENTS = [
+  ...Object.entries(FIXED_MASTER).map(([how, edit]) => ({
+    how,
+    ...deploy('deploy/kubernetes', edit),
+  })),
+  { how: 'failover', ...deploy('deploy/kubernetes/failover') },
+];
 
-  describe(`deploy/kubernetes${folder}`, () => {
+for (const { how, folder, resources, all, named, workloads, finds } of DEPLOYMENTS) {
+  describe(`deploy/kubernetes, ${how}`, () => {
+    it('is what kubectl makes of it', { skip: withoutKubectl }, () =>
+      checkBuild(folder, resources),
+    );
+
+    it('has values as the schemas want them', () => checkValues(resources));
+
+    it('has no field that Kubernetes does not know', () => checkFields(resources));
+
+    it('has workloads that find their own pods and their secret, and run without rights', () => {
+      for (const one of workloads) {
+        const [{ envFrom, securityContext }] = containersOf(one);
+        assert.deepEqual(finds(one.spec.selector), [one.metadata.name]);
+        assert(named('Secret', envFrom[0].secretRef.name));
+        const pod = one.spec.template.spec;
+        assert.deepEqual(
+          [pod.securityContext.runAsNonRoot, pod.automountServiceAccountToken],
+          [true, false],
+        );
+        assert.deepEqual(securityContext, {
+          allowPrivilegeEscalation: false,
+          readOnlyRootFilesystem: true,
+          capabilities: { drop: ['ALL'] },
+        });
+      }
+    });
+
     it('lets nodes ask the name server, whatever it is', () => {
       const asking = all('NetworkPolicy').filter(({ spec }) => spec.egress !== undefined);
       assert(asking.length > 0);
@@ -53,11 +84,8 @@ for (const folder of ['', '/failover']) {
       const balanced = all('Service').filter(
         ({ spec }) => spec.clusterIP !== 'None' && !spec.publishNotReadyAddresses,
       );
-      const behind = workloads.filter((one) =>
-        balanced.some(({ spec }) =>
-          Object.entries(spec.selector).every(([key, value]) => labelsOf(one)[key] === value),
-        ),
-      );
+      const names = balanced.flatMap(({ spec }) => finds(spec.selector));
+      const behind = workloads.filter(({ metadata }) => names.includes(metadata.name));
       assert.equal(behind.length, 2);
       for (const one of behind) {
         const { terminationGracePeriodSeconds: grace = GRACE_SECONDS } = one.spec.template.spec;
@@ -70,16 +98,10 @@ for (const folder of ['', '/failover']) {
     });
 
     it('tells the command in each pod where the cluster is', () => {
-      const services = all('Service');
       for (const one of workloads) {
-        const values: Record<string, string> = {};
-        for (const { name, value = 'pod-1' } of containersOf(one)[0].env) {
-          values[name] = value.replace(/\$\((\w+)\)/g, (_: string, of: string) => values[of]);
-        }
-        for (const url of (values.REPLICATED_LOG_NODES ?? '').split(',')) {
+        for (const url of (environmentOf(one, 'pod-1').REPLICATED_LOG_NODES ?? '').split(',')) {
           const { hostname, port } = new URL(url);
-          const name = hostname.split('.').at(-1);
-          const service = services.find(({ metadata }) => metadata.name === name);
+          const service = named('Service', hostname.replace(/.*\./, ''));
           assert.equal(service?.spec.ports[0].port, Number(port), `${one.metadata.name}: ${url}`);
         }
       }

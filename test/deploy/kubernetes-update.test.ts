@@ -2,33 +2,25 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, describe, it } from 'node:test';
+import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { missing, RELEASED, RELEASES } from '../support/old-release.ts';
-import { build, containersOf, type Resource } from './kustomization.ts';
-
-const path = fs.mkdtempSync(join(tmpdir(), 'kubernetes-'));
-after(() => fs.rmSync(path, { recursive: true }));
+import {
+  containersOf,
+  deploy,
+  labelsOf,
+  newFolder,
+  type Resource,
+  selects,
+} from './kustomization.ts';
 
 /** What the folder makes in a release. */
 function builtBy(commit: string, folder: string): Resource[] {
-  const to = fs.mkdtempSync(join(path, 'of-'));
+  const to = newFolder();
   const archive = execFileSync('git', ['archive', commit, folder]);
   execFileSync('tar', ['-x', '-C', to], { input: archive });
-  return builtIn(join(to, folder));
-}
-
-function builtIn(folder: string): Resource[] {
-  fs.writeFileSync(join(folder, 'tokens.env'), 'CLUSTER_TOKEN=0123456789abcdef\n');
-  return build(folder);
-}
-
-function today(folder: string): Resource[] {
-  const to = fs.mkdtempSync(join(path, 'today-'));
-  fs.cpSync(folder, to, { recursive: true });
-  return builtIn(to);
+  return deploy(join(to, folder)).resources;
 }
 
 /** The words of the command in the page that begins so. */
@@ -39,11 +31,8 @@ function typed(begin: string): string[] {
   return line.trim().slice(begin.length).trim().split(/[ =,]/);
 }
 
-const labelsOf = (set: Resource): Record<string, string> => set.spec.template.metadata.labels;
 const named = (resources: Resource[], kind: string, name: string) =>
   resources.find((one) => one.kind === kind && one.metadata.name === name);
-const finds = (service: Resource, labels: Record<string, string>) =>
-  Object.entries(service.spec.selector).every(([key, value]) => labels[key] === value);
 
 /** What can be changed in a StatefulSet that exists. */
 const CHANGEABLE = [
@@ -62,7 +51,7 @@ describe('deploy/kubernetes over that of the last release', { skip: missing }, (
       Object.fromEntries(Object.entries(spec).filter(([field]) => !CHANGEABLE.includes(field)));
     const changed = new Set<string>();
     for (const folder of ['deploy/kubernetes', 'deploy/kubernetes/failover']) {
-      const after = today(folder);
+      const after = deploy(folder).resources;
       for (const before of RELEASES.flatMap((commit) => builtBy(commit, folder))) {
         const { kind, metadata } = before;
         const same = kind === 'StatefulSet' && named(after, kind, metadata.name);
@@ -75,18 +64,18 @@ describe('deploy/kubernetes over that of the last release', { skip: missing }, (
 
   it('leads `readers` to its secondaries, and to no other node, once they have the label', () => {
     const before = builtBy(RELEASED, 'deploy/kubernetes');
-    const readers = named(today('deploy/kubernetes'), 'Service', 'readers');
+    const readers = deploy('deploy/kubernetes').named('Service', 'readers');
     const [key = '', value = '', label = '', given = ''] = typed('kubectl label pods -l');
     for (const set of before.filter(({ kind }) => kind === 'StatefulSet')) {
       const labels = labelsOf(set);
       const labelled = labels[key] === value ? { ...labels, [label]: given } : labels;
-      assert.equal(finds(readers, labelled), set.metadata.name === 'secondary');
+      assert.equal(selects(readers.spec.selector, labelled), set.metadata.name === 'secondary');
     }
   });
 
   it('has members of the same name, and leaves behind what is deleted', () => {
     const before = builtBy(RELEASED, 'deploy/kubernetes/failover');
-    const after = today('deploy/kubernetes/failover');
+    const after = deploy('deploy/kubernetes/failover').resources;
     const [, set = '', container] = typed('kubectl set image').flatMap((word) => word.split('/'));
     assert.equal(containersOf(named(before, 'StatefulSet', set))[0].name, container);
     const gone = before.filter(({ kind, metadata }) => !named(after, kind, metadata.name));

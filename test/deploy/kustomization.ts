@@ -4,7 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { parse, parseAllDocuments } from 'yaml';
 
 // biome-ignore lint/suspicious/noExplicitAny: what YAML files say has any shape; the schemas judge it
@@ -25,8 +26,62 @@ interface Kustomization {
   readonly patches?: { target: { kind: string; name?: string }; patch: string }[];
 }
 
+const copies = mkdtempSync(`${tmpdir()}/kubernetes-`);
+process.once('exit', () => rmSync(copies, { recursive: true }));
+export const newFolder = () => mkdtempSync(`${copies}/copy-`);
+
+/** deploy/kubernetes as operators would have edited it. */
+export const FIXED_MASTER = {
+  'as it is': (text: string) => text,
+  'with disks, and five secondaries': (text: string) =>
+    text.replace('# components: [disk, tls]', 'components: [disk]').replace('count: 2', 'count: 5'),
+  'with disks and TLS': (text: string) => text.replace('# components:', 'components:'),
+};
+
+/** What a folder makes, with tokens and an edit of its kustomization.yaml. */
+export function deploy(source: string, edit = (text: string) => text) {
+  const folder = newFolder();
+  cpSync(source, folder, { recursive: true });
+  writeFileSync(`${folder}/tokens.env`, 'CLUSTER_TOKEN=0123456789abcdef\nAPI_TOKEN=a=b\n');
+  const file = `${folder}/kustomization.yaml`;
+  writeFileSync(file, edit(readFileSync(file, 'utf8')));
+  const resources = build(folder);
+  const all = (kind: string) => resources.filter((one) => one.kind === kind);
+  const named = (kind: string, name: string) => all(kind).find((one) => one.metadata.name === name);
+  const workloads = [...all('StatefulSet'), ...all('Deployment')];
+  /** The names of the workloads that a selector finds; that of a Service has labels alone. */
+  const finds = (selector: Resource): string[] =>
+    workloads
+      .filter((one) => selects(selector, labelsOf(one)))
+      .map(({ metadata }) => metadata.name);
+  return { folder, resources, all, named, workloads, finds };
+}
+
+export const labelsOf = (workload: Resource): Record<string, string> =>
+  workload.spec.template.metadata.labels;
+
+export function selects(selector: Resource, labels: Record<string, string>): boolean {
+  const { matchLabels = selector, matchExpressions = [] } = selector;
+  const isMet = ({ key, operator, values }: Resource) =>
+    values.includes(labels[key]) === (operator === 'In');
+  return (
+    Object.entries(matchLabels).every(([key, value]) => labels[key] === value) &&
+    matchExpressions.every(isMet)
+  );
+}
+
+/** The environment of the process in a pod of this name. */
+export function environmentOf(workload: Resource, pod: string): Record<string, string> {
+  const values: Record<string, string> = { CLUSTER_TOKEN: '0123456789abcdef' };
+  for (const { name, value, valueFrom } of containersOf(workload)[0].env) {
+    assert(value !== undefined || valueFrom.fieldRef.fieldPath === 'metadata.name');
+    values[name] = (value ?? pod).replace(/\$\((\w+)\)/g, (_: string, of: string) => values[of]);
+  }
+  return values;
+}
+
 /** All objects that the folder builds; `tokens.env` must be in it. */
-export function build(folder: string): Resource[] {
+function build(folder: string): Resource[] {
   const read = (path: string) => readFileSync(`${folder}/${path}`, 'utf8');
   const kustomization: Kustomization = parse(read('kustomization.yaml'));
   const resources: Resource[] = (kustomization.resources ?? []).flatMap((path) =>
