@@ -1,7 +1,7 @@
 /** `examples/log.py` as programs use it: with real nodes, and with a balancer or a proxy between. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
+import { createServer, request, type ServerResponse } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -42,30 +42,19 @@ function python(
 /** Appends one message. */
 const APPEND = 'print(Log(*nodes).append("a")["seq"])';
 
-interface Balancer {
-  readonly url: string;
-  /** The idempotency keys of the appends that came. */
-  readonly keys: string[];
-  connections: number;
-}
-
 /** What a balancer does once the node has answered; false if it has answered otherwise itself. */
-type Passing = (res: ServerResponse, index: number, req: IncomingMessage) => boolean;
+type Passing = (res: ServerResponse, index: number) => boolean;
 
-/** A balancer before a node, closed after the test. */
-async function balancer(
-  t: TestContext,
-  node: { readonly url: string },
-  passes: Passing = () => true,
-): Promise<Balancer> {
-  let count = 0;
+/** A balancer before a node, closed after the test. It notes requests, and the idempotency keys of appends. */
+async function balancer(t: TestContext, node: { url: string }, passes: Passing = () => true) {
+  const made = { asked: [] as string[], keys: [] as string[], connections: 0 };
   const server = createServer((req, res) => {
-    const index = count++;
+    const index = made.asked.push(`${req.method} ${req.url}`) - 1;
     const key = req.headers['idempotency-key'];
     if (key !== undefined) made.keys.push(String(key));
     const { method, headers } = req;
     const passed = request(node.url + req.url, { method, headers }, (answer) => {
-      if (!passes(res, index, req)) return answer.resume();
+      if (!passes(res, index)) return answer.resume();
       res.writeHead(answer.statusCode ?? 0, answer.headers);
       res.flushHeaders();
       return answer.pipe(res);
@@ -77,12 +66,7 @@ async function balancer(
   server.on('connection', () => {
     made.connections += 1;
   });
-  const made = {
-    url: `http://127.0.0.1:${await listen(t, server)}`,
-    keys: [] as string[],
-    connections: 0,
-  };
-  return made;
+  return Object.assign(made, { server, url: `http://127.0.0.1:${await listen(t, server)}` });
 }
 
 describe('log.py', { skip, concurrency: 4 }, () => {
@@ -128,49 +112,34 @@ print([next(tail)["seq"], next(tail)["seq"], log.append("d")["seq"]])`,
 
   it('takes a token as files have it', async (t) => {
     const master = await startRecovered(t, [], { API_TOKEN: 'secret-of-a-file' });
-    const run = python(
-      t,
-      [master],
-      `for token in ("secret-of-a-file\\n", "'secret-of-a-file'", '"secret-of-a-file"\\r\\n'):
-    print(Log(*nodes, token=token).append("a")["seq"])`,
-    );
-    assert.equal(await run.succeeded(), '1\n2\n3\n');
+    const program = 'print(Log(*nodes, token=os.environ["TOKEN"]).append("a")["seq"])';
+    const tokens = ['secret-of-a-file\n', "'secret-of-a-file'", '"secret-of-a-file"\r\n'];
+    for (const [index, TOKEN] of tokens.entries()) {
+      assert.equal(await python(t, [master], program, { TOKEN }).succeeded(), `${index + 1}\n`);
+    }
   });
 
   it('ends at once for what nobody can mend but its caller', async (t) => {
     const master = await startRecovered(t, []);
-    const run = python(
-      t,
-      [master],
-      `
-url = nodes[0]
-for call in (
-    lambda: Log(),
-    lambda: Log("http://127.0.0.1:80a0"),
-    lambda: Log("127.0.0.1:99999"),
-    lambda: Log("http://anna:secret@127.0.0.1:8080"),
-    lambda: Log(",".join([url, url])),
-    lambda: Log(url, token="two\\nlines"),
-    lambda: Log(url).append("a", key="order-17\\n"),
-    lambda: Log(url).append("a", key="заказ-17"),
-    lambda: next(Log(url).follow(after="yesterday")),
-):
-    try: print("no error", call())
-    except (OSError, ValueError) as error: print(error)
-print(Log(url.upper() + "/messages", "").read("since=2026-12-24 18:00:00Z"))`,
-    );
-    const lines = (await run.succeeded()).trimEnd().split('\n');
     const address = 'a node must be http://host:port; got';
-    assert.deepEqual(lines.slice(0, 8), [
-      'a Log needs the address of a node, such as http://127.0.0.1:8080',
-      `${address} 'http://127.0.0.1:80a0'`,
-      `${address} 'http://127.0.0.1:99999'`,
-      `${address} 'http://...@127.0.0.1:8080'`,
-      `${address} '${master.url},${master.url}'`,
-      'a token must be printable ASCII without spaces',
-      "a key must be 1 to 255 printable ASCII characters; got 'order-17\\n'",
-      "a key must be 1 to 255 printable ASCII characters; got 'заказ-17'",
-    ]);
+    const key = 'a key must be 1 to 255 printable ASCII characters; got';
+    const refusals = {
+      'Log()': 'a Log needs the address of a node, such as http://127.0.0.1:8080',
+      'Log("http://127.0.0.1:80a0")': `${address} 'http://127.0.0.1:80a0'`,
+      'Log("127.0.0.1:99999")': `${address} 'http://127.0.0.1:99999'`,
+      'Log("http://anna:secret@127.0.0.1:8080")': `${address} 'http://...@127.0.0.1:8080'`,
+      'Log(url + "," + url)': `${address} '${master.url},${master.url}'`,
+      'Log(url, token="two\\nlines")': 'a token must be printable ASCII without spaces',
+      'Log(url).append("a", key="order-17\\n")': `${key} 'order-17\\n'`,
+      'Log(url).append("a", key="заказ-17")': `${key} 'заказ-17'`,
+    };
+    const program = `url = nodes[0]
+for call in ${JSON.stringify(Object.keys(refusals))} + ['next(Log(url).follow(after="yesterday"))']:
+    try: print("no error", eval(call))
+    except (OSError, ValueError) as error: print(error)
+print(Log(url.upper() + "/messages", "").read("since=2026-12-24 18:00:00Z"))`;
+    const lines = (await python(t, [master], program).succeeded()).trimEnd().split('\n');
+    assert.deepEqual(lines.slice(0, 8), Object.values(refusals));
     assert.match(lines[8] ?? '', /^HTTP Error 400: The range is not valid: Last-Event-ID must/);
     assert.equal(lines[9], '[]');
   });
@@ -302,17 +271,8 @@ except TimeoutError as error: print(error)`,
 
   it('uses the proxy that it is told, and none of the environment', async (t) => {
     const master = await startRecovered(t, []);
-    const asked: string[] = [];
-    const proxy = createServer((req, res) => {
-      asked.push(`${req.method} ${req.url}`);
-      const { method, headers } = req;
-      req.pipe(
-        request(String(req.url), { method, headers }, (answer) => {
-          res.writeHead(answer.statusCode ?? 0, answer.headers);
-          answer.pipe(res);
-        }),
-      );
-    });
+    // A proxy is asked for whole URLs.
+    const { server: proxy, url, asked } = await balancer(t, { url: '' });
     proxy.on('connect', ({ url }, client: Socket) => {
       asked.push(`CONNECT ${url}`);
       const [host, port] = String(url).split(':');
@@ -320,7 +280,6 @@ except TimeoutError as error: print(error)`,
       for (const end of [client, node]) end.on('error', () => {});
       client.pipe(node).pipe(client);
     });
-    const url = `http://127.0.0.1:${await listen(t, proxy)}`;
     const env = { http_proxy: url, HTTP_PROXY: url, all_proxy: url };
     assert.equal(await python(t, [master], APPEND, env).succeeded(), '1\n');
     assert.deepEqual(asked, []);

@@ -1,14 +1,14 @@
 /** The command `replicated-log` against real nodes: what it prints, and with what it exits. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
+import { listen } from '../lib/http/listen.ts';
 import { serveSecondary } from '../lib/replication/secondary-server.ts';
 import { messages, request } from '../support/client.ts';
 import { CommandRun, runCommand } from '../support/command.ts';
+import { DiskCluster } from '../support/disk-cluster.ts';
 import { startCluster, startDegraded, startMaster, startSecondary } from '../support/local.ts';
 import type { Member } from '../support/members.ts';
 import { freePort } from '../support/port.ts';
@@ -22,11 +22,28 @@ const valuesIn = (output: string) =>
     .split('\n')
     .map((line) => JSON.parse(line));
 
+/** Runs the command with these variables. */
+function runWith(t: TestContext, variables: NodeJS.ProcessEnv, ...args: string[]) {
+  const { command, env } = programOf('cli');
+  return new CommandRun(t, [...command, ...args], { ...env, ...variables });
+}
+
+/** Runs a line of the shell, in which `"$0" "$@"` is the command. */
+function inShell(t: TestContext, variables: NodeJS.ProcessEnv, line: string) {
+  const { command, env } = programOf('cli');
+  return new CommandRun(t, ['sh', '-c', line, ...command], { ...env, ...variables }).ended;
+}
+
+const CLUSTER_TOKEN = 'the-token-of-members';
+
 describe('the command', () => {
   it('works on a cluster that is whole', async (suite) => {
     const { master, secondaries } = await startCluster(suite);
     const run = (args: readonly string[], input?: string | Buffer) =>
       runCommand(suite, [master, ...secondaries], args, input);
+    const file = join(new DiskCluster(suite).path, 'lines.txt');
+    const shell = (line: string) =>
+      inShell(suite, { REPLICATED_LOG_NODES: master.url, FILE: file }, line);
 
     await suite.test('appends, reads and follows', async () => {
       assert.equal(await run(['append', 'Hello']).succeeded(), 'seq 1 on master, s1, s2\n');
@@ -62,15 +79,8 @@ describe('the command', () => {
       assert.deepEqual((await messages(master)).slice(4), lines);
     });
 
-    await suite.test('takes a file as a whole, or nothing of it', async (t) => {
+    await suite.test('takes a file as a whole, or nothing of it', async () => {
       const first = (await messages(master)).length;
-      const folder = mkdtempSync(join(tmpdir(), 'lines-'));
-      t.after(() => rmSync(folder, { recursive: true }));
-      const file = join(folder, 'lines.txt');
-      const { command, env } = programOf('cli');
-      const environment = { ...env, REPLICATED_LOG_NODES: master.url, FILE: file };
-      const shell = (line: string) =>
-        new CommandRun(t, ['sh', '-c', line, ...command], environment).ended;
       const many = Array.from({ length: 1200 }, (_, index) => `line ${index}`);
 
       const text = `\ufeffhead\r\n${many.join('\r\n')}\r\n`;
@@ -92,60 +102,55 @@ describe('the command', () => {
     });
 
     await suite.test('tells by its exit code why it fails', async () => {
-      const outcome = async (args: string[], input?: string | Buffer) => {
-        const { code, errors } = await run(args, input).ended;
-        // A busy machine may be told of, too.
-        return [code, errors.split('\n').find((line) => !line.includes(': still '))];
-      };
-      assert.deepEqual(
-        await Promise.all([
-          outcome(['append', '--key', 'once', 'other']),
-          outcome(['append', '--w', 'most', 'x']),
-          outcome(['append'], Buffer.from('\xff\n', 'latin1')),
-          outcome(['handover', '--json']),
-          outcome(['handover', 's1', 's2']),
-          outcome(['members', 'add', 's3']),
-          outcome(['read', '--nodes', 'ht!tp://']),
-          outcome(['append', '--expected-length', 'few', 'x']),
-          outcome(['append', '--key', 'ключ', 'x']),
-          outcome(['members', 'ad', 's3']),
-          outcome(['append', '--key', 'once', '{user:', 'anna}']),
-          outcome(['apend', 'x']),
-        ]),
+      const failures: [line: string, code: number, said: string][] = [
         [
-          [
-            1,
-            'replicated-log: 422 idempotency-key-reused: this key was used for another message, at seq 5',
-          ],
-          [64, "replicated-log: --w must be a number from 1, majority or all; got 'most'"],
-          [65, 'replicated-log: line 1 is no text in UTF-8'],
-          [1, '{"error":"the master of this cluster is fixed: MEMBERS is not set"}'],
-          [64, 'replicated-log: there can be one new master only'],
-          [
-            1,
-            'replicated-log: 409 fixed-members: the secondaries are those of SECONDARIES: change it, and start the master again',
-          ],
-          [64, "replicated-log: a node must be http://host:port; got 'ht!tp://'"],
-          [64, "replicated-log: --expected-length must be an integer from 0; got 'few'"],
-          [64, 'replicated-log: --key must be 1 to 240 printable ASCII characters'],
-          [64, 'replicated-log: it is members, members add NAME or members remove NAME'],
-          [
-            1,
-            'replicated-log: the shell has removed the double quotes of this JSON: put single quotes around it',
-          ],
-          [64, "replicated-log: there is no command 'apend'; did you mean append?"],
+          'append --key once other',
+          1,
+          '422 idempotency-key-reused: this key was used for another message, at seq 5',
         ],
-      );
+        ['append --w most x', 64, "--w must be a number from 1, majority or all; got 'most'"],
+        ['append', 65, 'line 1 is no text in UTF-8'],
+        [
+          'handover --json',
+          1,
+          '{"error":"the master of this cluster is fixed: MEMBERS is not set"}',
+        ],
+        ['handover s1 s2', 64, 'there can be one new master only'],
+        [
+          'members add s3',
+          1,
+          '409 fixed-members: the secondaries are those of SECONDARIES: change it, and start the master again',
+        ],
+        ['read --nodes ht!tp://', 64, "a node must be http://host:port; got 'ht!tp://'"],
+        [
+          'append --expected-length few x',
+          64,
+          "--expected-length must be an integer from 0; got 'few'",
+        ],
+        ['append --key ключ x', 64, '--key must be 1 to 240 printable ASCII characters'],
+        ['members ad s3', 64, 'it is members, members add NAME or members remove NAME'],
+        ['members add', 64, 'it is members, members add NAME or members remove NAME'],
+        [
+          'append --key once {user: anna}',
+          1,
+          'the shell has removed the double quotes of this JSON: put single quotes around it',
+        ],
+        ['apend x', 64, "there is no command 'apend'; did you mean append?"],
+      ];
+      const checks = failures.map(async ([line, wanted, said]) => {
+        const { code, errors } = await run(line.split(' '), Buffer.of(0xff, 0x0a)).ended;
+        // A busy machine may be told of, too.
+        const first = errors.split('\n').find((one) => !one.includes(': still '));
+        const prefix = line.endsWith('--json') ? '' : 'replicated-log: ';
+        assert.deepEqual([code, first], [wanted, prefix + said], line);
+      });
+      await Promise.all(checks);
     });
 
     await suite.test('is a good neighbour in a pipe', async () => {
       const first = (await messages(master)).length + 1;
       const text = `\u001b[31mred\n${'some text\n'.repeat(50_000)}`;
       await run(['append', '--w', '1'], text).succeeded();
-      const { command, env } = programOf('cli');
-      const environment = { ...env, REPLICATED_LOG_NODES: master.url };
-      const shell = (line: string) =>
-        new CommandRun(suite, ['sh', '-c', line, ...command], environment).ended;
       const [head, tail, idle, watch, full, closed, terminal] = await Promise.all([
         shell('{ "$0" "$@" read; echo $? >&2; } | head -n 1'),
         shell('{ "$0" "$@" tail --from 1; echo $? >&2; } | head -n 1'),
@@ -192,36 +197,27 @@ describe('the command', () => {
     });
 
     await suite.test('reads its settings as files and people write them', async () => {
-      const { command, env } = programOf('cli');
       const REPLICATED_LOG_NODES = `"${master.url}/messages, 127.0.0.1:${s1.port}/"\r`;
-      const run = new CommandRun(suite, [...command, 'health', '--json'], {
-        ...env,
-        REPLICATED_LOG_NODES,
-      });
+      const run = runWith(suite, { REPLICATED_LOG_NODES }, 'health', '--json');
       // Whether they answer in time does not matter here.
       const { nodes } = JSON.parse((await run.ended).output);
       const urls = nodes.map(({ url }: { url: string }) => url);
       assert.deepEqual(urls.slice(0, 2), [master.url, s1.url]);
     });
 
-    await suite.test(
-      'ends by itself where there is no cluster, and knows what is stored',
-      async () => {
-        const { code, errors } = await runCommand(suite, [nowhere], ['append', 'x']).ended;
-        assert.equal(code, 69);
-        assert.match(errors, /^.*no answer from .*ECONNREFUSED\n.*: nothing was appended\n$/);
-        const broken = createServer((socket) => socket.once('data', () => socket.destroy()));
-        await once(broken.listen(0, '127.0.0.1'), 'listening');
-        suite.after(() => broken.close());
-        const url = `http://127.0.0.1:${(broken.address() as AddressInfo).port}`;
-        const unsure = await runCommand(suite, [{ url }], ['append', 'x', '--wait', '0']).ended;
-        assert.equal(unsure.code, 69);
-        assert.match(
-          unsure.errors,
-          /no answer from .*\n.*: 0 messages stored, and perhaps 1 more; .*--key /,
-        );
-      },
-    );
+    await suite.test('ends by itself without a cluster, and knows what is stored', async () => {
+      const { code, errors } = await runCommand(suite, [nowhere], ['append', 'x']).ended;
+      assert.equal(code, 69);
+      assert.match(errors, /^.*no answer from .*ECONNREFUSED\n.*: nothing was appended\n$/);
+      const broken = createServer((req) => req.socket.destroy());
+      const url = `http://127.0.0.1:${await listen(suite, broken)}`;
+      const unsure = await runCommand(suite, [{ url }], ['append', 'x', '--wait', '0']).ended;
+      assert.equal(unsure.code, 69);
+      assert.match(
+        unsure.errors,
+        /no answer from .*\n.*: 0 messages stored, and perhaps 1 more; .*--key /,
+      );
+    });
 
     await suite.test('waits for all nodes, unless it may not or is interrupted', async () => {
       const append = (...args: string[]) => runCommand(suite, [master, s1], ['append', ...args]);
@@ -246,10 +242,7 @@ describe('the command', () => {
 
   it('says when another log takes the place of what it has printed', async (t) => {
     const PORT = await freePort();
-    const start = async () => {
-      const master = await startMaster(t, [], { PORT });
-      return master;
-    };
+    const start = () => startMaster(t, [], { PORT });
     const first = await start();
     const [tail, json] = [
       runCommand(t, [first], ['tail']),
@@ -294,18 +287,12 @@ describe('the command', () => {
   });
 
   it('hands over, where the members elect their master', async (t) => {
-    const CLUSTER_TOKEN = 'the-token-of-members';
     const members = await startCalmMembers(t, { CLUSTER_TOKEN });
     const old = await members.whole();
     const [, target] = members.others(old) as [Member, Member];
-    const REPLICATED_LOG_NODES = members.list.map(({ url }) => url).join();
-    const { command, env } = programOf('cli');
+    const REPLICATED_LOG_NODES = members.urls.join();
     const handover = (token: string, ...args: string[]) =>
-      new CommandRun(t, [...command, 'handover', ...args], {
-        ...env,
-        REPLICATED_LOG_NODES,
-        CLUSTER_TOKEN: token,
-      });
+      runWith(t, { REPLICATED_LOG_NODES, CLUSTER_TOKEN: token }, 'handover', ...args);
     const { code, errors } = await handover('another-token-than-that').ended;
     assert.deepEqual([code, errors.includes('401')], [1, true]);
     const told = await handover(CLUSTER_TOKEN, target.id).succeeded();
@@ -317,10 +304,7 @@ describe('the command', () => {
   });
 
   it('says that it waits for a master that hangs during a handover', async (t) => {
-    const hanging = createServer(() => {});
-    await once(hanging.listen(0, '127.0.0.1'), 'listening');
-    t.after(() => hanging.close());
-    const url = `http://127.0.0.1:${(hanging.address() as AddressInfo).port}`;
+    const url = `http://127.0.0.1:${await listen(t, createServer())}`;
     const run = runCommand(t, [{ url }], ['handover']);
     await waitFor('a word', () =>
       run.errors.includes(`still waiting for the master among ${url}\n`),
@@ -328,20 +312,12 @@ describe('the command', () => {
   });
 
   it('tells and changes who the members are', async (t) => {
-    const CLUSTER_TOKEN = 'the-token-of-members';
     const members = await startCalmMembers(t, { CLUSTER_TOKEN });
     const [other] = members.others(await members.whole()) as [Member];
-    const directory = mkdtempSync(join(tmpdir(), 'reader-'));
-    t.after(() => rmSync(directory, { recursive: true, force: true }));
-    const own = { NODE_ID: 'd', DATA_DIR: directory, CLUSTER_TOKEN };
+    const own = { NODE_ID: 'd', DATA_DIR: new DiskCluster(t).directory('d'), CLUSTER_TOKEN };
     const reader = await startSecondary(t, { JOIN: other.url, ...own });
-    const { command, env } = programOf('cli');
-    const run = (...args: string[]) =>
-      new CommandRun(t, [...command, 'members', ...args], {
-        ...env,
-        REPLICATED_LOG_NODES: members.urls.join(),
-        CLUSTER_TOKEN,
-      });
+    const variables = { REPLICATED_LOG_NODES: members.urls.join(), CLUSTER_TOKEN };
+    const run = (...args: string[]) => runWith(t, variables, 'members', ...args);
     const rolesIn = (output: string) =>
       JSON.parse(output)
         .nodes.map(({ node, role }: { node: string; role: string }) => `${node} ${role}`)
@@ -358,18 +334,9 @@ describe('the command', () => {
     assert.match(told, new RegExp(`^${master.id} +master +ok +\\d+ +${master.url}$`, 'm'));
     assert.deepEqual(rolesIn(await run('remove', 'd', '--json').succeeded()), three);
 
-    const outcomes = await Promise.all(
-      [['add', 'e'], ['remove', master.id], ['add'], ['list']].map((args) => run(...args).ended),
-    );
-    assert.deepEqual(
-      outcomes.map(({ code, errors }) => [code, /\d{3} [a-z-]+|members add/.exec(errors)?.[0]]),
-      [
-        [1, '404 no-such-reader'],
-        [1, '409 is-master'],
-        [64, 'members add'],
-        [64, 'members add'],
-      ],
-    );
+    const refused = await Promise.all([run('add', 'e').ended, run('remove', master.id).ended]);
+    const why = refused.map(({ code, errors }) => `${code}: ${/\d{3} [a-z-]+/.exec(errors)}`);
+    assert.deepEqual(why, ['1: 404 no-such-reader', '1: 409 is-master']);
   });
 
   it('explains itself', async (t) => {
