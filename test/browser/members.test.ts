@@ -1,7 +1,7 @@
 /** The pages of members that elect their master: each shows the log of the master, also when another one takes over. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
-import { appended, request } from '../support/client.ts';
+import { appended, health, request } from '../support/client.ts';
 import { type Member, startMembers } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
 import { itSees, open, skip } from './browser.ts';
@@ -55,10 +55,9 @@ describe('the pages of members', { skip, concurrency: 2 }, () => {
     }
     const [page] = pages as [(typeof pages)[0]];
     await page.compose('by the new master', 'majority', 'holds');
-    await page
-      .row('by the new master')
-      .filter({ hasText: `epoch 2: ${next.id}` })
-      .waitFor();
+    // Where two members stand at once, it is not the next epoch.
+    const { epoch } = await health(next);
+    await page.row(new RegExp(`epoch ${epoch}: ${next.id}by the new master`)).waitFor();
     await master.restart();
     await page.untilStates('by the new master', ...EVERYWHERE);
     await page.untilMode('ok');
