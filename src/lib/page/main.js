@@ -5,19 +5,16 @@ import {
   aliveAt,
   hasContact,
   health,
-  heard,
-  heardSomething,
   isElected,
   isMaster,
   isSilent,
-  lostContact,
   onCluster,
   shownNodes,
 } from './data/cluster.js';
-import { HealthFollower } from './data/follow.js';
+import { followHealth, goOnAt } from './data/follow.js';
 import { throttled } from './data/pace.js';
 import { findPlace, placeUrl } from './data/place.js';
-import { takeSamples } from './data/samples.js';
+import { takeSample } from './data/samples.js';
 import { needsToken } from './data/setup.js';
 import { startOutbox } from './views/appends.js';
 import { openCharts } from './views/chart.js';
@@ -33,14 +30,12 @@ import { startToken } from './views/token.js';
 
 /** How often what changes with time is updated, in ms. */
 const TICK_MS = 200;
-/** How often a page looks for the master whose node is none, in ms. */
+/** How often the page takes a sample, and looks for the master if its node is none, in ms. */
 const LOOK_MS = 1000;
 /** After so many looks in vain it looks less often. */
 const LOOKS_MAX = 30;
 /** For how long a silent master is taken for one, in ms. */
 const SURE_MS = 2500;
-
-const follower = new HealthFollower({ heard, heardSomething, lostContact, findPlace });
 
 let looks = 0;
 
@@ -56,7 +51,7 @@ const lookForMaster = throttled(LOOK_MS, async () => {
   // Behind a proxy it may never be found.
   if (looks > LOOKS_MAX && looks % 10 > 0) return;
   const found = await findPlace();
-  if (found?.isMaster) follower.moveTo(found.url);
+  if (found?.isMaster) goOnAt(found.url);
 });
 
 /** What to do to see a node die. */
@@ -91,7 +86,7 @@ function openCurl() {
   const items = Object.entries(commands).map(([what, command]) => {
     return element('p', '', `${what}: `, ...commandWords(command));
   });
-  openPanel('curl', 'By curl', items);
+  openPanel('By curl', items);
 }
 
 // On a phone the log takes what the state of the cluster leaves of the first screen.
@@ -112,7 +107,7 @@ startComposer();
 startSelfCheck();
 byId('legend-open').addEventListener('click', () => {
   const { content } = /** @type {HTMLTemplateElement} */ (byId('legend'));
-  openPanel('legend', 'What the squares mean', [content.cloneNode(true)]);
+  openPanel('What the squares mean', [content.cloneNode(true)]);
 });
 byId('charts-open').addEventListener('click', openCharts);
 byId('curl-open').addEventListener('click', openCurl);
@@ -122,6 +117,6 @@ setInterval(() => {
 setInterval(() => {
   lookForMaster();
   showMode();
+  takeSample();
 }, LOOK_MS);
-takeSamples();
-follower.start();
+followHealth();

@@ -11,10 +11,8 @@ const NUMBERED = `export async function resolve(name, context, next) {
 register(`data:text/javascript,${encodeURIComponent(NUMBERED)}`);
 
 interface Modules {
-  'data/api.js': typeof import('../../../src/lib/page/data/api.js');
   'data/appends.js': typeof import('../../../src/lib/page/data/appends.js');
   'data/cluster.js': typeof import('../../../src/lib/page/data/cluster.js');
-  'data/follow.js': typeof import('../../../src/lib/page/data/follow.js');
   'views/curl.js': typeof import('../../../src/lib/page/views/curl.js');
   'views/history.js': typeof import('../../../src/lib/page/views/history.js');
   'data/setup.js': typeof import('../../../src/lib/page/data/setup.js');
@@ -43,14 +41,3 @@ export function openPage(setup: Record<string, string>, globals: object = {}) {
 
 /** As much of a health as a test needs. */
 export const healthOf = (some: object) => some as HealthBody;
-
-/** An answer of the node. */
-export function answerOf(status: number, body: object | string) {
-  const text = typeof body === 'string' ? body : JSON.stringify(body);
-  return { status, ok: status < 400, text: async () => text, json: async () => JSON.parse(text) };
-}
-
-/** Until all that is already resolved has been handled. */
-export function turn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
-}
