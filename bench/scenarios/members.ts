@@ -1,4 +1,4 @@
-/** What it costs that a cluster elects its master: throughput beside a classic one, and CPU time without work. */
+/** What it costs that a cluster elects its master: throughput beside a fixed one, and CPU time without work. */
 
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -23,9 +23,9 @@ export const members: Scenario = {
     const fixed = await startCluster(2, (node) => ({ DATA_DIR: join(directory, node) }));
     const elected = await Members.start(3, directory);
     const master = await elected.whole();
-    const [classic, own] = [fixed.master.port, master.process.port];
+    const [fixedPort, own] = [fixed.master.port, master.process.port];
     const targets: Target[] = [
-      appending('w=2', { port: classic, pids: fixed.pids }, { w: 2, variant: 'fixed' }),
+      appending('w=2', { port: fixedPort, pids: fixed.pids }, { w: 2, variant: 'fixed' }),
       appending('w=2', { port: own, pids: elected.pids }, { w: 2, variant: 'elected' }),
     ];
     const rounds = await alternate(load, targets, settings.times);

@@ -107,7 +107,7 @@ function pageOf(node: NodePort, options: RoutesOptions, pages: ClusterPages): Ro
   if (master === null) return secondaryPage();
   const masterPage = pageWith({
     faults: faultInjection ? 'on' : 'off',
-    cluster: masterLength === null ? 'classic' : 'elected',
+    cluster: masterLength === null ? 'fixed' : 'elected',
     'cluster-token': master.clusterToken === null ? 'none' : 'needed',
     'on-time-ms': onTimeMsOf(master.heartbeat),
     'default-w': master.defaultW,

@@ -47,7 +47,6 @@ async function memberUnder(t: TestContext, url: string | null, waitMs: number) {
     now: () => performance.now() + clock.aheadMs,
     stopping: stop.signal,
     whenHandedOver: () => false,
-    trim: async () => ({ kind: 'refused', problem: 'not-master', master }),
     whenMasterChanges: (_: unknown, onChange: () => void) => {
       whenChanged.add(onChange);
       return () => whenChanged.delete(onChange);

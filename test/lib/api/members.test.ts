@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { membersRoutes } from '../../../src/lib/api/members.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
-import type { SeatRequest } from '../../../src/lib/core/voters.ts';
+import type { SeatRequest } from '../../../src/lib/core/election/member-changes.ts';
 import { request } from '../../support/client.ts';
 import { serve } from './serve.ts';
 

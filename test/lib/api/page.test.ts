@@ -81,7 +81,7 @@ describe('GET /', () => {
     const pages: [options: Partial<RoutesOptions>, attributes: string][] = [
       [
         {},
-        'token="none" started-by="other" faults="off" cluster="classic" cluster-token="none" on-time-ms="2500" default-w="majority" port="0"',
+        'token="none" started-by="other" faults="off" cluster="fixed" cluster-token="none" on-time-ms="2500" default-w="majority" port="0"',
       ],
       [
         { faultInjection: true, apiToken: 'secret', ...started },

@@ -5,7 +5,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { HERE, healthOf, openPage } from './page.ts';
 
 /** The appends of a page whose node answers like this. */
-async function open(answer: () => { status: number; body: object }, kind = 'classic') {
+async function open(answer: () => { status: number; body: object }, kind = 'fixed') {
   const asked: string[] = [];
   const fetch = async (url: string) => {
     asked.push(url.replace(HERE, ''));

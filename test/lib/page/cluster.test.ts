@@ -12,7 +12,7 @@ const LOG = {
 const B = { ...LOG, nodeId: 'b', role: 'secondary', master: { ...MEMBERS[0], epoch: 2 } };
 const SECONDARY = { id: 'a', url: 'http://a:8080', length: 5, sent: 6, held: 1 };
 
-async function open(cluster: 'elected' | 'classic') {
+async function open(cluster: 'elected' | 'fixed') {
   const page = await openPage({ cluster })('data/cluster.js');
   const hear = (body: object): Health => {
     page.heard(healthOf(body));
@@ -23,7 +23,7 @@ async function open(cluster: 'elected' | 'classic') {
 
 describe('the health of a node, as the page reads it', () => {
   it('is of the master where no role is told', async () => {
-    const { page, hear } = await open('classic');
+    const { page, hear } = await open('fixed');
     const quorum = { required: 1, available: 2, nodes: 2 };
     const told = { ...LOG, nodeId: 'master', quorum, waiting: 4, secondaries: [SECONDARY] };
     const { master, members, waiting, ...health } = hear(told);
@@ -43,7 +43,7 @@ describe('the health of a node, as the page reads it', () => {
 
   for (const [cluster, third] of [
     ['elected', 'visible, not committed'],
-    ['classic', 'visible'],
+    ['fixed', 'visible'],
   ] as const) {
     it(`tells what is committed only if its master is elected: ${cluster}`, async () => {
       const { page, hear } = await open(cluster);
@@ -55,7 +55,7 @@ describe('the health of a node, as the page reads it', () => {
   }
 
   it('tells what came out of order: all later messages wait for the first that is missing', async () => {
-    const { page, hear } = await open('classic');
+    const { page, hear } = await open('fixed');
     const quorum = { required: 2, available: 2, nodes: 2 };
     /** How messages 5 to 8 are shown on the secondary. */
     const states = (secondary: object) => {

@@ -8,7 +8,7 @@ const LOG = { status: 'ok', epoch: 1, logId: 'L', start: 1, length: 5, committed
 const QUORUM = { required: 2, available: 3, nodes: 3 };
 
 /** The history of a page; each of its functions returns what was said since it was last read. */
-async function open(cluster: 'elected' | 'classic') {
+async function open(cluster: 'elected' | 'fixed') {
   const said: string[] = [];
   const list = {
     children: [],
@@ -42,7 +42,7 @@ const master = (status: string, ...secondaries: object[]) => {
 
 describe('what happened', () => {
   it('is told of secondaries that go and come, and of what follows', async () => {
-    const { hear } = await open('classic');
+    const { hear } = await open('fixed');
     const [s1, s2] = [secondary('s1', 'Healthy'), secondary('s2', 'Healthy')];
     assert.deepEqual(hear(master('ok', s1, s2)), ['You opened this page.']);
     assert.deepEqual(hear(master('ok', s1, s2)), []);
@@ -63,7 +63,7 @@ describe('what happened', () => {
   });
 
   it('is told of a master that was away', async () => {
-    const { hear, lose } = await open('classic');
+    const { hear, lose } = await open('fixed');
     hear(master('ok', secondary('s1', 'Healthy')));
     assert.deepEqual(lose(), [
       'master does not answer this page any more. Nothing can be appended until it is back.',

@@ -44,7 +44,9 @@ export class HoldBack {
    */
   put(messages: readonly (readonly [seq: number, message: HeldMessage])[]): void {
     const copies = messages.flatMap(([seq, message]) =>
-      this.#bySeq.has(seq) ? [] : [[seq, { ...message, text: message.text.slice() }] as const],
+      this.#bySeq.has(seq)
+        ? []
+        : [[seq, { ...message, text: new Uint8Array(message.text) }] as const],
     );
     for (const [seq, copy] of copies) {
       this.#bytes += copy.text.length;
