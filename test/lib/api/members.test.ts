@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { membersRoutes } from '../../../src/lib/api/members.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
-import type { SeatRequest } from '../../../src/lib/core/election/member-changes.ts';
+import type { ChangeRequest } from '../../../src/lib/core/election/member-changes.ts';
 import { request } from '../../support/client.ts';
 import { serve } from './serve.ts';
 
@@ -14,7 +14,7 @@ const READER = { id: 'r', url: 'http://r:1' };
 /** A master, unless `core` says otherwise, that keeps what it is asked for. */
 function fakePort(asked: unknown[][], core: object = {}) {
   const activeMaster = {
-    changeMembers: ({ id, isMember, onEnd }: SeatRequest) => {
+    changeMembers: ({ id, isMember, onEnd }: ChangeRequest) => {
       asked.push([id, isMember]);
       onEnd({ ...LIST, logId: 'L', writer: 'w' });
       return null;
