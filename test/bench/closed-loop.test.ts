@@ -1,6 +1,5 @@
 /** The loop against a real server: it counts every answer, and fails on the first bad one. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
@@ -9,23 +8,14 @@ import { ask } from '../../bench/load/ask.ts';
 import { ClosedLoop } from '../../bench/load/closed-loop.ts';
 import { Latencies } from '../../bench/load/latencies.ts';
 import { HttpProtocol } from '../../bench/load/protocol.ts';
+import { listen } from '../lib/http/listen.ts';
 import { Authority } from '../support/certificates.ts';
 import { waitFor } from '../support/wait.ts';
 
 const newProtocol = () => new HttpProtocol('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
 
 function serve(t: TestContext, handle: http.RequestListener): Promise<number> {
-  return listening(t, http.createServer(handle));
-}
-
-async function listening(t: TestContext, server: http.Server): Promise<number> {
-  server.listen(0, '127.0.0.1');
-  t.after(() => {
-    server.closeAllConnections();
-    server.close();
-  });
-  await once(server, 'listening');
-  return (server.address() as { port: number }).port;
+  return listen(t, http.createServer(handle));
 }
 
 test('more connections than are opened at once: all are there, and every answer counts', async (t) => {
@@ -54,7 +44,7 @@ test('it speaks TLS', async (t) => {
   const pair = { cert: readFileSync(certFile), key: readFileSync(keyFile) };
   const answer: http.RequestListener = (_, res) =>
     res.writeHead(204, { 'Content-Length': 0 }).end();
-  const port = await listening(t, https.createServer(pair, answer));
+  const port = await listen(t, https.createServer(pair, answer));
   const loop = new ClosedLoop({ port, isTls: true, connections: 3, newProtocol });
   const latencies = new Latencies();
   loop.recordIn(latencies);

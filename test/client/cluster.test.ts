@@ -5,7 +5,6 @@ import { FaultyProxy } from '../chaos/proxy.ts';
 import { setFaults } from '../support/client.ts';
 import {
   FAST,
-  type RunningNode,
   startCluster,
   startMaster,
   startRecovered,
@@ -13,14 +12,13 @@ import {
 } from '../support/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
-import { checkAnswers, clientOf, collected, RecordedTail } from './support.ts';
+import { checkAnswers, clientOf, collected, RecordedTail, seqsOf } from './support.ts';
 
 checkAnswers();
 
 describe('a client of real nodes', () => {
   it('finds the master, appends, reads, and asks who holds what', async (t) => {
-    const { master, secondaries } = await startCluster(t);
-    const [s1, s2] = secondaries as [RunningNode, RunningNode];
+    const { master, s1, s2 } = await startCluster(t);
     const client = clientOf([s1, s2, master]);
     const one = await client.append('a');
     assert.deepEqual([one.seq, one.count, one.w, one.isDuplicate], [1, 1, 3, false]);
@@ -42,10 +40,7 @@ describe('a client of real nodes', () => {
     const held = await client.get(2, { w: 'all' });
     assert.deepEqual([held.message, held.status, held.acked.length], ['b', 'acknowledged', 3]);
     const entries = await collected(client.readAll({ afterMyWrites: true }));
-    assert.deepEqual(
-      entries.map(({ seq }) => seq),
-      [1, 2, 3],
-    );
+    assert.deepEqual(seqsOf(entries), [1, 2, 3]);
     assert.equal((await collected(client.readAll({ from: 2, limit: 1 }))).length, 1);
     assert.deepEqual(await collected(client.readAll({ from: 9 })), []);
     const [ofMaster, ofFirst] = [await client.health(master.url), await client.health()];
@@ -86,8 +81,7 @@ describe('a client of real nodes', () => {
   });
 
   it('reads its own writes on a node that lags', async (t) => {
-    const { master, secondaries } = await startCluster(t, { count: 1 });
-    const [s1] = secondaries as [RunningNode];
+    const { master, s1 } = await startCluster(t, { count: 1 });
     const late = { delayMs: 600_000 };
     await setFaults(s1, late);
     const client = clientOf([s1, master]);
@@ -104,8 +98,7 @@ describe('a client of real nodes', () => {
   });
 
   it('gets every append acknowledged, once, across the death of the master', async (t) => {
-    const { master, secondaries } = await startCluster(t);
-    const [s1, s2] = secondaries as [RunningNode, RunningNode];
+    const { master, secondaries, s1, s2 } = await startCluster(t);
     const client = clientOf([s1, s2, master]);
     await client.append('before');
     // With one secondary stopped, all of these are under way when the master dies.
@@ -142,12 +135,11 @@ describe('a client of real nodes', () => {
   });
 
   it('reads and follows on when nodes die, without gap or repeat', async (t) => {
-    const { master, secondaries } = await startCluster(t);
-    const [s1, s2] = secondaries as [RunningNode, RunningNode];
+    const { master, s1, s2 } = await startCluster(t);
     const writer = clientOf([master]);
     const client = clientOf([s1, s2, master]);
     const tail = new RecordedTail(t, client);
-    const late = new RecordedTail(t, client, 15);
+    const late = new RecordedTail(t, client, { from: 15 });
     await writer.append(range(1, 20).map((number) => `m${number}`));
     await tail.until(20);
     await s1.stop('SIGKILL');

@@ -1,17 +1,13 @@
 /** The client against real members that elect their master: what was acknowledged is there once, in one order. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import {
-  type LogReset,
-  type Receipt,
-  ReplicatedLogClient,
-  type TailEntry,
-} from '../../src/client.ts';
+import { type LogReset, type Receipt, ReplicatedLogClient } from '../../src/client.ts';
 import { messages } from '../support/client.ts';
 import type { Environment } from '../support/cluster.ts';
 import { type Member, type Members, startMembers } from '../support/members.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
+import { RecordedTail } from './support.ts';
 
 const PAUSES = { backoffBaseMs: 10, backoffMaxMs: 200 };
 /** For handovers: they take longer on a busy machine, and nobody is to seem away who is only slow. */
@@ -58,38 +54,12 @@ class Writer {
   }
 }
 
-/** Follows the log until it is told to stop, and keeps what is valid of it. */
-class Follower {
-  readonly #entries: TailEntry[] = [];
-  readonly #abort = new AbortController();
-  readonly #following: Promise<void>;
-
-  constructor(client: ReplicatedLogClient, readConcern: 'local' | 'majority') {
-    this.#following = this.#follow(client, readConcern);
-    this.#following.catch(() => {}); // `until` tells it.
-  }
-
-  async #follow(client: ReplicatedLogClient, readConcern: 'local' | 'majority'): Promise<void> {
-    const { signal } = this.#abort;
-    // What is committed is never taken back: such a tail would end with an error.
-    const onReset = ({ from }: LogReset) => this.#entries.splice(from - 1);
-    const options = readConcern === 'local' ? { readConcern, onReset } : { readConcern };
-    for await (const entry of client.tail({ ...options, signal })) {
-      assert.equal(entry.seq, this.#entries.length + 1, 'no entry is left out or repeated');
-      this.#entries.push(entry);
-    }
-  }
-
-  /** Waits for this entry, and stops; resolves with the texts up to it. */
-  async until(seq: number): Promise<string[]> {
-    await Promise.race([
-      this.#following,
-      waitFor(`seq ${seq} of a tail`, () => this.#entries.length >= seq),
-    ]);
-    this.#abort.abort(new Error('the test has seen enough'));
-    await assert.rejects(this.#following, /seen enough/);
-    return this.#entries.slice(0, seq).map(({ message }) => message);
-  }
+/** Follows the log, and keeps what is valid of it. What is committed is never taken back: such a tail would fail. */
+function follower(t: TestContext, client: ReplicatedLogClient, readConcern: 'local' | 'majority') {
+  const onReset = ({ from }: LogReset) => void tail.entries.splice(from - 1);
+  const options = readConcern === 'local' ? { readConcern, onReset } : { readConcern };
+  const tail: RecordedTail = new RecordedTail(t, client, options);
+  return tail;
 }
 
 /** Two clients write unique texts and follow the log, while `disturb` is at work. */
@@ -101,8 +71,8 @@ async function runAppends(
   const members = await startMembers(t, 3, environment);
   const clients = [clientOf(t, members.urls), clientOf(t, [...members.urls].reverse())] as const;
   const followers = clients.flatMap((client) => [
-    new Follower(client, 'local'),
-    new Follower(client, 'majority'),
+    follower(t, client, 'local'),
+    follower(t, client, 'majority'),
   ]);
   const writers = clients.map((client, index) => new Writer(`w${index}`, client));
   const goOn = () => Promise.all(writers.map((writer) => writer.goesOn()));
@@ -118,7 +88,7 @@ async function runAppends(
 async function checkLogs(
   members: Members,
   writers: readonly Writer[],
-  followers: readonly Follower[],
+  followers: readonly RecordedTail[],
 ): Promise<void> {
   const acknowledged = writers.flatMap((writer) => writer.acknowledged);
   const last = Math.max(...acknowledged.map(({ receipt }) => receipt.seq));
@@ -131,8 +101,15 @@ async function checkLogs(
   for (const other of others) assert.deepEqual(other, log);
   assert.equal(new Set(log).size, log.length, 'no text is there twice');
   for (const { text, receipt } of acknowledged) assert.equal(log[receipt.seq - 1], text);
-  for (const follower of followers) {
-    assert.deepEqual(await follower.until(last), log.slice(0, last));
+  for (const tail of followers) {
+    await waitFor(
+      `seq ${last} of a tail`,
+      () => tail.error !== undefined || tail.entries.length >= last,
+    );
+    assert.ifError(tail.error);
+    assert.deepEqual(tail.seqs, range(1, tail.seqs.length), 'no entry is left out or repeated');
+    const texts = tail.entries.map(({ message }) => message);
+    assert.deepEqual(texts.slice(0, last), log.slice(0, last));
   }
 }
 

@@ -32,7 +32,7 @@ interface Nodes {
 
 /** For a program in Python that gets the directory of the examples first. */
 const IMPORT = 'import sys; sys.path.append(sys.argv[1]); from log import Log';
-const python = spawnSync('python3', ['--version']).status === 0;
+const skip = spawnSync('python3', ['--version']).status !== 0 && 'there is no python3';
 
 /** Starts an example on these nodes. */
 function start(
@@ -119,14 +119,12 @@ describe('the example', () => {
   }
 
   for (const [file, check] of Object.entries(PYTHON_CHECKS)) {
-    it(file, { skip: !python && 'there is no python3' }, async (t) => {
+    it(file, { skip }, async (t) => {
       await check(t, await startCluster(t));
     });
   }
 
-  it('log.py misses no reset that breaks off', {
-    skip: !python && 'there is no python3',
-  }, async (t) => {
+  it('log.py misses no reset that breaks off', { skip }, async (t) => {
     const seen: unknown[] = [];
     const reset = 'id: 0\nevent: reset\ndata: {"from":1,"reason":"other-log"}\n\n';
     const server = createServer((req, res) => {
@@ -143,7 +141,7 @@ describe('the example', () => {
   });
 
   it('log.py asks again under the same key when nobody knows whether it has appended', {
-    skip: !python && 'there is no python3',
+    skip,
   }, async (t) => {
     const unknown = problem(504, 'maybe-appended', { appended: 'unknown', key: 'k' });
     const { url, seen } = await fakeNode(t, (res, _, index) => {

@@ -4,16 +4,15 @@ import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../src/client.ts';
 import {
-  checkAnswers,
+  type Answering,
   clientOf,
   collected,
   type FakeNode,
   fakeNode,
+  inTurn,
   json,
-  problem,
+  refusing,
 } from './support.ts';
-
-checkAnswers();
 
 const readConcern = 'linearizable';
 const LOG = { 'log-length': '3', 'log-epoch': '1', 'log-committed': '2' };
@@ -47,10 +46,12 @@ const READS: Record<
   },
 };
 
-const unconfirmed = (res: ServerResponse) =>
-  json(res, 503, problem(503, 'not-linearizable'), { 'retry-after': '60' });
+const unconfirmed = refusing(503, 'not-linearizable', {}, { 'retry-after': '60' });
 
-function nodesOf(t: TestContext, ...answers: Parameters<typeof fakeNode>[1][]) {
+/** A secondary of a fixed master. */
+const cannot = refusing(400, 'bad-request');
+
+function nodesOf(t: TestContext, ...answers: Answering[]) {
   return Promise.all(answers.map((answer) => fakeNode(t, answer)));
 }
 
@@ -64,11 +65,10 @@ describe('a linearizable read', () => {
   });
 
   it('waits for a master that restarts beside secondaries that can never confirm it', async (t) => {
-    const never = (res: ServerResponse) => json(res, 400, problem(400, 'bad-request'));
     const nodes = await nodesOf(
       t,
       (res, _, asked) => (asked < 3 ? res.destroy() : json(res, 200, ['a', 'b'], LOG)),
-      never,
+      cannot,
     );
     assert.equal((await clientOf(nodes).read({ readConcern, waitMs: 20_000 })).length, 2);
   });
@@ -85,13 +85,9 @@ describe('a linearizable read', () => {
     });
 
     it(`of ${name} is tried again, until its time is up`, async (t) => {
-      let asked = 0;
-      const nodes = await nodesOf(t, unconfirmed, (res) => {
-        asked += 1;
-        return asked < 4 ? unconfirmed(res) : answer(res);
-      });
+      const nodes = await nodesOf(t, unconfirmed, inTurn(...Array(3).fill(unconfirmed), answer));
       await read(clientOf(nodes), 20_000);
-      assert.equal(asked, 4);
+      assert.equal(nodes[1]?.seen.length, 4);
       const never = await nodesOf(t, unconfirmed, unconfirmed);
       const begin = performance.now();
       await assert.rejects(read(clientOf(never), 200), { problem: 'not-linearizable' });
@@ -99,7 +95,6 @@ describe('a linearizable read', () => {
     });
 
     it(`of ${name} passes over a secondary that never becomes the master`, async (t) => {
-      const cannot = (res: ServerResponse) => json(res, 400, problem(400, 'bad-request'));
       const nodes = await nodesOf(t, cannot, answer);
       await read(clientOf(nodes), 20_000);
       const none = await nodesOf(t, cannot, cannot);

@@ -5,7 +5,7 @@ import { describe, it, type TestContext } from 'node:test';
 import type { Retry } from '../../src/client.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import {
-  checkAnswers,
+  accept,
   clientOf,
   type FakeNode,
   fakeNode,
@@ -13,9 +13,8 @@ import {
   json,
   problem,
   RECEIPT,
+  refusing,
 } from './support.ts';
-
-checkAnswers();
 
 /** What a fake member says in `/health`, and how it answers an append. */
 interface Fake {
@@ -40,8 +39,6 @@ function refuse(res: ServerResponse, names: Fake['names']): void {
     json(res, 503, problem(503, 'no-master', { reason: null }), { 'retry-after': '60' });
   } else json(res, 421, problem(421, 'not-master', { master: masterOf(names) }));
 }
-
-const accept = (res: ServerResponse) => json(res, 201, RECEIPT);
 
 /** A member whose answers follow `fake`, which a test may change. */
 function fakeMember(t: TestContext, id: string, fake: Fake): Promise<FakeNode> {
@@ -143,7 +140,7 @@ describe('a client of members', () => {
     const first = await fakeMember(t, 'a', {
       role: 'master',
       names: ['a', 1],
-      onAppend: (res) => json(res, 421, problem(421, 'not-master', { master: named })),
+      onAppend: refusing(421, 'not-master', { master: named }),
     });
     const client = clientOf([first, late]);
     await client.append('one', { key: 'k' });
@@ -155,9 +152,9 @@ describe('a client of members', () => {
     const retry = { 'retry-after': '60' };
     const answers: Record<string, (res: ServerResponse) => void> = {
       'no master': (res) => refuse(res, null),
-      'nobody knows': (res) => json(res, 504, problem(504, 'maybe-appended'), retry),
-      fenced: (res) => json(res, 503, problem(503, 'fenced', appended), retry),
-      stopping: (res) => json(res, 503, problem(503, 'shutting-down', appended), retry),
+      'nobody knows': refusing(504, 'maybe-appended', {}, retry),
+      fenced: refusing(503, 'fenced', appended, retry),
+      stopping: refusing(503, 'shutting-down', appended, retry),
       reset: (res) => res.socket?.resetAndDestroy(),
       silence: () => {},
     };
@@ -241,7 +238,7 @@ describe('a client of members', () => {
   });
 
   it('fails at a refusal with 421 that names no master', async (t) => {
-    const { client } = await fakeNode(t, (res) => json(res, 421, problem(421, 'not-master')));
+    const { client } = await fakeNode(t, refusing(421, 'not-master'));
     await assert.rejects(client.append('one'), { problem: 'not-master' });
   });
 

@@ -3,7 +3,15 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { Retry } from '../../src/client.ts';
 import { freePort } from '../support/port.ts';
-import { type Answering, clientOf, type FakeNode, fakeNode, json, problem } from './support.ts';
+import {
+  type Answering,
+  clientOf,
+  type FakeNode,
+  fakeNode,
+  inTurn,
+  json,
+  refusing,
+} from './support.ts';
 
 const LIST = {
   epoch: 4,
@@ -16,15 +24,9 @@ const LIST = {
 async function answering(t: TestContext, ...answers: Answering[]) {
   const retries: Retry[] = [];
   const onRetry = (retry: Retry) => retries.push(retry);
-  const answer: Answering = (...request) =>
-    answers[Math.min(request[2], answers.length - 1)]?.(...request);
-  return { ...(await fakeNode(t, answer, { onRetry })), retries };
+  return { ...(await fakeNode(t, inTurn(...answers), { onRetry })), retries };
 }
 
-const refuse =
-  (status: number, name: string): Answering =>
-  (res) =>
-    json(res, status, problem(status, name));
 const done: Answering = (res) => json(res, 200, LIST);
 const pending: Answering = (res) => json(res, 202, LIST);
 
@@ -44,9 +46,9 @@ describe('a change of the members', () => {
   it('is asked for again while there is no master, it is not certain, or the reader is behind', async (t) => {
     const { client, seen, retries } = await answering(
       t,
-      refuse(503, 'no-master'),
-      refuse(409, 'reader-behind'),
-      refuse(409, 'change-under-way'),
+      refusing(503, 'no-master'),
+      refusing(409, 'reader-behind'),
+      refusing(409, 'change-under-way'),
       (res) => res.socket?.resetAndDestroy(),
       pending,
       done,
@@ -57,7 +59,7 @@ describe('a change of the members', () => {
   });
 
   it('takes no longer than it may', async (t) => {
-    const behind = await answering(t, refuse(409, 'reader-behind'));
+    const behind = await answering(t, refusing(409, 'reader-behind'));
     await assert.rejects(behind.client.addMember('d', { waitMs: 30 }), {
       problem: 'reader-behind',
     });
@@ -71,7 +73,7 @@ describe('a change of the members', () => {
   const refusals = ['no-disk', 'name-taken', 'too-few-members', 'is-master', 'fixed-members'];
   for (const name of refusals) {
     it(`is refused once with ${name}`, async (t) => {
-      const { client, seen } = await answering(t, refuse(409, name));
+      const { client, seen } = await answering(t, refusing(409, name));
       await assert.rejects(client.addMember('d'), { name: 'ProblemError', problem: name });
       assert.equal(seen.length, 1);
     });

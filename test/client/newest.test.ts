@@ -1,18 +1,18 @@
 /** What is decided by where the log ends, or by the clock: conditional appends, and reads and tails of a part of it. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { ProblemError, ReplicatedLogClient } from '../../src/client.ts';
+import { ProblemError } from '../../src/client.ts';
 import { append, request } from '../support/client.ts';
 import { startMaster } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { checkAnswers, collected, fakeNode, json, problem, QUICK } from './support.ts';
+import { checkAnswers, clientOf, collected, fakeNode, refusing, seqsOf } from './support.ts';
 
 checkAnswers();
 
 /** A master alone that has these messages, and its client. */
 async function startWith(t: TestContext, messages: readonly string[]) {
   const master = await startMaster(t, []);
-  const client = new ReplicatedLogClient({ nodes: [master.url], ...QUICK });
+  const client = clientOf([master]);
   if (messages.length > 0) await client.append(messages);
   return { master, client };
 }
@@ -61,10 +61,7 @@ describe('the newest messages', () => {
     assert.deepEqual(await messagesOf(9), ['a', 'b', 'c']);
     assert.deepEqual(await messagesOf(0), []);
     const entries = await collected(client.readAll({ last: 2, readConcern: 'majority' }));
-    assert.deepEqual(
-      entries.map(({ seq }) => seq),
-      [2, 3],
-    );
+    assert.deepEqual(seqsOf(entries), [2, 3]);
     assert.deepEqual(await collected(client.readAll({ last: 0 })), []);
     const refused = { problem: 'bad-range', status: 400 };
     await assert.rejects(client.read({ from: 1, last: 1 }), refused);
@@ -73,12 +70,9 @@ describe('the newest messages', () => {
   });
 
   it('are read at another node while one is still filling, which has its part of the time', async (t) => {
-    const filling = await fakeNode(t, (res) => {
-      json(res, 503, problem(503, 'not-caught-up', { length: 1, minSeq: 3 }));
-    });
+    const filling = await fakeNode(t, refusing(503, 'not-caught-up', { length: 1, minSeq: 3 }));
     const { master } = await startWith(t, ['a', 'b', 'c']);
-    const nodes = [filling.url, master.url];
-    const { messages } = await new ReplicatedLogClient({ nodes, ...QUICK }).read({ last: 2 });
+    const { messages } = await clientOf([filling, master]).read({ last: 2 });
     assert.deepEqual(messages, ['b', 'c']);
     assert.match(`${filling.seen[0]?.headers.prefer}`, /^wait=3$/);
   });
@@ -102,13 +96,12 @@ describe('the newest messages', () => {
 
   it('are not sought again by a tail that has seen where it begins', async (t) => {
     const event = 'id: 6\ndata: {"seq":6,"message":"f"}\n\n';
-    const isFirst = () => node.seen.length === 1;
-    const node = await fakeNode(t, (res) => {
+    const node = await fakeNode(t, (res, _, index) => {
       res.writeHead(200, { 'content-type': 'text/event-stream' });
-      if (isFirst()) res.end('id: 5\n\n');
+      if (index === 0) res.end('id: 5\n\n');
       else res.write(event);
     });
-    const tail = new ReplicatedLogClient({ nodes: [node.url], ...QUICK }).tail({ last: 0 });
+    const tail = node.client.tail({ last: 0 });
     assert.equal((await tail.next()).value?.seq, 6);
     assert.equal(node.seen[1]?.headers['last-event-id'], '5');
     await tail.return();

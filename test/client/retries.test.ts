@@ -6,26 +6,23 @@ import { ProblemError, type Retry } from '../../src/client.ts';
 import { listen } from '../lib/http/listen.ts';
 import {
   type Answering,
-  checkAnswers,
+  accept,
   clientOf,
   fakeNode,
+  inTurn,
   json,
-  problem,
   RECEIPT,
+  refusing,
+  seqsOf,
 } from './support.ts';
-
-checkAnswers();
 
 describe('onRetry', () => {
   it('is told of each pause of an append, until there is an answer', async (t) => {
     const told: Retry[] = [];
-    const answer: Answering = (res, _, index) => {
-      if (index < 2) json(res, 503, problem(503, 'recovering'));
-      // Not enough nodes hold it yet, so the client asks again: no failure.
-      else if (index === 2) json(res, 202, { ...RECEIPT, pending: ['s1'] });
-      else if (index === 3) res.destroy();
-      else json(res, 201, RECEIPT);
-    };
+    const recovering = refusing(503, 'recovering');
+    // Not enough nodes hold it yet, so the client asks again: no failure.
+    const pending: Answering = (res) => json(res, 202, { ...RECEIPT, pending: ['s1'] });
+    const answer = inTurn(recovering, recovering, pending, (res) => res.destroy(), accept);
     const onRetry = (retry: Retry) => told.push(retry);
     const { client, url } = await fakeNode(t, answer, { onRetry });
     await client.append('hello');
@@ -68,9 +65,6 @@ describe('append() at the same time', () => {
     });
     const client = clientOf([{ url: `http://127.0.0.1:${await listen(t, server)}` }]);
     const receipts = await Promise.all(['a', 'b', 'c'].map((text) => client.append(text)));
-    assert.deepEqual(
-      receipts.map(({ seq }) => seq),
-      [1, 1, 1],
-    );
+    assert.deepEqual(seqsOf(receipts), [1, 1, 1]);
   });
 });

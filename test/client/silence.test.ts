@@ -2,9 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it, mock } from 'node:test';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
-import { type Answering, checkAnswers, fakeNode, json, problem, RECEIPT } from './support.ts';
-
-checkAnswers();
+import { accept, fakeNode, json, RECEIPT, refusing } from './support.ts';
 
 /** More than a call is silent without a word, in ms. */
 const LONG_MS = 3500;
@@ -13,7 +11,7 @@ const warnings: Error[] = [];
 /** How much time has been skipped, in ms. */
 let skippedMs = 0;
 
-const refuse: Answering = (res) => json(res, 503, problem(503, 'recovering'));
+const refuse = refusing(503, 'recovering');
 
 /** The warnings about a node. */
 function about(url: string): string[] {
@@ -36,10 +34,7 @@ describe('a call that waits in silence', { timeout: DEADLINE_MS }, () => {
 
   it('says why once, however many calls wait, and again in the next silence', async (t) => {
     let isUp = false;
-    const { client, seen, url } = await fakeNode(t, (res, request, index) => {
-      if (isUp) json(res, 201, RECEIPT);
-      else refuse(res, request, index);
-    });
+    const { client, seen, url } = await fakeNode(t, (res) => (isUp ? accept(res) : refuse(res)));
     for (const count of [1, 2]) {
       isUp = false;
       const first = seen.length;

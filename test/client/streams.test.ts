@@ -17,6 +17,8 @@ import {
   problem,
   QUICK,
   RecordedTail,
+  refusing,
+  seqsOf,
 } from './support.ts';
 
 checkAnswers();
@@ -32,14 +34,12 @@ function begin(res: ServerResponse, type: string, length = 0): ServerResponse {
 const lines = (res: ServerResponse, length: number) => begin(res, 'application/x-ndjson', length);
 const events = (res: ServerResponse) => begin(res, 'text/event-stream');
 
-const seqsOf = (entries: { seq: number }[]) => entries.map(({ seq }) => seq);
-
 describe('reading all', () => {
   it('goes on where it broke off, up to where the log ended, on a node that shows so much', async (t) => {
     const first = await fakeNode(t, (res) => {
       lines(res, 4).write(line(1) + line(2) + line(3).slice(0, 9), () => res.destroy());
     });
-    const behind = await fakeNode(t, (res) => json(res, 503, problem(503, 'not-caught-up')));
+    const behind = await fakeNode(t, refusing(503, 'not-caught-up'));
     const last = await fakeNode(t, (res) => lines(res, 9).end(line(3) + line(4)));
     const client = clientOf([first, behind, last]);
     const entries = await collected(client.readAll({ waitMs: 0 }));

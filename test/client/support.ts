@@ -1,14 +1,14 @@
 /** Shared by the tests of the client: servers with scripted answers, and recorded tails. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { TestContext } from 'node:test';
-import { ReplicatedLogClient, type TailEntry } from '../../src/client.ts';
+import { ReplicatedLogClient, type TailEntry, type TailOptions } from '../../src/client.ts';
 import { listen } from '../lib/http/listen.ts';
 import { describedFetch } from '../support/described-fetch.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
 const ask = globalThis.fetch;
 
-/** Checks what the clients of a file are answered against `openapi.yaml`; to be called by each file. */
+/** Checks what the clients of a file are answered against `openapi.yaml`; to be called by each file with real nodes. */
 export function checkAnswers(): void {
   globalThis.fetch = describedFetch(ask);
 }
@@ -71,6 +71,22 @@ export function problem(status: number, name: string, fields: object = {}): obje
   return { type: `/problems/${name}`, title: name, status, detail: `it is ${name}`, ...fields };
 }
 
+/** Answers with a problem. */
+export function refusing(status: number, name: string, fields = {}, headers = {}) {
+  return (res: ServerResponse) => json(res, status, problem(status, name, fields), headers);
+}
+
+/** Gives these answers one after the other, and the last one from then on. */
+export function inTurn(...answers: Answering[]): Answering {
+  return (res, seen, index) => answers[Math.min(index, answers.length - 1)]?.(res, seen, index);
+}
+
+/** Answers with a receipt. */
+export const accept = (res: ServerResponse) => json(res, 201, RECEIPT);
+
+export const seqsOf = (entries: readonly { readonly seq: number }[]) =>
+  entries.map(({ seq }) => seq);
+
 /** A receipt as a master of one node gives it. */
 export const RECEIPT = { seq: 1, epoch: 1, w: 1, acked: ['master'], pending: [] };
 
@@ -79,9 +95,9 @@ export class RecordedTail {
   readonly entries: TailEntry[] = [];
   error: unknown;
 
-  constructor(t: TestContext, client: ReplicatedLogClient, from = 1) {
+  constructor(t: TestContext, client: ReplicatedLogClient, options: TailOptions = { from: 1 }) {
     const end = new AbortController();
-    const following = this.#follow(client.tail({ from, signal: end.signal }));
+    const following = this.#follow(client.tail({ ...options, signal: end.signal }));
     t.after(async () => {
       end.abort();
       await following;
@@ -89,7 +105,7 @@ export class RecordedTail {
   }
 
   get seqs(): number[] {
-    return this.entries.map(({ seq }) => seq);
+    return seqsOf(this.entries);
   }
 
   async until(count: number): Promise<this> {

@@ -3,34 +3,18 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { startElected } from '../processes/elections-support.ts';
-import { newDirectory } from '../processes/support.ts';
-import { type Answer, append, health, request, setFaults } from '../support/client.ts';
+import { type At, append, health, is, post, request, setFaults } from '../support/client.ts';
 import { startCluster, startSecondary } from '../support/cluster.ts';
+import { newDirectory } from '../support/directory.ts';
 import { type Member, startMembers } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
 
 /** No election happens by itself, however busy the machine is. */
 const CALM = { ELECTION_TIMEOUT_MS: 15_000 };
 
-interface Node {
-  readonly url: string;
-}
-
-function post({ url }: Node, path: string, body: object) {
-  const headers = { 'content-type': 'application/json' };
-  return request(url + path, { method: 'POST', headers, body: JSON.stringify(body) });
-}
-
 /** Asks for a change of the members. */
-function change(method: 'PUT' | 'DELETE', { url }: Node, id: string, prefer = '') {
+function change(method: 'PUT' | 'DELETE', { url }: At, id: string, prefer = '') {
   return request(`${url}/members/${id}`, { method, headers: prefer === '' ? {} : { prefer } });
-}
-
-/** Checks the status of an answer, and which problem it is. */
-async function is(expected: string, answer: Promise<Answer>): Promise<Answer['body']> {
-  const { status, body } = await answer;
-  assert.equal(`${status} ${body.type?.replace('/problems/', '') ?? 'ok'}`, expected);
-  return body;
 }
 
 /** The names of the members and of the readers in an answer. */
@@ -65,11 +49,11 @@ describe('a member', () => {
     await is('200 ok', request(`${master.url}/read-index?waitMs=5000`));
     await is('400 bad-range', request(`${master.url}/read-index?waitMs=0`));
     await is('421 not-master', request(`${other.url}/read-index`));
-    await is('421 not-master', post(other, '/handover', {}));
-    const nobody = await is('400 bad-request', post(master, '/handover', { to: 'd' }));
+    await is('421 not-master', post(`${other.url}/handover`, {}));
+    const nobody = await is('400 bad-request', post(`${master.url}/handover`, { to: 'd' }));
     assert.match(nobody.detail, /a, b, c/);
-    await is('400 bad-request', post(other, '/recovery', {}));
-    await is('503 not-recovered', post(other, '/recovery', { acceptLoss: true }));
+    await is('400 bad-request', post(`${other.url}/recovery`, {}));
+    await is('503 not-recovered', post(`${other.url}/recovery`, { acceptLoss: true }));
 
     const { nodeId, bootId } = await health(other);
     const { members: digest } = (await request(`${master.url}/heartbeat`)).body;
@@ -80,7 +64,7 @@ describe('a member', () => {
     assert.equal((await is('200 ok', poll(digest))).master.id, master.id);
     await is('409 members-mismatch', poll('another'));
 
-    const moved = await is('200 ok', post(master, '/handover', { to: nodeId }));
+    const moved = await is('200 ok', post(`${master.url}/handover`, { to: nodeId }));
     assert.equal(moved.master, nodeId);
   });
 
@@ -97,7 +81,7 @@ describe('a member', () => {
     assert.deepEqual([seen.status, seen.master], ['recovering', null]);
     await is('503 no-master', append(left, { message: 'a' }, { prefer: 'wait=0' }));
     await is('503 not-linearizable', request(`${left.url}/messages?readConcern=linearizable`));
-    const taken = await is('503 not-recovered', post(left, '/recovery', { acceptLoss: true }));
+    const taken = await is('503 not-recovered', post(`${left.url}/recovery`, { acceptLoss: true }));
     assert.match(taken.detail, /start nodes without data as/);
     await is('503 no-master', change('PUT', left, 'd'));
     await is('200 ok', request(`${left.url}/members`));
@@ -155,8 +139,7 @@ describe('members that come and go', () => {
   });
 
   it('announce themselves as described', async (t) => {
-    const { master, secondaries } = await startCluster(t, { count: 1 });
-    const [s1] = secondaries as [(typeof secondaries)[0]];
+    const { master, s1 } = await startCluster(t, { count: 1 });
     const reader = await startSecondary(t, { NODE_ID: 'r', JOIN: master.url });
     await waitFor('it to have the log', async () => (await health(reader)).logId);
     const known = await is('200 ok', request(`${master.url}/members`));
@@ -167,15 +150,15 @@ describe('members that come and go', () => {
     }
 
     const { bootId } = await health(reader);
-    const announce = (body: object) => post(master, '/readers', body);
+    const announce = (body: object) => post(`${master.url}/readers`, body);
     await is('200 ok', announce({ id: 'r', bootId, port: reader.port }));
     const twin = await startSecondary(t, { NODE_ID: 'r' });
     const own = { id: 'r', bootId: (await health(twin)).bootId, url: twin.url };
     await is('409 name-taken', announce(own));
     await is('409 not-reachable', announce({ ...own, id: 'r2' }));
     await is('400 bad-request', announce({ id: 'r' }));
-    const elsewhere = await is('200 ok', post(s1, '/readers', own));
+    const elsewhere = await is('200 ok', post(`${s1.url}/readers`, own));
     assert.deepEqual(elsewhere.master.url, master.url);
-    await is('503 no-master', post(twin, '/readers', own));
+    await is('503 no-master', post(`${twin.url}/readers`, own));
   });
 });

@@ -6,12 +6,11 @@ import { allShow } from '../support/disk-cluster.ts';
 import { type Member, startMembers } from '../support/members.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
-import { startCalmMembers } from './elections-support.ts';
+import { startElected } from './elections-support.ts';
 
 describe('a member that is not the master', () => {
   it('appends, waits and trims as the master does', async (t) => {
-    const members = await startCalmMembers(t);
-    const [b, c] = members.others(await members.whole()) as [Member, Member];
+    const [, , b, c] = await startElected(t);
     const first = await append(b, { messages: ['a', 'b'], w: 'all' });
     assert.deepEqual([first.status, first.body.seq, first.body.count], [201, 1, 2]);
     assert.equal(first.body.acked.length, 3);
@@ -29,8 +28,7 @@ describe('a member that is not the master', () => {
   });
 
   it('decides nothing by its own log if it was the master, was paused and was replaced', async (t) => {
-    const members = await startCalmMembers(t);
-    const old = await members.whole();
+    const [members, old] = await startElected(t);
     await appended(old, { message: 'a' }, { 'idempotency-key': 'a' });
     old.pause();
     const next = await members.master();
@@ -53,9 +51,7 @@ describe('a member that is not the master', () => {
   });
 
   it('appends each message once while the master is killed', async (t) => {
-    const members = await startCalmMembers(t);
-    const master = await members.whole();
-    const others = members.others(master) as [Member, Member];
+    const [, master, ...others] = await startElected(t);
     let sent = 0;
     const writers = range(1, 8).map(async (writer) => {
       const answers = [];

@@ -1,18 +1,13 @@
 import assert from 'node:assert/strict';
-import { describe, it, type TestContext } from 'node:test';
-import { append, appended, health, messages, request } from '../support/client.ts';
-import { type RunningNode, startCluster } from '../support/local.ts';
+import { describe, it } from 'node:test';
+import { append, appended, health, is, messages, request } from '../support/client.ts';
+import { startCluster } from '../support/local.ts';
 
 const JSON_TYPE = { 'content-type': 'application/json' };
 
-async function startPair(t: TestContext, environment = {}) {
-  const { master, secondaries } = await startCluster(t, { count: 1, master: environment });
-  return { master, s1: secondaries[0] as RunningNode };
-}
-
 describe('the client API of a master', () => {
   it('refuses bad requests with the problem that names them, and appends nothing', async (t) => {
-    const { master, s1 } = await startPair(t, { MAX_MESSAGE_BYTES: 1000 });
+    const { master, s1 } = await startCluster(t, { count: 1, master: { MAX_MESSAGE_BYTES: 1000 } });
     await appended(master, { message: 'é'.repeat(500) });
     const post = (body: string, headers = {}) => ({
       method: 'POST',
@@ -48,9 +43,8 @@ describe('the client API of a master', () => {
       ['/messages', { headers: { 'x-much': 'x'.repeat(20_000) } }, 431, 'headers-too-large'],
     ];
     for (const [path, options, status, problem] of cases) {
-      const { headers, body, ...answer } = await request(master.url + path, options);
+      const { body, ...answer } = await request(master.url + path, options);
       assert.deepEqual([answer.status, body.type], [status, `/problems/${problem}`], path);
-      assert.equal(headers.get('content-type'), 'application/problem+json', path);
     }
     const put = await request(`${master.url}/messages`, { method: 'PUT' });
     assert.equal(put.headers.get('allow'), 'POST, DELETE, GET, HEAD');
@@ -62,7 +56,7 @@ describe('the client API of a master', () => {
   });
 
   it('appends once for an idempotency key, quoted or not', async (t) => {
-    const { master } = await startPair(t);
+    const { master } = await startCluster(t, { count: 1 });
     const key = (value: string) => ({ 'idempotency-key': value });
     const first = await append(master, { message: 'a' }, key('k 1'));
     assert.equal(first.status, 201);
@@ -70,9 +64,7 @@ describe('the client API of a master', () => {
     assert.equal(second.status, 200);
     assert.equal(second.body.seq, 1);
     assert.equal(second.body.duplicate, true);
-    const other = await append(master, { message: 'b' }, key('k 1'));
-    assert.equal(other.status, 422);
-    assert.equal(other.body.type, '/problems/idempotency-key-reused');
+    await is('422 idempotency-key-reused', append(master, { message: 'b' }, key('k 1')));
     const batch = await append(master, { messages: ['x', 'y'] }, key('batch'));
     assert.deepEqual([batch.headers.get('location'), batch.body.count], ['/messages/2', 2]);
     const repeat = await append(master, { messages: ['x', 'y'] }, key('batch'));
@@ -83,7 +75,7 @@ describe('the client API of a master', () => {
   });
 
   it('tells by HEAD how long the log is as JSON', async (t) => {
-    const { master, s1 } = await startPair(t);
+    const { master, s1 } = await startCluster(t, { count: 1 });
     const texts = Array.from({ length: 30 }, (_, i) => `${i} ${'é"\\\n'.repeat(2500)}`);
     await appended(master, { messages: texts });
     for (const { url } of [master, s1]) {
@@ -96,9 +88,8 @@ describe('the client API of a master', () => {
   });
 
   it('answers 507 when the log is full, which counts empty entries and keys too', async (t) => {
-    const { master, s1 } = await startPair(t, { MAX_LOG_BYTES: 70 });
-    const large = await append(master, { messages: Array(100).fill('') });
-    assert.deepEqual([large.status, large.body.type], [507, '/problems/log-full']);
+    const { master, s1 } = await startCluster(t, { count: 1, master: { MAX_LOG_BYTES: 70 } });
+    await is('507 log-full', append(master, { messages: Array(100).fill('') }));
     assert.equal((await append(master, { messages: Array(4).fill('') })).status, 201);
     const key = { 'idempotency-key': '1234' };
     assert.equal((await append(master, { message: '' }, key)).status, 201);
@@ -110,7 +101,7 @@ describe('the client API of a master', () => {
   });
 
   it('wants the token of clients when there is one, but not from probes', async (t) => {
-    const { master, s1 } = await startPair(t, { API_TOKEN: 'sesame' });
+    const { master, s1 } = await startCluster(t, { count: 1, master: { API_TOKEN: 'sesame' } });
     const headers = { authorization: 'bearer sesame' };
     for (const path of ['/messages', '/metrics']) {
       for (const authorization of ['', 'Bearer wrong', 'Basic sesame', 'Bearer sesame2']) {

@@ -5,9 +5,8 @@ import { TCP_KEEP_ALIVE_MS } from '../../src/lib/http/limits.ts';
 import { health } from '../support/client.ts';
 import { startDegraded, startMaster } from '../support/local.ts';
 import { openRaw, rawAppend } from '../support/raw.ts';
+import { isBun } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
-
-const isBun = process.env.RUNTIME?.includes('bun') ?? false;
 
 /** The timer of a connection, as Linux reports it: its kind (2: keep-alive), and how many ms are left. */
 function timerOf(localPort: number, remotePort: number): { kind: number; leftMs: number } | null {

@@ -2,7 +2,17 @@
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { append, appended, health, messages, request, setFaults } from '../support/client.ts';
+import {
+  allHave,
+  append,
+  appended,
+  health,
+  is,
+  messages,
+  post,
+  request,
+  setFaults,
+} from '../support/client.ts';
 import { NodeProcess } from '../support/cluster.ts';
 import { allShow, DiskCluster, kill } from '../support/disk-cluster.ts';
 import { ELECTION, type Member } from '../support/members.ts';
@@ -11,16 +21,11 @@ import { freePort } from '../support/port.ts';
 import { urlAt } from '../support/transport.ts';
 import { waitFor } from '../support/wait.ts';
 import { startCalmMembers, startElected } from './elections-support.ts';
-import { allHave } from './support.ts';
 
 const TOKEN = 'the-token-of-members';
 
 function recover({ url }: Member, body: object) {
-  return request(`${url}/recovery`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', authorization: `Bearer ${TOKEN}` },
-    body: JSON.stringify(body),
-  });
+  return post(`${url}/recovery`, body, { authorization: `Bearer ${TOKEN}` });
 }
 
 describe('a member whose disk was wiped', () => {
@@ -110,8 +115,7 @@ describe('POST /recovery', () => {
   it('takes over with who answers, when two disks of three are lost', async (t) => {
     const [members, master] = await startElected(t, { CLUSTER_TOKEN: TOKEN });
     await appended(master, { message: 'one', w: 3 });
-    const withMaster = await recover(master, { acceptLoss: true });
-    assert.deepEqual([withMaster.status, withMaster.body.type], [503, '/problems/not-recovered']);
+    await is('503 not-recovered', recover(master, { acceptLoss: true }));
 
     const [kept, ...lost] = members.list as [Member, Member, Member];
     await Promise.all(members.list.map((member) => member.kill()));

@@ -4,12 +4,19 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { append, health, messages, request, setFaults } from '../support/client.ts';
+import {
+  allHave,
+  append,
+  health,
+  messages,
+  request,
+  setFaults,
+  untilHealth,
+} from '../support/client.ts';
 import { allShow } from '../support/disk-cluster.ts';
 import type { Member } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
 import { startElected } from './elections-support.ts';
-import { allHave, untilHealth } from './support.ts';
 
 const KEY = { 'idempotency-key': '"once"' };
 

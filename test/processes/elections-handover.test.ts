@@ -1,12 +1,11 @@
 /** A master hands over to another member: by `POST /handover`, and when it is told to stop. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, appended, health, messages } from '../support/client.ts';
+import { allHave, append, appended, health, is, messages } from '../support/client.ts';
 import { allShow } from '../support/disk-cluster.ts';
 import { startSecondary } from '../support/local.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { startElected } from './elections-support.ts';
-import { allHave } from './support.ts';
 
 const TOKEN = 'the-token-of-members';
 
@@ -104,8 +103,7 @@ describe('a master that is told to stop', () => {
     const handover = members.handOver(old, target);
     await waitFor('the handover to begin', () => old.process.events('handing-over')[0]);
     const stopped = old.stop();
-    const { status, body } = await handover;
-    assert.deepEqual([status, body.type], [503, '/problems/handover-failed']);
+    await is('503 handover-failed', handover);
     assert.equal(await stopped, 0);
   });
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { READ_WAIT_MS } from '../../src/lib/http/limits.ts';
-import { append, appended, request } from '../support/client.ts';
+import { append, appended, is, request } from '../support/client.ts';
 import type { Member } from '../support/members.ts';
 import { startCalmMembers, startElected } from './elections-support.ts';
 
@@ -41,9 +41,7 @@ describe('a linearizable read', () => {
       members.others(master).map((member) => read(member, { prefer: 'wait=1' })),
     );
     const tookMs = performance.now() - beganAt;
-    for (const { status, body } of answers) {
-      assert.deepEqual([status, body.type], [503, '/problems/not-linearizable']);
-    }
+    for (const answer of answers) await is('503 not-linearizable', answer);
     assert(tookMs > 900 && tookMs < READ_WAIT_MS, `it took ${tookMs} ms`);
     const next = await members.master();
     for (const member of members.others(master)) {
@@ -61,8 +59,7 @@ describe('a linearizable read', () => {
     const [members, master] = await startElected(t, { ELECTION_TIMEOUT_MS: 6000 });
     await appended(master, { message: 'one', w: 3 });
     for (const other of members.others(master)) other.pause();
-    const { status, body } = await read(master, { prefer: 'wait=1' });
-    assert.deepEqual([status, body.type], [503, '/problems/not-linearizable']);
+    await is('503 not-linearizable', read(master, { prefer: 'wait=1' }));
     assert.deepEqual((await request(`${master.url}/messages`)).body, ['one'], 'a local read is');
     for (const other of members.others(master)) other.wake();
     await members.whole();

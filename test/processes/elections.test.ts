@@ -1,12 +1,11 @@
 /** Members elect their master: the first start, a master that is killed, and what the others tell clients. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, appended, health, messages, request } from '../support/client.ts';
+import { allHave, append, appended, health, is, messages, request } from '../support/client.ts';
 import { allShow } from '../support/disk-cluster.ts';
 import type { Member } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
 import { startCalmMembers, startElected } from './elections-support.ts';
-import { allHave } from './support.ts';
 
 /** Waits for no master. */
 const AT_ONCE = { prefer: 'wait=0' };
@@ -21,11 +20,7 @@ describe('the first start of members', () => {
     await Promise.all([a.start(), b.start()]);
     const isSaid = async () => {
       const refused = await append(a, { message: 'too early' }, AT_ONCE);
-      assert.deepEqual(
-        [refused.status, refused.body.type],
-        [503, '/problems/no-master'],
-        'nothing is appended before all have answered',
-      );
+      await is('503 no-master', refused);
       assert.equal(refused.headers.get('retry-after'), '1');
       return /a log is begun when all members answer; c has not/.test(refused.body.detail);
     };

@@ -5,11 +5,11 @@ import { describe, it, type TestContext } from 'node:test';
 import { append, frameOf, health, replicate, request } from '../support/client.ts';
 import { type NodeProcess, startMaster, startSecondary } from '../support/cluster.ts';
 import { openRaw } from '../support/raw.ts';
+import { isBun } from '../support/runtime.ts';
 import { cpuSeconds, peakMebibytes, residentMebibytes } from '../support/usage.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
 const skip = !existsSync('/proc');
-const isBun = process.env.RUNTIME?.includes('bun') ?? false;
 const MIB = 1024 * 1024;
 /** The CPU time that two nodes may take to refuse 16 MiB; parsing them would take many times that. */
 const CPU_SECONDS_MAX = 5;

@@ -7,11 +7,11 @@ import { append, appended, health, messages, request } from '../support/client.t
 import { type NodeProcess, startDegraded, startMaster } from '../support/cluster.ts';
 import { freePort } from '../support/port.ts';
 import { openRaw, type RawConnection, rawAppend } from '../support/raw.ts';
+import { isBun } from '../support/runtime.ts';
 import { peakMebibytes, residentMebibytes } from '../support/usage.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
 const skip = !existsSync('/proc');
-const isBun = process.env.RUNTIME?.includes('bun') ?? false;
 /** The contract's figure: 20 deaf readers of a large log may cost 64 MB. */
 const DEAF_READERS_MEBIBYTES_MAX = 64e6 / 1024 / 1024;
 

@@ -32,8 +32,10 @@ function assertSilent(...nodes: NodeProcess[]): void {
 
 describe('secrets', () => {
   it('are not in the logs of a cluster at level debug, also after failures', async (t) => {
-    const { master, secondaries } = await startCluster(t, { master: TOKENS, secondary: TOKENS });
-    const [s1] = secondaries as [NodeProcess];
+    const { master, secondaries, s1 } = await startCluster(t, {
+      master: TOKENS,
+      secondary: TOKENS,
+    });
     const key = { ...client, 'idempotency-key': 'key-of-a-client' };
     assert.equal((await append(master, { message: SECRET, w: 3 }, key)).status, 201);
     assert.equal((await append(master, { message: `${SECRET}!` }, key)).status, 422);

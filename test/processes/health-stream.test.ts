@@ -1,11 +1,10 @@
 /** The health of a node as events, and faults passed on by the master, as the page uses them. */
 import assert from 'node:assert/strict';
-import { describe, it, type TestContext } from 'node:test';
-import { appended, put, request } from '../support/client.ts';
-import { EventReader } from '../support/events.ts';
+import { describe, it } from 'node:test';
+import { type At, appended, is, put, request } from '../support/client.ts';
+import { type EventReader, watch } from '../support/events.ts';
 import {
   FAST,
-  type RunningNode,
   startCluster,
   startMaster,
   startRecovered,
@@ -14,38 +13,32 @@ import {
 import { freePort } from '../support/port.ts';
 import { waitFor } from '../support/wait.ts';
 
-function watch(t: TestContext, node: RunningNode): EventReader {
-  const reader = new EventReader(`${node.url}/health`);
-  t.after(() => reader.close());
-  return reader;
-}
-
 // biome-ignore lint/suspicious/noExplicitAny: tests look into bodies of every shape
 const snapshots = (reader: EventReader): any[] => reader.events.map(({ data }) => JSON.parse(data));
 
 describe('GET /health as events', () => {
   it('tells at once how things are, and every change', async (t) => {
-    const { master, secondaries } = await startCluster(t);
-    const watched = await watch(t, master).until(1);
+    const { master, s1, s2 } = await startCluster(t);
+    const watched = await watch(t, `${master.url}/health`).until(1);
     const last = () => snapshots(watched).at(-1);
     await waitFor('the state', () => last().status === 'ok');
     await appended(master, { message: 'a' });
     await waitFor('the append', () => last().length === 1 && last().secondaries[1].length === 1);
     assert.deepEqual([last().secondaries[0].sent, last().secondaries[0].held], [1, 0]);
-    await (secondaries[1] as RunningNode).stop('SIGKILL');
+    await s2.stop('SIGKILL');
     await waitFor('the loss', () => last().status === 'degraded');
     await waitFor('a plan', () => last().secondaries[1].status === 'Unhealthy');
-    const own = await watch(t, secondaries[0] as RunningNode).until(1);
+    const own = await watch(t, `${s1.url}/health`).until(1);
     assert.equal(snapshots(own)[0].length, 1);
   });
 
   it('tells that a heartbeat is late, though that counts for nothing yet', async (t) => {
     const misses = { SUSPECTED_AFTER_MISSES: 1000, UNHEALTHY_AFTER_MISSES: 1000 };
     const own = { HEARTBEAT_TIMEOUT_MS: 200, ...misses };
-    const { master, secondaries } = await startCluster(t, { count: 1, master: own });
-    const watched = await watch(t, master).until(1);
+    const { master, s1 } = await startCluster(t, { count: 1, master: own });
+    const watched = await watch(t, `${master.url}/health`).until(1);
     const last = () => snapshots(watched).at(-1).secondaries[0];
-    (secondaries[0] as RunningNode).pause();
+    s1.pause();
     await waitFor('it to be late', () => last().lastSeenMsAgo > 700);
     assert.equal(last().status, 'Healthy');
   });
@@ -55,10 +48,10 @@ describe('/secondaries/{id}/faults on the master', () => {
   const NONE = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 
   it('passes on what is asked and answered', async (t) => {
-    const { master, secondaries } = await startCluster(t, { master: { FAULT_INJECTION: true } });
+    const { master, s1, s2 } = await startCluster(t, { master: { FAULT_INJECTION: true } });
     const url = `${master.url}/secondaries/s2/faults`;
     assert.deepEqual((await request(url)).body, NONE);
-    const direct = async (node?: RunningNode) => (await request(`${node?.url}/faults`)).body;
+    const direct = async (node: At) => (await request(`${node.url}/faults`)).body;
     const set = { ...NONE, delayMs: 70, errorRate: 0.25 };
     // `reorder` is named only while it is on, for older nodes do not know it.
     const steps = [
@@ -72,12 +65,12 @@ describe('/secondaries/{id}/faults on the master', () => {
     ] as const;
     for (const [changes, faults] of steps) {
       const { status, body } = await put(url, changes);
-      assert.deepEqual([status, body, await direct(secondaries[1])], [200, faults, faults]);
+      assert.deepEqual([status, body, await direct(s2)], [200, faults, faults]);
     }
-    assert.deepEqual(await direct(secondaries[0]), NONE);
+    assert.deepEqual(await direct(s1), NONE);
     for (const bad of [{ delayMs: '1' }, { speed: 1 }, { reorder: 1 }]) {
       assert.equal((await put(url, bad)).status, 400);
-      assert.equal((await put(`${secondaries[0]?.url}/faults`, bad)).status, 400);
+      assert.equal((await put(`${s1.url}/faults`, bad)).status, 400);
     }
     const wrong = await request(`${master.url}/secondaries/s3/faults`);
     assert.deepEqual([wrong.status, wrong.body.type], [404, '/problems/not-found']);
@@ -101,8 +94,7 @@ describe('/secondaries/{id}/faults on the master', () => {
     const none = await request(`${master.url}/secondaries/s1/faults`);
     assert.deepEqual([none.status, none.body.type], [404, '/problems/not-found']);
     assert.match(none.body.detail, /FAULT_INJECTION=true/);
-    const away = await put(`${master.url}/secondaries/s2/faults`, { delayMs: 1 });
-    assert.deepEqual([away.status, away.body.type], [503, '/problems/no-answer']);
+    await is('503 no-answer', put(`${master.url}/secondaries/s2/faults`, { delayMs: 1 }));
   });
 
   it('wants the token of clients, and sends it on', async (t) => {

@@ -1,27 +1,24 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, appended, health, messages } from '../support/client.ts';
+import { type At, append, appended, health, is, messages } from '../support/client.ts';
 import * as processes from '../support/cluster.ts';
 import { FakeSecondary } from '../support/fake-secondary.ts';
-import {
-  FAST,
-  type RunningNode,
-  startCluster,
-  startRecovered,
-  startSecondary,
-} from '../support/local.ts';
+import { FAST, startCluster, startRecovered, startSecondary } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
 
-const statusesOf = async (master: RunningNode) =>
-  (await health(master)).secondaries.map(({ status }: { status: string }) => status).join();
+/** Waits until the master says this of its secondaries. */
+const untilStatuses = (master: At, statuses: string) =>
+  waitFor(statuses, async () => {
+    const { secondaries } = await health(master);
+    return secondaries.map(({ status }: { status: string }) => status).join() === statuses;
+  });
 
 describe('heartbeats and quorum, on real processes', () => {
   it('goes Healthy, Suspected, Unhealthy, Healthy; read-only in between, and reads go on', async (t) => {
     // A node that is only slow is not suspected.
-    const { master, secondaries } = await startCluster(t, {
+    const { master, s1, s2 } = await startCluster(t, {
       master: { HEARTBEAT_TIMEOUT_MS: 1500, UNHEALTHY_AFTER_MISSES: 2 },
     });
-    const [s1, s2] = secondaries as [RunningNode, RunningNode];
     await appended(master, { message: 'a' });
     const known = await health(master);
     assert.deepEqual(known.quorum, { required: 2, available: 3, nodes: 3 });
@@ -29,10 +26,7 @@ describe('heartbeats and quorum, on real processes', () => {
     assert(known.secondaries[0].lastSeenMsAgo >= 0);
     const { port } = s2;
     await s2.stop();
-    await waitFor(
-      's2 to be Unhealthy',
-      async () => (await statusesOf(master)) === 'Healthy,Unhealthy',
-    );
+    await untilStatuses(master, 'Healthy,Unhealthy');
     assert.equal((await health(master)).status, 'degraded');
     assert.equal((await append(master, { message: 'b', w: 2 })).status, 201);
     s1.pause();
@@ -43,10 +37,7 @@ describe('heartbeats and quorum, on real processes', () => {
     assert.deepEqual(await messages(master), ['a', 'b']);
     s1.wake();
     const again = await startSecondary(t, { NODE_ID: 's2', PORT: port });
-    await waitFor(
-      'all to be Healthy',
-      async () => (await statusesOf(master)) === 'Healthy,Healthy',
-    );
+    await untilStatuses(master, 'Healthy,Healthy');
     assert.equal((await append(master, { message: 'c' })).body.seq, 3);
     assert.deepEqual(await messages(again), ['a', 'b', 'c']);
     const story = master
@@ -99,8 +90,7 @@ describe('heartbeats and quorum, on real processes', () => {
     const problem = '{"type":"/problems/stale-epoch","detail":"a newer one"}';
     const fake = new FakeSecondary({ frame: (_, res) => res.writeHead(409).end(problem) });
     const master = await startRecovered(t, [(await fake.listen(t)).port], FAST);
-    const { status, body } = await append(master, { message: 'a', w: 2 });
-    assert.deepEqual([status, body.type], [503, '/problems/fenced']);
+    await is('503 fenced', append(master, { message: 'a', w: 2 }));
     assert.deepEqual((await health(master)).fenced, { byEpoch: null });
   });
 });

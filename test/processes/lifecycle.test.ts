@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, health, messages } from '../support/client.ts';
+import { allHave, append, health, is, messages } from '../support/client.ts';
 import {
   type Environment,
   NodeProcess,
@@ -9,13 +9,10 @@ import {
   startSecondary,
 } from '../support/cluster.ts';
 import { CommandRun } from '../support/command.ts';
-import { allShow } from '../support/disk-cluster.ts';
 import { stoppedAtOnce } from '../support/log-times.ts';
 import { RawConnection, rawAppend } from '../support/raw.ts';
-import { programOf } from '../support/runtime.ts';
+import { isBun, programOf } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
-
-const isBun = process.env.RUNTIME?.includes('bun') ?? false;
 
 describe('starting', () => {
   it('stops with 78 and a line for every problem of the configuration', async () => {
@@ -102,8 +99,7 @@ describe('starting', () => {
 
 describe('stopping', () => {
   it('answers every waiting client: 201 if the acks come in time', async (t) => {
-    const { master, secondaries } = await startCluster(t);
-    const [, s2] = secondaries as [NodeProcess, NodeProcess];
+    const { master, s2 } = await startCluster(t);
     s2.signal('SIGSTOP');
     const waiting = append(master, { message: 'm', w: 3 });
     await waitFor('it to wait', async () => (await health(master)).waiting === 1);
@@ -111,8 +107,7 @@ describe('stopping', () => {
     await waitFor('it to stop', () => master.events('stopping').length === 1);
     const refused = await append(master, { message: 'late', w: 1 });
     s2.signal('SIGCONT');
-    assert.equal(refused.status, 503);
-    assert.equal(refused.body.type, '/problems/shutting-down');
+    await is('503 shutting-down', refused);
     assert.equal((await waiting).status, 201);
     assert.equal(await master.exited(), 0);
     assert.deepEqual(await messages(s2), ['m']);
@@ -145,8 +140,7 @@ describe('stopping', () => {
     }
     assert.equal(await master.stop('SIGTERM'), 0);
     // What it has sent may still be delayed.
-    await allShow(secondaries, texts.length);
-    for (const secondary of secondaries) assert.deepEqual(await messages(secondary), texts);
+    await allHave(secondaries, texts);
   });
 
   it('does not wait for connections on which nothing is asked', async (t) => {

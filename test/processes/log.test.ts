@@ -112,8 +112,7 @@ describe('the logs of three nodes, at level debug, tell of a message', () => {
   });
 
   it('that it failed, when it is tried again, and who has it meanwhile', async (t) => {
-    const { master, secondaries } = await startCluster(t, { master: DEBUG, secondary: DEBUG });
-    const [, s2] = secondaries as [NodeProcess, NodeProcess];
+    const { master, s2 } = await startCluster(t, { master: DEBUG, secondary: DEBUG });
     await setFaults(s2, { errorRate: 1 });
     await appended(master, { message: 'a', w: 3 }, { prefer: 'wait=0' });
     await telling(master, 'replication-failed', 1);

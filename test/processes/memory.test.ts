@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { append, health } from '../support/client.ts';
 import { startMaster } from '../support/cluster.ts';
-import { commandOf } from '../support/runtime.ts';
+import { commandOf, isBun } from '../support/runtime.ts';
 import { residentMebibytes } from '../support/usage.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
@@ -16,8 +16,7 @@ const MEBIBYTE = 2 ** 20;
 const COUNTED_MEBIBYTES = 64;
 /** What docs/configuration.md says. */
 const FACTOR = 1.6;
-const isNode = !(process.env.RUNTIME?.includes('bun') ?? false);
-const skip = !isNode || !existsSync('/proc');
+const skip = isBun || !existsSync('/proc');
 
 describe('MAX_LOG_BYTES', () => {
   const shapes: [what: string, messageLength: number, perAppend: number, keyLength: number][] = [

@@ -3,16 +3,13 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { METRIC_NAMES } from '../../src/lib/runtime/metrics/metrics.ts';
-import { append, appended, frameOf, put, replicate, request } from '../support/client.ts';
-import { type RunningNode, startCluster, startSecondary } from '../support/local.ts';
+import { type At, append, appended, frameOf, put, replicate, request } from '../support/client.ts';
+import { startCluster, startSecondary } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { startElected } from './elections-support.ts';
 
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 const skip = hasPromtool ? false : 'promtool is not installed';
-
-/** A node, or a member. */
-type At = { readonly url: string };
 
 /** The names of all metrics that these nodes have, in order. */
 async function namesAt(...nodes: At[]): Promise<string[]> {
@@ -41,7 +38,7 @@ async function seriesOf(node: At, series: string): Promise<number> {
 
 describe('GET /metrics', () => {
   it('counts appends, repeats, who waits, and how far behind a secondary is', async (t) => {
-    const { master, secondaries } = await startCluster(t);
+    const { master, s2 } = await startCluster(t);
     const of = (series: string) => seriesOf(master, `replicated_log_${series}`);
     await appended(master, { messages: ['a', 'b'], w: 1 });
     await appended(master, { message: 'c', w: 3 }, { 'idempotency-key': 'k' });
@@ -55,7 +52,7 @@ describe('GET /metrics', () => {
     ) as [string, string];
     assert.deepEqual([await of(entries), await of(seconds)], [0, 0]);
 
-    await (secondaries[1] as RunningNode).stop('SIGKILL');
+    await s2.stop('SIGKILL');
     const unhealthy = 'secondary_status{secondary="s2",status="Unhealthy"}';
     await waitFor('the status', async () => (await of(unhealthy)) === 1);
     // It had all when it was heard; whether it has that now, nobody knows.

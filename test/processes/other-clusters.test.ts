@@ -1,32 +1,19 @@
 /** Two clusters that a mistake leads to each other: the other one goes on as if nothing was, and both say so. */
 import assert from 'node:assert/strict';
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { describe, it, type TestContext } from 'node:test';
+import { cpSync } from 'node:fs';
+import { describe, it } from 'node:test';
 import { append, health, messages, request } from '../support/client.ts';
 import { startSecondary } from '../support/cluster.ts';
-import { ELECTION, Member, type Members, startMembers } from '../support/members.ts';
-import { freePorts } from '../support/port.ts';
+import { newDirectory } from '../support/directory.ts';
+import {
+  ELECTION,
+  type Member,
+  type Members,
+  newMembers,
+  startMembers,
+} from '../support/members.ts';
 import { urlAt } from '../support/transport.ts';
 import { waitFor } from '../support/wait.ts';
-import { newDirectory } from './support.ts';
-
-/** Three members at free ports, not started; `MEMBERS` names `strange` for the last one, if it is given. */
-async function newMembers(t: TestContext, ids: readonly string[], strange: string | null = null) {
-  const path = mkdtempSync(join(tmpdir(), 'new-members-'));
-  const first = await freePorts(3);
-  const urls = ids.map((_, index) => (index === 2 && strange) || urlAt(first + index));
-  const MEMBERS = ids.map((id, index) => `${id}=${urls[index]}`).join(',');
-  const list = ids.map((id, index) => {
-    return new Member(id, first + index, join(path, id), { ...ELECTION, MEMBERS });
-  });
-  t.after(async () => {
-    await Promise.all(list.flatMap(({ runs }) => runs).map((run) => run.stop()));
-    rmSync(path, { recursive: true, force: true });
-  });
-  return list;
-}
 
 /** The cluster takes appends as before, on every node, with the same master. */
 async function isUntouched(members: Members, master: Member, texts: readonly string[]) {
@@ -54,7 +41,8 @@ describe('a new cluster with one wrong address in MEMBERS', () => {
       const master = await members.whole();
       await append(master, { message: 'kept', w: 'all' });
       const strange = members.member(name);
-      const [a, b] = (await newMembers(t, ids.split(' '), strange.url)) as [Member, Member];
+      const urlOf = (port: number, id: string) => (ids.endsWith(id) ? strange.url : urlAt(port));
+      const [a, b] = (await newMembers(t, ids.split(' '), {}, urlOf)) as [Member, Member];
       await Promise.all([a.start(), b.start()]);
       const { reason } = await waitFor('the first to say why it begins no log', async () => {
         const seen = await health(a);

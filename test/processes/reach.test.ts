@@ -1,18 +1,15 @@
 /** Masters that send heartbeats as ever, and cannot be called by the other members where the list names them. */
 import assert from 'node:assert/strict';
-import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { describe, it, type TestContext } from 'node:test';
-import { Authority, type Pair } from '../support/certificates.ts';
-import { append, health, request } from '../support/client.ts';
-import { type Environment, NodeProcess, startCluster, startSecondary } from '../support/cluster.ts';
-import { ELECTION, startMembers } from '../support/members.ts';
+import { copyFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { Authority } from '../support/certificates.ts';
+import { append, health, post, request } from '../support/client.ts';
+import { type NodeProcess, startCluster, startSecondary } from '../support/cluster.ts';
+import { type Member, newMembers, startMembers } from '../support/members.ts';
 import { freePorts } from '../support/port.ts';
+import { isBun } from '../support/runtime.ts';
 import { isTls } from '../support/transport.ts';
 import { waitFor } from '../support/wait.ts';
-
-const isBun = process.env.RUNTIME?.includes('bun') ?? false;
 
 /** An append that has to get to the master. */
 const isTaken = async (node: { readonly url: string }) =>
@@ -56,41 +53,26 @@ describe('a member whose PORT is another one than MEMBERS says', () => {
 });
 
 describe('a master whose certificate has expired', () => {
-  /** a speaks https, b and c do not, so that the test can ask them. */
-  async function start(t: TestContext, pair: Pair, trusted: string) {
-    const path = mkdtempSync(join(tmpdir(), 'reach-'));
-    const first = await freePorts(3);
-    const ids = ['a', 'b', 'c'];
-    const urls = ids.map((id, at) => `http${id === 'a' ? 's' : ''}://127.0.0.1:${first + at}`);
-    const MEMBERS = ids.map((id, at) => `${id}=${urls[at]}`).join(',');
-    const nodes = ids.map((id, at) => {
-      const own: Environment = { MEMBERS, NODE_ID: id, PORT: first + at, DATA_DIR: join(path, id) };
-      const tls = { TLS_CERT_FILE: pair.certFile, TLS_KEY_FILE: pair.keyFile };
-      const trust = { NODE_EXTRA_CA_CERTS: trusted, ...(id === 'a' ? tls : {}) };
-      return new NodeProcess('master', { ...ELECTION, ...own, ...trust });
-    });
-    t.after(async () => {
-      await Promise.all(nodes.map((node) => node.stop()));
-      rmSync(path, { recursive: true, force: true });
-    });
-    await Promise.all(nodes.map((node) => node.listening()));
-    return nodes as [NodeProcess, NodeProcess, NodeProcess];
-  }
-
   it('is replaced, though its old connections live, and the others say why', {
     skip: (isBun || isTls) && 'Bun cannot change the certificate of a server',
   }, async (t) => {
     const authority = new Authority(t);
     const pair = authority.issue();
-    const [a, b, c] = await start(t, pair, authority.file);
+    // a speaks https, b and c do not, so that the test can ask them.
+    const urlOf = (port: number, id: string) => `http${id === 'a' ? 's' : ''}://127.0.0.1:${port}`;
+    const trust = { NODE_EXTRA_CA_CERTS: authority.file };
+    const [a, b, c] = (await newMembers(t, ['a', 'b', 'c'], trust, urlOf)) as [
+      Member,
+      Member,
+      Member,
+    ];
+    const tls = { TLS_CERT_FILE: pair.certFile, TLS_KEY_FILE: pair.keyFile };
+    await Promise.all([a.start(tls), b.start(), c.start()]);
     const masterAt = async () => (await health(b)).master?.id;
     await waitFor('a to be the master', async () => {
       const now = await masterAt();
       const at = [b, c].find((_, index) => now === 'bc'[index]);
-      if (at !== undefined) {
-        const headers = { 'content-type': 'application/json' };
-        await request(`${at.url}/handover`, { method: 'POST', headers, body: '{"to":"a"}' });
-      }
+      if (at !== undefined) await post(`${at.url}/handover`, { to: 'a' });
       return now === 'a';
     });
     for (const node of [b, c]) await waitFor('an append', () => isTaken(node));
@@ -98,10 +80,10 @@ describe('a master whose certificate has expired', () => {
     const past = authority.issue('past', 'IP:127.0.0.1', 0);
     copyFileSync(past.certFile, pair.certFile);
     copyFileSync(past.keyFile, pair.keyFile);
-    a.signal('SIGHUP');
+    a.process.signal('SIGHUP');
     await waitFor('another master', async () => ['b', 'c'].includes(await masterAt()));
     for (const node of [b, c]) {
-      const reasons = node.events('master-not-reachable').map(({ reason }) => `${reason}`);
+      const reasons = node.process.events('master-not-reachable').map(({ reason }) => `${reason}`);
       assert.match(reasons.join(), /its certificate has expired/);
       assert.ok(await isTaken(node));
     }

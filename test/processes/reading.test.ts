@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { appended, put, request } from '../support/client.ts';
 import * as processes from '../support/cluster.ts';
-import { EventReader, follow } from '../support/events.ts';
-import { type RunningNode, startCluster } from '../support/local.ts';
+import { follow, watch } from '../support/events.ts';
+import { startCluster } from '../support/local.ts';
 import { stoppedAtOnce } from '../support/log-times.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 
 describe('readConcern=majority', () => {
   it('shows on every node only what a majority holds, where that is asked for', async (t) => {
-    const { master, secondaries } = await startCluster(t);
+    const { master, secondaries, s1 } = await startCluster(t);
     const nodes = [master, ...secondaries];
     const query = 'readConcern=majority';
     await appended(master, { messages: ['a', 'b'], w: 'all' });
@@ -20,14 +20,12 @@ describe('readConcern=majority', () => {
       assert.deepEqual([body, headers.get('log-committed')], [['a', 'b'], '2']);
     }
     for (const { url } of secondaries) await put(`${url}/faults`, { delayMs: 600_000 });
-    const tails = nodes.map(({ url }) => new EventReader(`${url}/messages?${query}`));
-    t.after(() => tails.map((tail) => tail.close()));
+    const tails = nodes.map(({ url }) => watch(t, `${url}/messages?${query}`));
     await appended(master, { message: 'c', w: 1 });
     const { headers } = await request(`${master.url}/messages/3`);
     assert.equal(headers.get('log-committed'), '2');
     assert.equal((await request(`${master.url}/messages/3?${query}`)).status, 404);
     for (const tail of tails) assert.deepEqual((await tail.until(2)).messages, ['a', 'b']);
-    const [s1] = secondaries as [RunningNode];
     await put(`${s1.url}/faults`, { delayMs: 0 });
     for (const tail of tails.slice(0, 2)) {
       assert.deepEqual((await tail.until(3)).messages, ['a', 'b', 'c']);
@@ -43,8 +41,7 @@ describe('a node that is followed', () => {
     const { master, secondaries } = await processes.startCluster(t, { count: 1 });
     const nodes = [master, ...secondaries];
     const tails = nodes.map((node) => follow(t, node));
-    const watched = new EventReader(`${master.url}/health`);
-    t.after(() => watched.close());
+    const watched = watch(t, `${master.url}/health`);
     await appended(master, { message: 'a' });
     for (const tail of [...tails, watched]) await tail.until(1);
     assert.deepEqual(await Promise.all(nodes.map((node) => node.stop())), [0, 0]);

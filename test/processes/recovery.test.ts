@@ -4,18 +4,20 @@ import {
   append,
   appended,
   health,
+  is,
   messages,
   replicate,
   request,
   setFaults,
+  untilHealth,
 } from '../support/client.ts';
 import * as processes from '../support/cluster.ts';
+import { newDirectory } from '../support/directory.ts';
 import { FakeSecondary, HONEST } from '../support/fake-secondary.ts';
 import {
   agree,
   FAST,
   isWhole,
-  type RunningNode,
   startCluster,
   startMaster,
   startRecovered,
@@ -24,12 +26,11 @@ import {
 import { between } from '../support/log-times.ts';
 import { freePort } from '../support/port.ts';
 import { waitFor } from '../support/wait.ts';
-import { newDirectory, untilHealth } from './support.ts';
 
 describe('the next master', () => {
   it('has every message, on another port, under the next epoch; keys still append once', async (t) => {
     const token = { CLUSTER_TOKEN: 'the-token-of-the-nodes' };
-    const { master, secondaries } = await startCluster(t, { master: token, secondary: token });
+    const { master, secondaries, s1 } = await startCluster(t, { master: token, secondary: token });
     const keyed = { 'idempotency-key': '"one"' };
     const batched = { 'idempotency-key': '"batch"' };
     await appended(master, { message: 'a' }, keyed);
@@ -55,7 +56,7 @@ describe('the next master', () => {
     const fresh = await append(next, { message: 'f' });
     assert.deepEqual([fresh.status, fresh.body.seq, fresh.body.epoch], [201, 6, epoch + 1]);
     await agree(next, ...secondaries);
-    assert.equal((await health(secondaries[0] as RunningNode)).discarded, 0);
+    assert.equal((await health(s1)).discarded, 0);
 
     const [line] = next.events('recovered');
     assert.match(String(line?.adoptedFrom), /^s[12]$/);
@@ -72,8 +73,7 @@ describe('a master without a quorum', () => {
     const refused = await append(master, { message: 'early', w: 1 });
     assert.deepEqual([refused.status, refused.body.type], [503, '/problems/recovering']);
     assert.equal(refused.headers.get('retry-after'), '1');
-    const ready = await request(`${master.url}/readyz`);
-    assert.deepEqual([ready.status, ready.body.type], [503, '/problems/recovering']);
+    await is('503 recovering', request(`${master.url}/readyz`));
     const { status, epoch, logId, length } = await health(master);
     assert.deepEqual([status, epoch, logId, length], ['recovering', 0, null, 0]);
     assert.deepEqual(await messages(master), []);
@@ -125,8 +125,7 @@ describe('a secondary that hangs when its log is fetched', () => {
 
 describe('an old master that is still alive', () => {
   it('is fenced: it stops for good, says so, and lets its waiters go', async (t) => {
-    const { master: old, secondaries } = await startCluster(t);
-    const [s1, s2] = secondaries as [RunningNode, RunningNode];
+    const { master: old, s1, s2 } = await startCluster(t);
     assert.equal((await append(old, { message: 'a' })).status, 201);
     await setFaults(s2, { errorRate: 1 });
     const waiting = append(old, { message: 'b', w: 3 });
@@ -147,18 +146,15 @@ describe('an old master that is still alive', () => {
     );
     assert.equal(old.events('fenced').length, 1);
     for (const w of [1, 2]) {
-      const refused = await append(old, { message: 'late', w });
-      assert.deepEqual([refused.status, refused.body.type], [503, '/problems/fenced']);
+      await is('503 fenced', append(old, { message: 'late', w }));
     }
-    const ready = await request(`${old.url}/readyz`);
-    assert.deepEqual([ready.status, ready.body.type], [503, '/problems/fenced']);
+    await is('503 fenced', request(`${old.url}/readyz`));
     assert.equal((await request(`${old.url}/livez`)).status, 200);
     assert.deepEqual(await messages(old), ['a', 'b']);
     assert.equal((await request(`${old.url}/messages/1`)).body.message, 'a');
 
     const { logId } = told;
-    const frame = await replicate(s1, [{ logId, epoch, from: 3, messages: ['late'] }]);
-    assert.deepEqual([frame.status, frame.body.type], [409, '/problems/stale-epoch']);
+    await is('409 stale-epoch', replicate(s1, [{ logId, epoch, from: 3, messages: ['late'] }]));
     assert.deepEqual(await messages(next), ['a', 'b']);
     assert.equal((await append(next, { message: 'c', w: 2 })).body.seq, 3);
     assert.deepEqual(await messages(s1), ['a', 'b', 'c']);
@@ -167,8 +163,7 @@ describe('an old master that is still alive', () => {
 
 describe('a master that starts with no memory waits for those who remember', () => {
   it('while the only other holder of an acknowledged entry is paused', async (t) => {
-    const { master: old, secondaries } = await startCluster(t);
-    const [s1, s2] = secondaries as [RunningNode, RunningNode];
+    const { master: old, s1, s2 } = await startCluster(t);
     await appended(old, { message: 'a' });
     await setFaults(s2, { errorRate: 1 });
     const held = await append(old, { message: 'b', w: 'majority' });
@@ -177,28 +172,19 @@ describe('a master that starts with no memory waits for those who remember', () 
     s1.pause();
     await setFaults(s2, { errorRate: 0 });
     const master = await startMaster(t, [s1.port, s2.port], { ...FAST, RECOVERY_TIMEOUT_MS: 200 });
-    const {
-      reason,
-      status,
-      secondaries: seen,
-    } = await waitFor('it to say why', async () => {
+    const told = await waitFor('it to say why', async () => {
       const now = await health(master);
       // While the machine is busy s2 may be late as well.
       return /^s1 does not answer/.test(now.reason) && now;
     });
-    assert.equal(status, 'recovering');
+    assert.equal(told.status, 'recovering');
     assert.equal(
-      reason,
+      told.reason,
       's1 does not answer and may hold messages that were acknowledged; ' +
         'master may lack some of them',
     );
-    assert.deepEqual(
-      seen.map(({ id, complete }: { id: string; complete: boolean }) => [id, complete]),
-      [
-        ['s1', false],
-        ['s2', true],
-      ],
-    );
+    const [one, other] = told.secondaries;
+    assert.deepEqual([one.id, one.complete, other.id, other.complete], ['s1', false, 's2', true]);
     const refused = await append(master, { message: 'early', w: 1 });
     assert.deepEqual([refused.status, refused.body.type], [503, '/problems/recovering']);
     assert.match(refused.body.detail, /s1 .*not answer/);
@@ -212,8 +198,7 @@ describe('a master that starts with no memory waits for those who remember', () 
   it('and with a disk need not wait: what it has itself counts', async (t) => {
     const directory = newDirectory(t);
     const disk = { DATA_DIR: directory };
-    const { master: old, secondaries } = await startCluster(t, { master: disk });
-    const [s1, s2] = secondaries as [RunningNode, RunningNode];
+    const { master: old, s1, s2 } = await startCluster(t, { master: disk });
     await appended(old, { message: 'a' });
     await old.stop('SIGKILL');
     s1.pause();
@@ -230,8 +215,7 @@ describe('a master that starts with no memory waits for those who remember', () 
 
 describe('a secondary that lost its memory', () => {
   it('is complete again when it has all that there was when it was met', async (t) => {
-    const { master, secondaries } = await startCluster(t);
-    const [s1, s2] = secondaries as [RunningNode, RunningNode];
+    const { master, s1, s2 } = await startCluster(t);
     await appended(master, { messages: ['a', 'b', 'c'] });
     await s1.stop('SIGKILL');
     const empty = await startSecondary(t, {
@@ -251,15 +235,13 @@ describe('a secondary that lost its memory', () => {
   });
 
   it('refuses what is for the incarnation before, and obeys nobody who speaks to that', async (t) => {
-    const { master, secondaries } = await startCluster(t);
-    const [s1] = secondaries as [RunningNode];
+    const { master, s1 } = await startCluster(t);
     await appended(master, { message: 'a' });
     const { bootId, logId, epoch } = await health(s1);
     const s3 = await startSecondary(t, { NODE_ID: 's3' });
     const start = { logId, epoch, writer: 'W', from: 1, bootId, completeFrom: 0 };
     const frame = { ...start, messages: [], epochs: [[epoch, 1]], writers: ['W'] };
-    const refused = await replicate(s3, [frame]);
-    assert.deepEqual([refused.status, refused.body.type], [409, '/problems/boot-mismatch']);
+    await is('409 boot-mismatch', replicate(s3, [frame]));
     const headers = { 'log-id': 'L', 'log-epoch': '7', 'log-writer': 'W', 'boot-id': bootId };
     const told = await request(`${s3.url}/heartbeat`, { headers });
     assert.deepEqual([told.status, told.body.epoch, told.body.complete], [200, 0, false]);

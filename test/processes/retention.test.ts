@@ -2,21 +2,29 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
-import { append, appended, health, messages, request } from '../support/client.ts';
+import {
+  type At,
+  append,
+  appended,
+  health,
+  is,
+  messages,
+  request,
+  untilHealth,
+} from '../support/client.ts';
 import { DiskCluster, kill } from '../support/disk-cluster.ts';
 import { follow } from '../support/events.ts';
 import { type RunningNode, startCluster } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { untilHealth } from './support.ts';
 
 const TEN = Array.from({ length: 10 }, (_, i) => `m${i + 1}`);
 
-function trim(node: { readonly url: string }, before: number) {
+function trim(node: At, before: number) {
   return request(`${node.url}/messages?before=${before}`, { method: 'DELETE' });
 }
 
 /** Waits until the log of each of these nodes begins there. */
-async function allBeginAt(nodes: readonly { readonly url: string }[], start: number) {
+async function allBeginAt(nodes: readonly At[], start: number) {
   for (const node of nodes) {
     await untilHealth(node, { start });
   }
@@ -36,11 +44,7 @@ describe('DELETE /messages?before=N', () => {
       assert.deepEqual([status, ...told], [200, '5', '10']);
       assert.deepEqual(body, TEN.slice(4));
       for (const path of ['/messages?from=4', '/messages/4']) {
-        const gone = await request(`${node.url}${path}`);
-        assert.deepEqual(
-          [gone.status, gone.body.type, gone.body.start],
-          [410, '/problems/trimmed', 5],
-        );
+        assert.equal((await is('410 trimmed', request(node.url + path))).start, 5);
       }
       assert.equal((await request(`${node.url}/messages/5`)).body.message, 'm5');
       const metrics = (await request(`${node.url}/metrics`)).body;
@@ -51,19 +55,17 @@ describe('DELETE /messages?before=N', () => {
   });
 
   it('resets a tail that is behind, and begins a new one where the log does', async (t) => {
-    const { master, secondaries } = await startCluster(t);
-    const [s1] = secondaries as [RunningNode];
+    const { master, s1 } = await startCluster(t);
     await appended(master, { messages: TEN, w: 'all' });
     const early = follow(t, s1, '0', '?limit=2');
-    await waitFor('two events', () => early.events.length === 2);
+    await early.until(2);
     await trim(master, 7);
     await allBeginAt([master, s1], 7);
     const { logId } = await health(master);
-    const late = follow(t, master, early.lastId);
-    await waitFor('the rest', () => late.events.length === 5);
+    const late = await follow(t, master, early.lastId).until(5);
     assert.deepEqual(late.resets, [{ from: 7, logId, reason: 'trimmed' }]);
-    const fresh = follow(t, s1);
-    await waitFor('the log', () => fresh.events.length === 4);
+    const fresh = await follow(t, s1).until(4);
+    assert.deepEqual(fresh.seqs, [7, 8, 9, 10]);
     assert.deepEqual(fresh.resets, []);
   });
 
@@ -122,11 +124,8 @@ describe('RETAIN_MESSAGES', () => {
     const held = append(master, { message: 'for all', w: 'all' });
     await untilHealth(master, { waiting: 1 });
     for (let i = 0; i < 3; i += 1) await appended(master, { messages: TEN, w: 2 });
-    const { status, body } = await held;
-    assert.deepEqual(
-      [status, body.type, body.appended, body.seq],
-      [410, '/problems/trimmed', true, 11],
-    );
+    const body = await is('410 trimmed', held);
+    assert.deepEqual([body.appended, body.seq], [true, 11]);
     assert.equal((await append(master, { message: 'keyed', w: 2 }, headers)).body.seq, 42);
     await allBeginAt([master, s1], 38);
     const again = await cluster.secondary('s2');

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FaultyProxy } from '../chaos/proxy.ts';
-import { append, appended, health, messages } from '../support/client.ts';
+import { append, appended, health } from '../support/client.ts';
 import { FAST, startRecovered, startSecondary } from '../support/cluster.ts';
+import { agree } from '../support/starters.ts';
 import { waitFor } from '../support/wait.ts';
 
 const KEY = { 'idempotency-key': 'one frame' };
@@ -31,12 +32,8 @@ describe('a secondary behind 200 kB/s', () => {
       (await health(slow)).length < batch.length,
       'all of this was before the slow one has it',
     );
-    await waitFor(
-      'the slow one to have all',
-      async () => (await health(slow)).length === 40,
-      60_000,
-    );
-    assert.deepEqual(await messages(slow), await messages(master));
+    await agree(master, slow);
+    assert.equal((await health(slow)).length, 40);
     assert.deepEqual(master.events('replication-failed'), [], 'at the first attempt');
   });
 });
@@ -50,10 +47,7 @@ describe('a secondary that takes nothing any more', () => {
     t.after(() => s1.signal('SIGCONT'));
     const batch = Array.from({ length: 20 }, () => 'x'.repeat(60_000));
     assert.equal((await append(master, { messages: batch, w: 1 }, KEY)).status, 201);
-    const [failed] = await waitFor('the stream to be given up', () => {
-      const events = master.events('replication-failed');
-      return events.length > 0 ? events : undefined;
-    });
+    const failed = await waitFor('a failure', () => master.events('replication-failed')[0]);
     assert.match(String(failed?.reason), /^no ack within/);
     s1.signal('SIGCONT');
     await waitFor('it to have all', async () => (await health(s1)).length === 21);

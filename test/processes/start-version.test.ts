@@ -5,11 +5,10 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { CommandRun } from '../support/command.ts';
-import { programOf } from '../support/runtime.ts';
+import { isBun, programOf } from '../support/runtime.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const sourceOf = (path: string) => readFileSync(join(ROOT, path), 'utf8');
-const isBun = process.env.RUNTIME?.includes('bun') ?? false;
 
 /** Makes a Node say that it is another one. */
 const OLD = "Object.defineProperty(process.versions,'node',{value:'18.20.8'})";

@@ -1,27 +1,10 @@
 /** Tails of real nodes whose log is cut or replaced: each follower gets a reset, and ends with the present log. */
 import assert from 'node:assert/strict';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it } from 'node:test';
 import { appended, health, put, replicate } from '../support/client.ts';
 import { follow } from '../support/events.ts';
-import {
-  FAST,
-  type RunningNode,
-  startCluster,
-  startRecovered,
-  startSecondary,
-} from '../support/local.ts';
+import { FAST, startCluster, startRecovered, startSecondary } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-
-/** The same secondaries again, empty, and a master that finds nothing. */
-async function allAnew(t: TestContext, master: RunningNode, secondaries: readonly RunningNode[]) {
-  for (const node of [master, ...secondaries]) await node.stop('SIGKILL');
-  for (const { port } of secondaries) {
-    await startSecondary(t, { PORT: port });
-  }
-  const ports = secondaries.map(({ port }) => port);
-  const next = await startRecovered(t, ports, { ...FAST, PORT: master.port });
-  return next;
-}
 
 describe('a tail that comes back', () => {
   it('to a cluster that has lost its memory is told so, at once, and gets the new log whole', async (t) => {
@@ -30,7 +13,10 @@ describe('a tail that comes back', () => {
     await appended(master, { messages: old });
     const tails = [master, ...secondaries].map((node) => follow(t, node));
     for (const tail of tails) await tail.untilLog(old);
-    const next = await allAnew(t, master, secondaries);
+    for (const node of [master, ...secondaries]) await node.stop('SIGKILL');
+    const ports = secondaries.map(({ port }) => port);
+    for (const PORT of ports) await startSecondary(t, { PORT });
+    const next = await startRecovered(t, ports, { ...FAST, PORT: master.port });
     const again = [master, ...secondaries].map((node, i) => follow(t, node, tails[i]?.lastId));
     const { logId } = await health(next);
     const told = [{ from: 1, logId, reason: 'other-log' }];
@@ -46,8 +32,7 @@ describe('a tail that comes back', () => {
   });
 
   it('goes on at any node, also at one that has just come back empty', async (t) => {
-    const { master, secondaries } = await startCluster(t);
-    const [s1, s2] = secondaries as [RunningNode, RunningNode];
+    const { master, s1, s2 } = await startCluster(t);
     await appended(master, { messages: ['a', 'b', 'c'] });
     const { lastId } = await follow(t, s1).untilLog(['a', 'b', 'c']);
     await s2.stop('SIGKILL');
@@ -66,8 +51,8 @@ describe('a tail that comes back', () => {
 
 describe('a tail whose entries are cut off', () => {
   it('is told from where, by the node that had them and by another one', async (t) => {
-    const nodes = await Promise.all(['s1', 's2'].map((id) => startSecondary(t, { NODE_ID: id })));
-    const [s1, s2] = nodes as [RunningNode, RunningNode];
+    const s1 = await startSecondary(t, { NODE_ID: 's1' });
+    const s2 = await startSecondary(t, { NODE_ID: 's2' });
     const frame = { logId: 'L', epoch: 1, from: 1 };
     await replicate(s1, [{ ...frame, messages: ['A', 'B'] }]);
     // What an earlier master, cut off from the others, wrote to only one of them.

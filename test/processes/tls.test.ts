@@ -7,9 +7,8 @@ import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { Authority, type Pair } from '../support/certificates.ts';
 import { health } from '../support/client.ts';
 import { FAST, startMaster, startSecondary } from '../support/cluster.ts';
+import { isBun } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
-
-const isBun = process.env.RUNTIME?.includes('bun') ?? false;
 
 const speaking = ({ certFile, keyFile }: Pair) => ({
   TLS_CERT_FILE: certFile,

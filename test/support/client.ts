@@ -1,7 +1,12 @@
 /** A small HTTP client for tests: returns status, headers and parsed body. Answers of real nodes are checked against openapi.yaml. */
+import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { answersOf } from './described.ts';
-import { DEADLINE_MS } from './wait.ts';
+import { DEADLINE_MS, waitFor } from './wait.ts';
+
+/** A node, a member or a fake. */
+export type At = { readonly url: string };
 
 export interface Answer {
   readonly status: number;
@@ -30,19 +35,33 @@ export async function request(url: string, options: RequestOptions = {}): Promis
   return { status, headers, body };
 }
 
+/** Checks the status of an answer and its problem, as in `503 no-master` or `200 ok`; resolves with its body. */
+export async function is(
+  expected: string,
+  answer: Answer | Promise<Answer>,
+): Promise<Answer['body']> {
+  const { status, body } = await answer;
+  assert.equal(`${status} ${body.type?.replace('/problems/', '') ?? 'ok'}`, expected);
+  return body;
+}
+
+/** Sends a body as JSON by this method. */
+function sending(method: string) {
+  return (url: string, body: object, headers: Record<string, string> = {}, signal?: AbortSignal) =>
+    request(url, {
+      method,
+      headers: { 'content-type': 'application/json', ...headers },
+      body: JSON.stringify(body),
+      ...(signal === undefined ? {} : { signal }),
+    });
+}
+
+export const post = sending('POST');
+export const put = sending('PUT');
+
 /** POSTs a body to the master's `/messages`. */
-export function append(
-  master: { readonly url: string },
-  body: object,
-  headers: Record<string, string> = {},
-  signal?: AbortSignal,
-): Promise<Answer> {
-  return request(`${master.url}/messages`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', ...headers },
-    body: JSON.stringify(body),
-    ...(signal === undefined ? {} : { signal }),
-  });
+export function append(master: At, body: object, headers = {}, signal?: AbortSignal) {
+  return post(`${master.url}/messages`, body, headers, signal);
 }
 
 /**
@@ -60,34 +79,37 @@ export async function appended(...args: Parameters<typeof append>): Promise<void
   }
 }
 
-/** PUTs a JSON body, such as faults. */
-export function put(
-  url: string,
-  body: object,
-  headers: Record<string, string> = {},
-): Promise<Answer> {
-  return request(url, {
-    method: 'PUT',
-    headers: { 'content-type': 'application/json', ...headers },
-    body: JSON.stringify(body),
-  });
-}
-
 /** Changes the faults of a secondary that permits it. */
-export async function setFaults(node: { readonly url: string }, faults: object): Promise<void> {
+export async function setFaults(node: At, faults: object): Promise<void> {
   const { status } = await put(`${node.url}/faults`, faults);
   if (status !== 200) throw new Error(`the faults were answered with ${status}`);
 }
 
 /** The messages a node shows. */
-export async function messages(node: { readonly url: string }): Promise<string[]> {
+export async function messages(node: At): Promise<string[]> {
   return (await request(`${node.url}/messages`)).body;
 }
 
 /** The body of a node's `/health`. */
 // biome-ignore lint/suspicious/noExplicitAny: tests look into bodies of every shape
-export async function health(node: { readonly url: string }): Promise<any> {
+export async function health(node: At): Promise<any> {
   return (await request(`${node.url}/health`)).body;
+}
+
+/** Waits until the health of a node has these fields. */
+export async function untilHealth(node: At, fields: object): Promise<void> {
+  await waitFor(`${node.url} to say ${JSON.stringify(fields)}`, async () => {
+    const now = await health(node);
+    return isDeepStrictEqual({ ...now, ...fields }, now);
+  });
+}
+
+/** Waits until each node shows so many messages, which must be these. */
+export async function allHave(nodes: readonly At[], texts: readonly string[]): Promise<void> {
+  for (const node of nodes) {
+    await untilHealth(node, { length: texts.length });
+    assert.deepEqual(await messages(node), texts, node.url);
+  }
 }
 
 /** A frame of log L with these messages, from this seq on. */
@@ -100,7 +122,7 @@ export const frameOf = (from: number, ...messages: string[]) => ({
 
 /** Sends frames to a secondary's `/replicate`, one line each, without a newline at the end. */
 export function replicate(
-  node: { readonly url: string },
+  node: At,
   frames: readonly (object | string)[],
   headers: Record<string, string> = {},
 ): Promise<Answer> {

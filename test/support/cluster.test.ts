@@ -1,9 +1,9 @@
 /** Nodes that a test leaves behind do not keep its file from ending. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { it } from 'node:test';
+import { newDirectory } from './directory.ts';
 import { DEADLINE_MS } from './wait.ts';
 
 const FAILING = `
@@ -16,8 +16,7 @@ const FAILING = `
 `;
 
 it('a file ends whose test left a node running', (t) => {
-  const folder = mkdtempSync(`${tmpdir()}/left-behind-`);
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = newDirectory(t);
   writeFileSync(`${folder}/failing.test.ts`, FAILING);
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
   const { error, status, stdout } = spawnSync(

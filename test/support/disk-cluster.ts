@@ -1,12 +1,12 @@
 /** Nodes with their logs on disk, which can be restarted with the same directory and port. */
 
-import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { health } from './client.ts';
+import { type At, untilHealth } from './client.ts';
 import { type Environment, FAST, NodeProcess } from './cluster.ts';
+import { stopAll } from './node-process.ts';
 import { freePort } from './port.ts';
 import { urlAt } from './transport.ts';
 import { waitFor } from './wait.ts';
@@ -25,13 +25,9 @@ export class DiskCluster {
   /** Its nodes are stopped and its directories removed after the test. */
   constructor(t: TestContext, environment: Environment = {}) {
     this.#environment = environment;
-    t.after(async () => {
-      await Promise.all(this.#nodes.map((node) => node.stop()));
-      fs.rmSync(this.path, { recursive: true, force: true });
-      for (const node of this.#nodes) {
-        assert.deepEqual([...node.events('defect'), ...node.events('handler-failed')], []);
-      }
-    });
+    t.after(() =>
+      stopAll(this.#nodes).finally(() => fs.rmSync(this.path, { recursive: true, force: true })),
+    );
   }
 
   directory(id: string): string {
@@ -99,16 +95,11 @@ export async function kill(...nodes: NodeProcess[]): Promise<void> {
 }
 
 /** Waits until a node shows this many messages. */
-export function shows(node: { readonly url: string }, length: number): Promise<unknown> {
-  return waitFor(`${node.url} to show ${length}`, async () => {
-    return (await health(node)).length === length;
-  });
+export function shows(node: At, length: number): Promise<void> {
+  return untilHealth(node, { length });
 }
 
 /** Waits until each of these nodes does. */
-export async function allShow(
-  nodes: readonly { readonly url: string }[],
-  length: number,
-): Promise<void> {
+export async function allShow(nodes: readonly At[], length: number): Promise<void> {
   for (const node of nodes) await shows(node, length);
 }

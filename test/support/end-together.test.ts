@@ -1,8 +1,8 @@
 /** Who stops a run of tests leaves nothing behind, however hard it is stopped. */
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { newDirectory } from './directory.ts';
 import { waitFor } from './wait.ts';
 
 const COMPILED = 'node_modules/.cache/compiled/test/lane.js';
@@ -20,8 +20,7 @@ describe('nodes of tests that are stopped', {
 }, () => {
   for (const signal of ['SIGINT', 'SIGKILL'] as const) {
     it(`end with them, by ${signal}`, async (t) => {
-      const folder = mkdtempSync(`${tmpdir()}/stopped-`);
-      t.after(() => rmSync(folder, { recursive: true }));
+      const folder = newDirectory(t);
       const PID_FILE = `${folder}/pid`;
       const { NODE_TEST_CONTEXT: _, ...env } = process.env;
       const run = spawn(process.execPath, ['test/run.mjs', 'test/support/never-ends.ts'], {

@@ -2,6 +2,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import type { TestContext } from 'node:test';
+import type { At } from './client.ts';
 import { answersOf, eventsOf, headersOf } from './described.ts';
 import { waitFor } from './wait.ts';
 
@@ -149,14 +150,14 @@ export class EventReader {
   }
 }
 
-/** Follows the log of a node until the test is over; `after` is the id of the last event that was seen. */
-export function follow(
-  t: TestContext,
-  { url }: { readonly url: string },
-  after = '',
-  query = '',
-): EventReader {
-  const reader = new EventReader(`${url}/messages${query}`, { 'last-event-id': after });
+/** Reads the events at a URL until the test is over. */
+export function watch(t: TestContext, url: string, headers = {}): EventReader {
+  const reader = new EventReader(url, headers);
   t.after(() => reader.close());
   return reader;
+}
+
+/** The same for the log of a node; `after` is the id of the last event that was seen. */
+export function follow(t: TestContext, { url }: At, after = '', query = ''): EventReader {
+  return watch(t, `${url}/messages${query}`, { 'last-event-id': after });
 }

@@ -1,14 +1,10 @@
-/**
- * A cluster that elects its master, as real processes on loopback: each member has a directory and a port of its own,
- * with which it can be started again.
- */
-import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { type Answer, health, request } from './client.ts';
+import { type Answer, health, post } from './client.ts';
 import { type Environment, FAST, NodeProcess } from './cluster.ts';
+import { stopAll } from './node-process.ts';
 import type { OldRelease } from './old-release.ts';
 import { freePorts } from './port.ts';
 import { urlAt } from './transport.ts';
@@ -101,11 +97,11 @@ export class Member {
 
 export class Members {
   readonly list: readonly Member[];
-  readonly #clusterToken: string | undefined;
+  readonly #headers: Record<string, string>;
 
   constructor(list: readonly Member[], { CLUSTER_TOKEN }: Environment) {
     this.list = list;
-    this.#clusterToken = CLUSTER_TOKEN === undefined ? undefined : String(CLUSTER_TOKEN);
+    this.#headers = CLUSTER_TOKEN === undefined ? {} : { authorization: `Bearer ${CLUSTER_TOKEN}` };
   }
 
   get urls(): string[] {
@@ -153,16 +149,7 @@ export class Members {
 
   /** Asks the master to hand over, to the best member if none is named; resolves with its answer. */
   handOver(from: Member, to?: Member): Promise<Answer> {
-    return request(`${from.url}/handover`, {
-      method: 'POST',
-      headers: {
-        'content-type': 'application/json',
-        ...(this.#clusterToken === undefined
-          ? {}
-          : { authorization: `Bearer ${this.#clusterToken}` }),
-      },
-      body: JSON.stringify(to === undefined ? {} : { to: to.id }),
-    });
+    return post(`${from.url}/handover`, to === undefined ? {} : { to: to.id }, this.#headers);
   }
 
   /** Hands over, and again if that does not come about in time; returns the master before. */
@@ -185,8 +172,31 @@ export class Members {
 }
 
 /**
- * Starts members a, b, c and so on, and waits until all are complete. They are stopped and their directories removed
- * after the test, which fails if a defect is in their logs.
+ * Members at free ports, not started. They are stopped and their directories removed after the test, which fails if a
+ * defect is in their logs.
+ *
+ * @param urlOf gives the URL in `MEMBERS` of the member that listens at this port
+ */
+export async function newMembers(
+  t: TestContext,
+  ids: readonly string[],
+  environment: Environment = {},
+  urlOf: (port: number, id: string) => string | Promise<string> = (port) => urlAt(port),
+): Promise<Member[]> {
+  const path = fs.mkdtempSync(join(tmpdir(), 'members-'));
+  const first = await freePorts(ids.length);
+  const named = await Promise.all(
+    ids.map(async (id, at) => `${id}=${await urlOf(first + at, id)}`),
+  );
+  const shared = { ...ELECTION, FAULT_INJECTION: true, MEMBERS: named.join(','), ...environment };
+  const list = ids.map((id, at) => new Member(id, first + at, join(path, id), shared));
+  const remove = () => fs.rmSync(path, { recursive: true, force: true });
+  t.after(() => stopAll(list.flatMap(({ runs }) => runs)).finally(remove));
+  return list;
+}
+
+/**
+ * Starts members a, b, c and so on, and waits until all are complete.
  *
  * @param release of which they are at first, if not of this one
  * @param lead gives the port at which the others find the member that listens at this port; by default the same
@@ -198,24 +208,8 @@ export async function startMembers(
   lead: (port: number) => Promise<number> = async (port) => port,
   release: OldRelease | null = null,
 ): Promise<Members> {
-  const path = fs.mkdtempSync(join(tmpdir(), 'members-'));
   const ids = 'abcdefghijklmnopqrstuvwxyz'.slice(0, count).split('');
-  const first = await freePorts(count);
-  const ports = ids.map((_, index) => first + index);
-  const known = await Promise.all(ports.map(lead));
-  const named = ids.map((id, index) => `${id}=${urlAt(known[index])}`);
-  const shared = { ...ELECTION, FAULT_INJECTION: true, MEMBERS: named.join(','), ...environment };
-  const list = ids.map(
-    (id, index) => new Member(id, ports[index] as number, join(path, id), shared),
-  );
-  t.after(async () => {
-    const runs = list.flatMap((member) => member.runs);
-    await Promise.all(runs.map((run) => run.stop()));
-    fs.rmSync(path, { recursive: true, force: true });
-    for (const run of runs) {
-      assert.deepEqual([...run.events('defect'), ...run.events('handler-failed')], []);
-    }
-  });
+  const list = await newMembers(t, ids, environment, async (port) => urlAt(await lead(port)));
   for (const member of list) member.release = release;
   await Promise.all(list.map((member) => member.start()));
   const members = new Members(list, environment);

@@ -1,4 +1,5 @@
 /** A node as a process of its own, on loopback, with its log as parsed lines. */
+import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { tmpdir } from 'node:os';
@@ -35,6 +36,14 @@ export interface RunningNode {
   wake(): void;
   /** Ends it. */
   stop(signal?: NodeJS.Signals): Promise<unknown>;
+}
+
+/** Stops these nodes at once, and checks that no defect is in their logs. */
+export async function stopAll(nodes: readonly RunningNode[]): Promise<void> {
+  await Promise.all(nodes.map((node) => node.stop()));
+  for (const node of nodes) {
+    assert.deepEqual([...node.events('defect'), ...node.events('handler-failed')], []);
+  }
 }
 
 /** Nodes that still run; they end with the test process at the latest. */

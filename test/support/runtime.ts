@@ -13,6 +13,8 @@ export const RUNTIME: readonly string[] = process.env.RUNTIME?.trim().split(/\s+
   ...importsOf(process.execArgv),
 ];
 
+export const isBun = process.env.RUNTIME?.includes('bun') ?? false;
+
 /** Whether this process was compiled, as all tests are in `npm test`, so that what it starts is as well. */
 const isCompiled =
   process.env.RUNTIME === undefined && (process.argv[1]?.startsWith(COMPILED) ?? false);

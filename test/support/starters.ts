@@ -1,8 +1,6 @@
-/** Clusters for tests, of whatever runs a node. */
-import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import { health, messages } from './client.ts';
-import type { Environment, RunningNode } from './node-process.ts';
+import { type At, allHave, health, messages, untilHealth } from './client.ts';
+import { type Environment, type RunningNode, stopAll } from './node-process.ts';
 import { freePort } from './port.ts';
 import { urlAt } from './transport.ts';
 import { waitFor } from './wait.ts';
@@ -13,6 +11,9 @@ export const FAST = { HEARTBEAT_INTERVAL_MS: 100, HEARTBEAT_TIMEOUT_MS: 500 };
 export interface Cluster<Node> {
   readonly master: Node;
   readonly secondaries: Node[];
+  /** The first two of them, as far as there are so many. */
+  readonly s1: Node;
+  readonly s2: Node;
 }
 
 export interface Degraded<Node> {
@@ -23,41 +24,25 @@ export interface Degraded<Node> {
 }
 
 /** Whether all nodes are Healthy and complete, so that the master may be lost. */
-export async function isWhole(master: { readonly url: string }): Promise<boolean> {
+export async function isWhole(master: At): Promise<boolean> {
   const { status, secondaries } = await health(master);
   return status === 'ok' && secondaries.every(({ complete }: { complete: boolean }) => complete);
 }
 
 /** Waits until all nodes show what the first one shows. */
-export async function agree(...nodes: { readonly url: string }[]): Promise<void> {
-  const [first, ...others] = nodes as [RunningNode, ...RunningNode[]];
-  const expected = await messages(first);
-  for (const node of others) {
-    await waitFor(`${node.url} to have ${expected.length}`, async () => {
-      return (await health(node)).length === expected.length;
-    });
-    assert.deepEqual(await messages(node), expected);
-  }
+export async function agree(first: At, ...others: At[]): Promise<void> {
+  await allHave(others, await messages(first));
 }
 
 /** The nodes of each test. */
 const started = new WeakMap<TestContext, RunningNode[]>();
 
-/** Stops all nodes of a test when it is over, at once, and checks that no defect is in their logs. */
+/** Stops all nodes of a test when it is over. */
 function stopAfter(t: TestContext, node: RunningNode): void {
-  const known = started.get(t);
-  if (known !== undefined) {
-    known.push(node);
-    return;
-  }
-  const nodes = [node];
+  const nodes = started.get(t) ?? [];
+  if (nodes.length === 0) t.after(() => stopAll(nodes));
   started.set(t, nodes);
-  t.after(async () => {
-    await Promise.all(nodes.map((one) => one.stop()));
-    for (const one of nodes) {
-      assert.deepEqual([...one.events('defect'), ...one.events('handler-failed')], []);
-    }
-  });
+  nodes.push(node);
 }
 
 /** What starts nodes, and clusters of them; they are stopped after their test, or by the caller where that is null. */
@@ -106,7 +91,8 @@ export class Starters<Node extends RunningNode> {
     const ports = secondaries.map((node) => node.port);
     const master = await this.startMaster(t, ports, { ...FAST, ...masterEnvironment });
     await waitFor('the cluster to be ok', () => isWhole(master));
-    return { master, secondaries };
+    const [s1, s2] = secondaries as Node[] as [Node, Node];
+    return { master, secondaries, s1, s2 };
   };
 
   /** A master with s1 up and s2 not there yet: a quorum, but not all. */
@@ -117,7 +103,7 @@ export class Starters<Node extends RunningNode> {
     const port = await freePort();
     const s1 = await this.startSecondary(t, { NODE_ID: 's1' });
     const master = await this.startMaster(t, [s1.port, port], { ...FAST, ...environment });
-    await waitFor('a quorum', async () => (await health(master)).status === 'degraded');
+    await untilHealth(master, { status: 'degraded' });
     const startSecond = () => this.startSecondary(t, { NODE_ID: 's2', PORT: port });
     return { master, s1, startSecond };
   };

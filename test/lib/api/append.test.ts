@@ -26,7 +26,7 @@ describe('an append at a reader', () => {
         whenHandedOver: () => false,
         append: () => ({ kind: 'refused', problem: 'no-master', reason: null }),
       };
-      const ask = await serveRoutes(t, port, () => Promise.resolve(0));
+      const ask = await serveRoutes(t, port);
       const answer = await ask('/messages', { method: 'POST', headers, body: '{"message":"a"}' });
       assert.deepEqual([answer.status, answer.body.type], [status, `/problems/${problem}`]);
     });
@@ -45,7 +45,7 @@ describe('appends during a handover', () => {
         return { kind: 'refused', problem: 'shutting-down' };
       },
     };
-    const ask = await serveRoutes(t, port, () => Promise.resolve(0));
+    const ask = await serveRoutes(t, port);
     // Large enough that their memory is used again.
     const bodies = ['a', 'b'].map((letter) => Array<string>(300).fill(letter.repeat(900)));
     const answers = bodies.map(async (messages, index) => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { sendJson } from '../../../src/lib/http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../../src/lib/http/server.ts';
-import { openRaw } from '../../support/raw.ts';
+import { send } from '../../support/page-of.ts';
 import { serve } from './serve.ts';
 
 type Sent = Record<string, string>;
@@ -21,12 +21,9 @@ async function serveAll(t: TestContext) {
   ]);
   const url = await serve(t, routes);
   return async (line: string, headers: Sent): Promise<number> => {
-    const type = line.startsWith('POST') ? JSON_TYPE : {};
-    const all = { host: '127.0.0.1:8080', connection: 'close', ...type, ...headers };
-    const lines = Object.entries(all).map(([name, value]) => `${name}: ${value}\r\n`);
-    const connection = openRaw(t, { port: Number(new URL(url).port) });
-    connection.send(`${line} HTTP/1.1\r\n${lines.join('')}\r\n`);
-    return Number(/^HTTP\/1.1 (\d+)/.exec(await connection.closed())?.[1]);
+    const [method = '', path] = line.split(' ');
+    const all = { host: '127.0.0.1:8080', ...(method === 'POST' ? JSON_TYPE : {}), ...headers };
+    return (await send(url + path, { method, headers: all })).status;
   };
 }
 

@@ -26,7 +26,7 @@ async function post(
     acceptLoss: () => asked.push('acceptLoss'),
   };
   const port = { core, now: () => 0, tick: () => {} };
-  const ask = await serveRoutes(t, port, () => Promise.resolve(0));
+  const ask = await serveRoutes(t, port);
   const sent = body === null ? {} : { body };
   return { ...(await ask(path, { method: 'POST', headers, ...sent })), asked };
 }

@@ -1,36 +1,28 @@
 /** What shells make of the body, and of the header before it, is answered with a line that works there. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { readJsonBody } from '../../../src/lib/api/json-body.ts';
-import { sendJson } from '../../../src/lib/http/request-context.ts';
-import { JSON_ONLY, route } from '../../../src/lib/http/server.ts';
-import { parseJson } from '../../../src/lib/wire/fields.ts';
-import { request } from '../../support/client.ts';
-import { serve } from './serve.ts';
+import { messages, request } from '../../support/client.ts';
+import { startRecovered } from '../../support/local.ts';
 
 const JSON_TYPE = 'application/json';
 const FORM = 'application/x-www-form-urlencoded';
 
-/** A node that answers with the JSON it was sent. */
-async function serveEcho(t: TestContext) {
-  const echo = route('PUT', '/faults', 'client', JSON_ONLY, (context) => {
-    readJsonBody(context, 100_000, "message='Hello'", (bytes) => {
-      sendJson(context.res, 200, JSON.stringify(parseJson(bytes)));
-    });
-  });
-  const url = `${await serve(t, [echo])}/faults`;
+/** A master alone, and how to send it a body. */
+async function start(t: TestContext) {
+  const master = await startRecovered(t, []);
+  const url = `${master.url}/messages`;
   const send = (type: string, body: string | Uint8Array) =>
-    request(url, { method: 'PUT', headers: { 'content-type': type }, body });
+    request(url, { method: 'POST', headers: { 'content-type': type }, body });
   /** What PowerShell takes instead. */
   const line =
-    `irm ${url} -Method PUT -ContentType 'application/json;charset=utf-8' ` +
-    "-Body (ConvertTo-Json @{message='Hello'})";
-  return { line, send };
+    `irm ${url} -Method POST -ContentType 'application/json;charset=utf-8' ` +
+    "-Body (ConvertTo-Json @{message='Hello'; w=2})";
+  return { master, line, send };
 }
 
 describe('a body without its double quotes', () => {
   it('is refused with a line for PowerShell, which has no double quote itself', async (t) => {
-    const { line, send } = await serveEcho(t);
+    const { line, send } = await start(t);
     for (const sent of ['{message:Hello,w:2}', '{message:Hello', "'{message:Hello world,w:2}'"]) {
       const { status, body } = await send(JSON_TYPE, sent);
       assert.equal(status, 400);
@@ -40,7 +32,7 @@ describe('a body without its double quotes', () => {
   });
 
   it('is known as well if the shell has cut the header in two', async (t) => {
-    const { line, send } = await serveEcho(t);
+    const { line, send } = await start(t);
     const { status, body } = await send(FORM, "'{message:Hello,w:2}'");
     assert.equal(status, 415);
     assert.match(body.detail, /application\/json.*shell has removed quotes/);
@@ -50,13 +42,13 @@ describe('a body without its double quotes', () => {
 
 describe('a body', () => {
   it('may be in UTF-16', async (t) => {
-    const { send } = await serveEcho(t);
-    const { body } = await send(JSON_TYPE, Buffer.from('\ufeff{"message":"é漢"}', 'utf16le'));
-    assert.deepEqual(body, { message: 'é漢' });
+    const { master, send } = await start(t);
+    await send(JSON_TYPE, Buffer.from('\ufeff{"message":"é漢"}', 'utf16le'));
+    assert.deepEqual(await messages(master), ['é漢']);
   });
 
   it('of another type is refused with the header that is missing', async (t) => {
-    const { send } = await serveEcho(t);
+    const { send } = await start(t);
     for (const type of [FORM, 'text/plain']) {
       const { status, body } = await send(type, '{"message":"Hello"}');
       assert.equal(status, 415);

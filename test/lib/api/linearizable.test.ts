@@ -6,7 +6,8 @@ import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { Refusal } from '../../../src/lib/core/refusal.ts';
-import { type Ask, serveRoutes } from './served-routes.ts';
+import { is } from '../../support/client.ts';
+import { serveRoutes } from './served-routes.ts';
 
 /** A master of the messages A to E, of which A to C are committed at first. */
 class FakePort {
@@ -57,10 +58,6 @@ async function serve(t: TestContext) {
 }
 
 const LIST = '/messages?readConcern=linearizable';
-const problemOf = async (answer: ReturnType<Ask>) => {
-  const { status, body } = await answer;
-  return [status, body.type.replace('/problems/', '')];
-};
 
 describe('readConcern=linearizable on the master', () => {
   it('shows all that was there when the request came, once it is committed', async (t) => {
@@ -86,7 +83,7 @@ describe('readConcern=linearizable on the master', () => {
       const { port, ask } = await serve(t);
       port.confirmation = end;
       for (const path of [LIST, '/messages/1?readConcern=linearizable', '/read-index']) {
-        assert.deepEqual(await problemOf(ask(path)), [status, problem], path);
+        await is(`${status} ${problem}`, ask(path));
       }
     });
   }
@@ -94,11 +91,10 @@ describe('readConcern=linearizable on the master', () => {
   it('is refused where what was there is not committed in time, or the node stops', async (t) => {
     const { port, ask } = await serve(t);
     port.committing = [1, 'time-is-up'];
-    const { status, body } = await ask(LIST);
-    assert.deepEqual([status, body.type], [503, '/problems/not-linearizable']);
+    const body = await is('503 not-linearizable', ask(LIST));
     assert.match(body.detail, /knows 4 messages to be committed, not yet 5$/);
     port.committing = [0, 'stopping'];
-    assert.deepEqual(await problemOf(ask(LIST)), [503, 'shutting-down']);
+    await is('503 shutting-down', ask(LIST));
   });
 });
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { request } from '../../support/client.ts';
-import { EventReader } from '../../support/events.ts';
+import { watch } from '../../support/events.ts';
 import { waitFor } from '../../support/wait.ts';
 import { type ServedSecondary, serveSecondary } from '../replication/secondary-server.ts';
 
@@ -80,9 +80,8 @@ describe('readConcern=majority', () => {
 
   it('resets no tail for what was cut off, as it was not told that', async (t) => {
     const node = await serve(t);
-    const tail = await new EventReader(node.url + MAJORITY).until(2);
-    const all = await new EventReader(`${node.url}/messages`).until(5);
-    t.after(() => [tail, all].map((reader) => reader.close()));
+    const tail = await watch(t, node.url + MAJORITY).until(2);
+    const all = await watch(t, `${node.url}/messages`).until(5);
     node.feed(2, 3, ['x', 'y', 'z'], { epochs: EPOCHS });
     node.feed(2, 6, ['F'], { committed: 5 });
     await tail.until(5);
@@ -94,12 +93,11 @@ describe('readConcern=majority', () => {
   it('waits with a reader who comes from a node that knew more to be committed', async (t) => {
     const first = await serveSecondary(t);
     first.feed(2, 1, ['A', 'B', 'C', 'D', 'E'], { epochs: EPOCHS, committed: 5 });
-    const { lastId } = await new EventReader(first.url + MAJORITY).until(5);
+    const { lastId } = await watch(t, first.url + MAJORITY).until(5);
     // It has what an older master wrote to no other node.
     const stale = await serveSecondary(t);
     stale.feed(1, 1, ['A', 'B', 'c', 'd', 'e', 'f'], { epochs: [FIRST], committed: 2 });
-    const tail = new EventReader(stale.url + MAJORITY, { 'last-event-id': lastId });
-    t.after(() => tail.close());
+    const tail = watch(t, stale.url + MAJORITY, { 'last-event-id': lastId });
     await waitFor('the headers', () => tail.status === 200);
     stale.feed(2, 3, ['C', 'D', 'E', 'F'], { epochs: EPOCHS, committed: 6 });
     await tail.until(1);

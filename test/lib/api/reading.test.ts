@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it } from 'node:test';
 import { encodeEntries } from '../../../src/lib/api/message-writers.ts';
 import { listRoute } from '../../../src/lib/api/messages.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
@@ -7,7 +7,7 @@ import type { ReadEnd } from '../../../src/lib/core/concerns/read-barrier.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { request } from '../../support/client.ts';
-import { EventReader } from '../../support/events.ts';
+import { EventReader, follow } from '../../support/events.ts';
 import { waitFor } from '../../support/wait.ts';
 import { serveSecondary } from '../replication/secondary-server.ts';
 import { Dice, seeds } from '../support.ts';
@@ -19,12 +19,6 @@ const read = (url: string, headers = {}) => request(url, { headers });
 
 function linesOf(texts: readonly string[], from = 1): string {
   return texts.map((m, i) => `${JSON.stringify({ seq: from + i, message: m })}\n`).join('');
-}
-
-function follow(t: TestContext, url: string, headers: Record<string, string> = {}): EventReader {
-  const reader = new EventReader(`${url}/messages`, headers);
-  t.after(() => reader.close());
-  return reader;
 }
 
 describe('entries as lines and events', () => {
@@ -73,14 +67,14 @@ describe('GET /messages as NDJSON', () => {
 describe('GET /messages as events', () => {
   it('is 200 in every state of the node: at any other status a browser gives up for good', async (t) => {
     const { url, feed, stop } = await serveSecondary(t);
-    const reader = follow(t, url);
+    const reader = follow(t, { url });
     await waitFor('the headers of an empty node', () => reader.status === 200);
     feed(1, 1, ['a', 'b']);
     await reader.until(2);
     stop();
     await reader.closed();
     for (const [id, messages] of Object.entries({ 0: ['a', 'b'], 2: [] })) {
-      const late = await follow(t, url, { 'last-event-id': id }).closed();
+      const late = await follow(t, { url }, id).closed();
       assert.deepEqual([late.status, late.messages], [200, messages], 'what there is, and the end');
     }
   });
@@ -118,7 +112,7 @@ describe('GET /messages as events', () => {
       cancelRead: () => {},
     };
     const routes = [listRoute(port as unknown as NodePort)];
-    const reader = await follow(t, await serve(t, routes)).closed();
+    const reader = await follow(t, { url: await serve(t, routes) }).closed();
     assert.deepEqual(waits, [15_000, 30_000, 45_000, 60_000]);
     assert.equal(reader.comments, 3);
   });

@@ -36,7 +36,7 @@ describe('a receipt', () => {
     ['a question about an entry', '/messages/1?w=2', {}],
   ] as const) {
     it(`that answers ${how} at once names who held it then`, async (t) => {
-      const ask = await serveRoutes(t, losingPort(), () => Promise.resolve(0));
+      const ask = await serveRoutes(t, losingPort());
       const { status, body } = await ask(path, init);
       assert.deepEqual([status, body.acked, body.pending], [200, ['master', 's1'], []]);
     });
@@ -53,7 +53,7 @@ describe('a receipt', () => {
       return { kind: 'accepted', seq: 1, count: 1, w: 3, isDuplicate: false, wait };
     };
     const port = { ...losingPort(), append };
-    const ask = await serveRoutes(t, port, () => Promise.resolve(0));
+    const ask = await serveRoutes(t, port);
     const { status, body } = await ask('/messages', repeat);
     assert.deepEqual([status, body.w], [201, 2]);
   });

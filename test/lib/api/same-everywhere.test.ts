@@ -5,7 +5,6 @@
  */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import fc from 'fast-check';
@@ -20,6 +19,7 @@ import { type FrameAnswer, Secondary } from '../../../src/lib/core/secondary.ts'
 import { openStorage, type Storage } from '../../../src/lib/storage/storage.ts';
 import { readAppend } from '../../../src/lib/wire/append-body.ts';
 import { encodeFrame, readFrame } from '../../../src/lib/wire/frame.ts';
+import { newDirectory } from '../../support/directory.ts';
 import { serve } from './serve.ts';
 
 /** Small, so that most lists of epochs come in parts. */
@@ -120,8 +120,7 @@ function viewOf({ log }: Held, logEpoch: number): LogView {
 describe('GET /messages on every node', () => {
   it('gives the same bytes for any history, key, text and page', async (t) => {
     const { views, urls } = await serveViews(t, 4);
-    const directory = fs.mkdtempSync(join(tmpdir(), 'same-'));
-    t.after(() => fs.rmSync(directory, { recursive: true, force: true }));
+    const directory = newDirectory(t);
     let runs = 0;
     let cuts = 0;
 

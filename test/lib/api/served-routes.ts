@@ -20,16 +20,16 @@ export type Ask = ((path: string, init?: RequestOptions) => Promise<Answer>) & {
   readonly url: string;
 };
 
-/** Serves the routes until the test is over; null as `masterLength` for a secondary for good. */
+/** Serves the routes until the test is over. */
 export async function serveRoutes(
   t: TestContext,
   port: object,
-  masterLength: MasterLength | null,
+  masterLength: MasterLength = () => Promise.resolve(0),
   electionWaitMs: number | null = null,
 ): Promise<Ask> {
   const routes = nodeRoutes(port as NodePort, {
     ...ROUTES,
-    master: masterLength === null ? null : { ...MASTER, electionWaitMs },
+    master: { ...MASTER, electionWaitMs },
     masterLength,
   });
   const url = await serve(t, routes);

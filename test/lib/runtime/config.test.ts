@@ -1,21 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readMasterConfig, readSecondaryConfig } from '../../../src/lib/runtime/config.ts';
-import { ConfigError } from '../../../src/lib/runtime/reader.ts';
-
-type Environment = Record<string, string | undefined>;
-
-/** All problems of an environment; none if it is good. */
-function problemsOf(read: typeof readMasterConfig | typeof readSecondaryConfig, env: Environment) {
-  try {
-    read(env, false);
-    return [];
-  } catch (error) {
-    assert.ok(error instanceof ConfigError);
-    assert.equal(error.message, error.problems.join('\n'));
-    return error.problems;
-  }
-}
+import type { Environment } from '../../../src/lib/runtime/reader.ts';
+import { problemsOf } from './problems.ts';
 
 const master = (env: Environment) => readMasterConfig(env, false);
 const secondary = (env: Environment) => readSecondaryConfig(env, false);

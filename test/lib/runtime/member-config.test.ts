@@ -1,25 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isMember, readMemberConfig } from '../../../src/lib/runtime/member-config.ts';
-import { ConfigError } from '../../../src/lib/runtime/reader.ts';
-
-type Environment = Record<string, string | undefined>;
+import type { Environment } from '../../../src/lib/runtime/reader.ts';
+import { problemsOf } from './problems.ts';
 
 const LIST = 'a=http://a:8080,b=http://b:8081,c=http://c:8082';
 const GOOD = { MEMBERS: LIST, NODE_ID: 'b', DATA_DIR: '/data' };
 
 const read = (env: Environment) => readMemberConfig({ ...GOOD, ...env }, false);
-
-/** All problems of the good environment with these changes; none if it is good. */
-function problemsOf(env: Environment): readonly string[] {
-  try {
-    read(env);
-    return [];
-  } catch (error) {
-    assert(error instanceof ConfigError);
-    return error.problems;
-  }
-}
 
 describe('the configuration of a member', () => {
   it('is that of a node with MEMBERS, and of no other', () => {
@@ -88,7 +76,8 @@ describe('the configuration of a reader', () => {
   });
 
   it('names what is wrong with it alone', () => {
-    const problemsWith = (env: Environment) => problemsOf({ MEMBERS: '', DATA_DIR: '', ...env });
+    const problemsWith = (env: Environment) =>
+      problemsOf(read, { MEMBERS: '', DATA_DIR: '', ...env });
     assert.match(problemsWith({ JOIN: 'other' }).join('\n'), /^JOIN must be http:.*; got "other"$/);
     const both = problemsWith({ JOIN, SECONDARIES: 'http://s1:1' });
     assert.match(both.join('\n'), /^SECONDARIES must not be set together with JOIN; got .*$/);
@@ -110,7 +99,7 @@ describe('a wrong configuration of a member', () => {
   ];
   for (const [name, env, problem] of cases) {
     it(`names ${name}`, () => {
-      const problems = problemsOf(env);
+      const problems = problemsOf(read, env);
       assert.equal(problems.length, 1, problems.join('\n'));
       assert.match(problems[0] as string, problem);
     });

@@ -1,11 +1,12 @@
 /** The directory that people mean by what they write into `DATA_DIR`, and one that an earlier release has used instead. */
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { homedir, tmpdir } from 'node:os';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { readDataDirectory, readFilePath } from '../../../src/lib/runtime/paths.ts';
 import { Reader } from '../../../src/lib/runtime/reader.ts';
+import { newDirectory } from '../../support/directory.ts';
 
 /** What is read from `DATA_DIR` in an environment with two more variables. */
 function read(DATA_DIR: string, HOME = '/home/me') {
@@ -67,8 +68,7 @@ describe('DATA_DIR', () => {
   }
 
   it('goes on with the log that an earlier release has begun in a directory of the literal name', (t) => {
-    const home = mkdtempSync(join(tmpdir(), 'home-'));
-    t.after(() => rmSync(home, { recursive: true }));
+    const home = newDirectory(t);
     // Below a name that only this test uses, in the directory of the process.
     const name = `$HOME-of-${process.pid}`;
     const here = withLog(t, resolve(name));

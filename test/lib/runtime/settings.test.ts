@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readMasterConfig, readSecondaryConfig } from '../../../src/lib/runtime/config.ts';
 import { readMemberConfig } from '../../../src/lib/runtime/member-config.ts';
-import { ConfigError, type Environment, Reader } from '../../../src/lib/runtime/reader.ts';
+import { type Environment, Reader } from '../../../src/lib/runtime/reader.ts';
 import { SETTINGS, type SettingName } from '../../../src/lib/runtime/settings.ts';
+import { problemsOf } from './problems.ts';
 
 /** No address, name, path, number, word, URL or token. */
 const NONSENSE = 'a /\u0007b';
@@ -18,15 +19,8 @@ const READERS = {
 
 /** The kinds of nodes that refuse nonsense in this variable. */
 function refusing(name: string): string[] {
-  const refuses = (read: (env: Environment) => object) => {
-    try {
-      read({ [name]: NONSENSE });
-      return false;
-    } catch (error) {
-      assert(error instanceof ConfigError);
-      return error.problems.some((problem) => problem.startsWith(`${name} must `));
-    }
-  };
+  const refuses = (read: (env: Environment) => object) =>
+    problemsOf(read, { [name]: NONSENSE }).some((problem) => problem.startsWith(`${name} must `));
   return Object.entries(READERS).flatMap(([kind, read]) => (refuses(read) ? [kind] : []));
 }
 

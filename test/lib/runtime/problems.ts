@@ -1,0 +1,17 @@
+/** What is wrong with a configuration. */
+import assert from 'node:assert/strict';
+import { ConfigError, type Environment } from '../../../src/lib/runtime/reader.ts';
+
+type Read = (env: Environment, isTerminal: boolean) => object;
+
+/** All problems of an environment; none if it is good. */
+export function problemsOf(read: Read, env: Environment): readonly string[] {
+  try {
+    read(env, false);
+    return [];
+  } catch (error) {
+    assert.ok(error instanceof ConfigError);
+    assert.equal(error.message, error.problems.join('\n'));
+    return error.problems;
+  }
+}
