@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { ProblemError } from '../../src/client.ts';
-import { append, request } from '../support/client.ts';
+import { request } from '../support/client.ts';
 import { startMaster } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { checkAnswers, clientOf, collected, fakeNode, refusing, seqsOf } from './support.ts';
@@ -41,15 +41,6 @@ describe('an append that expects a length', () => {
       assert(reason instanceof ProblemError && reason.problem === 'length-differs');
     }
     assert.equal((await client.read()).length, 1);
-  });
-
-  it('needs an integer from 0', async (t) => {
-    const { master } = await startWith(t, []);
-    for (const expectedLength of [null, '1', -1, 1.5, true]) {
-      const { status, body } = await append(master, { message: 'a', expectedLength });
-      assert.deepEqual([status, body.type], [400, '/problems/bad-request']);
-      assert.match(body.detail, /'expectedLength' must be an integer from 0; got/);
-    }
   });
 });
 
@@ -131,13 +122,5 @@ describe('the time of a message', () => {
     await tail.return();
     const shown = await request(`${master.url}/messages?since=${third.replace('Z', '+00:00')}`);
     assert.deepEqual(shown.body, ['c'], 'a + that is not encoded');
-    for (const wrong of [
-      'yesterday',
-      '2026-12-24',
-      '2026-13-24T18:00:00Z',
-      '2026-12-24T18:00:00',
-    ]) {
-      assert.equal((await request(`${master.url}/messages?since=${wrong}`)).status, 400);
-    }
   });
 });

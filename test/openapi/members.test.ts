@@ -140,7 +140,9 @@ describe('members that come and go', () => {
 
   it('announce themselves as described', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1 });
-    const reader = await startSecondary(t, { NODE_ID: 'r', JOIN: master.url });
+    // A secondary leads it to the master.
+    const reader = await startSecondary(t, { NODE_ID: 'r', JOIN: s1.url });
+    await waitFor('it to join', () => reader.events('joined')[0]);
     await waitFor('it to have the log', async () => (await health(reader)).logId);
     const known = await is('200 ok', request(`${master.url}/members`));
     assert.deepEqual(known.members, [{ id: 'master' }, { id: 's1', url: s1.url }]);

@@ -1,7 +1,7 @@
 /** Members that elect their master: clients need not know who it is, also while it dies. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, appended, messages, request } from '../support/client.ts';
+import { append, appended, is, messages, request } from '../support/client.ts';
 import { allShow } from '../support/disk-cluster.ts';
 import { type Member, startMembers } from '../support/members.ts';
 import { range } from '../support/range.ts';
@@ -15,12 +15,17 @@ describe('a member that is not the master', () => {
     assert.deepEqual([first.status, first.body.seq, first.body.count], [201, 1, 2]);
     assert.equal(first.body.acked.length, 3);
     assert.equal('duplicate' in first.body, false);
+    const { headers } = await request(`${b.url}/messages?readConcern=linearizable`);
     const key = { 'idempotency-key': 'k' };
     assert.equal((await append(b, { message: 'c', expectedLength: 2 }, key)).status, 201);
     const again = await append(c, { message: 'c', expectedLength: 2 }, key);
     assert.deepEqual([again.status, again.body.seq, again.body.duplicate], [200, 3, true]);
     const lost = await append(c, { message: 'd', expectedLength: 2 });
     assert.deepEqual([lost.status, lost.body.length], [412, 3]);
+    const stale = { 'if-match': `${headers.get('etag')}` };
+    await is('412 precondition-failed', append(b, { message: 'd' }, stale));
+    const trim = { method: 'DELETE', headers: stale };
+    await is('412 precondition-failed', request(`${b.url}/messages?before=2`, trim));
     const held = await request(`${c.url}/messages/3?w=all`);
     assert.deepEqual([held.status, held.body.message, held.body.acked.length], [200, 'c', 3]);
     const trimmed = await request(`${c.url}/messages?before=3`, { method: 'DELETE' });

@@ -30,6 +30,7 @@ describe('the client API of a master', () => {
       ['/messages/2', {}, 404, 'not-found'],
       ['/messages/x', {}, 404, 'not-found'],
       ['/faults', {}, 404, 'not-found'],
+      ['/secondaries/s1/faults', {}, 404, 'not-found'],
       ['/messages/1?w=0', {}, 400, 'bad-w'],
       ['/messages/1?w=3', {}, 400, 'w-exceeds-cluster'],
       ['/messages?from=0', {}, 400, 'bad-range'],

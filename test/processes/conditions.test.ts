@@ -1,9 +1,8 @@
 /** Conditions of a request (RFC 9110, 13): evaluated where there are entity tags, refused elsewhere, and never ignored. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, appended, put, request } from '../support/client.ts';
-import { startMaster, startSecondary } from '../support/cluster.ts';
-import { startElected } from './elections-support.ts';
+import { append, put, request } from '../support/client.ts';
+import { startMaster, startSecondary } from '../support/local.ts';
 
 const UNMET = '/problems/precondition-failed';
 const PAST = 'Thu, 01 Jan 1970 00:00:00 GMT';
@@ -71,15 +70,5 @@ describe('a condition', () => {
     }
     assert.deepEqual((await request(`${url}/messages`)).body, []);
     assert.equal((await request(`${secondary.url}/faults`)).body.delayMs, 0);
-  });
-
-  it('is passed on to the master', async (t) => {
-    const [, master, b] = await startElected(t);
-    const { headers } = await request(`${b.url}/messages?readConcern=linearizable`);
-    const ifMatch = { 'if-match': `${headers.get('etag')}` };
-    await appended(master, { message: 'a' });
-    assert.equal((await append(b, { message: 'b' }, ifMatch)).body.type, UNMET);
-    const init = { method: 'DELETE', headers: ifMatch };
-    assert.equal((await request(`${b.url}/messages?before=2`, init)).body.type, UNMET);
   });
 });

@@ -80,11 +80,6 @@ describe('/secondaries/{id}/faults on the master', () => {
     assert.deepEqual([posted.status, posted.headers.get('allow')], [405, 'GET, HEAD, PUT']);
   });
 
-  it('is not there without FAULT_INJECTION', async (t) => {
-    const { master } = await startCluster(t, { count: 1 });
-    assert.equal((await request(`${master.url}/secondaries/s1/faults`)).status, 404);
-  });
-
   it('says why there is nothing to pass on', async (t) => {
     const plain = await startSecondary(t, { NODE_ID: 's1' });
     const master = await startRecovered(t, [plain.port, await freePort()], {

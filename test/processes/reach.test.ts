@@ -4,7 +4,6 @@ import { copyFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { Authority } from '../support/certificates.ts';
 import { append, health, post, request } from '../support/client.ts';
-import { type NodeProcess, startCluster, startSecondary } from '../support/cluster.ts';
 import { type Member, newMembers, startMembers } from '../support/members.ts';
 import { freePorts } from '../support/port.ts';
 import { isBun } from '../support/runtime.ts';
@@ -87,14 +86,5 @@ describe('a master whose certificate has expired', () => {
       assert.match(reasons.join(), /its certificate has expired/);
       assert.ok(await isTaken(node));
     }
-  });
-});
-
-describe('a reader that joins by the address of a secondary', () => {
-  it('is led to the master, which is fixed', async (t) => {
-    const { secondaries } = await startCluster(t, { count: 1 });
-    const [{ url }] = secondaries as [NodeProcess];
-    const reader = await startSecondary(t, { NODE_ID: 'r', JOIN: url });
-    await waitFor('the reader to join', () => reader.events('joined')[0]);
   });
 });

@@ -24,7 +24,9 @@ describe('readConcern=majority', () => {
     await appended(master, { message: 'c', w: 1 });
     const { headers } = await request(`${master.url}/messages/3`);
     assert.equal(headers.get('log-committed'), '2');
-    assert.equal((await request(`${master.url}/messages/3?${query}`)).status, 404);
+    const early = await request(`${master.url}/messages/3?${query}`);
+    assert.deepEqual([early.status, early.headers.get('log-committed')], [404, '2']);
+    assert.match(early.body.detail, /2 are known to be committed/);
     for (const tail of tails) assert.deepEqual((await tail.until(2)).messages, ['a', 'b']);
     await put(`${s1.url}/faults`, { delayMs: 0 });
     for (const tail of tails.slice(0, 2)) {

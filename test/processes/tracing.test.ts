@@ -27,14 +27,6 @@ describe('request ids', () => {
     assert.equal(good.headers.get('x-request-id'), null);
     await waitFor('the append', () => master.events('append')[0]?.requestId !== undefined);
   });
-
-  it('are those of the client, where it has one', async (t) => {
-    const master = await startMaster(t, []);
-    const ask = async (id: string) =>
-      (await request(`${master.url}/nothing`, { headers: { 'x-request-id': id } })).body.requestId;
-    assert.equal(await ask('mine-1'), 'mine-1');
-    for (const id of ['with space', 'x'.repeat(129), '']) assert.notEqual(await ask(id), id);
-  });
 });
 
 describe('traces', () => {

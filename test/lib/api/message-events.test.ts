@@ -98,6 +98,9 @@ describe('the beginning of a tail', () => {
     ['?last=9&limit=2', ['A', 'B']],
     [since, ['B', 'C']],
     ['?last=1', ['B', 'C'], '1'],
+    ['?from=1', ['B', 'C'], '1'],
+    ['', ['A', 'B', 'C'], '0'],
+    ['?lastEventId=1', ['B', 'C']],
   ] as const) {
     it(`has an entry in each block with '${query}'${resumed && ` after ${resumed}`}`, async (t) => {
       const node = await serveTimed(t);

@@ -54,15 +54,6 @@ describe('readConcern=majority', () => {
     assert.deepEqual([again.status, again.headers.get('log-committed')], [304, '2']);
   });
 
-  it('shows single entries that are committed, 404 for others', async (t) => {
-    const node = await serve(t);
-    assert.equal((await read(node, '/messages/2?readConcern=majority')).status, 200);
-    const { status, body, headers } = await read(node, '/messages/3?readConcern=majority');
-    assert.deepEqual([status, headers.get('log-committed')], [404, '2']);
-    assert.match(body.detail, /2 are known to be committed/);
-    assert.equal((await read(node, '/messages/3')).status, 200);
-  });
-
   it('waits with `minSeq` until that is committed', async (t) => {
     const node = await serve(t);
     const path = `${MAJORITY}&minSeq=4`;

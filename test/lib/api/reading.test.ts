@@ -7,7 +7,7 @@ import type { ReadEnd } from '../../../src/lib/core/concerns/read-barrier.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { request } from '../../support/client.ts';
-import { EventReader, follow } from '../../support/events.ts';
+import { follow } from '../../support/events.ts';
 import { waitFor } from '../../support/wait.ts';
 import { serveSecondary } from '../replication/secondary-server.ts';
 import { Dice, seeds } from '../support.ts';
@@ -77,21 +77,6 @@ describe('GET /messages as events', () => {
       const late = await follow(t, { url }, id).closed();
       assert.deepEqual([late.status, late.messages], [200, messages], 'what there is, and the end');
     }
-  });
-
-  it('begins at `from`, or after the last id, which counts more', async (t) => {
-    const { url, feed } = await serveSecondary(t);
-    feed(1, 1, ['a', 'b', 'c', 'd']);
-    const idsOf = async (query: string, headers: Record<string, string>) => {
-      const reader = new EventReader(`${url}/messages?limit=2${query}`, headers);
-      return (await reader.closed()).seqs;
-    };
-    assert.deepEqual(await idsOf('', {}), [1, 2], 'ends after its limit');
-    assert.deepEqual(await idsOf('&from=3', {}), [3, 4]);
-    assert.deepEqual(await idsOf('&from=1', { 'last-event-id': '2' }), [3, 4]);
-    assert.deepEqual(await idsOf('', { 'last-event-id': '0' }), [1, 2]);
-    assert.deepEqual(await idsOf('&lastEventId=2', {}), [3, 4], 'from who cannot set a header');
-    assert.deepEqual(await idsOf('', { 'last-event-id': '' }), [1, 2]);
   });
 
   it('gets a comment every 15 s, also when nothing comes', async (t) => {

@@ -40,6 +40,9 @@ describe('timeParameter', () => {
     ['2026-04-31t00:00:00z', null],
     ['2026-04-30T23:60:00Z', null],
     ['2026-04-30T23:60Z', null],
+    ['2026-13-24T18:00:00Z', null],
+    ['2026-12-24', null],
+    ['yesterday', null],
     ['1798135200', '2026-12-24T18:00:00.000Z'],
   ];
   for (const [text, time] of table) {

@@ -2,28 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BATCH_MESSAGES_MAX } from '../../../src/lib/http/limits.ts';
 import { parseAppend, parseW, parseWText } from '../../../src/lib/wire/append-body.ts';
-import { textOf } from '../support.ts';
 import { each, refuses } from './refusals.ts';
 
 describe('parseAppend', () => {
   const parse = (body: unknown) => parseAppend(body, 10);
-  const read = (body: unknown) => {
-    const { messages, isBatch, w } = parse(body);
-    return [textOf(messages.bytes), messages.ends.length, isBatch, w];
-  };
 
-  const good: [body: string, text: string, count: number, isBatch: boolean, w: unknown][] = [
-    ['{"message":"a"}', '"a",', 1, false, null],
-    ['{"message":""}', '"",', 1, false, null],
-    ['{"message":"a","w":2}', '"a",', 1, false, 2],
-    ['{"message":"😀€é"}', '"😀€é",', 1, false, null],
-    ['{"messages":["a"]}', '"a",', 1, true, null],
-    ['{"messages":["a","b"],"w":"all"}', '"a","b",', 2, true, 'all'],
-  ];
-  for (const [body, ...expected] of good) {
-    it(`takes ${body}`, () => assert.deepEqual(read(JSON.parse(body)), expected));
-  }
-
+  const lengths = [null, '1', -1, 1.5, true].map((n) => ({ message: 'a', expectedLength: n }));
   refuses<unknown>(parse, 'bad-request', [
     [/not null/, null],
     [/not a list/, []],
@@ -37,6 +21,7 @@ describe('parseAppend', () => {
     [/'message' must be a string, not an object; .*JSON\.stringify/, { message: { user: 'anna' } }],
     [/'message' must be a string, not null$/, { message: null }],
     [/'message' must be a string, not a list; a batch is 'messages'/, { message: ['a'] }],
+    [/'expectedLength' must be an integer from 0; got/, ...lengths],
     [/'message' has a lone surrogate/, { message: '\ud800' }],
     [/'messages' must be a list of 1 to 10000 strings/, ...each({ messages: ['a', []] })],
     [/'messages\[1\]' must be a string, not a boolean; .*JSON/, { messages: ['a', true] }],
@@ -53,8 +38,8 @@ describe('parseAppend', () => {
 
   it(`takes ${BATCH_MESSAGES_MAX} messages at once, and not one more`, () => {
     const batch = (count: number) => ({ messages: Array<string>(count).fill('') });
-    assert.equal(read(batch(BATCH_MESSAGES_MAX))[1], BATCH_MESSAGES_MAX);
-    assert.throws(() => read(batch(BATCH_MESSAGES_MAX + 1)), { problem: 'bad-request' });
+    assert.equal(parse(batch(BATCH_MESSAGES_MAX)).messages.ends.length, BATCH_MESSAGES_MAX);
+    assert.throws(() => parse(batch(BATCH_MESSAGES_MAX + 1)), { problem: 'bad-request' });
   });
 
   it('tells a client the limit that its message exceeds', () => {

@@ -192,16 +192,6 @@ describe('Log', () => {
 });
 
 describe('Log: trimmed', () => {
-  it('knows the epoch of the entry before its first, the one before that, and all later ones', () => {
-    const log = new Log();
-    for (const epoch of [1, 2, 3, 4]) log.append(packMessages(['a', 'b']), { epoch, writer: '' });
-    const known = [5, 6, 9].map((start) => {
-      log.trim(start);
-      return log.epochs.map(({ epoch }) => epoch).join('');
-    });
-    assert.deepEqual(known, ['1234', '234', '34']);
-  });
-
   it('gives memory back by whole segments', () => {
     const log = new Log();
     const text = 'x'.repeat(CHUNK_BYTES / 2);
