@@ -8,7 +8,8 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import { appended, health, messages, request } from '../support/client.ts';
+import { RecordedTail } from '../client/support.ts';
+import { type At, appended, health, messages, request } from '../support/client.ts';
 import { startSecondary } from '../support/cluster.ts';
 import { DiskCluster, kill } from '../support/disk-cluster.ts';
 import { type Member, startMembers } from '../support/members.ts';
@@ -18,14 +19,14 @@ import { waitFor } from '../support/wait.ts';
 /** A client that appends keyed batches one after the other, and a tail. */
 class Load {
   readonly acked: string[] = [];
-  readonly followed: string[] = [];
+  readonly tail: RecordedTail;
   readonly #end = new AbortController();
   readonly #running: Promise<unknown>;
 
   constructor(t: TestContext, nodes: readonly string[]) {
     const client = new ReplicatedLogClient({ nodes, timeoutMs: 1000, signal: this.#end.signal });
-    const work = Promise.all([this.#append(client), this.#follow(client)]);
-    this.#running = work.catch((error) => {
+    this.tail = new RecordedTail(t, client, { readConcern: 'majority' });
+    this.#running = this.#append(client).catch((error) => {
       if (!this.#end.signal.aborted) throw error;
     });
     t.after(() => this.stop());
@@ -37,11 +38,6 @@ class Load {
       await client.append(texts, { w: 'majority', key: `batch ${batch}` });
       this.acked.push(...texts);
     }
-  }
-
-  async #follow(client: ReplicatedLogClient): Promise<void> {
-    for await (const { message } of client.tail({ readConcern: 'majority' }))
-      this.followed.push(message);
   }
 
   /** Waits until so many more messages are acknowledged. */
@@ -57,9 +53,11 @@ class Load {
 }
 
 /** Everything that was acknowledged is on each of these nodes once, in order; and the tail had the same. */
-async function checkAll(load: Load, nodes: readonly { readonly url: string }[]): Promise<void> {
+async function checkAll(load: Load, nodes: readonly At[]): Promise<void> {
+  const { acked, tail } = load;
+  assert.ifError(tail.error);
   await load.stop();
-  const { acked, followed } = load;
+  const followed = tail.entries.map(({ message }) => message);
   for (const node of nodes) {
     const shown = await waitFor(`${node.url} to have it all`, async () => {
       const texts = await messages(node);
@@ -73,7 +71,7 @@ async function checkAll(load: Load, nodes: readonly { readonly url: string }[]):
 }
 
 /** Who updates one node after the other goes on when it is ready, whatever release its master and the others are of. */
-const ready = ({ url }: { readonly url: string }) =>
+const ready = ({ url }: At) =>
   waitFor(`${url} to be ready`, async () => (await request(`${url}/readyz`)).status === 200);
 
 async function update(member: Member): Promise<void> {
@@ -163,7 +161,7 @@ describe('an update from the last release', { skip: missing }, () => {
     const directory = join(dirname(master.directory), 'd');
     const own = { ...calm, NODE_ID: 'd', DATA_DIR: directory };
     const reader = await startSecondary(t, { ...own, JOIN: master.url });
-    const hasLog = ({ url }: { readonly url: string }) =>
+    const hasLog = ({ url }: At) =>
       waitFor(`${url} to have the log`, async () => {
         return (await health({ url })).length >= load.acked.length;
       });
