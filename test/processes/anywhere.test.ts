@@ -1,27 +1,31 @@
 /** Members that elect their master: clients need not know who it is, also while it dies. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, appended, messages, request } from '../support/client.ts';
+import { append, appended, is, messages, request } from '../support/client.ts';
 import { allShow } from '../support/disk-cluster.ts';
 import { type Member, startMembers } from '../support/members.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
-import { startCalmMembers } from './elections-support.ts';
+import { startElected } from './elections-support.ts';
 
 describe('a member that is not the master', () => {
   it('appends, waits and trims as the master does', async (t) => {
-    const members = await startCalmMembers(t);
-    const [b, c] = members.others(await members.whole()) as [Member, Member];
+    const [, , b, c] = await startElected(t);
     const first = await append(b, { messages: ['a', 'b'], w: 'all' });
     assert.deepEqual([first.status, first.body.seq, first.body.count], [201, 1, 2]);
     assert.equal(first.body.acked.length, 3);
     assert.equal('duplicate' in first.body, false);
+    const { headers } = await request(`${b.url}/messages?readConcern=linearizable`);
     const key = { 'idempotency-key': 'k' };
     assert.equal((await append(b, { message: 'c', expectedLength: 2 }, key)).status, 201);
     const again = await append(c, { message: 'c', expectedLength: 2 }, key);
     assert.deepEqual([again.status, again.body.seq, again.body.duplicate], [200, 3, true]);
     const lost = await append(c, { message: 'd', expectedLength: 2 });
     assert.deepEqual([lost.status, lost.body.length], [412, 3]);
+    const stale = { 'if-match': `${headers.get('etag')}` };
+    await is('412 precondition-failed', append(b, { message: 'd' }, stale));
+    const trim = { method: 'DELETE', headers: stale };
+    await is('412 precondition-failed', request(`${b.url}/messages?before=2`, trim));
     const held = await request(`${c.url}/messages/3?w=all`);
     assert.deepEqual([held.status, held.body.message, held.body.acked.length], [200, 'c', 3]);
     const trimmed = await request(`${c.url}/messages?before=3`, { method: 'DELETE' });
@@ -29,8 +33,7 @@ describe('a member that is not the master', () => {
   });
 
   it('decides nothing by its own log if it was the master, was paused and was replaced', async (t) => {
-    const members = await startCalmMembers(t);
-    const old = await members.whole();
+    const [members, old] = await startElected(t);
     await appended(old, { message: 'a' }, { 'idempotency-key': 'a' });
     old.pause();
     const next = await members.master();
@@ -53,9 +56,7 @@ describe('a member that is not the master', () => {
   });
 
   it('appends each message once while the master is killed', async (t) => {
-    const members = await startCalmMembers(t);
-    const master = await members.whole();
-    const others = members.others(master) as [Member, Member];
+    const [, master, ...others] = await startElected(t);
     let sent = 0;
     const writers = range(1, 8).map(async (writer) => {
       const answers = [];
