@@ -49,12 +49,23 @@ describe('a program that appends all the time', () => {
     const { master } = await startCluster(t);
     const proxy = await proxyOf(t, master);
     const client = clientOf([proxy]);
-    for (const [index, message] of MESSAGES.entries()) {
-      const { seq, w, isDuplicate } = await client.append(message, { w: 2 });
-      assert.deepEqual([seq, w, isDuplicate], [index + 1, 2, false]);
-    }
-    assert.deepEqual(await messages(master), MESSAGES);
-    assert(proxy.types.length < MESSAGES.length / 2, `${proxy.types.length} requests`);
+    const sent: string[] = [];
+    await waitFor('twenty appends without a request', async () => {
+      const before = proxy.types.length;
+      for (const _ of range(1, 20)) {
+        let isSent = false;
+        const onSent = () => {
+          isSent = true;
+        };
+        const { seq, w, isDuplicate } = await client.append(`${sent.length}`, { w: 2, onSent });
+        assert.deepEqual(
+          [seq, w, isDuplicate, isSent],
+          [sent.push(`${sent.length}`), 2, false, true],
+        );
+      }
+      return proxy.types.length === before;
+    });
+    assert.deepEqual(await messages(master), sent);
     await waitFor('the end of the call', () => proxy.open === 0);
   });
 

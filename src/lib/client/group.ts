@@ -3,18 +3,29 @@ import { linesOf } from '../http/chunks.ts';
 import { APPEND_BODY_BYTES_MAX, TAKEN_MS } from '../http/limits.ts';
 import type { LongCall, LongCalls } from '../replication/long-call.ts';
 import { type AppendsAnswer, bodyAt, readAppendsAnswer } from '../wire/appends-answer.ts';
-import { logIn, noAnswerUnlessProblem } from './caller.ts';
+import { type Caller, logIn, noAnswerUnlessProblem } from './caller.ts';
 import { mayPass, ProblemError, problemOf } from './errors.ts';
-import { readReceipt } from './receipt.ts';
+import type { Nodes } from './nodes.ts';
+import type { AppendOptions } from './options.ts';
+import { type Receipt, readReceipt } from './receipt.ts';
 import { Scope } from './scope.ts';
 import type { Holding } from './silence.ts';
-import type { Writer } from './together.ts';
 import type { Waiting } from './waiting.ts';
 import { untilHeld } from './writing.ts';
 
-export interface Sender extends Writer {
-  /** Null if a long call does not pay. */
-  readonly calls: LongCalls | null;
+/** What the client does for appends. */
+export interface Writer {
+  readonly caller: Caller;
+  readonly nodes: Nodes;
+  readonly signal: AbortSignal | undefined;
+  /** Makes an append by a request of its own. */
+  alone(
+    messages: string | readonly string[],
+    options: AppendOptions,
+    key: string,
+  ): Promise<Receipt>;
+  /** Takes note that the log has appends of this client up to `seq`. */
+  wrote(seq: number, logId: string | null): void;
 }
 
 /** Appends in a line of a long call: the node works on one line while the program writes the next. */
@@ -25,7 +36,7 @@ const [LARGE_MIN, LARGE_MAX] = [100, 2000];
 const utf8 = new TextEncoder();
 
 export class SentGroup {
-  readonly #sender: Sender;
+  readonly #writer: Writer;
   readonly #scope: Scope;
   readonly #onTaken: () => void;
   /** Those of the present attempt, and whether a node may have got it. */
@@ -35,26 +46,30 @@ export class SentGroup {
   #answered = 0;
   #holding: Holding = { status: 'acknowledged' };
   #failure: ProblemError | null = null;
-  /** A call that has failed may do so again because of these appends. */
-  #mayCall = true;
+  /** Null once a call has failed: it may do so again because of these appends. */
+  #calls: LongCalls | null = null;
 
   /** @param onTaken called when later appends cannot overtake these any more */
-  constructor(sender: Sender, appends: readonly Waiting[], onTaken: () => void) {
-    this.#sender = sender;
+  constructor(writer: Writer, appends: readonly Waiting[], onTaken: () => void) {
+    this.#writer = writer;
     this.#appends = appends;
     this.#onTaken = onTaken;
-    this.#scope = new Scope([sender.signal]);
+    this.#scope = new Scope([writer.signal]);
   }
 
-  /** Resolves when all are settled. Rejects for those that are not, if the whole request is refused or the client ends. */
-  async send(): Promise<void> {
-    const { caller, nodes } = this.#sender;
+  /**
+   * Resolves when all are settled. Rejects for those that are not, if the whole request is refused or the client ends.
+   * @param calls null if a long call does not pay
+   */
+  async send(calls: LongCalls | null): Promise<void> {
+    this.#calls = calls;
+    const { caller, nodes } = this.#writer;
     const { waitMs = Number.POSITIVE_INFINITY } = (this.#appends[0] as Waiting).options;
     const onSent = () => {
-      for (const { options, isRepeat } of this.#appends) if (!isRepeat) options.onSent?.();
+      for (const append of this.#appends) append.tellSent();
     };
-    const onAbort = ({ options }: Waiting) => {
-      if (this.#isOnItsWay) options.onSent?.();
+    const onAbort = ({ options, isRepeat }: Waiting) => {
+      if (this.#isOnItsWay && !isRepeat) options.onSent?.();
       if (this.#appends.findLast(({ isOver }) => !isOver) === undefined) this.#scope.close();
     };
     for (const append of this.#appends) append.onAbort = onAbort;
@@ -72,18 +87,17 @@ export class SentGroup {
     this.#appends = this.#appends.filter(({ isOver }) => !isOver);
     [this.#answered, this.#holding, this.#failure] = [0, { status: 'acknowledged' }, null];
     if (this.#appends.length === 0) return this.#holding;
-    const { calls, caller } = this.#sender;
-    const call = this.#mayCall ? calls?.to(url, caller.authorization) : null;
+    const call = this.#calls?.to(url, this.#writer.caller.authorization);
     this.#isOnItsWay = true;
     try {
       if (!call?.isOpen) await this.#askByRequest(attempt, url, prefer, waitMs);
       else if (!(await this.#askOver(call, attempt, prefer))) {
-        this.#mayCall = false;
+        this.#calls = null;
         return await this.#ask(attempt, url, prefer, waitMs);
       }
       if (this.#answered !== this.#appends.length) throw new Error('the answer is not whole');
     } catch (error) {
-      this.#mayCall = false;
+      this.#calls = null;
       throw noAnswerUnlessProblem(url, error);
     } finally {
       this.#isOnItsWay = false;
@@ -126,7 +140,7 @@ export class SentGroup {
   }
 
   async #askByRequest(attempt: Scope, url: string, prefer: object, waitMs: number): Promise<void> {
-    const { caller } = this.#sender;
+    const { caller } = this.#writer;
     const headers = { ...prefer, 'content-type': 'application/json' };
     const request = {
       method: 'POST',
@@ -154,6 +168,7 @@ export class SentGroup {
   #take(asked: readonly Waiting[], answer: AppendsAnswer, logId: string | null): void {
     const appends = asked.slice(answer.at, answer.at + answer.count);
     this.#answered += appends.length;
+    for (const append of appends) append.tellSent();
     this.#onTaken();
     if (answer.status >= 300) {
       for (const [index, append] of appends.entries()) {
@@ -176,7 +191,7 @@ export class SentGroup {
       else append.resolve(receipt);
       seq += count;
     }
-    this.#sender.wrote(seq - 1, logId);
+    this.#writer.wrote(seq - 1, logId);
   }
 }
 

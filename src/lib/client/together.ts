@@ -6,10 +6,8 @@
 import { Gatherer } from '../http/gatherer.ts';
 import { TAKEN_MS } from '../http/limits.ts';
 import { LongCalls } from '../replication/long-call.ts';
-import type { Caller } from './caller.ts';
 import { ProblemError } from './errors.ts';
-import { type Sender, SentGroup } from './group.ts';
-import type { Nodes } from './nodes.ts';
+import { SentGroup, type Writer } from './group.ts';
 import type { AppendOptions } from './options.ts';
 import type { Receipt } from './receipt.ts';
 import { Waiting } from './waiting.ts';
@@ -26,17 +24,6 @@ const UNKNOWN = [404, 405, 415];
 const OF_ALL = [400, 413];
 
 type Messages = string | readonly string[];
-
-/** What the client does for appends. */
-export interface Writer {
-  readonly caller: Caller;
-  readonly nodes: Nodes;
-  readonly signal: AbortSignal | undefined;
-  /** Makes an append by a request of its own. */
-  alone(messages: Messages, options: AppendOptions, key: string): Promise<Receipt>;
-  /** Takes note that the log has appends of this client up to `seq`. */
-  wrote(seq: number, logId: string | null): void;
-}
 
 export class Together {
   readonly #writer: Writer;
@@ -57,8 +44,16 @@ export class Together {
 
   constructor(writer: Writer) {
     this.#writer = writer;
-    const silenceMs = writer.caller.timeoutMs + 1000;
-    this.#calls = new LongCalls({ fetch: (...args) => fetch(...args), restMs: REST_MS, silenceMs });
+    this.#calls = new LongCalls({
+      fetch: (...request) => fetch(...request),
+      restMs: REST_MS,
+      isWanted: () => !this.#isResting,
+      silenceMs: writer.caller.timeoutMs + 1000,
+    });
+  }
+
+  get #isResting(): boolean {
+    return this.#open === 0 && performance.now() - this.#answeredAt > REST_MS;
   }
 
   /** Settles as the append does; rejects with the reason of its signal if that aborts first. */
@@ -77,13 +72,12 @@ export class Together {
   }
 
   #send(all: Waiting[], onTaken: () => void, isLast: boolean): number {
-    const now = performance.now();
-    if (this.#open === 0 && now - this.#answeredAt > REST_MS) this.#inARow = 0;
+    if (this.#isResting) this.#inARow = 0;
     const isBusy = this.#inARow >= BUSY_REQUESTS;
     const appends = all.filter(({ isOver }) => !isOver);
     const [first] = appends;
     const isSingle = appends.length === 1 && isLast && !isBusy && !first?.isRepeat;
-    if (first === undefined || now < this.#unknownUntil) {
+    if (first === undefined || performance.now() < this.#unknownUntil) {
       for (const append of appends) this.#sendAlone(append);
       onTaken();
     } else if (isSingle) {
@@ -91,8 +85,7 @@ export class Together {
       this.#during(this.#sendAlone(first), onTaken);
       return TAKEN_MS;
     } else {
-      const sender: Sender = { ...this.#writer, calls: isBusy ? this.#calls : null };
-      const sent = new SentGroup(sender, appends, onTaken).send();
+      const sent = new SentGroup(this.#writer, appends, onTaken).send(isBusy ? this.#calls : null);
       const settled = sent.catch((error: unknown) => this.#failed(appends, error));
       this.#during(settled, onTaken);
     }

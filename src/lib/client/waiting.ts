@@ -66,6 +66,11 @@ export class Waiting {
     return repeat;
   }
 
+  /** A node may have got it. The program hears of that only before the append is settled. */
+  tellSent(): void {
+    if (!this.#isOver && this.#original === null) this.options.onSent?.();
+  }
+
   resolve(receipt: Receipt): void {
     this.#isOver = true;
     this.ignoreSignal();

@@ -18,6 +18,8 @@ export interface LongCallOptions {
   readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
   /** After how long without appends a call ends, in ms: an open one keeps its process alive. */
   readonly restMs: number;
+  /** Whether the sender still appends, though by other requests. */
+  readonly isWanted?: () => boolean;
   /** How long a node may be silent while it owes an answer, in ms. It says something every second. */
   readonly silenceMs: number;
 }
@@ -44,10 +46,7 @@ export class LongCalls {
   to(url: string, authorization: string | undefined): LongCall | null {
     const name = `${url} ${authorization}`;
     const known = this.#calls.get(name);
-    if (known?.isSpent === false) {
-      known.wantedAt = performance.now();
-      return known;
-    }
+    if (known?.isSpent === false) return known;
     for (const [other, { isSpent }] of this.#calls) if (isSpent) this.#calls.delete(other);
     if (this.#calls.size === CALLS_MAX) return null;
     const call = new LongCall(url, authorization, this.#options);
@@ -61,8 +60,6 @@ const utf8 = new TextEncoder();
 export class LongCall {
   /** Resolves when the call is open, or has not come about soon. */
   readonly opening: Promise<void>;
-  /** When somebody last had appends for it. */
-  wantedAt = performance.now();
   #opened!: () => void;
   readonly #options: LongCallOptions;
   readonly #abort = new AbortController();
@@ -155,13 +152,13 @@ export class LongCall {
   }
 
   #look(): void {
-    const { restMs, silenceMs } = this.#options;
-    const now = performance.now();
+    const { restMs, silenceMs, isWanted } = this.#options;
+    const silentMs = performance.now() - this.#heardAt;
     const isOwed = this.#lines.length > 0;
-    if (now - this.#heardAt > silenceMs && (isOwed || !this.isOpen)) {
+    if (silentMs > silenceMs && (isOwed || !this.isOpen)) {
       this.refuse();
       this.#end(new Error(`nothing came within ${silenceMs} ms`));
-    } else if (!isOwed && now - Math.max(this.wantedAt, this.#heardAt) > restMs) this.#close();
+    } else if (!isOwed && silentMs > restMs && !isWanted?.()) this.#close();
   }
 
   /** Sends nothing more; what waits is still answered. */

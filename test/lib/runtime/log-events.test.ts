@@ -8,9 +8,9 @@ import { fileURLToPath } from 'node:url';
 const SOURCES = fileURLToPath(new URL('../../../src/lib/', import.meta.url));
 /** The rooms of a node; the page and the client have events of another kind. */
 const ROOMS = ['api', 'core', 'http', 'replication', 'runtime', 'storage'];
-/** `event: 'name'`, or the name as the first argument of a logger's method, and the object of fields that follows. */
+/** `event: 'name'`, or the name as an argument of a logger's method or of `frameEvent`, and the object of fields that follows. */
 const EVENT =
-  /(?:\bevent: |\b[lL]ogger\.(?:debug|info|warn|error|announce|log)\((?:level, )?)'([^']+)'(?:, (?:fields: )?\{([^}]*)\})?/g;
+  /(?:\bevent: |\bframeEvent\(frame, |\b[lL]ogger\.(?:debug|info|warn|error|announce|log)\((?:level, )?)'([^']+)'(?:, (?:fields: )?\{([^}]*)\})?/g;
 
 /** The events of the sources, with the names of those fields that are written beside them. */
 function eventsInSources(): Map<string, string[]> {
