@@ -50,21 +50,21 @@ describe('a program that appends all the time', () => {
     const proxy = await proxyOf(t, master);
     const client = clientOf([proxy]);
     const sent: string[] = [];
-    await waitFor('twenty appends without a request', async () => {
-      const before = proxy.types.length;
-      for (const _ of range(1, 20)) {
-        let isSent = false;
-        const onSent = () => {
-          isSent = true;
-        };
-        const { seq, w, isDuplicate } = await client.append(`${sent.length}`, { w: 2, onSent });
-        assert.deepEqual(
-          [seq, w, isDuplicate, isSent],
-          [sent.push(`${sent.length}`), 2, false, true],
-        );
-      }
-      return proxy.types.length === before;
-    });
+    // Without a pause, which would be a rest.
+    for (let inCall = 0; inCall < 20; ) {
+      assert(sent.length < 10_000, 'it makes a request for each append');
+      const { length: before } = proxy.types;
+      let isSent = false;
+      const onSent = () => {
+        isSent = true;
+      };
+      const { seq, w, isDuplicate } = await client.append(`${sent.length}`, { w: 2, onSent });
+      assert.deepEqual(
+        [seq, w, isDuplicate, isSent],
+        [sent.push(`${sent.length}`), 2, false, true],
+      );
+      inCall = proxy.types.length === before ? inCall + 1 : 0;
+    }
     assert.deepEqual(await messages(master), sent);
     await waitFor('the end of the call', () => proxy.open === 0);
   });

@@ -1,5 +1,5 @@
 /** What a node is told, asks of its environment, and tells of the master. */
-import type { ElectionConfig } from './election/election-timer.ts';
+import type { MembersConfig } from './election/membership.ts';
 import type { Faults } from './faults.ts';
 import type { MasterConfig, MasterEffects } from './master-ports.ts';
 import type { Member } from './member-list.ts';
@@ -17,13 +17,6 @@ export interface NodeConfig {
   readonly drawWriter: () => string;
   /** Null: it has its role for good. */
   readonly election: MembersConfig | null;
-}
-
-export interface MembersConfig extends ElectionConfig {
-  /** The first members, this one included. Later only their addresses count, for those that are members still. */
-  readonly members: readonly Member[];
-  /** A digest of that list, by which two are compared before any was written by a master. */
-  readonly membersDigest: string;
 }
 
 /** What a node asks of its environment. What a master asks comes back to `master` as it is when it asks. */

@@ -13,6 +13,7 @@ import { type Ballot, compareBallots, isSameBallot } from './ballot.ts';
 import { type Campaign, candidateConfig } from './election/campaign.ts';
 import { ElectionTimer, type KnownMaster, type ProbeOutcome } from './election/election-timer.ts';
 import { Handover, type HandoverEnd } from './election/handover.ts';
+import type { MembersConfig } from './election/membership.ts';
 import { Membership } from './election/membership.ts';
 import { Tally } from './election/tally.ts';
 import type { FaultDraws } from './faults.ts';
@@ -20,14 +21,7 @@ import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
 import { Master } from './master.ts';
 import type { Member, MemberList } from './member-list.ts';
-import type {
-  Called,
-  MasterFacts,
-  MembersConfig,
-  NodeConfig,
-  NodeEffects,
-  ROLES,
-} from './node-ports.ts';
+import type { Called, MasterFacts, NodeConfig, NodeEffects, ROLES } from './node-ports.ts';
 import type { Frame, HeardMaster, Heartbeat, HeartbeatRequest, Sender } from './protocol.ts';
 import { MAY_LACK } from './recovery/completeness.ts';
 import type { LogEvent, Refusal } from './refusal.ts';

@@ -3,7 +3,9 @@
  * outlive a certificate that has expired. A master that is not where the list names it is looked for where its heartbeats come
  * from. It hears of either, and corrects its address or steps down.
  */
-import type { Called, MembersConfig } from '../core/node-ports.ts';
+
+import type { MembersConfig } from '../core/election/membership.ts';
+import type { Called } from '../core/node-ports.ts';
 import { leaveConnection } from '../replication/peer-fetch.ts';
 import { isSameMaster, type NodeDriver } from './driver.ts';
 

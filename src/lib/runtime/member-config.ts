@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
-import type { MembersConfig } from '../core/node-ports.ts';
+import type { MembersConfig } from '../core/election/membership.ts';
 import { ORIGIN_RULE, originIn, portOf } from '../http/node-address.ts';
 import { type MasterCore, readFaults, readMasterSettings, readNode } from './config.ts';
 import { hasPath, type ListedNode, NO_PATH, readNodes } from './node-list.ts';

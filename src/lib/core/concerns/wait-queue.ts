@@ -2,9 +2,12 @@
  * Waiters in ascending order of their seq or their deadline; equal ones in order of arrival. A waiter whose wait is over
  * keeps its place until half of the places are such, so that clients that leave do not move all others each time.
  */
-import type { Waiter } from './write-concern.ts';
 
-export class WaitQueue {
+interface Waiting {
+  readonly isOver?: true;
+}
+
+export class WaitQueue<Waiter extends Waiting> {
   /** How many wait. */
   size = 0;
   /** Unless nobody waits, the one at `#start` and the last one do. */
@@ -59,6 +62,6 @@ export class WaitQueue {
   }
 }
 
-function isWaiting({ isOver }: Waiter): boolean {
+function isWaiting({ isOver }: Waiting): boolean {
   return !isOver;
 }

@@ -42,9 +42,9 @@ export class WriteConcernTracker {
   /** Acked lengths, largest first; [w - 1] is the length that holds at write concern w. */
   readonly #lengths: number[] = [];
   /** [w - 1]: who waits for w nodes, by seq. */
-  readonly #bySeq: WaitQueue[] = [];
+  readonly #bySeq: WaitQueue<Waiter>[] = [];
   /** The waiters that have a deadline, by deadline. */
-  readonly #byDeadline = new WaitQueue(({ deadline }) => deadline);
+  readonly #byDeadline = new WaitQueue<Waiter>(({ deadline }) => deadline);
 
   constructor(nodes: number) {
     this.#setNodes(nodes);
@@ -132,7 +132,7 @@ export class WriteConcernTracker {
     this.#bySeq.length = 0;
     for (let w = 1; w <= nodes; w += 1) {
       this.#lengths.push(0);
-      this.#bySeq.push(new WaitQueue(({ seq }) => seq));
+      this.#bySeq.push(new WaitQueue<Waiter>(({ seq }) => seq));
     }
   }
 
@@ -140,7 +140,7 @@ export class WriteConcernTracker {
   update(lengths: readonly number[]): void {
     this.#sort(lengths);
     for (let index = 0; index < this.#bySeq.length; index += 1) {
-      const waiters = this.#bySeq[index] as WaitQueue;
+      const waiters = this.#bySeq[index] as WaitQueue<Waiter>;
       const acked = this.#lengths[index] as number;
       if (waiters.first === undefined || waiters.first.seq > acked) continue;
       this.#end(waiters.upTo(acked), 'holds');

@@ -13,9 +13,16 @@ import {
   type MemberStore,
   names,
 } from '../member-list.ts';
-import type { MembersConfig } from '../node-ports.ts';
 import type { HeartbeatRequest, Sender } from '../protocol.ts';
 import type { LogEvent, Refusal } from '../refusal.ts';
+import type { ElectionConfig } from './election-timer.ts';
+
+export interface MembersConfig extends ElectionConfig {
+  /** The first members, this one included. Later only their addresses count, for those that are members still. */
+  readonly members: readonly Member[];
+  /** A digest of that list, by which two are compared before any was written by a master. */
+  readonly membersDigest: string;
+}
 
 /** So many nodes with other lists are remembered; then all are news again. */
 const STRANGERS_MAX = 100;

@@ -13,7 +13,7 @@ import {
 import type { OutgoingFrame, Prepare } from '../protocol.ts';
 import type { Status } from './failure-detector.ts';
 import { frameEnd } from './frame-end.ts';
-import { LINGER, type Linger, lingerMs } from './linger.ts';
+import { LINGER, lingerMs } from './linger.ts';
 import { PauseExcuse } from './pause.ts';
 import type { PeerContext } from './peer-ports.ts';
 import type { Asked, Progress } from './progress.ts';
@@ -26,19 +26,6 @@ export const WINDOW_FRAMES_MAX = 8;
 export const COMMIT_NOTICE_MS = 10;
 /** A stream without work for this long ends; the next append opens another. */
 export const STREAM_IDLE_MS = 60_000;
-
-export interface StreamConfig {
-  /** The stream ends when its oldest frame in flight makes no progress for so long, in ms. */
-  readonly replicationTimeoutMs: number;
-  /** Bytes of messages in one frame; default `FRAME_MESSAGE_BYTES_MAX`. */
-  readonly frameBytesMax?: number;
-  /** Epochs in one frame; default `FRAME_EPOCHS_MAX`. */
-  readonly frameEpochsMax?: number;
-  /** Default `LINGER`. */
-  readonly linger?: Linger;
-  /** Default `COMMIT_NOTICE_MS`. */
-  readonly commitNoticeMs?: number;
-}
 
 /** A frame on its way: `from..to` was sent, its ack is not here yet. */
 export interface SentFrame {

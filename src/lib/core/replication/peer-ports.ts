@@ -7,10 +7,23 @@ import type { Voters } from '../voters.ts';
 import type { AttemptsConfig } from './attempts.ts';
 import type { FailureDetectorConfig, Status } from './failure-detector.ts';
 import type { HeartbeatConfig } from './heartbeat.ts';
-import type { StreamConfig } from './outgoing-stream.ts';
+import type { Linger } from './linger.ts';
 
 /** Why a peer has not answered, if no more is known than that. */
 export const NO_ANSWER_IN_TIME = 'no answer in time';
+
+interface StreamConfig {
+  /** The stream ends when its oldest frame in flight makes no progress for so long, in ms. */
+  readonly replicationTimeoutMs: number;
+  /** Bytes of messages in one frame; default `FRAME_MESSAGE_BYTES_MAX`. */
+  readonly frameBytesMax?: number;
+  /** Epochs in one frame; default `FRAME_EPOCHS_MAX`. */
+  readonly frameEpochsMax?: number;
+  /** Default `LINGER`. */
+  readonly linger?: Linger;
+  /** Default `COMMIT_NOTICE_MS`. */
+  readonly commitNoticeMs?: number;
+}
 
 export interface PeerConfig extends StreamConfig, AttemptsConfig {
   readonly heartbeat: HeartbeatConfig;
