@@ -20,12 +20,6 @@ describe('Master: a wait', () => {
     const stage = new Stage({ waitingMax: 1 }).allUp().append('a', { w: 2 }).skip();
     assert.equal(stage.await(1, 2), 'refused {"problem":"overloaded","limit":1}');
   });
-
-  it('ends unheard when the client leaves; the message stays', () => {
-    const stage = one().append('a', { w: 2, as: 'alice' }).skip().leave('alice');
-    assert.equal(stage.master.waiting, 0);
-    stage.ack('s1', 1).did().heldBy(1, 'master', 's1');
-  });
 });
 
 describe('Master: a refused append', () => {

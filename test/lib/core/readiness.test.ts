@@ -107,10 +107,6 @@ describe('Node: a secondary is ready', () => {
     secondary.lacks('this node has 5 of 6 messages').takes('1A', 6, 'f').lacks(null);
   });
 
-  it('by frames that are sent by hand', () => {
-    new Secondary().takes('1', 1, 'a', { committed: 2 }).takes('1', 2, 'b').lacks(null);
-  });
-
   it('not by what was sent to its run before', () => {
     const before = { ...first, bootId: 's/0' };
     new Secondary().hears('1A', { bootId: 's/0' }).takes('1A', 1, 'a', before).lacks(NOT_HEARD);

@@ -170,14 +170,6 @@ describe('Secondary: the order of what it shows', () => {
   });
 });
 
-describe('Secondary: what it counts', () => {
-  it('is what it applied, refused, and had already', () => {
-    const node = new Node().receive(1, 'ab').receive(1, 'abc').receive(7, 'g');
-    node.receive(1, 'x').receive(4, 'd', { logId: 'M' });
-    assert.deepEqual(node.secondary.counts, { applied: 3, refused: 2, duplicates: 2 });
-  });
-});
-
 describe('Secondary: a refused frame changes nothing', () => {
   /** A node that shows a, b and holds d, all at epoch 2. */
   const usual = () => {

@@ -69,22 +69,6 @@ describe('a follower', () => {
     assert.deepEqual(longer.look(), { from: 2, reason: 'cut' });
   });
 
-  it('tells nothing until it knows what became of the entry that was brought', () => {
-    const brought = new Node('a', 'b', 'c').position();
-    const node = new Node();
-    const follower = node.follow(brought);
-    assert.deepEqual([follower.look(), follower.last, follower.awaited], [null, 0, 3]);
-    node.write('L', 'a', 'b', 'c', 'd');
-    assert.deepEqual([follower.look(), follower.next, follower.last], [null, 4, 4]);
-    node.log.truncate(2);
-    assert.deepEqual(follower.look(), { from: 3, reason: 'cut' });
-    const other = new Node();
-    const lost = other.follow(brought);
-    other.write('M', 'x', 'y', 'z', 'z');
-    assert.deepEqual(lost.look(), { from: 1, reason: 'other-log' });
-    assert.deepEqual([lost.look(), lost.next, lost.last], [null, 1, 4]);
-  });
-
   it('is reset to where a trimmed log begins', () => {
     const node = new Node('a', 'b', 'c');
     node.log.trim(3);

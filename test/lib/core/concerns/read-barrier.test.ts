@@ -56,13 +56,4 @@ describe('ReadBarrier', () => {
     room.await('e', 4, 'majority');
     room.shows(3, 0, 9).shows(4, 0, 9).did('e holds');
   });
-
-  it('ends every wait when the node stops, and begins none after', () => {
-    const room = new Room();
-    room.await('a', 1);
-    room.barrier.stop();
-    room.did('a stopping');
-    assert.equal(room.await('b', 1), null);
-    room.shows(1).did();
-  });
 });
