@@ -1,10 +1,10 @@
 /** What the command prints for pasting works where it was called. */
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { ownName } from '../../../src/lib/cli/own-name.ts';
+import { newDirectory } from '../../support/directory.ts';
 
 const BINARY = 'node_modules/.bin/replicated-log';
 
@@ -21,8 +21,7 @@ describe('the name of the command', () => {
   });
 
   it('is npx with what it was given', (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'npx-'));
-    t.after(() => rmSync(directory, { recursive: true }));
+    const directory = newDirectory(t);
     mkdirSync(join(directory, 'node_modules/.bin'), { recursive: true });
     const script = ['node', join(directory, BINARY)];
     const npx = { npm_command: 'exec' };

@@ -4,17 +4,8 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { machineRun, type StorageOptions } from '../../../src/lib/storage/storage.ts';
-import {
-  append,
-  diskWith,
-  FIRST,
-  failing,
-  logPath,
-  readLines,
-  refusal,
-  temporary,
-  using,
-} from './support.ts';
+import { newDirectory } from '../../support/directory.ts';
+import { append, diskWith, FIRST, failing, logPath, readLines, refusal, using } from './support.ts';
 
 /** How a node is started, as `<FSYNC> in <run of the machine>`. */
 function optionsOf(start: string): Partial<StorageOptions> {
@@ -32,7 +23,7 @@ function records(path: string): (string | null)[] {
 
 /** A directory whose node has become complete, with one entry. */
 async function completed(t: TestContext, start: string): Promise<string> {
-  const path = temporary(t);
+  const path = newDirectory(t);
   await using(path, optionsOf(start), ({ replica }) => {
     replica.begin('L');
     replica.promise(FIRST);
@@ -49,7 +40,7 @@ const isComplete = (path: string, start: string) =>
 describe('that a node is complete', () => {
   for (const fsync of ['always', 'never'] as const) {
     it(`is on the disk, with all before it, when it is said, FSYNC=${fsync}`, async (t) => {
-      const path = temporary(t);
+      const path = newDirectory(t);
       let syncedSize = 0;
       const disk = diskWith({
         fdatasyncSync: (fd) => {
@@ -111,21 +102,21 @@ describe('that a node is complete, across runs of the machine', () => {
     const disk = diskWith({ writeSync: failing('ENOSPC') });
     const { exitCode, message } = await refusal(path, { fsync: 'never', disk, machineRun: 'one' });
     assert.equal(exitCode, 73);
-    assert.match(message, /storage-\S+: cannot be used: ENOSPC/);
+    assert.match(message, /node-\S+: cannot be used: ENOSPC/);
     assert.equal(await isComplete(path, 'never in one'), true);
   });
 });
 
 describe('machineRun', () => {
   it('is what the file says, without what is around it', (t) => {
-    const path = join(temporary(t), 'boot_id');
+    const path = join(newDirectory(t), 'boot_id');
     fs.writeFileSync(path, 'this run\n');
     assert.equal(machineRun(path), 'this run');
     if (process.platform === 'linux') assert.equal(machineRun(), machineRun());
   });
 
   it('never comes back where there is no such file, or nothing in it', (t) => {
-    const path = join(temporary(t), 'boot_id');
+    const path = join(newDirectory(t), 'boot_id');
     assert.notEqual(machineRun(path), machineRun(path));
     fs.writeFileSync(path, '\n');
     assert.match(machineRun(path), /^[0-9a-f-]{36}$/);

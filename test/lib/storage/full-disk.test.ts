@@ -2,22 +2,14 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { callbackify } from 'node:util';
+import { newDirectory } from '../../support/directory.ts';
 import { waitFor } from '../../support/wait.ts';
 import { messagesOf } from '../support.ts';
-import {
-  append,
-  diskWith,
-  failing,
-  failure,
-  logFiles,
-  SECOND,
-  temporary,
-  using,
-} from './support.ts';
+import { append, diskWith, failing, failure, logFiles, SECOND, using } from './support.ts';
 
 describe('a full disk', () => {
   it('takes trims, promises and epochs all the same, and then the entries that have room', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     let roomBytes = Number.POSITIVE_INFINITY;
     const disk = diskWith({
       writeSync: ((fd: number, bytes: Uint8Array, offset: number, length: number, at: number) => {
@@ -47,7 +39,7 @@ describe('a full disk', () => {
 
   for (const fsync of ['always', 'never'] as const) {
     it(`goes on in another file only behind a whole record, FSYNC=${fsync}`, async (t) => {
-      const path = temporary(t);
+      const path = newDirectory(t);
       let isBroken = false;
       const disk = diskWith({
         writeSync: ((fd: number, bytes: Uint8Array, offset: number, length: number, at: number) => {
@@ -74,7 +66,7 @@ describe('a full disk', () => {
   }
 
   it('that gives no new name keeps the log under the old one, and sets aside another at the next start', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     const refuse = failing('ENOSPC');
     const disk = diskWith({ linkSync: refuse, renameSync: refuse });
     await using(path, { disk, fsync: 'always' }, ({ replica }) => {
@@ -93,7 +85,7 @@ describe('a full disk', () => {
   });
 
   it('that says so only when it is synced, as by NFS and quotas, takes a trim after a restart', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     const quota = 1024 * 1024;
     const synced = new Map<number, number>();
     /** Without room what was not synced is lost. */
@@ -135,6 +127,8 @@ describe('a full disk', () => {
 
   it('that writes nothing and says nothing is full, too', async (t) => {
     const disk = diskWith({ writeSync: (() => 0) as typeof fs.writeSync });
-    await using(temporary(t), { disk }, ({ replica }) => assert.equal(replica.begin('L'), false));
+    await using(newDirectory(t), { disk }, ({ replica }) =>
+      assert.equal(replica.begin('L'), false),
+    );
   });
 });

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { LOG_BEGIN } from '../../../src/lib/core/log/log.ts';
-import { append, diskWith, failure, open, SECOND, temporary } from './support.ts';
+import { newDirectory } from '../../support/directory.ts';
+import { append, diskWith, failure, open, SECOND } from './support.ts';
 
 /** A log on a disk whose asynchronous syncs end when the test says so. */
 async function openSlow(t: TestContext) {
@@ -13,7 +14,7 @@ async function openSlow(t: TestContext) {
   const closeSync = t.mock.fn(fs.closeSync);
   const lengths: number[] = [];
   const failures: Error[] = [];
-  const opened = await open(temporary(t), {
+  const opened = await open(newDirectory(t), {
     fsync: 'always',
     disk: diskWith({ fdatasync: fdatasync as typeof fs.fdatasync, closeSync }),
     onSynced: () => lengths.push(opened.storage.journal.durableLength),

@@ -8,10 +8,11 @@ import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { StorageError } from '../../../src/lib/storage/disk.ts';
 import { lockDirectory } from '../../../src/lib/storage/lock.ts';
+import { newDirectory } from '../../support/directory.ts';
 import { commandOf } from '../../support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { messagesOf } from '../support.ts';
-import { append, open, refusal, temporary, using } from './support.ts';
+import { append, open, refusal, using } from './support.ts';
 
 const HOLDER = fileURLToPath(new URL('./holder.ts', import.meta.url));
 
@@ -37,7 +38,7 @@ function locks(path: string): string[] {
 
 describe('the lock of a directory', () => {
   it('is refused to another process, and here while another one has it', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     const { storage } = await open(path);
     assert.equal((await holder(t, path))[1], '75');
     await storage.close();
@@ -53,7 +54,7 @@ describe('the lock of a directory', () => {
   });
 
   it('is lost to a process on another machine, which cannot reach the socket', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     const failures: StorageError[] = [];
     const onFailed = (error: Error) => failures.push(error as StorageError);
     const first = await open(path, { fsync: 'always', onFailed });
@@ -75,14 +76,14 @@ describe('the lock of a directory', () => {
   });
 
   it('is released if what is in the directory cannot be used', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     fs.writeFileSync(join(path, 'log.ndjson'), 'something else\n');
     for (let i = 0; i < 2; i += 1) assert.equal((await refusal(path)).exitCode, 65);
     assert.deepEqual(locks(path), []);
   });
 
   it('is taken over from files that nobody listens at, whatever they are', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     fs.writeFileSync(join(path, 'lock-0123456789abcdef.sock'), '');
     fs.writeFileSync(join(path, 'lock-mine.sock'), '');
     await using(path, () => {});
@@ -92,14 +93,14 @@ describe('the lock of a directory', () => {
   // Bun calls it refused.
   const skip = process.versions.bun !== undefined;
   it('is not taken if nobody can tell whether it is free', { skip }, async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     const loop = join(path, 'lock-0123456789abcdef.sock');
     fs.symlinkSync(loop, loop);
     assert.equal((await refusal(path)).exitCode, 75);
   });
 
   it('works where the path is longer than a socket path may be', async (t) => {
-    const path = join(temporary(t), 'd'.repeat(150), 'é'.repeat(60));
+    const path = join(newDirectory(t), 'd'.repeat(150), 'é'.repeat(60));
     if (process.platform !== 'linux') {
       assert.match((await refusal(path)).message, /longer than/);
       return;
@@ -121,7 +122,7 @@ describe('the lock of a directory', () => {
   });
 
   it('never has two holders when many come at once', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     let holders = 0;
     let successes = 0;
     for (let round = 0; round < 10; round += 1) {

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { Replica } from '../../../src/lib/core/log/replica.ts';
 import type { MemberList } from '../../../src/lib/core/member-list.ts';
-import { append, diskWith, failing, open, refusal, temporary, using } from './support.ts';
+import { newDirectory } from '../../support/directory.ts';
+import { append, diskWith, failing, open, refusal, using } from './support.ts';
 
 const LIST = 'a=http://a:1,b=http://b:1,c=http://c:1';
 const OTHER = 'a=http://a:1,b=http://b:1';
@@ -20,7 +21,7 @@ const storeIn = (path: string, options = {}) =>
 
 describe('the list of members', () => {
   it('is kept beside a log from the first start with one on, and accepted by the next', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     await using(path, ({ replica }) => append(replica, ['one']));
     assert(!fs.existsSync(membersPath(path)));
     for (let start = 0; start < 2; start += 1) {
@@ -31,7 +32,7 @@ describe('the list of members', () => {
   });
 
   it('refuses a start without one, and names it', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     await using(path, { members: LIST }, ({ replica }) => append(replica, ['one']));
     const { exitCode, message } = await refusal(path, { members: null });
     assert.equal(exitCode, 78);
@@ -41,7 +42,7 @@ describe('the list of members', () => {
   });
 
   it('may be corrected until there is a log, and stays the first one then', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     const idsOf = ({ members }: Replica) => members?.list?.members.map(({ id }) => id).join('');
     await storeIn(path);
     await using(path, { members: OTHER }, ({ replica }) => {
@@ -53,7 +54,7 @@ describe('the list of members', () => {
   });
 
   it('is durable before the node starts, and whole at any time', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     const calls: string[] = [];
     const disk = diskWith({
       fdatasyncSync: (fd) => {
@@ -85,7 +86,7 @@ describe('the list of members', () => {
     ['fsyncSync', 'EIO'],
   ] as const) {
     it(`stops the start with a message if ${call} fails`, async (t) => {
-      const path = temporary(t);
+      const path = newDirectory(t);
       const disk = diskWith({ [call]: failing(reason) });
       const error = await refusal(path, { members: LIST, fsync: 'always', disk });
       assert.equal(error.exitCode, 73);
@@ -95,7 +96,7 @@ describe('the list of members', () => {
   }
 
   it('stops the start with a message if it cannot be read', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     fs.mkdirSync(membersPath(path));
     const error = await refusal(path, { members: LIST });
     assert.equal(error.exitCode, 73);
@@ -115,7 +116,7 @@ describe('the identity of a disk', () => {
   };
 
   it('is drawn once, and stays with the newest list', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     const disk = await using(path, { members: LIST }, ({ replica }) => {
       assert.ok(storeOf(replica).keep(NEWER));
       assert.deepEqual(storeOf(replica).list, NEWER);
@@ -124,11 +125,11 @@ describe('the identity of a disk', () => {
     assert.match(disk, /^[\w-]{11}$/);
     const again = await storeIn(path);
     assert.deepEqual([again.disk, again.list], [disk, NEWER]);
-    assert.notEqual((await storeIn(temporary(t))).disk, disk);
+    assert.notEqual((await storeIn(newDirectory(t))).disk, disk);
   });
 
   it('is drawn anew after a crash of the machine, if writes are not synced', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     const diskOf = async (options: object) => (await storeIn(path, options)).disk;
     const first = await diskOf({ fsync: 'never', machineRun: 'one' });
     assert.equal(await diskOf({ fsync: 'never', machineRun: 'one' }), first);
@@ -140,7 +141,7 @@ describe('the identity of a disk', () => {
   });
 
   it('is another one once it was removed, though the log says that it is complete', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     const before = await using(path, { members: LIST }, ({ replica }) => {
       append(replica, ['one']);
       assert.ok(replica.becomeComplete());
@@ -155,7 +156,7 @@ describe('the identity of a disk', () => {
   });
 
   it('is not guessed, and no list is, where a file is damaged', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     await storeIn(path);
     for (const [file, text] of [
       [listPath(path), '{'],

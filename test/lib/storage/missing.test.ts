@@ -3,21 +3,13 @@ import * as fs from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { StorageOptions } from '../../../src/lib/storage/storage.ts';
+import { newDirectory } from '../../support/directory.ts';
 import { waitFor } from '../../support/wait.ts';
-import {
-  append,
-  diskWith,
-  failure,
-  logPath,
-  type Opened,
-  SECOND,
-  temporary,
-  watched,
-} from './support.ts';
+import { append, diskWith, failure, logPath, type Opened, SECOND, watched } from './support.ts';
 
 /** A log of one durable entry, and the failures that are reported after that. */
 async function begun(t: TestContext, options: Partial<StorageOptions>) {
-  const opened = await watched(t, `${temporary(t)}/d`, options);
+  const opened = await watched(t, `${newDirectory(t)}/d`, options);
   assert.ok(append(opened.replica, ['a']));
   await waitFor('the entry to count', () => opened.storage.journal.durableLength === 1);
   await nextTurn();
@@ -86,7 +78,7 @@ describe('a directory under a running node', () => {
     }
 
     it(`that is replaced before it held anything is not written to, FSYNC=${fsync}`, async (t) => {
-      const { replica, path, failures } = await watched(t, `${temporary(t)}/d`, { fsync });
+      const { replica, path, failures } = await watched(t, `${newDirectory(t)}/d`, { fsync });
       fs.renameSync(path, `${path}.old`);
       fs.mkdirSync(path);
       fs.writeFileSync(logPath(path), 'of somebody else');

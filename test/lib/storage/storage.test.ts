@@ -6,6 +6,7 @@ import { NO_BALLOT } from '../../../src/lib/core/ballot.ts';
 import { LOG_BEGIN, Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { type Replica, TIME_NOTED_EVERY_MS } from '../../../src/lib/core/log/replica.ts';
+import { newDirectory } from '../../support/directory.ts';
 import {
   append,
   diskWith,
@@ -19,7 +20,6 @@ import {
   readLines,
   refusal,
   SECOND,
-  temporary,
   using,
 } from './support.ts';
 
@@ -31,7 +31,7 @@ describe('the age of entries', () => {
     Array.from({ length: count }, (_, i) => (now - ages.timeOf(i + 1)) / TIME_NOTED_EVERY_MS);
 
   it('outlives a restart, without the time for which nobody had the log open', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     await using(path, ({ replica }) => {
       for (let minute = 1; minute <= 3; minute += 1) {
         append(replica, [`minute ${minute}`]);
@@ -47,7 +47,7 @@ describe('the age of entries', () => {
   });
 
   it('is not that of entries that were cut off at their place', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     await using(path, ({ replica }) => {
       for (const [minute, texts] of [['a'], ['b', 'c'], ['d']].entries()) {
         if (minute === 2) replica.cut(1);
@@ -64,7 +64,7 @@ describe('the age of entries', () => {
 
 describe('a directory', () => {
   it('that is missing is made, and holds nothing', async (t) => {
-    const path = join(temporary(t), 'a', 'b');
+    const path = join(newDirectory(t), 'a', 'b');
     for (let i = 0; i < 2; i += 1) {
       await using(path, ALWAYS, ({ storage }) => {
         assert.equal(storage.restored, null);
@@ -76,7 +76,7 @@ describe('a directory', () => {
   });
 
   it('that cannot be made or written is refused with 73', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     fs.writeFileSync(join(path, 'file'), '');
     const error = await refusal(join(path, 'file', 'below'));
     assert.equal(error.exitCode, 73);
@@ -88,7 +88,7 @@ describe('a directory', () => {
   });
 
   it('whose disk fails to read or to sync is refused with 74', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     await using(path, ({ replica }) => replica.begin('L'));
     const fail = failing('EIO');
     const unreadable = await refusal(path, { disk: diskWith({ readSync: fail }) });
@@ -103,7 +103,7 @@ describe('a directory', () => {
 
 describe('a log on disk', () => {
   it('can be read by people', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     await using(path, ({ replica }) => {
       append(replica, ['Msg1', 'Msg2'], FIRST, 'k');
       replica.promise({ epoch: 2, writer: 'w' });
@@ -127,7 +127,7 @@ describe('a log on disk', () => {
   });
 
   it('that begins behind trimmed entries goes on at their newest time', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     await using(path, ({ replica }) => {
       replica.begin('L', { start: 51, epochs: [], trimmedTime: 9 });
     });
@@ -138,7 +138,7 @@ describe('a log on disk', () => {
   });
 
   it('that was cut goes on at the newest time of what stayed, also without the files before', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     await using(path, ({ replica }) => {
       replica.begin('L');
       for (const time of [9, 12]) {
@@ -155,7 +155,7 @@ describe('a log on disk', () => {
   });
 
   it('that is replaced by another one stays under another name; the promise goes on', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     await using(path, ALWAYS, ({ storage, replica }) => {
       replica.begin('../old');
       replica.promise(SECOND);
@@ -174,7 +174,7 @@ describe('a log on disk', () => {
   });
 
   it('refuses what comes before it was begun, and entries that do not follow', async (t) => {
-    const { storage, replica } = await open(temporary(t));
+    const { storage, replica } = await open(newDirectory(t));
     const { journal } = storage;
     const tooEarly = () => replica.append(packMessages(['a']), FIRST, []);
     assert.throws(tooEarly, /the log was not begun/);
@@ -197,7 +197,7 @@ describe('a log on disk', () => {
 
 describe('a cut', () => {
   it('is kept in a side file', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     const large = 'x'.repeat(300_000);
     await using(path, ({ replica }) => {
       append(replica, ['one']);
@@ -228,7 +228,7 @@ describe('a cut', () => {
   });
 
   it('of a log that does not exist is none', async (t) => {
-    await using(temporary(t), ({ replica }) => {
+    await using(newDirectory(t), ({ replica }) => {
       assert.ok(replica.cut(0));
       assert.deepEqual(replica.ballot, NO_BALLOT);
     });

@@ -1,6 +1,5 @@
 /** Storage for tests: real directories, disks that fail on demand, and a reference model of a log. */
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { crc32 } from 'node:zlib';
@@ -14,15 +13,10 @@ import {
   type StorageOptions,
 } from '../../../src/lib/storage/storage.ts';
 
+export { newDirectory as temporary } from '../../support/directory.ts';
+
 export const FIRST: Ballot = { epoch: 1, writer: 'first' };
 export const SECOND: Ballot = { epoch: 2, writer: 'second' };
-
-/** An empty directory that is removed after the test. */
-export function temporary(t: TestContext): string {
-  const path = fs.mkdtempSync(join(tmpdir(), 'storage-'));
-  t.after(() => fs.rmSync(path, { recursive: true, force: true }));
-  return path;
-}
 
 /** An open directory with its replica. */
 export interface Opened {

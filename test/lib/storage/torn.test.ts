@@ -6,6 +6,7 @@ import { linesOf } from '../../../src/lib/storage/reading/line-reader.ts';
 import { type FileEnd, readFile } from '../../../src/lib/storage/reading/reader.ts';
 import { RestoredLog } from '../../../src/lib/storage/reading/restored-log.ts';
 import { isInDepth } from '../../support/depth.ts';
+import { newDirectory } from '../../support/directory.ts';
 import {
   append,
   diskWith,
@@ -16,7 +17,6 @@ import {
   SECOND,
   sampleLog,
   sealed,
-  temporary,
   using,
 } from './support.ts';
 
@@ -67,8 +67,8 @@ const BEGUN = HEADER + WRITER;
 
 describe('a file that a crash has torn', () => {
   it('loads to a prefix wherever it ends, and can be written again', async (t) => {
-    const whole = await sampleLog(temporary(t));
-    const path = temporary(t);
+    const whole = await sampleLog(newDirectory(t));
+    const path = newDirectory(t);
     for (let length = 0; length <= whole.length; length += isInDepth ? 1 : 17) {
       fs.writeFileSync(logPath(path), whole.subarray(0, length));
       const expected = replay(wholeLines(whole, length));
@@ -89,7 +89,7 @@ describe('a file that a crash has torn', () => {
   });
 
   it('reports what was dropped', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     const whole = await sampleLog(path);
     fs.truncateSync(logPath(path), whole.length - 1);
     await using(path, ({ storage }) => {
@@ -112,7 +112,7 @@ describe('a file that a crash has torn', () => {
 
 describe('a file in which one byte is another', () => {
   it('is refused, or loses its last record, but is never served as something else', async (t) => {
-    const whole = await sampleLog(temporary(t));
+    const whole = await sampleLog(newDirectory(t));
     const lastLine = whole.lastIndexOf(0x0a, whole.length - 2) + 1;
     for (let at = 0; at < whole.length; at += 1) {
       const byte = whole[at] as number;
@@ -259,7 +259,7 @@ describe('a large log', () => {
   });
 
   it('is read whatever the lengths of its lines and the ends of the chunks', async (t) => {
-    const path = temporary(t);
+    const path = newDirectory(t);
     const texts = Array.from({ length: 300 }, (_, i) => 'y'.repeat((i * 37) % 700) + i);
     texts.push('z'.repeat(2_500_000));
     await using(path, ({ replica }) => {
