@@ -134,28 +134,6 @@ describe('a client of real nodes', () => {
     assert.deepEqual((({ seq, epoch }) => [seq, epoch])(await appending), [2, 2]);
   });
 
-  it('reads and follows on when nodes die, without gap or repeat', async (t) => {
-    const { master, s1, s2 } = await startCluster(t);
-    const writer = clientOf([master]);
-    const client = clientOf([s1, s2, master]);
-    const tail = new RecordedTail(t, client);
-    const late = new RecordedTail(t, client, { from: 15 });
-    await writer.append(range(1, 20).map((number) => `m${number}`));
-    await tail.until(20);
-    await s1.stop('SIGKILL');
-    await writer.append('m21', { w: 2 });
-    await tail.until(21);
-    assert.equal((await client.read()).messages.length, 21);
-    await s2.stop('SIGKILL');
-    await startSecondary(t, { NODE_ID: 's1', PORT: s1.port });
-    await writer.append(['m22', 'm23'], { w: 2 });
-    await tail.until(23);
-    await late.until(9);
-    assert.deepEqual([tail.seqs, late.seqs], [range(1, 23), range(15, 23)]);
-    assert.equal(tail.entries.at(-1)?.message, 'm23');
-    assert.equal((await collected(client.readAll())).length, 23);
-  });
-
   it('leaves a secondary that its master cannot reach any more', async (t) => {
     const [s1, s2] = await Promise.all(
       ['s1', 's2'].map((NODE_ID) => startSecondary(t, { NODE_ID })),

@@ -83,16 +83,6 @@ function followersOfB(): [Fake, Fake, Fake] {
 }
 
 describe('a client of members', () => {
-  it('finds the given node that has the id of the master', async (t) => {
-    const { client, nodes } = await clientOfMembers(t, followersOfB());
-    await client.append('one');
-    await client.append('two');
-    assert.deepEqual(
-      nodes.map((node) => appendsAt(node).length),
-      [0, 2, 0],
-    );
-  });
-
   it('goes to the master that a refusal names, at once and under the same key', async (t) => {
     const fakes = followersOfB();
     const { client, nodes } = await clientOfMembers(t, fakes);

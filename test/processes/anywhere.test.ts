@@ -84,8 +84,7 @@ describe('a member that is not the master', () => {
     const lost = append(b, { message: 'once', w: 'all' });
     await waitFor('it to be there', async () => (await messages(b)).length === 1);
     await master.kill();
-    const { status, body } = await lost;
-    assert.deepEqual([status, body.type], [504, '/problems/maybe-appended']);
+    const body = await is('504 maybe-appended', lost);
     const { status: unsent } = await append(b, { message: 'never' }, { prefer: 'wait=0' });
     assert.equal(unsent, 503, 'what was not passed on was not appended');
     await Promise.all([master.start(), c.start()]);

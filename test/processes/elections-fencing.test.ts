@@ -4,15 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import {
-  allHave,
-  append,
-  health,
-  messages,
-  request,
-  setFaults,
-  untilHealth,
-} from '../support/client.ts';
+import { allHave, append, health, is, request, setFaults, untilHealth } from '../support/client.ts';
 import { allShow } from '../support/disk-cluster.ts';
 import type { Member } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
@@ -51,17 +43,13 @@ describe('a master that hangs and wakes', () => {
     await setFaults(c, { delayMs: 0 });
     old.wake();
 
-    const { status, body } = await answer;
-    assert.deepEqual([status, body.type, body.appended], [503, '/problems/fenced', true]);
-    assert.deepEqual([body.seq, body.w], [2, 3]);
+    const body = await is('503 fenced', answer);
+    assert.deepEqual([body.appended, body.seq, body.w], [true, 2, 3]);
     const again = await append(next, { message: 'late', w: 2 }, KEY);
     assert.deepEqual([again.status, again.body.seq, again.body.duplicate], [200, 2, true]);
     await members.whole();
-    await allShow(members.list, 2);
-    for (const member of members.list) {
-      assert.deepEqual(await messages(member), ['first', 'late'], member.id);
-      assert.equal((await health(member)).discarded, 0);
-    }
+    await allHave(members.list, ['first', 'late']);
+    for (const member of members.list) assert.equal((await health(member)).discarded, 0);
   });
 
   it('answers 503 fenced; the new master lacks the entry, and appends it once', async (t) => {
@@ -73,9 +61,8 @@ describe('a master that hangs and wakes', () => {
     await Promise.all([b, c].map((member) => setFaults(member, { delayMs: 0 })));
     old.wake();
 
-    const { status, body } = await answer;
-    assert.deepEqual([status, body.type, body.appended], [503, '/problems/fenced', true]);
-    assert.deepEqual([body.acked, body.seq], [[old.id], 2]);
+    const body = await is('503 fenced', answer);
+    assert.deepEqual([body.appended, body.acked, body.seq], [true, [old.id], 2]);
     const again = await append(next, { message: 'late', w: 2 }, KEY);
     assert.deepEqual([again.status, again.body.seq], [201, 2]);
     assert(again.body.epoch > 1);

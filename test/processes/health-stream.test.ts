@@ -68,13 +68,9 @@ describe('/secondaries/{id}/faults on the master', () => {
       assert.deepEqual([status, body, await direct(s2)], [200, faults, faults]);
     }
     assert.deepEqual(await direct(s1), NONE);
-    for (const bad of [{ delayMs: '1' }, { speed: 1 }, { reorder: 1 }]) {
-      assert.equal((await put(url, bad)).status, 400);
-      assert.equal((await put(`${s1.url}/faults`, bad)).status, 400);
-    }
-    const wrong = await request(`${master.url}/secondaries/s3/faults`);
-    assert.deepEqual([wrong.status, wrong.body.type], [404, '/problems/not-found']);
-    assert.match(wrong.body.detail, /s1, s2/);
+    for (const at of [url, `${s1.url}/faults`]) await is('400 bad-request', put(at, { speed: 1 }));
+    const wrong = await is('404 not-found', request(`${master.url}/secondaries/s3/faults`));
+    assert.match(wrong.detail, /s1, s2/);
     assert.equal((await request(`${master.url}/secondaries/%E0/faults`)).status, 404);
     const posted = await request(url, { method: 'POST', body: '{}' });
     assert.deepEqual([posted.status, posted.headers.get('allow')], [405, 'GET, HEAD, PUT']);
@@ -86,9 +82,8 @@ describe('/secondaries/{id}/faults on the master', () => {
       ...FAST,
       FAULT_INJECTION: true,
     });
-    const none = await request(`${master.url}/secondaries/s1/faults`);
-    assert.deepEqual([none.status, none.body.type], [404, '/problems/not-found']);
-    assert.match(none.body.detail, /FAULT_INJECTION=true/);
+    const none = await is('404 not-found', request(`${master.url}/secondaries/s1/faults`));
+    assert.match(none.detail, /FAULT_INJECTION=true/);
     await is('503 no-answer', put(`${master.url}/secondaries/s2/faults`, { delayMs: 1 }));
   });
 

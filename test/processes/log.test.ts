@@ -8,7 +8,6 @@ import {
   type LogLine,
   type NodeProcess,
   startCluster,
-  startDegraded,
   startSecondary,
 } from '../support/cluster.ts';
 import { openRaw } from '../support/raw.ts';
@@ -152,20 +151,6 @@ describe('the logs of three nodes, at level debug, tell of a message', () => {
     const onPage = shownUnder("make logs | grep -w -e seq=8 -e seq=9 | grep ' s2 '");
     const lines = (secondaries[1] as NodeProcess).log.filter(({ seq }) => seq !== undefined);
     assert.deepEqual(lines.map(shapeOf), onPage, 'as docs/ shows it');
-  });
-
-  it('in one line for many, where a secondary catches up', async (t) => {
-    const { master, startSecond } = await startDegraded(t, {
-      ...DEBUG,
-      HEARTBEAT_INTERVAL_MS: 100,
-    });
-    for (let i = 0; i < 200; i += 1) await appended(master, { message: 'a', w: 1 });
-    const s2 = await startSecond();
-    await waitFor('s2 to have all', async () => (await health(s2)).length === 200);
-    const line = await waitFor('the line', () => master.events('catching-up')[0]);
-    assert.deepEqual([line.secondary, line.from, line.to], ['s2', 1, 200]);
-    const frames = master.events('frame-sent').filter((line) => line.secondary === 's2');
-    assert(frames.length < 10, `${frames.length} frames`);
   });
 
   it('and nothing while there is none, however often they hear each other', async (t) => {

@@ -2,14 +2,11 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { messages } from '../support/client.ts';
-import type { Member } from '../support/members.ts';
 import { sendFrom } from '../support/page-of.ts';
-import { startCalmMembers } from './elections-support.ts';
+import { startElected } from './elections-support.ts';
 
 it('the page of a member may append and hand over at another one, and no other page may', async (t) => {
-  const members = await startCalmMembers(t);
-  const master = await members.whole();
-  const [b, c] = members.others(master) as [Member, Member];
+  const [, master, b, c] = await startElected(t);
   const message = (text: string) => ({ method: 'POST', body: JSON.stringify({ message: text }) });
   for (const node of [master, b]) {
     const at = `${node.url}/messages`;

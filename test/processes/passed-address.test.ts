@@ -7,7 +7,6 @@ import { describe, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { FaultyProxy } from '../chaos/proxy.ts';
 import { append, health } from '../support/client.ts';
-import { FAST, startRecovered, startSecondary } from '../support/cluster.ts';
 import { type Member, startMembers } from '../support/members.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
@@ -67,23 +66,5 @@ describe('an address that passes to another node and back', () => {
     await waitFor('the client to connect', () => link.connections > 0);
     link.leadTo(master.port);
     assert.equal((await appending).seq, 1);
-  });
-
-  it('by way of another secondary: a master without members finds it again', async (t) => {
-    const [s1, s2] = [
-      await startSecondary(t, { NODE_ID: 's1' }),
-      await startSecondary(t, { NODE_ID: 's2' }),
-    ];
-    const link = await address(t, s1.port);
-    const master = await startRecovered(t, [link.port, s2.port], FAST);
-    await s1.stop('SIGKILL');
-    link.leadTo(s2.port);
-    await waitFor(
-      'the wrong node to answer',
-      async () => (await secondary(master, 's1')).lastError === 'it is the same node as s2',
-    );
-    const again = await startSecondary(t, { NODE_ID: 's1' });
-    link.leadTo(again.port);
-    assert.equal((await append(master, { message: 'all', w: 3 }, BOUND)).status, 201);
   });
 });

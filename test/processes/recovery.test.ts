@@ -185,9 +185,8 @@ describe('a master that starts with no memory waits for those who remember', () 
     );
     const [one, other] = told.secondaries;
     assert.deepEqual([one.id, one.complete, other.id, other.complete], ['s1', false, 's2', true]);
-    const refused = await append(master, { message: 'early', w: 1 });
-    assert.deepEqual([refused.status, refused.body.type], [503, '/problems/recovering']);
-    assert.match(refused.body.detail, /s1 .*not answer/);
+    const refused = await is('503 recovering', append(master, { message: 'early', w: 1 }));
+    assert.match(refused.detail, /s1 .*not answer/);
     s1.wake();
     await waitFor('it to recover', () => master.events('recovered')[0]);
     assert.deepEqual(await messages(master), ['a', 'b']);

@@ -33,6 +33,10 @@ describe('traces', () => {
   it('lead from the append to the logs of the master and the secondaries', async (t) => {
     const { master, secondaries } = await startCluster(t);
     await appended(master, { message: 'plain' });
+    // What nobody records, or is no trace, makes no line at level info.
+    for (const header of [traceparent('00'), 'nonsense']) {
+      await appended(master, { message: 'a' }, { traceparent: header });
+    }
     const parent = traceparent('01');
     const { seq } = (await append(master, { message: 'traced' }, { traceparent: parent })).body;
     const lineOf = (node: RunningNode, event: string) =>
@@ -44,16 +48,5 @@ describe('traces', () => {
       assert.deepEqual([received.seq, received.traceparent, received.shown], [seq, parent, true]);
       assert.equal(node.events('entry-received').length, 1);
     }
-  });
-
-  it('that nobody records, or that are none, are no lines at level info', async (t) => {
-    const { master, secondaries } = await startCluster(t, { count: 1 });
-    for (const header of [traceparent('00'), 'nonsense']) {
-      const answer = await append(master, { message: 'a' }, { traceparent: header });
-      assert.equal(answer.status, 201, header);
-    }
-    await appended(master, { message: 'b' }, { traceparent: traceparent('01') });
-    await waitFor('the last', () => secondaries[0]?.events('entry-received').length === 1);
-    assert.equal(master.events('append').length, 1);
   });
 });

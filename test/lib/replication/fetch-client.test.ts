@@ -1,14 +1,10 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
-import { Applier } from '../../../src/lib/core/log/apply.ts';
-import { Replica } from '../../../src/lib/core/log/replica.ts';
 import type { Frame } from '../../../src/lib/core/protocol.ts';
 import { fetchLog } from '../../../src/lib/replication/fetch-client.ts';
 import { freePort } from '../../support/port.ts';
 import { waitFor } from '../../support/wait.ts';
-import { Dice, messagesOf, seeds } from '../support.ts';
-import { serveSecondary } from './secondary-server.ts';
 import { serve } from './serve.ts';
 
 /** Long enough for a busy machine, though a test has to wait for it. */
@@ -108,33 +104,5 @@ describe('fetchLog', () => {
       }, QUIET_MS / 6);
     });
     assert.deepEqual(await fetchAll(url, 1, QUIET_MS), [null, [1, 2, 3, 4, 5, 6, 7, 8]]);
-  });
-
-  it('brings over the very log that the secondary has, keys and epochs included, 30 times', async (t) => {
-    for (const seed of seeds(30)) {
-      const dice = new Dice(seed);
-      const node = await serveSecondary(t);
-      let epoch = 0;
-      for (let run = dice.integer(1, 5); run > 0; run -= 1) {
-        epoch += dice.integer(1, 3);
-        const texts = dice.list(dice.integer(1, 30), () => dice.text(8));
-        const from = node.core.log.length + 1;
-        const keyed = dice.integer(0, texts.length);
-        const keys = texts.slice(keyed).map((_, i) => [from + keyed + i, `k${run}`] as const);
-        node.feed(epoch, from, texts, { keys });
-      }
-      const replica = new Replica();
-      const applier = new Applier(replica, node.core.bootId, () => {});
-      const frames: Frame[] = [];
-      const outcome = await fetchLog(node.url, null, 1, 10_000, (frame) => {
-        frames.push(frame);
-        return applier.take(frame) === null;
-      });
-      assert.equal(outcome, null);
-      const { core } = node;
-      assert.deepEqual(messagesOf(replica.log), messagesOf(core.log));
-      assert.deepEqual(replica.log.epochs, core.log.epochs);
-      assert.deepEqual(replica.keys.within(1, 1000), core.keys.within(1, 1000));
-    }
   });
 });

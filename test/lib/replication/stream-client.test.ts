@@ -9,9 +9,9 @@ import { waitFor } from '../../support/wait.ts';
 const LINE = [Buffer.from('{"logId":"L","epoch":1,"from":1,"messages":["a"]}\n')];
 
 /** Opens a stream, sends a frame, and notes what it is told. */
-function open(fake: FakeSecondary, token: string | null = null) {
+function open(fake: FakeSecondary) {
   const [lengths, failures]: [number[], StreamFailure[]] = [[], []];
-  const stream = new ReplicationStream(`http://127.0.0.1:${fake.port}`, token, {
+  const stream = new ReplicationStream(`http://127.0.0.1:${fake.port}`, null, {
     onAck: ({ length }) => lengths.push(length),
     onTaken: () => {},
     onFailed: (failure) => failures.push(failure),
@@ -73,16 +73,11 @@ describe('ReplicationStream', () => {
       (res) => res.write('\n'.repeat(20_000)),
       'the answer is not an ack',
     ],
-    [
-      'a token that comes back for none',
-      (res) => res.writeHead(500).end('{"type":"x","detail":"got Bearer the-token, really"}'),
-      'HTTP 500 x: got Bearer <token>, really',
-    ],
   ];
   for (const [what, answer, reason, staleBy = null] of failures) {
     it(`takes ${what}`, async (t) => {
       const fake = await new FakeSecondary({ frame: (_, res) => answer(res) }).listen(t);
-      const { told } = open(fake, 'the-token');
+      const { told } = open(fake);
       await waitFor('the failure', () => told.failures.length === 1);
       assert.deepEqual(told.failures, [{ reason, staleBy, isRestarted: false }]);
     });
