@@ -6,15 +6,14 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { ROOT } from '../docs/pages.ts';
 import type { LogLine } from '../support/cluster.ts';
 import { waitFor } from '../support/wait.ts';
 import { Cluster, type Link } from './cluster.ts';
-import { docker, insist, run } from './engine.ts';
+import { compose, docker, insist, run } from './engine.ts';
 import { call } from './http.ts';
 import { TOKEN } from './kinds.ts';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const PORT = 8080;
 /** The beginning of the names of all containers and networks. */
 const PROJECT = `replicated-log-chaos-${process.pid}`;
@@ -112,9 +111,7 @@ export class DockerCluster extends Cluster {
   };
 
   #compose(...command: string[]): [program: string, args: string[]] {
-    const args = ['-f', this.#file, '-p', PROJECT, ...command];
-    const hasPlugin = spawnSync('docker', ['compose', 'version']).status === 0;
-    return hasPlugin ? ['docker', ['compose', ...args]] : ['docker-compose', args];
+    return compose('-f', this.#file, '-p', PROJECT, ...command);
   }
 
   /** What compose is told of a node. */

@@ -3,7 +3,7 @@
  * times out, a network that is still being left). That says nothing about the log, so commands are given
  * until what they are for is there.
  */
-import { execFile } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import '../support/plain-output.ts';
 import { sleep } from './http.ts';
@@ -17,6 +17,12 @@ export const run = promisify(execFile);
 /** Gives the engine one command; resolves to what it prints, rejects with what it complains of. */
 export async function docker(...args: string[]): Promise<string> {
   return (await run('docker', args, { maxBuffer: 2 ** 30 })).stdout;
+}
+
+/** A command of Compose, which is a plugin of Docker or a program of its own. */
+export function compose(...args: string[]): [program: string, args: string[]] {
+  const hasPlugin = spawnSync('docker', ['compose', 'version']).status === 0;
+  return hasPlugin ? ['docker', ['compose', ...args]] : ['docker-compose', args];
 }
 
 /**

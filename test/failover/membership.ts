@@ -1,7 +1,7 @@
 /** How three members become others: one joins, the master dies and is replaced by a new machine, and one is removed. */
 import assert from 'node:assert/strict';
 import { waitFor } from '../support/wait.ts';
-import { KILL_MS, listOf, STEP_MS, type Stage } from './stage.ts';
+import { KILL_MS, listOf, type Stage } from './stage.ts';
 
 /** Rejects with the first violation. */
 export async function playMembership(stage: Stage): Promise<void> {
@@ -37,15 +37,11 @@ async function join(stage: Stage, id: string, what = ''): Promise<void> {
   writer.measure();
   const before = writer.acknowledged.at(-1)?.seq ?? 0;
   await cluster.start(id);
-  const { length } = await waitFor(
-    `${id} to have the log`,
-    async () => {
-      const { readers = [] } = (await stage.health(stage.master.id)) ?? {};
-      const reader = readers.find((one: { id: string }) => one.id === id);
-      return reader?.status === 'Healthy' && reader.length >= before && reader;
-    },
-    STEP_MS,
-  );
+  const { length } = await waitFor(`${id} to have the log`, async () => {
+    const { readers = [] } = (await stage.health(stage.master.id)) ?? {};
+    const reader = readers.find((one: { id: string }) => one.id === id);
+    return reader?.status === 'Healthy' && reader.length >= before && reader;
+  });
   const { role } = await stage.health(id);
   assert.equal(role, 'reader');
   stage.tell(
@@ -60,15 +56,11 @@ async function change(stage: Stage, id: string, isMember: boolean): Promise<void
   const method = isMember ? 'PUT' : 'DELETE';
   stage.say(`${id} ${isMember ? 'becomes a member' : 'is removed'} (${method} /members/${id})`);
   writer.measure();
-  const members = await waitFor(
-    'most members to have the list',
-    async () => {
-      // 202: it is written, and not certain yet.
-      const { status, body } = await stage.operate(method, `/members/${id}`, [200, 202]);
-      return status === 200 && body.members;
-    },
-    STEP_MS,
-  );
+  const members = await waitFor('most members to have the list', async () => {
+    // 202: it is written, and not certain yet.
+    const { status, body } = await stage.operate(method, `/members/${id}`, [200, 202]);
+    return status === 200 && body.members;
+  });
   stage.members = members.map((one: { id: string }) => one.id);
   assert.equal(stage.members.includes(id), isMember);
   await writer.acknowledgedIn(master.epoch);

@@ -7,15 +7,13 @@ import assert from 'node:assert/strict';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import type { Cluster } from '../chaos/cluster.ts';
 import { call, operate } from '../chaos/http.ts';
-import { waitFor } from '../support/wait.ts';
+import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { Writer } from './writer.ts';
 
 /** How long appends may fail when a master dies, in ms. */
 export const KILL_MS = 2000;
 /** How many times as long a busy machine is given. */
 const PATIENCE = 2;
-/** How long a step may take, in ms. */
-export const STEP_MS = 60_000;
 
 interface Master {
   readonly id: string;
@@ -56,14 +54,19 @@ export class Stage {
 
   /** Does something to the master, and waits for another one. Returns who it was. */
   async loseMaster(hurt: (id: string) => Promise<unknown>, boundMs: number): Promise<string> {
-    const { id, epoch } = this.master;
+    const { id } = this.master;
     this.writer.measure();
     this.#away.add(id);
     await hurt(id);
-    this.master = await this.agreed(epoch);
-    await this.writer.acknowledgedIn(this.master.epoch);
+    await this.nextMaster();
     this.tellPause(boundMs);
     return id;
+  }
+
+  /** Waits until a master of a later epoch has acknowledged an append. */
+  async nextMaster(): Promise<void> {
+    this.master = await this.agreed(this.master.epoch);
+    await this.writer.acknowledgedIn(this.master.epoch);
   }
 
   /** Ends the master, waits for another one, and starts it again. */
@@ -120,34 +123,24 @@ export class Stage {
 
   /** Waits until all that are up name one master, of a later epoch than this one. */
   agreed(epoch: number): Promise<Master> {
-    return waitFor(
-      'one master that all others follow',
-      async () => {
-        const views = await Promise.all(this.#present.map((id) => this.health(id)));
-        const [view] = views.filter((one) => one?.role === 'master');
-        const isAgreed = views.every(
-          (one) => one?.master?.id === view?.nodeId && one?.master?.epoch === view?.epoch,
-        );
-        const isWritable = ['ok', 'degraded'].includes(view?.status);
-        return (
-          isAgreed && isWritable && view.epoch > epoch && { id: view.nodeId, epoch: view.epoch }
-        );
-      },
-      STEP_MS,
-    );
+    return waitFor('one master that all others follow', async () => {
+      const views = await Promise.all(this.#present.map((id) => this.health(id)));
+      const [view] = views.filter((one) => one?.role === 'master');
+      const isAgreed = views.every(
+        (one) => one?.master?.id === view?.nodeId && one?.master?.epoch === view?.epoch,
+      );
+      const isWritable = ['ok', 'degraded'].includes(view?.status);
+      return isAgreed && isWritable && view.epoch > epoch && { id: view.nodeId, epoch: view.epoch };
+    });
   }
 
   /** Waits until all are there, complete and Healthy, so that the next one may be lost. */
   async whole(): Promise<void> {
-    await waitFor(
-      'all members to be complete',
-      async () => {
-        const views = await Promise.all(this.members.map((id) => this.health(id)));
-        const master = views.find((one) => one?.role === 'master');
-        return master?.status === 'ok' && views.every((one) => one?.complete === true);
-      },
-      STEP_MS,
-    );
+    await waitFor('all members to be complete', async () => {
+      const views = await Promise.all(this.members.map((id) => this.health(id)));
+      const master = views.find((one) => one?.role === 'master');
+      return master?.status === 'ok' && views.every((one) => one?.complete === true);
+    });
   }
 
   async health(id: string) {
@@ -159,7 +152,12 @@ export class Stage {
 
   /** Asks the master as an operator; fails unless it answers with one of these statuses. */
   async operate(method: string, path: string, statuses: readonly number[], body?: object) {
-    const answer = await operate(this.cluster.url(this.master.id) + path, method, body, STEP_MS);
+    const answer = await operate(
+      this.cluster.url(this.master.id) + path,
+      method,
+      body,
+      DEADLINE_MS,
+    );
     const said = `${answer?.status} ${JSON.stringify(answer?.body)}`;
     assert(answer && statuses.includes(answer.status), `${method} ${path} was answered ${said}`);
     return answer;
@@ -168,7 +166,7 @@ export class Stage {
   async logOf(id: string): Promise<string[]> {
     const client = new ReplicatedLogClient({ nodes: [this.cluster.url(id)] });
     const minSeq = this.writer.acknowledged.at(-1)?.seq ?? 0;
-    await client.read({ minSeq, limit: 1, waitMs: STEP_MS });
+    await client.read({ minSeq, limit: 1, waitMs: DEADLINE_MS });
     const log: string[] = [];
     for await (const { message } of client.readAll()) log.push(message);
     return log;

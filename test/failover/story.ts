@@ -45,14 +45,12 @@ async function cutOff(stage: Stage): Promise<void> {
 }
 
 async function handOver(stage: Stage): Promise<void> {
-  const { id, epoch } = stage.master;
   const to = stage.follower;
-  stage.say(`The master, ${id}, is asked to hand over to ${to} (POST /handover)`);
+  stage.say(`The master, ${stage.master.id}, is asked to hand over to ${to} (POST /handover)`);
   stage.writer.measure();
   await stage.operate('POST', '/handover', [200], { to });
-  stage.master = await stage.agreed(epoch);
+  await stage.nextMaster();
   assert.equal(stage.master.id, to, `the handover to ${to} made another the master`);
-  await stage.writer.acknowledgedIn(stage.master.epoch);
   stage.tellPause(HANDOVER_MS);
   await stage.whole();
 }
@@ -78,12 +76,10 @@ async function loseDisk(stage: Stage): Promise<void> {
 async function restartAll(stage: Stage): Promise<void> {
   const { cluster, writer } = stage;
   stage.say('All three are stopped, and started again');
-  const { epoch } = stage.master;
   writer.measure();
   await Promise.all(stage.members.map((id) => cluster.end(id, 'SIGTERM')));
   await Promise.all(stage.members.map((id) => cluster.start(id)));
-  stage.master = await stage.agreed(epoch);
-  await writer.acknowledgedIn(stage.master.epoch);
+  await stage.nextMaster();
   stage.tell(
     `they elect ${stage.who()}; the client waited ${writer.longestMs} ms, from the first stop on`,
   );
