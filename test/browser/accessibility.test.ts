@@ -13,7 +13,7 @@ const OPTIONS = { bypassCSP: true, hasTouch: true, tolerated: /401|503|ERR_|Fail
 describe('everybody can read the page', { skip, concurrency: 2 }, () => {
   itSees('of a master: ok, late, degraded, read-only, and without contact', async (t) => {
     const environment = { API_TOKEN: 'a-secret', FAULT_INJECTION: true };
-    const { master, secondaries } = await startCluster(t, {
+    const { master, s1, s2 } = await startCluster(t, {
       master: environment,
       secondary: environment,
     });
@@ -41,11 +41,11 @@ describe('everybody can read the page', { skip, concurrency: 2 }, () => {
     await suitsReaders(page, 'the self-check runs');
     await page.keyboard.press('Escape');
     await page.locator('#self-check-start').waitFor();
-    await secondaries[1]?.stop('SIGKILL');
+    await s2.stop('SIGKILL');
     await page.untilMode('degraded');
     await page.untilHead('s2', 'Unhealthy');
     await suitsReaders(page, 'degraded');
-    await secondaries[0]?.stop('SIGKILL');
+    await s1.stop('SIGKILL');
     await page.untilMode('read-only');
     await page.submit('refused');
     await page.getByText(/Nothing was appended/).waitFor();

@@ -124,7 +124,7 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
 
   itSees('ask for a token where one is needed, and keep it', async (t) => {
     const environment = { API_TOKEN: 'a-secret', FAULT_INJECTION: true };
-    const { master, secondaries } = await startCluster(t, {
+    const { master, s1 } = await startCluster(t, {
       master: environment,
       secondary: environment,
     });
@@ -140,7 +140,7 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
     const tried = new Promise<Route>((resolve) => page.route('**/messages?limit=1', resolve));
     await give('a-wrong-one');
     const trial = await tried;
-    await secondaries[0]?.stop();
+    await s1.stop();
     await page.untilHead('s1', 'Unhealthy');
     await trial.continue();
     await page.unroute('**/messages?limit=1');

@@ -43,8 +43,7 @@ describe('the client in a browser', () => {
 
   describe('behind a proxy', { skip }, () => {
     itSees('appends, reads, follows, and says for whom it waits', async (t) => {
-      const { master, secondaries } = await startCluster(t);
-      const [s1] = secondaries as [(typeof secondaries)[0]];
+      const { master, s1 } = await startCluster(t);
       const html = `<!doctype html><link rel="icon" href="data:,"><script type="module">${await bundled()}</script>`;
       const url = await startProxy(t, { master, s1 }, html);
       const tolerated = /Failed to load resource.*(412|nobody)|append\(\) goes on trying/;

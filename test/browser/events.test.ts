@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { appended, health, put } from '../support/client.ts';
-import { type RunningNode, startCluster, startSecondary } from '../support/local.ts';
+import { startCluster, startSecondary } from '../support/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import { itSees, open, skip } from './browser.ts';
@@ -12,8 +12,7 @@ const [CONNECTING, OPEN] = [0, 1];
 
 describe("a browser's EventSource", { skip }, () => {
   itSees('waits at a secondary that is still empty, and is filled late', async (t) => {
-    const { master, secondaries } = await startCluster(t);
-    const [s1] = secondaries as [RunningNode, RunningNode];
+    const { master, s1 } = await startCluster(t);
     // A document of the same origin that has no policy.
     const document = { url: `${s1.url}/livez` };
     const page = await open(t, document, { tolerated: /Failed to load|ERR_/ });

@@ -8,8 +8,7 @@ import { startProxy } from './proxy.ts';
 
 describe('the page behind a proxy', { skip }, () => {
   itSees('talks to its own node, also if another one is open beside it', async (t) => {
-    const { master, secondaries } = await startCluster(t);
-    const [s1] = secondaries as [(typeof secondaries)[0]];
+    const { master, s1 } = await startCluster(t);
     const url = await startProxy(t, { master, s1 });
     const page = await open(t, { url: `${url}/master/` });
     await page.compose('behind a proxy', 'all', 'holds');

@@ -10,8 +10,7 @@ const AWAY = { tolerated: /ERR_|Failed to load|Content Security Policy/ };
 
 describe('the page of a secondary', { skip, concurrency: 2 }, () => {
   itSees('shows its own log where nobody says who the master is', async (t) => {
-    const { master, secondaries } = await startCluster(t);
-    const [s1] = secondaries as [(typeof secondaries)[0]];
+    const { master, s1 } = await startCluster(t);
     await appended(master, { messages: ['a', 'b'] });
     const page = await open(t, s1, { mode: 'secondary', ...AWAY, hasTouch: true, bypassCSP: true });
     await page.untilSaid('s1 is a secondary');

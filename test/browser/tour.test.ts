@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { messages, request } from '../support/client.ts';
-import { type RunningNode, startCluster, startSecondary } from '../support/local.ts';
+import { startCluster, startSecondary } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { itSees, open, skip } from './browser.ts';
 
@@ -13,7 +13,7 @@ const WITH_FAULTS = { master: { FAULT_INJECTION: true, ...CALM } };
 
 describe('the self-check of the page', { skip, concurrency: 3 }, () => {
   itSees('passes beside the log, and leaves the faults as they were', async (t) => {
-    const { master, secondaries } = await startCluster(t, WITH_FAULTS);
+    const { master, s2 } = await startCluster(t, WITH_FAULTS);
     const faults = `${master.url}/secondaries/s2/faults`;
     const page = await open(t, master, { mode: 'ok', viewport: { width: 1280, height: 800 } });
     await page.click('#self-check-start');
@@ -26,7 +26,7 @@ describe('the self-check of the page', { skip, concurrency: 3 }, () => {
     assert.equal(await page.evaluate(isSeen), true, 'all is on the screen');
     await page.getByText('Passed: all 9 steps.').waitFor({ timeout: TOUR_MS });
     assert.equal(await page.locator('.step[data-state="passed"]').count(), 9);
-    assert.deepEqual(await messages(secondaries[1] as never), TEXTS);
+    assert.deepEqual(await messages(s2), TEXTS);
     assert.equal((await request(faults)).body.delayMs, 0);
   });
 
@@ -51,8 +51,7 @@ describe('the self-check of the page', { skip, concurrency: 3 }, () => {
   });
 
   itSees('asks for a hand where faults cannot be injected', async (t) => {
-    const { master, secondaries } = await startCluster(t, { master: CALM });
-    const [, s2] = secondaries as [RunningNode, RunningNode];
+    const { master, s2 } = await startCluster(t, { master: CALM });
     const page = await open(t, master, { mode: 'ok' });
     await (await page.openNode('s2'))
       .getByText('Start the nodes with FAULT_INJECTION=true')

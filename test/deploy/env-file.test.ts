@@ -2,13 +2,11 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { newDirectory } from '../support/directory.ts';
 
-const READER = fileURLToPath(new URL('../../deploy/env-file.mjs', import.meta.url));
-const { withEnvFile } = await import(pathToFileURL(READER).href);
+const { withEnvFile } = await import(new URL('../../deploy/env-file.mjs', import.meta.url).href);
 
 /** Each line of a file, and the value that it gives to its variable. */
 const LINES: Readonly<Record<string, string>> = {
@@ -36,8 +34,7 @@ const EXPECTED = Object.fromEntries(
 );
 
 function folderWith(t: TestContext, text: string | Buffer): string {
-  const folder = fs.mkdtempSync(join(tmpdir(), 'env-file-'));
-  t.after(() => fs.rmSync(folder, { recursive: true }));
+  const folder = newDirectory(t);
   fs.writeFileSync(join(folder, '.env'), text);
   return folder;
 }

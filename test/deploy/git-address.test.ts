@@ -1,16 +1,15 @@
 /** The package from a git address, as npm builds it there: installed and used on a terminal. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { ROOT } from '../docs/pages.ts';
 import { CommandRun } from '../support/command.ts';
+import { newDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/port.ts';
 import { waitFor } from '../support/wait.ts';
 import { noTerminal, type } from './terminal.ts';
 
-const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** What is installed is the newest commit. */
 const ADDRESS = `git+file://${ROOT.replace(/\/$/, '')}`;
 const skip = process.env.FROM_GIT
@@ -19,8 +18,7 @@ const skip = process.env.FROM_GIT
 
 describe('a git address', { skip }, () => {
   it('installs the command and the client', async (t) => {
-    const cwd = fs.mkdtempSync(join(tmpdir(), 'from-git-'));
-    t.after(() => fs.rmSync(cwd, { recursive: true }));
+    const cwd = newDirectory(t);
     fs.writeFileSync(join(cwd, 'package.json'), '{}');
     const { PATH, HOME } = process.env;
     const typed = (command: string) => type(command, { cwd, env: { PATH, HOME } });

@@ -3,21 +3,17 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { COMMANDS } from '../../src/lib/cli/main.ts';
+import { ROOT, textOf } from '../docs/pages.ts';
 import { listen } from '../lib/http/listen.ts';
 import { CommandRun } from '../support/command.ts';
-
-const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-const textOf = (path: string) => fs.readFileSync(join(ROOT, path), 'utf8');
+import { newDirectory } from '../support/directory.ts';
 
 describe('the image', () => {
   it('is labelled with its version, commit and repository, and not with a password', (t) => {
-    const checkout = fs.mkdtempSync(join(tmpdir(), 'image-'));
-    t.after(() => fs.rmSync(checkout, { recursive: true }));
+    const checkout = newDirectory(t);
     const { HOME, PATH } = process.env;
     const env = { HOME, PATH: `${checkout}:${PATH}`, IMAGE: 'log:2', API: '1.44' };
     const run = (program: string, ...args: string[]) =>

@@ -5,13 +5,13 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { newDirectory } from '../support/directory.ts';
 
 const MANIFEST = ['package.json', 'package-lock.json'];
 
 /** A folder with these files and folders of this clone, in which commands are typed. */
 function folderWith(t: TestContext, names: readonly string[]) {
-  const path = fs.mkdtempSync(join(tmpdir(), 'part-'));
-  t.after(() => fs.rmSync(path, { recursive: true }));
+  const path = newDirectory(t);
   for (const name of names) fs.cpSync(name, join(path, name), { recursive: true });
   const { HOME, PATH } = process.env;
   const typed = (command: string, env = {}, cwd = path) => {

@@ -1,15 +1,12 @@
 /** Alerts and dashboard: Prometheus accepts them, and they use only metrics that exist. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 import { METRIC_NAMES } from '../../src/lib/runtime/metrics/metrics.ts';
-
-const root = new URL('../../', import.meta.url);
-const textOf = (path: string) => readFileSync(new URL(path, root), 'utf8');
+import { ROOT, textOf } from '../docs/pages.ts';
+import { newDirectory } from '../support/directory.ts';
 
 interface Alert {
   readonly alert: string;
@@ -35,7 +32,7 @@ const skip = hasPromtool ? false : 'promtool is not installed (Debian: prometheu
 
 function promtool(...args: string[]): void {
   const { status, stdout, stderr } = spawnSync('promtool', args, {
-    cwd: fileURLToPath(root),
+    cwd: ROOT,
     encoding: 'utf8',
   });
   assert.equal(status, 0, stdout + stderr);
@@ -108,8 +105,7 @@ describe('the dashboard', () => {
         exp_samples: [{ labels: '{}', value: 1 }],
       })),
     };
-    const folder = mkdtempSync(`${tmpdir()}/dashboard-`);
-    t.after(() => rmSync(folder, { recursive: true }));
+    const folder = newDirectory(t);
     writeFileSync(`${folder}/test.yml`, JSON.stringify({ tests: [test] }));
     promtool('test', 'rules', `${folder}/test.yml`);
   });

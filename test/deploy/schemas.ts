@@ -1,12 +1,9 @@
 /** Whether objects are as Kubernetes wants them: values by its schemas, and no field that it does not know. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { fileURLToPath } from 'node:url';
-import type { Resource } from './kustomization.ts';
-
-const root = fileURLToPath(new URL('../../', import.meta.url));
+import { symlinkSync, writeFileSync } from 'node:fs';
+import { ROOT } from '../docs/pages.ts';
+import { newFolder, type Resource } from './kustomization.ts';
 
 export async function checkValues(resources: readonly Resource[]): Promise<void> {
   for (const one of resources) {
@@ -22,19 +19,15 @@ export function checkFields(resources: readonly Resource[]): void {
       `import type { I${one.kind} as T${at} } from 'kubernetes-models/${one.apiVersion}';\n` +
       `export const r${at}: T${at} = ${JSON.stringify(one)};`,
   );
-  const project = mkdtempSync(`${tmpdir()}/types-`);
-  try {
-    symlinkSync(`${root}node_modules`, `${project}/node_modules`);
-    writeFileSync(`${project}/package.json`, '{"type":"module"}');
-    writeFileSync(`${project}/all.ts`, lines.join('\n'));
-    const options = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext'];
-    const tsc = `${root}node_modules/typescript/bin/tsc`;
-    const { status, stdout } = spawnSync(process.execPath, [tsc, ...options, 'all.ts'], {
-      cwd: project,
-      encoding: 'utf8',
-    });
-    assert.equal(status, 0, stdout);
-  } finally {
-    rmSync(project, { recursive: true });
-  }
+  const project = newFolder();
+  symlinkSync(`${ROOT}node_modules`, `${project}/node_modules`);
+  writeFileSync(`${project}/package.json`, '{"type":"module"}');
+  writeFileSync(`${project}/all.ts`, lines.join('\n'));
+  const options = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext'];
+  const tsc = `${ROOT}node_modules/typescript/bin/tsc`;
+  const { status, stdout } = spawnSync(process.execPath, [tsc, ...options, 'all.ts'], {
+    cwd: project,
+    encoding: 'utf8',
+  });
+  assert.equal(status, 0, stdout);
 }

@@ -32,9 +32,9 @@ const SHOTS: Readonly<Record<string, Shot>> = {
   },
   'page-phone': {
     options: { viewport: { width: 390, height: 844 }, deviceScaleFactor: 2, isMobile: true },
-    play: async ({ master, secondaries }, page) => {
+    play: async ({ master, s2 }, page) => {
       await appended(master, { messages: [...ORDERS, ...ORDERS], w: 'all' });
-      await setFaults(secondaries[1] as NodeProcess, { delayMs: 600_000 });
+      await setFaults(s2, { delayMs: 600_000 });
       await page.compose('for all', 'all', 'waits');
       await page.compose('for two', 'majority', 'holds');
       await page.untilStates('for two', 'visible', 'visible', 'buffered');
