@@ -1,12 +1,11 @@
 /** The Compose files have for every service what those of a release had: people call it, mount it, and set it in `.env`. */
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { ConfigError } from '../../src/lib/runtime/reader.ts';
 import { SETTINGS } from '../../src/lib/runtime/settings.ts';
-import { describe as describeNode } from '../../src/lib/runtime/start.ts';
 import { textOf } from '../docs/pages.ts';
 import { missing, RELEASES, releasedText } from '../support/old-release.ts';
 import { assertKept, type Broken } from './differences.ts';
+import { refusalsOf } from './refusals.ts';
 
 const FILES = ['docker-compose.yml', 'docker-compose.failover.yml'];
 /** What Compose puts into a file: `${NAME}`, `${NAME:-otherwise}`, `${NAME:+if set}`, `${NAME:?or an error}`. */
@@ -45,16 +44,10 @@ function changedIn(now: Service, old: Service, isKnown: (name: string) => boolea
 }
 
 /** Why a node of today does not start as a service, with what that gives it. */
-function refusalsOf({ command, environment = {} }: Service): string[] {
+function refusedIn({ command, environment = {} }: Service): string[] {
   const given = Object.entries(environment).map(([name, value]) => [name, `${value ?? ''}`]);
-  const CLUSTER_TOKEN = 'a-secret-of-nodes';
-  try {
-    describeNode(command[0], { ...Object.fromEntries(given), CLUSTER_TOKEN });
-    return [];
-  } catch (error) {
-    if (error instanceof ConfigError) return error.problems.map((problem) => `setting ${problem}`);
-    throw error;
-  }
+  const env = { ...Object.fromEntries(given), CLUSTER_TOKEN: 'a-secret-of-nodes' };
+  return refusalsOf(command[0], env).map((problem) => `setting ${problem}`);
 }
 
 describe('the Compose files', { skip: missing }, () => {
@@ -76,7 +69,7 @@ describe('the Compose files', { skip: missing }, () => {
             const gone = [
               ...valuesIn(old, '').filter((value) => !values.includes(value)),
               ...changedIn(now, old, (setting) => known.includes(`\`${setting}\``)),
-              ...(old.command && Object.keys(env).length === 0 ? refusalsOf(old) : []),
+              ...(old.command && Object.keys(env).length === 0 ? refusedIn(old) : []),
             ];
             const how = `${name} in ${file}`;
             broken.push(...gone.map((what) => ({ what: `Compose, ${what}`, how })));

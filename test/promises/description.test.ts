@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { textOf } from '../docs/pages.ts';
-import { appended } from '../support/client.ts';
+import { type At, appended } from '../support/client.ts';
 import { startCluster, startSecondary } from '../support/local.ts';
 import { type Member, startMembers } from '../support/members.ts';
 import { missing, OldRelease, RELEASES, releasedText } from '../support/old-release.ts';
@@ -18,12 +18,8 @@ const MESSAGES = Array.from({ length: 50 }, (_, index) => `${index}`);
 /** How long a busy machine may refuse what it takes. */
 const MOMENT_MS = 10_000;
 
-interface Node {
-  readonly url: string;
-}
-
 /** The answer to a request, of events those that come first. */
-async function answerTo({ url }: Node, { method, target, headers, body }: Asked): Promise<Answer> {
+async function answerTo({ url }: At, { method, target, headers, body }: Asked): Promise<Answer> {
   const end = new AbortController();
   const signal = AbortSignal.any([end.signal, AbortSignal.timeout(DEADLINE_MS)]);
   const init = { method, headers, signal, ...(body === undefined ? {} : { body }) };
@@ -42,10 +38,10 @@ async function answerTo({ url }: Node, { method, target, headers, body }: Asked)
 }
 
 /** A node for each kind of request. That for peers knows no other node, so it calls none, whatever it is asked. */
-async function nodesOf(t: TestContext, release: OldRelease | null): Promise<Record<string, Node>> {
+async function nodesOf(t: TestContext, release: OldRelease | null): Promise<Record<string, At>> {
   const own = { FAULT_INJECTION: true };
   const start = release?.starters ?? { startCluster, startSecondary };
-  const [{ master, secondaries }, peer, members] = await Promise.all([
+  const [{ master, s1 }, peer, members] = await Promise.all([
     start.startCluster(t, { master: own }),
     start.startSecondary(t, own),
     startMembers(t, 2, { ELECTION_TIMEOUT_MS: 15_000 }, undefined, release),
@@ -53,11 +49,11 @@ async function nodesOf(t: TestContext, release: OldRelease | null): Promise<Reco
   const [member] = members.list as [Member];
   if ((await members.whole()) !== member) await members.changeMaster(member);
   for (const node of [master, member]) await appended(node, { messages: MESSAGES, w: 'all' });
-  return { master, secondary: secondaries[0] as Node, peer, member };
+  return { master, secondary: s1, peer, member };
 }
 
 /** Asks an old node and a new one the same. If only one of them cannot answer, the machine is busy, and it is asked again. */
-async function ask(old: Node, now: Node, asked: Asked): Promise<[Answer, Answer]> {
+async function ask(old: At, now: At, asked: Asked): Promise<[Answer, Answer]> {
   const deadline = performance.now() + MOMENT_MS;
   let [before, after] = await Promise.all([answerTo(old, asked), answerTo(now, asked)]);
   while (before.status !== after.status && performance.now() < deadline) {
@@ -89,7 +85,7 @@ describe('the description of', { skip: missing }, () => {
       const found = new Map<string, Broken>();
       for (const asked of requestsFor(document)) {
         const { node, method, target, headers, body = '', operation } = asked;
-        const [before, after] = await ask(old[node] as Node, now[node] as Node, asked);
+        const [before, after] = await ask(old[node] as At, now[node] as At, asked);
         const isKept = before.status === after.status;
         const refusals = isKept ? [] : [`${after.status} in place of ${before.status}`];
         const how = [method, target, JSON.stringify(headers), body, after.body.slice(0, 300)];

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { untold } from './differences.ts';
+import { textOf } from '../docs/pages.ts';
+import { DIFFERENCES } from './differences.ts';
 
 it('CHANGELOG.md tells of every difference that a user can notice', () => {
-  assert.deepEqual(untold(), []);
+  const changes = textOf('CHANGELOG.md').replaceAll(/\s+/g, ' ');
+  const untold = DIFFERENCES.filter(({ told }) => told !== null && !changes.includes(told));
+  assert.deepEqual(untold, []);
 });

@@ -3,11 +3,10 @@
  * its tests, pages, types or descriptions find changed is a defect.
  */
 import assert from 'node:assert/strict';
-import { textOf } from '../docs/pages.ts';
 
 export interface Difference {
   /** Begins what is found, such as `make coverage` or `test/client/answers.test.ts: an append > refuses`. */
-  readonly what: string;
+  readonly what: string | readonly string[];
   /** Why it was not kept. */
   readonly why: string;
   /** A part of the line of CHANGELOG.md that tells of it; null where nobody can notice. */
@@ -21,13 +20,8 @@ export const DIFFERENCES: readonly Difference[] = [
     told: 'refuses `time`',
   },
   {
-    what: '80aa89c: Health',
+    what: ['80aa89c: Health', '80aa89c: ReplicatedLogClient.health, made'],
     why: 'Programs for 70c6cdc have a case for each of three roles; those that know readers are fewer.',
-    told: '`ReaderHealth`',
-  },
-  {
-    what: '80aa89c: ReplicatedLogClient.health, made',
-    why: 'Follows from `Health`.',
     told: '`ReaderHealth`',
   },
   {
@@ -36,23 +30,13 @@ export const DIFFERENCES: readonly Difference[] = [
     told: '`ReaderHealth`',
   },
   {
-    what: '70c6cdc: readDescription, answered',
+    what: ['70c6cdc: readDescription, answered', '80aa89c: readDescription, answered'],
     why: 'No program counts on the version of OpenAPI that the description is written in.',
     told: null,
   },
   {
-    what: '80aa89c: readDescription, answered',
-    why: 'No program counts on the version of OpenAPI that the description is written in.',
-    told: null,
-  },
-  {
-    what: '80aa89c: Page.logId, taken',
+    what: ['80aa89c: Page.logId, taken', '80aa89c: ReplicatedLogClient.read, taken'],
     why: 'Programs for 70c6cdc make pages without it.',
-    told: '`logId` of a `Page`',
-  },
-  {
-    what: '80aa89c: ReplicatedLogClient.read, taken',
-    why: 'Follows from `Page`.',
     told: '`logId` of a `Page`',
   },
   {
@@ -116,18 +100,12 @@ export const DIFFERENCES: readonly Difference[] = [
     told: 'ends after 5 s, with 69',
   },
   {
-    what: '70c6cdc: test/processes/disk.test.ts: nodes with DATA_DIR > have ',
+    what: [
+      '70c6cdc: test/processes/disk.test.ts: nodes with DATA_DIR > have ',
+      '70c6cdc: test/processes/disk.test.ts: nodes with DATA_DIR > keep what they cut off',
+      '70c6cdc: test/processes/retention.test.ts: RETAIN_MESSAGES > keeps so many on every node',
+    ],
     why: 'There are more files beside the log: who owns the directory, and room for its last records.',
-    told: null,
-  },
-  {
-    what: '70c6cdc: test/processes/disk.test.ts: nodes with DATA_DIR > keep what they cut off',
-    why: 'As above.',
-    told: null,
-  },
-  {
-    what: '70c6cdc: test/processes/retention.test.ts: RETAIN_MESSAGES > keeps so many on every node',
-    why: 'As above.',
     told: null,
   },
   {
@@ -136,37 +114,27 @@ export const DIFFERENCES: readonly Difference[] = [
     told: 'which names the new one',
   },
   {
-    what: '70c6cdc: test/processes/elections-fencing.test.ts: a master that hangs and wakes > takes nothing',
+    what: [
+      '70c6cdc: test/processes/elections-fencing.test.ts: a master that hangs and wakes > takes nothing',
+      '70c6cdc: test/processes/elections-handover.test.ts: POST /handover > lets an append that came',
+      '70c6cdc: test/processes/elections.test.ts: a master that is killed > is named to clients',
+    ],
     why: 'Every member passes on appends, also one that was the master.',
     told: 'Append at any member',
   },
   {
-    what: '70c6cdc: test/processes/elections-handover.test.ts: POST /handover > lets an append that came',
-    why: 'As above.',
-    told: 'Append at any member',
-  },
-  {
-    what: '70c6cdc: test/processes/elections.test.ts: a master that is killed > is named to clients',
-    why: 'As above.',
-    told: 'Append at any member',
-  },
-  {
-    what: '70c6cdc: test/processes/elections.test.ts: a master that is killed > leaves a member alone',
+    what: [
+      '70c6cdc: test/processes/elections.test.ts: a master that is killed > leaves a member alone',
+      '70c6cdc: test/processes/elections.test.ts: the first start of members > begins a log',
+    ],
     why: 'An append waits for a master before it is refused.',
     told: 'Append at any member',
   },
   {
-    what: '70c6cdc: test/processes/elections.test.ts: the first start of members > begins a log',
-    why: 'As above.',
-    told: 'Append at any member',
-  },
-  {
-    what: '70c6cdc: test/processes/replicate.test.ts: POST /replicate on a secondary > is ready once',
-    why: 'Who went on to the next node when one had heard its master lost the log.',
-    told: 'a secondary is ready once it has the log',
-  },
-  {
-    what: '80aa89c: test/processes/replicate.test.ts: POST /replicate on a secondary > is ready once',
+    what: [
+      '70c6cdc: test/processes/replicate.test.ts: POST /replicate on a secondary > is ready once',
+      '80aa89c: test/processes/replicate.test.ts: POST /replicate on a secondary > is ready once',
+    ],
     why: 'Who went on to the next node when one had heard its master lost the log.',
     told: 'a secondary is ready once it has the log',
   },
@@ -195,7 +163,8 @@ export interface Broken {
   readonly how: string;
 }
 
-export const isMeant = (found: string) => DIFFERENCES.some(({ what }) => found.startsWith(what));
+const MEANT = DIFFERENCES.flatMap(({ what }) => what);
+export const isMeant = (found: string) => MEANT.some((what) => found.startsWith(what));
 
 /** Fails if anything of this is broken that is not in the list. */
 export function assertKept(release: string, found: readonly Broken[]): void {
@@ -203,12 +172,4 @@ export function assertKept(release: string, found: readonly Broken[]): void {
     .filter(({ what }) => !isMeant(what))
     .map(({ what, how }) => `${what}\n  ${how}`);
   assert(lines.length === 0, `${release} promised, and today breaks:\n${lines.join('\n')}`);
-}
-
-/** The differences that CHANGELOG.md does not tell of. */
-export function untold(): string[] {
-  const changes = textOf('CHANGELOG.md').replaceAll(/\s+/g, ' ');
-  return DIFFERENCES.filter(({ told }) => told !== null && !changes.includes(told)).map(
-    ({ what }) => what,
-  );
 }

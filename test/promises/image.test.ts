@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { basename, join, posix } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ROOT, textOf } from '../docs/pages.ts';
+import { newDirectory } from '../support/directory.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { missing, RELEASES, releasedText } from '../support/old-release.ts';
 import { assertKept } from './differences.ts';
@@ -29,63 +29,43 @@ function isSent(ignored: string, path: string): boolean {
   return line === undefined || line.startsWith('!');
 }
 
-/** Does to a folder what a Dockerfile does to an image, as far as it copies files of the clone and calls npm. */
-class Image {
-  readonly #folder = fs.mkdtempSync(join(tmpdir(), 'image-'));
-  readonly #command: string[] = [];
-  #directory = '/';
-
-  constructor(t: TestContext, dockerfile: string, ignored: string) {
-    t.after(() => fs.rmSync(this.#folder, { recursive: true }));
-    for (const line of dockerfile.replaceAll('\\\n', '').split('\n')) {
-      const [, instruction, text = ''] = /^([A-Z]+) (.*)$/.exec(line) ?? [];
-      if (instruction === 'WORKDIR') this.#directory = text;
-      if (instruction === 'COPY' && !text.includes('--from=')) this.#copy(text, ignored);
-      if (instruction === 'RUN' && text.startsWith('npm ')) this.#run(text.split(' '));
-      if (instruction === 'ENTRYPOINT' || instruction === 'CMD')
-        this.#command.push(...JSON.parse(text));
-    }
+/** Does to a folder what a Dockerfile does to an image, as far as it copies files of the clone and calls npm; starts a node from it. */
+async function tryOut(t: TestContext, dockerfile: string, ignored: string): Promise<void> {
+  const folder = newDirectory(t);
+  const command: string[] = [];
+  let directory = '/';
+  const at = (path: string) => join(folder, posix.resolve(directory, path));
+  for (const line of dockerfile.replaceAll('\\\n', '').split('\n')) {
+    const [, instruction, text = ''] = /^([A-Z]+) (.*)$/.exec(line) ?? [];
+    if (instruction === 'WORKDIR') directory = text;
+    if (instruction === 'COPY' && !text.includes('--from=')) copy(text, ignored, at);
+    if (instruction === 'RUN' && text.startsWith('npm ')) npm(text.split(' ').slice(1), at('.'));
+    if (instruction === 'ENTRYPOINT' || instruction === 'CMD') command.push(...JSON.parse(text));
   }
+  // Node 20 needs a loader for the sources.
+  const words = [process.execPath, '--import', import.meta.resolve('tsx'), ...command.slice(1)];
+  const script = `cd '${at('.')}' && exec ${words.map((word) => `'${word}'`).join(' ')}`;
+  const env = { PORT: 0, HOST: '127.0.0.1', NODE_V8_COVERAGE: '' };
+  const node = new NodeProcess('master', env, ['sh', '-c', script]);
+  t.after(() => node.stop());
+  await node.listening();
+}
 
-  #at(path: string): string {
-    return join(this.#folder, posix.resolve(this.#directory, path));
-  }
-
-  #copy(text: string, ignored: string): void {
-    const paths = text.split(/\s+/).filter((word) => !word.startsWith('--'));
-    const to = paths.at(-1) as string;
-    for (const path of paths.slice(0, -1)) {
-      assert(isSent(ignored, path), `.dockerignore keeps ${path} from Docker`);
-      // A file gets into a folder, and what is in a folder into another.
-      const isInto = to.endsWith('/') && fs.statSync(join(ROOT, path)).isFile();
-      fs.cpSync(join(ROOT, path), this.#at(isInto ? join(to, basename(path)) : to), {
-        recursive: true,
-      });
-    }
-  }
-
-  #run([program = '', ...args]: readonly string[]): void {
-    const { HOME, PATH } = process.env;
-    execFileSync(program, args, { cwd: this.#at('.'), env: { HOME, PATH }, stdio: 'pipe' });
-  }
-
-  /** What starts a node by the command of the image. */
-  get under(): string[] {
-    const [, ...args] = this.#command;
-    // Node 20 needs a loader for the sources.
-    const loader = import.meta.resolve('tsx');
-    const line = [process.execPath, '--import', loader, ...args].map((word) => `'${word}'`);
-    return ['sh', '-c', `cd '${this.#at('.')}' && exec ${line.join(' ')}`];
+/** @param at where a path of the image is */
+function copy(text: string, ignored: string, at: (path: string) => string): void {
+  const paths = text.split(/\s+/).filter((word) => !word.startsWith('--'));
+  const to = paths.at(-1) as string;
+  for (const path of paths.slice(0, -1)) {
+    assert(isSent(ignored, path), `.dockerignore keeps ${path} from Docker`);
+    // A file gets into a folder, and what is in a folder into another.
+    const isInto = to.endsWith('/') && fs.statSync(join(ROOT, path)).isFile();
+    fs.cpSync(join(ROOT, path), at(isInto ? join(to, basename(path)) : to), { recursive: true });
   }
 }
 
-/** Builds the image, and starts a node from it. */
-async function tryOut(t: TestContext, dockerfile: string, ignored: string): Promise<void> {
-  const image = new Image(t, dockerfile, ignored);
-  const env = { PORT: 0, HOST: '127.0.0.1', NODE_V8_COVERAGE: '' };
-  const node = new NodeProcess('master', env, image.under);
-  t.after(() => node.stop());
-  await node.listening();
+function npm(args: readonly string[], cwd: string): void {
+  const { HOME, PATH } = process.env;
+  execFileSync('npm', args, { cwd, env: { HOME, PATH }, stdio: 'pipe' });
 }
 
 describe('an image', () => {

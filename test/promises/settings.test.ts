@@ -4,12 +4,11 @@ import { spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { describe, it } from 'node:test';
 import { nodeHelp } from '../../src/lib/runtime/help/variables.ts';
-import { ConfigError } from '../../src/lib/runtime/reader.ts';
-import { describe as describeNode } from '../../src/lib/runtime/start.ts';
 import { request } from '../support/client.ts';
 import { startSecondary } from '../support/local.ts';
 import { missing, OldRelease, RELEASES } from '../support/old-release.ts';
 import { assertKept, type Broken } from './differences.ts';
+import { refusalsOf } from './refusals.ts';
 
 /** What people write behind `=`, in shells and in files that no shell reads. No value suits all settings, so no node starts. */
 const VALUES = [
@@ -32,20 +31,7 @@ function defaultsIn(help: string): Map<string, string> {
   return new Map(rows.filter(([name]) => name !== ''));
 }
 
-type Kind = 'master' | 'secondary';
-
-/** The variables that a node of today refuses. */
-function refusedNow(kind: Kind, env: Record<string, string>): Set<string> {
-  try {
-    describeNode(kind, env);
-    return new Set();
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
-    return new Set(error.problems.map((problem) => problem.split(' ')[0] as string));
-  }
-}
-
-/** The same for a program of a release. */
+/** The variables that a program of a release refuses. */
 function refusedBy(program: string, env: Record<string, string>): Set<string> {
   const options = { cwd: tmpdir(), env, encoding: 'utf8' } as const;
   const { status, stderr } = spawnSync(process.execPath, [program], options);
@@ -74,9 +60,10 @@ describe('the settings of', { skip: missing }, () => {
         const env = Object.fromEntries(names.map((name) => [name, value]));
         for (const kind of ['master', 'secondary'] as const) {
           const before = refusedBy(release.program(kind), env);
-          for (const name of refusedNow(kind, env)) {
+          for (const how of refusalsOf(kind, env)) {
+            const [name = ''] = how.split(' ');
             if (!before.has(name))
-              broken.push({ what: `${name}=${value}`, how: `a ${kind} refuses it` });
+              broken.push({ what: `${name}=${value}`, how: `${kind}: ${how}` });
           }
         }
       }

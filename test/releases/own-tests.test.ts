@@ -4,10 +4,12 @@
  *
  *     ONLY=test/processes/api npm test -- test/releases/own-tests.test.ts
  */
+
+import { dirname } from 'node:path';
 import { describe, it } from 'node:test';
 import { assertKept, isMeant } from '../promises/differences.ts';
-import { missing, RELEASES } from '../support/old-release.ts';
-import { type Played, ReleaseTree } from './release-tree.ts';
+import { missing, RELEASES, releasedPaths } from '../support/old-release.ts';
+import { type Played, play, treeOf } from './release-tree.ts';
 
 const { ONLY = '', SECONDS = ONLY === '' ? 45 : 600 } = process.env;
 /** Enough for all that were run before. */
@@ -23,9 +25,11 @@ function shuffled<Item>(items: readonly Item[]): Item[] {
 describe('the tests of', { skip: missing }, () => {
   for (const release of missing ? [] : RELEASES) {
     it(`${release} pass`, async (t) => {
-      const tree = await ReleaseTree.of(t, release);
+      const tree = await treeOf(t, release);
+      const tests = releasedPaths(release, '.test.ts');
+      const testsIn = (folder: string) => tests.filter((file) => dirname(file) === folder);
       const nameOf = (file: string) => `${release}: ${file}`;
-      const all = [...tree.testsIn('test/client'), ...shuffled(tree.testsIn('test/processes'))];
+      const all = [...testsIn('test/client'), ...shuffled(testsIn('test/processes'))];
       const files = all.filter((file) => {
         return file.includes(ONLY) && !OF_LIMITS.test(file) && !isMeant(nameOf(file));
       });
@@ -37,12 +41,12 @@ describe('the tests of', { skip: missing }, () => {
             how: reason,
           })),
         );
-      const played = await tree.play(files, Number(SECONDS));
+      const played = await play(tree, files, Number(SECONDS));
       t.diagnostic(`${played.length} of ${files.length} files of ${release}`);
       // A busy machine fails what waits.
       const doubtful = brokenIn(played).filter(({ what }) => !isMeant(what));
       const again = new Set(doubtful.map(({ file }) => file));
-      const broken = again.size === 0 ? [] : brokenIn(await tree.play([...again], AGAIN_SECONDS));
+      const broken = again.size === 0 ? [] : brokenIn(await play(tree, [...again], AGAIN_SECONDS));
       assertKept(release, broken);
     });
   }
