@@ -32,9 +32,9 @@ export const programs: Scenario = {
       );
       const libraries = servers.map(([library, server]): Target => {
         return {
+          ...server,
           kind: library,
           variant,
-          ...server,
           request: { library },
           connections,
           messages: 1,
