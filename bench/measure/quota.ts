@@ -7,6 +7,12 @@ const PERIOD_US = 10_000;
 const IS_V2 = existsSync('/sys/fs/cgroup/cgroup.controllers');
 const ROOT = IS_V2 ? '/sys/fs/cgroup' : '/sys/fs/cgroup/cpu';
 
+const releases = new Set<() => void>();
+// Also after Ctrl-C, and before the processes are killed.
+process.prependListener('exit', () => {
+  for (const release of releases) release();
+});
+
 /** Returns what lets the process go again. Throws where control groups cannot be made. */
 export function holdTo(pid: number, share: number): () => void {
   const group = join(ROOT, `replicated-log-bench-${pid}`);
@@ -18,8 +24,11 @@ export function holdTo(pid: number, share: number): () => void {
   for (const [name, value] of Object.entries({ ...limits, 'cgroup.procs': pid })) {
     writeFileSync(join(group, name), `${value}`);
   }
-  return () => {
-    writeFileSync(join(ROOT, 'cgroup.procs'), `${pid}`);
+  const release = () => {
+    releases.delete(release);
+    if (existsSync(`/proc/${pid}`)) writeFileSync(join(ROOT, 'cgroup.procs'), `${pid}`);
     rmdirSync(group);
   };
+  releases.add(release);
+  return release;
 }

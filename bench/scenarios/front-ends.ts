@@ -27,7 +27,7 @@ export const frontEnds: Scenario = {
     }
     const ports = nodes.map(({ port }) => port);
     const server = { port: master.port, pids: { master: master.pid } };
-    const targets = [64, 1024].flatMap((connections) => {
+    const targets = [64, 256].flatMap((connections) => {
       const at = (variant: string) =>
         appending(`${connections} connections`, server, { w: 2, variant, connections });
       return [at(AT_MASTER), { ...at('at all nodes'), ports }];
@@ -36,15 +36,15 @@ export const frontEnds: Scenario = {
     await alternate(load, targets, {
       ...settings.times,
       rounds: 0,
-      firstMs: 4 * settings.times.firstMs,
+      firstMs: 3 * settings.times.firstMs,
     });
     const releases = nodes.map(({ pid }) => holdTo(pid, SHARE));
     try {
       const { warmUpMs, measureMs } = settings.times;
       const times = {
         ...settings.times,
-        rounds: 5,
-        warmUpMs: 8 * warmUpMs,
+        rounds: 3,
+        warmUpMs: 6 * warmUpMs,
         measureMs: 3 * measureMs,
       };
       const rounds = await alternate(load, targets, times);

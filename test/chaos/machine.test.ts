@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { serve } from '../lib/replication/serve.ts';
-import { temporary } from '../lib/storage/support.ts';
+import { newDirectory } from '../support/directory.ts';
 import { run } from './engine.ts';
 
 /** What a program prints on a machine that fails as `state` says, and the directory that says it. */
@@ -13,7 +13,7 @@ async function play(
   program: string,
   detours = '',
 ) {
-  const directory = temporary(t);
+  const directory = newDirectory(t);
   for (const [name, text] of Object.entries(state)) writeFileSync(join(directory, name), text);
   const machine = new URL(`machine.mjs?state=${directory}${detours}`, import.meta.url).href;
   const source = `import * as fs from 'node:fs';

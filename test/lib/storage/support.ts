@@ -13,8 +13,6 @@ import {
   type StorageOptions,
 } from '../../../src/lib/storage/storage.ts';
 
-export { newDirectory as temporary } from '../../support/directory.ts';
-
 export const FIRST: Ballot = { epoch: 1, writer: 'first' };
 export const SECOND: Ballot = { epoch: 2, writer: 'second' };
 
