@@ -1,5 +1,5 @@
 /**
- * A client of the replicated log: `append`, `read`, `readAll`, `get`, `tail`, `health`, and for operators `handOver`,
+ * A client of the replicated log: `append`, `read`, `readAll`, `get`, `tail`, `health`, and for operators `trim`, `handOver`,
  * `members`, `addMember`, `removeMember`, on any number of nodes. It finds the master, and sends every append with an
  * idempotency key: however often it retries, the log has the message once. Reads and tails go on at another node when one
  * fails.
@@ -36,6 +36,7 @@ import { askAny, type Page, readEntries, readOne, readPage } from './lib/client/
 import {
   type Entry,
   type HeldEntry,
+  heldBy,
   type LogReset,
   type Receipt,
   readHeldEntry,
@@ -250,6 +251,21 @@ export class ReplicatedLogClient {
     } finally {
       scope.close();
     }
+  }
+
+  /**
+   * Deletes the messages before seq `before`, as far as they are committed, and resolves with the seq at which the log begins
+   * then. Waits for a master as `append` does.
+   */
+  async trim(before: number, options: CallOptions = {}): Promise<number> {
+    const request = { call: 'trim', method: 'DELETE', path: `/messages?before=${before}` } as const;
+    const read = ({ start }: { start: number }, { status }: Response) => {
+      return { start, status: heldBy(status) };
+    };
+    const { start } = await this.#during(options.signal, (scope) =>
+      askMaster(this.#caller, this.#nodes, scope, request, read, Number.POSITIVE_INFINITY),
+    );
+    return start;
   }
 
   /**
