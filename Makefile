@@ -5,13 +5,13 @@ BUN = $(shell command -v bun || npx -y -p bun@$(BUN_VERSION) -c 'command -v bun'
 # The names of the variables that were typed behind the target.
 typed = $(strip $(foreach name,$(.VARIABLES),$(if $(findstring command,$(origin $(name))),$(name))))
 
-.PHONY: help up down start stop logs ps acceptance failover-check membership-check test test-all coverage promises simulate worlds mutants fuzz chaos \
+.PHONY: help up down start stop logs ps acceptance failover-check membership-check streams-check test test-all coverage promises simulate worlds mutants fuzz chaos \
 	lint typecheck swarm swarm-down swarm-check bench bench-quick bench-report image package bun print-bun clean
 
 help: ## print this list
 	@sed -n 's/^\([a-z-]*\):.*## /  make \1	/p' Makefile | expand -t 22
 
-up: ## start three nodes on ports 8080 to 8082, in Docker or as local processes; MORE_SECONDARIES=2: five; PORT_BASE=9080: other ports; FAILOVER=1: they elect their master; READERS=2: more to read from; WHERE=docker|local
+up: ## start three nodes on ports 8080 to 8082, in Docker or as local processes; MORE_SECONDARIES=2: five; PORT_BASE=9080: other ports; FAILOVER=1: they elect their master; READERS=2: more to read from; STREAMS=1: Durable Streams on 8090; WHERE=docker|local
 	@deploy/cluster.sh up $(typed)
 
 down: ## stop them
@@ -37,6 +37,9 @@ failover-check: node_modules ## hurt members that elect their master, and check 
 
 membership-check: node_modules ## let nodes join, become members and replace lost ones, and check what a client was told; WHERE=docker|local
 	@npm run --silent membership-check
+
+streams-check: node_modules ## run the public suite of Durable Streams at a front end, while its master is killed
+	@npm run --silent streams-check
 
 test: node_modules ## run the tests of what a change usually breaks, in three minutes
 	@npm run --silent test

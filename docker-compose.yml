@@ -115,6 +115,20 @@ services:
       ON_DISK: ""
       JOIN: http://master:8080
 
+  # Serves the Durable Streams protocol from this log: `STREAMS=1 docker compose up` (docs/streams.md).
+  streams:
+    <<: *node
+    command: [streams]
+    deploy: { replicas: "${STREAMS:-0}" }
+    ports: ["127.0.0.1:${STREAMS_PORT:-8090}:8090"]
+    environment:
+      <<: *environment
+      CLUSTER_TOKEN_FILE: ""
+      PORT: 8090
+      STREAMS_TOKEN:
+      STREAMS_READ_TOKEN:
+      STREAMS_CORS:
+
 volumes:
   master:
   s1:

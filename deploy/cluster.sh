@@ -48,12 +48,15 @@ more_secondaries() {
   if is_local; then ls "$state" 2>/dev/null | sed -n 's/^\(s[0-9]*\)\.json$/\1/p'; else compose config --services; fi |
     sed -n '/^s[12]$/d; /^s[0-9]*$/p' | sort -k 1.2n
 }
-# Those that joined, where they have names: as local processes.
-readers() { ls "$state" 2>/dev/null | sed -n 's/^\(reader[0-9]*\)\.json$/\1/p'; }
+# Readers, where they have names: as local processes. And the front end of streams, if there is one.
+others() {
+  ls "$state" 2>/dev/null | sed -n 's/^\(reader[0-9]*\)\.json$/\1/p; s/^streams\.json$/streams/p'
+  is_local || [ -z "$(compose ps -a -q streams 2>/dev/null)" ] || say streams
+}
 first() { if is_failover; then say a; else say master; fi; }
 
 require_node() {
-  all=$(echo $(nodes) $(readers))
+  all=$(echo $(nodes) $(others))
   case " $all " in *" ${1:-?} "*) ;; *) fail "no node '${1:-}'; there are: $all" ;; esac
 }
 
@@ -174,6 +177,7 @@ choose_ports() {
     eval "export $name=\${$name:-$port}"
     port=$((port + 1))
   done
+  export STREAMS_PORT="${STREAMS_PORT:-$((PORT_BASE + 10))}"
 }
 
 # Lets Compose know as many more secondaries as are wanted, also where it is called without this script.
@@ -188,6 +192,7 @@ remove_more_secondaries() { ! is_made_by_up || rm "$override"; }
 
 up_in_docker() {
   [ -z "${TLS_DIR:-}" ] || [ "${READERS:-0}" = 0 ] || fail 'readers in containers have no name for a certificate: leave out READERS or TLS_DIR'
+  [ -z "${TLS_DIR:-}" ] || [ "$STREAMS" = 0 ] || fail 'streams in a container have no TLS: leave out STREAMS or TLS_DIR, or add WHERE=local'
   require_own_containers
   is_failover || write_more_secondaries
   # Containers that `docker compose up` has made have a token of their own.
@@ -226,6 +231,10 @@ up_in_docker() {
     port=$(compose port --index "$reader" reader 8083)
     set -- "$@" "reader$reader=${port##*:}"
   done
+  if [ "$STREAMS" = 1 ]; then
+    port=$(compose port streams 8090)
+    set -- "$@" "streams=${port##*:}=http://streams:8090"
+  fi
   compose exec -T ${TLS_DIR:+-e "TLS_DIR=$TLS_DIR"} "$(first)" node --input-type=module - "$@" <deploy/ready.mjs ||
     { compose logs --tail=50 >&2; fail 'see the logs above'; }
   keep_authorization
@@ -243,7 +252,7 @@ keep_authorization() {
 
 up() {
   for name in "$@"; do
-    require_known "$name" FAILOVER MORE_SECONDARIES PORT_BASE READERS TLS_DIR WHERE DATA_DIR API_TOKEN
+    require_known "$name" FAILOVER MORE_SECONDARIES PORT_BASE READERS STREAMS TLS_DIR WHERE DATA_DIR API_TOKEN
   done
   require_number PORT_BASE
   require_number READERS
@@ -290,7 +299,7 @@ logs() {
   if ! is_local; then set -- compose logs --tail=200 --no-color --no-log-prefix "$@"
   else
     set -- tail -q -n 200 "$@"
-    for node in $(nodes) $(readers); do set -- "$@" "$state/$node.log"; done
+    for node in $(nodes) $(others); do set -- "$@" "$state/$node.log"; done
   fi
   if [ -n "$FOLLOW" ]; then "$@"; else "$@" | sed "s/^.\[2K//" | LC_ALL=C sort -s -k1,1; fi
 }
@@ -304,6 +313,8 @@ ask(); setTimeout(() => process.exit(1), 30000)'
 start() {
   if is_local; then local_nodes start "$1"; return; fi
   require_own_containers
+  # Compose does not start a service of which it wants none.
+  [ "$1" != streams ] || STREAMS=1
   if [ -n "$(compose ps -a -q "$1")" ]; then quietly compose start "$1"; else quietly compose up -d --no-deps "$1"; fi
   # What was pasted behind the command is for the shell, not for the container.
   compose exec -T "$1" node -e "$until_it_answers" </dev/null || fail "$1 does not answer: make logs"
@@ -318,7 +329,10 @@ stop() {
 }
 
 has_docker || need_node 'neither a Docker engine nor node is here; install one of them'
-read_env_file FAILOVER PORT_BASE READERS TLS_DIR WHERE
+read_env_file FAILOVER PORT_BASE READERS STREAMS STREAMS_PORT TLS_DIR WHERE
+# Compose wants a number.
+read_yes_or_no STREAMS
+export STREAMS="${STREAMS:-0}"
 case ${1:-} in
   up) shift && up "$@" ;;
   down | forget | logs) "$1" ;;

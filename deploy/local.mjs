@@ -36,7 +36,10 @@ const FIRST = isFailover
   : ['master', ...numbered('s', 2 + Number(settings.MORE_SECONDARIES || 0), 2)];
 /** Nodes that join the others. */
 const READERS = numbered('reader', Number(settings.READERS || 0), 0);
-const NAMES = [...FIRST, ...READERS];
+/** The front end of streams, if there is one. */
+const hasStreams = command === 'up' && settings.STREAMS === '1';
+const STREAMS = hasStreams || fs.existsSync(`${STATE}/streams.json`) ? ['streams'] : [];
+const NAMES = [...FIRST, ...READERS, ...STREAMS];
 
 function readSettings() {
   try {
@@ -89,12 +92,14 @@ function pidOf(name) {
 function portOf(name) {
   const own = settings[`${name.toUpperCase()}_PORT`];
   const base = Number(settings.PORT_BASE || 8080);
-  return Number(kept(name)?.env.PORT ?? (own || base + NAMES.indexOf(name)));
+  const usual = base + (name === 'streams' ? 10 : NAMES.indexOf(name));
+  return Number(kept(name)?.env.PORT ?? (own || usual));
 }
 
 /** Whether the nodes speak https: with `TLS_DIR`, the folder of tls.crt, tls.key and ca.crt. */
 const isTls = () => Boolean((kept(NAMES[0])?.env ?? settings).TLS_DIR);
-const urlOf = (name) => `http${isTls() ? 's' : ''}://127.0.0.1:${portOf(name)}`;
+const urlOf = (name) =>
+  `http${isTls() && name !== 'streams' ? 's' : ''}://127.0.0.1:${portOf(name)}`;
 
 /** Where members keep their logs. Those at other ports are another cluster, which refuses the logs of this one. */
 function memberData() {
@@ -147,11 +152,14 @@ function launch(name) {
   fs.mkdirSync(STATE, { recursive: true });
   const env = kept(name)?.env ?? settingsOf(name);
   const log = fs.openSync(logOf(name), 'a');
-  const entry = `${ROOT}src/${name.startsWith('s') ? 'secondary' : 'master'}.ts`;
+  const program =
+    name === 'streams'
+      ? [`${ROOT}src/cli.ts`, 'streams', '--port', env.PORT, '--nodes', FIRST.map(urlOf).join()]
+      : [`${ROOT}src/${name.startsWith('s') ? 'secondary' : 'master'}.ts`];
   // Node 22.18 and later read TypeScript by themselves.
   const loader = process.features.typescript ? [] : ['--import', 'tsx'];
   const logLimit = new URL('log-limit.mjs', import.meta.url).href;
-  const child = spawn(process.execPath, [...loader, '--import', logLimit, entry], {
+  const child = spawn(process.execPath, [...loader, '--import', logLimit, ...program], {
     env,
     detached: true,
     stdio: ['ignore', log, log],
@@ -208,7 +216,7 @@ async function requireFreePorts(names) {
 async function untilReady() {
   const { API_TOKEN: token } = kept(NAMES[0]).env;
   if (token) fs.writeFileSync(AUTHORIZATION, `authorization: Bearer ${token}\n`, { mode: 0o600 });
-  const nodes = FIRST.map((name) => `${name}=${portOf(name)}=${urlOf(name)}`);
+  const nodes = [...FIRST, ...STREAMS].map((name) => `${name}=${portOf(name)}=${urlOf(name)}`);
   const readers = READERS.map((name) => `${name}=${portOf(name)}`);
   const args = [fileURLToPath(new URL('ready.mjs', import.meta.url)), ...nodes, ...readers];
   const ready = spawn(process.execPath, args, {

@@ -20,7 +20,7 @@ done
 # What the services refer to.
 sed -n '/^x-/,/^services:/p' docker-compose.yml | sed "s|^\( *REPLICATED_LOG_NODES: \).*|\1$nodes|"
 echo "  master: { environment: { SECONDARIES: \"$secondaries\", REPLICATED_LOG_NODES: \"$nodes\" } }"
-for name in s1 s2 reader; do echo "  $name: { environment: { REPLICATED_LOG_NODES: \"$nodes\" } }"; done
+for name in s1 s2 reader streams; do echo "  $name: { environment: { REPLICATED_LOG_NODES: \"$nodes\" } }"; done
 echo
 for at in $numbers; do
   sed -n '/^services:/,/^volumes:/{ /^  s2:/,/^$/p; }' docker-compose.yml |

@@ -2,23 +2,25 @@
  * Waits until the nodes of `make up` are a cluster that takes appends, and says where they are. It runs on this machine,
  * or in a container of the cluster.
  *   ready.mjs NAME=PORT=URL ... [NAME=PORT ...]   the port on this machine, and the URL from where it runs; without one it
- *                                                 is a reader, which the master knows
+ *                                                 is a reader, which the master knows. `streams` is no node
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const READY_MS_MAX = 30_000;
 const SAY_WHY_EVERY_MS = 5000;
 
-const named = process.argv.slice(2).map((text) => {
+const given = process.argv.slice(2).map((text) => {
   const [name, port, url] = text.split('=');
   return { name, port, url };
 });
+const streams = given.find(({ name }) => name === 'streams');
+const named = given.filter((one) => one !== streams);
 const nodes = named.filter(({ url }) => url);
 const readers = named.filter(({ url }) => !url);
 
-async function healthOf({ url }) {
+async function healthOf({ name, url }) {
   const signal = AbortSignal.timeout(2000);
-  return fetch(`${url}/health`, { signal })
+  return fetch(`${url}/${name === 'streams' ? 'readyz' : 'health'}`, { signal })
     .then((answer) => answer.json())
     .catch(() => ({}));
 }
@@ -29,7 +31,12 @@ async function look() {
   const master = all.find((one) => one.secondaries && (one.role ?? 'master') === 'master');
   const isWhole = !all.some((one) => one.members && !one.complete);
   const joined = master?.readers?.filter(({ status }) => status === 'Healthy').length ?? 0;
-  if (master?.status === 'ok' && isWhole && joined >= readers.length) return { master };
+  if (master?.status === 'ok' && isWhole && joined >= readers.length) {
+    const { status, detail = 'the streams do not answer' } = await (streams
+      ? healthOf(streams)
+      : master);
+    return status === 'ok' ? { master } : { reason: detail };
+  }
   const reason = master?.reason ?? all.find((one) => one.reason)?.reason;
   return { reason: reason ?? `${joined} of ${readers.length} readers have joined` };
 }
@@ -40,6 +47,7 @@ for (;;) {
   const { master, reason } = await look();
   if (master !== undefined) {
     tell(master);
+    if (streams) console.log(`Streams are at http://127.0.0.1:${streams.port}: docs/streams.md`);
     break;
   }
   const now = performance.now();

@@ -56,6 +56,9 @@ services:
       endpoint_mode: vip
       placement: { constraints: ["node.hostname${READER_MACHINE:+==}${READER_MACHINE:-!=-}"] }
 
+  # It would take a port of every machine, also where nobody wants it.
+  streams: !reset null
+
 volumes:
   reader:
     name: ${STACK:-replog}_reader-{{.Task.Slot}}

@@ -82,6 +82,9 @@ services:
       ADVERTISE_URL: http://reader-{{.Task.Slot}}:8083
     deploy: { <<: *deploy, endpoint_mode: vip }
 
+  # It would take a port of every machine, also where nobody wants it.
+  streams: !reset null
+
 volumes:
   more:
     name: ${STACK:-replog}_more-{{.Task.Slot}}

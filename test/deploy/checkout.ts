@@ -25,7 +25,7 @@ export class Checkout {
     // Nodes that are compiled already start several times as fast.
     fs.mkdirSync(join(this.path, 'compiled'));
     fs.symlinkSync('compiled', join(this.path, 'src'));
-    for (const entry of ['master', 'secondary'] as const) {
+    for (const entry of ['master', 'secondary', 'cli'] as const) {
       const program = programOf(entry).command.at(-1);
       fs.writeFileSync(join(this.path, 'compiled', `${entry}.ts`), `import '${program}';\n`);
     }

@@ -139,6 +139,21 @@ describe('the demonstration in Docker', { skip, timeout: 20 * DEADLINE_MS }, () 
     await typed('make down');
   });
 
+  it('serves streams if it is told to', async (t) => {
+    const { typed } = await clone(t);
+    const printed = await typed(`make up STREAMS=yes STREAMS_PORT=${await freePorts(1)}`);
+    const url = `${/Streams are at (\S+):/.exec(printed)?.[1]}/chat`;
+    assert.equal((await fetch(url, { method: 'PUT', body: 'Hello' })).status, 201);
+    await typed('make stop NODE=streams && make start NODE=streams');
+    await waitFor('the stream', () =>
+      fetch(url).then(
+        async (answer) => (await answer.text()) === 'Hello',
+        () => false,
+      ),
+    );
+    await typed('make down');
+  });
+
   it('has as many secondaries as it is told, also for Compose alone', async (t) => {
     const { typed, nodes } = await clone(t);
     const signal = AbortSignal.timeout(8 * DEADLINE_MS);

@@ -51,7 +51,7 @@ export class ReadersCheckout extends Checkout {
     const here = (text: string) =>
       text
         .replaceAll('npx --yes ./replicated-log-*.tgz', 'replicated-log')
-        .replaceAll(/\b808([012])\b/g, (_, index) => `${this.#port + Number(index)}`)
+        .replaceAll(/\b80(8[012]|90)\b/g, (_, end) => `${this.#port + Number(end) - 80}`)
         .replaceAll(/\breplicated-log demo$/gm, `$& --port ${this.#port}`);
     const { text, shown, parts } = example;
     return { ...example, text: here(text), shown: shown.map(here), parts: parts.map(here) };

@@ -17,7 +17,7 @@ const NOT_TYPED: readonly [RegExp, string][] = [
     'it needs a registry; test/processes/package.test.ts installs the package',
   ],
   [
-    /^make (?:acceptance|bench|bun|chaos|failover-check|fuzz|membership-check|mutants|promises|simulate|worlds)|--test /,
+    /^make (?:acceptance|bench|bun|chaos|failover-check|fuzz|membership-check|mutants|promises|simulate|streams-check|worlds)|--test /,
     'a test itself',
   ],
   [/^prom/, 'test/deploy/monitoring.test.ts does it where Prometheus is installed'],
@@ -126,7 +126,7 @@ export async function typePage(
   wanted: ShellName,
   judge: (example: Example, type: () => Promise<void>) => Promise<void>,
 ): Promise<void> {
-  const port = await freePorts(3);
+  const port = await freePorts(11);
   const checkout = new ReadersCheckout(port);
   t.after(() => checkout.remove());
   const { path, env } = checkout;

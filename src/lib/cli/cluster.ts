@@ -43,7 +43,7 @@ function namedNodes(call: Call): readonly string[] | null {
 
 /** A client of the nodes that the arguments and the environment name; it says on stderr when it tries in vain. */
 export function clientOf(call: Call, options: Partial<ClientOptions> = {}): ReplicatedLogClient {
-  const nodes = namedNodes(call) ?? DEFAULT_NODES;
+  const nodes = options.nodes ?? namedNodes(call) ?? DEFAULT_NODES;
   const say = sayOnce();
   const onRetry = (retry: Retry) => {
     options.onRetry?.(retry);

@@ -11,6 +11,7 @@ import { health } from './commands/health.ts';
 import { members } from './commands/members.ts';
 import { master, secondary } from './commands/node.ts';
 import { read } from './commands/read.ts';
+import { streams } from './commands/streams.ts';
 import { tail } from './commands/tail.ts';
 import { EXIT, note, report, UsageError } from './failures.ts';
 import { nearest } from './nearest.ts';
@@ -27,6 +28,7 @@ export const COMMANDS: readonly Command[] = [
   members,
   master,
   secondary,
+  streams,
 ];
 
 /** Runs the command that the arguments name, and ends the process with its exit code. */

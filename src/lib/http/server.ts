@@ -85,8 +85,11 @@ export function useCertificate(server: http.Server, certificate: Certificate): v
   (server as https.Server).setSecureContext({ ...certificate });
 }
 
-/** A server for these routes that does not listen yet. */
-export function createServer(options: ServerOptions): NodeServer {
+/**
+ * A server for these routes that does not listen yet.
+ * @param dispatch takes every request in place of the routes
+ */
+export function createServer(options: ServerOptions, dispatch?: Route['handle']): NodeServer {
   const { logger } = options;
   const router = new Router(options);
   const server = boundedServer(options);
@@ -112,7 +115,8 @@ export function createServer(options: ServerOptions): NodeServer {
       context.fail(error);
     }
   };
-  server.on('request', (req, res) => onRequest(req, res, (context) => router.dispatch(context)));
+  const handle = dispatch ?? ((context: RequestContext) => router.dispatch(context));
+  server.on('request', (req, res) => onRequest(req, res, handle));
   server.on('checkExpectation', (req, res) => onRequest(req, res, refuseExpectation));
   server.on('connect', (_, socket: Socket) => {
     const headers = { Allow: 'GET, HEAD, POST, PUT, DELETE' };

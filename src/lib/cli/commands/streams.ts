@@ -1,0 +1,117 @@
+/** `replicated-log streams`: a front end that serves the Durable Streams protocol from the log of a cluster. */
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Logger } from '../../runtime/logger.ts';
+import { handleSignals, obeyNohup } from '../../runtime/signals.ts';
+import { keepYoungObjectsApart } from '../../runtime/young-objects.ts';
+import type { Connect } from '../../streams/follower.ts';
+import type { StreamsOptions } from '../../streams/front-end.ts';
+import { clientOf, NODES, variable } from '../cluster.ts';
+import type { Call, Command } from '../command.ts';
+import { CommandError, EXIT, UsageError } from '../failures.ts';
+
+const MIB = 1024 * 1024;
+/** A snapshot of all streams is read as one buffer. */
+const BYTES_CEILING = 1536 * MIB;
+/** How long a front end that stops waits for its last answers, in ms. */
+const STOP_MS = 5000;
+
+export const streams: Command = {
+  name: 'streams',
+  summary: 'serve the Durable Streams protocol from the log of a cluster',
+  operands: '',
+  options: {
+    port: { value: 'N', help: 'listen at this port; default 8090' },
+    host: { value: 'ADDRESS', help: 'listen at this address; default: HOST, or 127.0.0.1' },
+    cors: {
+      value: 'ORIGIN,...',
+      help: 'let pages of these origins use the streams, * for all; default: STREAMS_CORS',
+    },
+    lifetime: {
+      value: 'SECONDS',
+      help: 'a stream without an expiry of its own ends after so long without use; default 604800 (a week), 0: never',
+    },
+    'long-poll': { value: 'SECONDS', help: 'how long a long poll waits; default 3' },
+    'max-stream-bytes': { value: 'N', help: 'the size of one stream; default 64 MiB' },
+    'max-bytes': { value: 'N', help: 'the size of all streams; default 512 MiB' },
+    'garbage-bytes': {
+      value: 'N',
+      help: 'compact the log when it has so much more than twice the size of the streams; default 16 MiB',
+    },
+    'drop-foreign': { value: null, help: 'compact it although that deletes messages of others' },
+    ...NODES,
+  },
+  notes: `Every path is a stream. Any number of these processes may serve the same cluster.
+Clients must send STREAMS_TOKEN, if it is set, or else API_TOKEN, which is also sent to the nodes.
+STREAMS_READ_TOKEN can only read.`,
+
+  async run(call) {
+    const [port, host] = [
+      call.count('port') ?? 8090,
+      call.text('host') ?? variable('HOST') ?? '127.0.0.1',
+    ];
+    if (port > 65_535) throw new UsageError(`--port must be at most 65535; got ${port}`);
+    const isPretty =
+      !call.isJson && (variable('LOG_FORMAT') ?? (process.stdout.isTTY && 'pretty')) === 'pretty';
+    const logger = new Logger('streams', 'info', isPretty ? 'pretty' : 'json');
+    const connect: Connect = (signal, nodes) =>
+      clientOf(call, nodes ? { signal, nodes } : { signal });
+    // Loaded here, because the other commands need nothing of it.
+    const { FrontEnd } = await import('../../streams/front-end.ts');
+    const { LaterFormat } = await import('../../streams/commands.ts');
+    keepYoungObjectsApart();
+    obeyNohup();
+    const frontEnd = new FrontEnd(connect, { ...optionsOf(call), log: logger });
+    const { server } = frontEnd.http;
+    await once(server.listen(port, host), 'listening').catch(({ code }) => {
+      throw new CommandError(
+        `cannot listen at ${host}:${port}: ${code}; see --port`,
+        EXIT.unavailable,
+      );
+    });
+    const { port: taken } = server.address() as AddressInfo;
+    logger.info('listening', {
+      url: `http://${host.includes(':') ? `[${host}]` : host}:${taken}`,
+      port: taken,
+    });
+    const stopped = new Promise<void>((resolve) => {
+      const stop = () => Promise.race([frontEnd.stop(), sleep(STOP_MS)]).then(resolve);
+      handleSignals({ stop, endNow: resolve });
+    });
+    await Promise.race([frontEnd.run(), stopped]).catch((error: Error) => {
+      throw error instanceof LaterFormat ? new CommandError(error.message, EXIT.refused) : error;
+    });
+    return EXIT.done;
+  },
+};
+
+function optionsOf(call: Call): Omit<StreamsOptions, 'log'> {
+  const token = variable('STREAMS_TOKEN') ?? variable('API_TOKEN') ?? null;
+  const readToken = variable('STREAMS_READ_TOKEN') ?? null;
+  if (token === null && readToken !== null)
+    throw new UsageError('STREAMS_READ_TOKEN needs STREAMS_TOKEN, or anybody could write');
+  const all = call.position('max-bytes') ?? 512 * MIB;
+  if (all > BYTES_CEILING)
+    throw new UsageError(`--max-bytes must be at most ${BYTES_CEILING}; got ${all}`);
+  const given = (call.text('cors') ?? variable('STREAMS_CORS') ?? '')
+    .split(/[\s,]+/)
+    .filter((one) => one !== '');
+  return {
+    limits: [call.position('max-stream-bytes') ?? 64 * MIB, all],
+    lifetimeMs: 1000 * (call.count('lifetime') ?? 604_800),
+    longPollMs: call.seconds('long-poll') ?? 3000,
+    garbageBytes: call.count('garbage-bytes') ?? 16 * MIB,
+    dropsForeign: call.has('drop-foreign'),
+    origins: given.map(originOf),
+    token,
+    readToken,
+  };
+}
+
+/** As a browser says it: without a path, and without the usual port. */
+function originOf(text: string): string {
+  if (text === '*') return text;
+  if (/^https?:\/\//i.test(text) && URL.canParse(text)) return new URL(text).origin;
+  throw new UsageError(`--cors takes origins such as https://example.com, or *; got '${text}'`);
+}

@@ -1,0 +1,210 @@
+/**
+ * A front end's copy of the streams: it follows the committed part of one log, and writes commands to it. A command is answered
+ * when it comes back in the log, so nothing is answered that a later master could take back.
+ */
+import { ProblemError, type ReplicatedLogClient } from '../../client.ts';
+import { newKey } from '../http/new-key.ts';
+import { afterTurn } from '../http/turn.ts';
+import { type Command, encode, NO_DATA } from './commands.ts';
+import type { Machine } from './machine.ts';
+import { type Outcome, Refused } from './outcome.ts';
+import { Replay } from './replay.ts';
+
+/** How long a read waits for the cluster, and after how long a waiting command keeps new ones out, in ms. */
+const PATIENCE_MS = 10_000;
+/** Commands that may wait at once, and their bytes. */
+const [WAITING_MAX, WAITING_BYTES_MAX] = [10_000, 256 * 1024 * 1024];
+/** Asks for the length of the log, and for no message. */
+const CONFIRMED = { last: 0, readConcern: 'linearizable', waitMs: PATIENCE_MS } as const;
+
+/** Makes a client of the cluster that ends with the signal; by default of all nodes as they are given. */
+export type Connect = (signal: AbortSignal, nodes?: readonly string[]) => ReplicatedLogClient;
+
+interface Sent {
+  readonly command: Command;
+  readonly data: Buffer;
+  readonly at: number;
+  readonly settle: (outcome: Outcome | Refused, seq: number) => void;
+}
+
+export class Follower {
+  readonly client: ReplicatedLogClient;
+  /** Null until the nodes have said which log they have. */
+  replay: Replay | null = null;
+  readonly #connect: Connect;
+  readonly #end = new AbortController();
+  #logId: string | null = null;
+  #epoch = 0;
+  /** Ends the tail, so that it goes on at the master of a later epoch. */
+  #move = new AbortController();
+  #isLoaded = false;
+  readonly #sent = new Map<string, Sent>();
+  #sentBytes = 0;
+  /** Who waits for a change of a stream, and who waits until a seq is applied. */
+  readonly #watchers = new Map<string, Set<(isChanged: boolean) => void>>();
+  #behind: { readonly seq: number; readonly go: () => void } | null = null;
+  /** The confirmation that is on its way, and the one that those wait for who came later. */
+  #asking: Promise<unknown> = Promise.resolve();
+  #next: Promise<Machine> | null = null;
+
+  constructor(connect: Connect) {
+    this.#connect = connect;
+    this.client = connect(this.#end.signal);
+  }
+
+  get isOver(): boolean {
+    return this.#end.signal.aborted;
+  }
+
+  /** Follows the log. Rejects when it is trimmed beyond this front end, or another one takes its place. */
+  async run(onLoaded: (replay: Replay, machine: Machine) => void): Promise<never> {
+    const { start, length, logId } = await this.client.read(CONFIRMED);
+    const replay = new Replay(start, (id, outcome, seq) => this.#settle(id, outcome, seq));
+    [this.replay, this.#logId] = [replay, logId];
+    const look = () => {
+      if (!this.#isLoaded && replay.seq >= length && replay.machine !== null) {
+        this.#isLoaded = true;
+        replay.machine.onChange = (path) => this.#wake(path, true);
+        onLoaded(replay, replay.machine);
+      }
+      if (this.#behind !== null && this.#behind.seq <= replay.seq) this.#behind.go();
+    };
+    look();
+    for (let after = `${start - 1}`; ; this.#move = new AbortController()) {
+      const { signal } = this.#move;
+      const reader = this.#connect(this.#end.signal, await masterFirst(this.client));
+      try {
+        for await (const entry of reader.tail({ after, readConcern: 'majority', signal })) {
+          after = entry.id;
+          replay.take(entry.message, entry.time === undefined ? 0 : Date.parse(entry.time));
+          look();
+        }
+      } catch (error) {
+        if (!signal.aborted || error !== signal.reason) throw error;
+      }
+    }
+  }
+
+  /** Ends all that waits. */
+  end(reason: Error): void {
+    this.#end.abort(reason);
+    for (const id of this.#sent.keys()) this.#settle(id, refusalOf(reason), 0);
+    this.#behind?.go();
+    this.wakeAll();
+  }
+
+  /** The streams with all that was answered before this call, by any front end. Rejects with a 503 if that takes long. */
+  current(): Promise<Machine> {
+    // An answer that is on its way may be older than this call.
+    this.#next ??= this.#asking.then(() => {
+      this.#next = null;
+      const confirming = this.#confirm().catch(({ message }: Error) => {
+        throw new Refused(503, 'not-linearizable', message);
+      });
+      this.#asking = confirming.catch(() => {});
+      return confirming;
+    });
+    return this.#next;
+  }
+
+  async #confirm(): Promise<Machine> {
+    const { length: seq, logId, epoch } = await this.client.read(CONFIRMED);
+    this.#heardOf(epoch);
+    const hasAll = () => (this.replay?.seq ?? -1) >= seq;
+    if (!hasAll() && (this.#logId ?? logId) === logId) {
+      let timer: NodeJS.Timeout | undefined;
+      await new Promise<void>((go) => {
+        [this.#behind, timer] = [{ seq, go }, setTimeout(go, PATIENCE_MS)];
+      });
+      clearTimeout(timer);
+      this.#behind = null;
+    }
+    if ((this.#logId ?? logId) !== logId) this.end(new Error('the nodes have another log'));
+    if (!hasAll() || this.isOver) throw new Error('this front end still reads the log');
+    if (this.replay?.machine) return this.replay.machine;
+    throw new Error('the log is trimmed and has no snapshot: is RETAIN_* set on its nodes?');
+  }
+
+  /** Commits reach the master first, so the tail follows it. */
+  #heardOf(epoch: number): void {
+    if (this.#epoch > 0 && epoch > this.#epoch) this.#move.abort();
+    this.#epoch = Math.max(this.#epoch, epoch);
+  }
+
+  /**
+   * Writes a command, and resolves with its outcome. Waits without limit once it is sent.
+   * @param onDone called if it is done, before the next command changes the machine
+   */
+  async write(command: Command, data = NO_DATA, onDone?: (seq: number) => void): Promise<Outcome> {
+    if (!this.#isLoaded || this.isOver) await this.current();
+    const [at, [oldest]] = [performance.now(), this.#sent.values()];
+    const isFull = this.#sent.size >= WAITING_MAX || this.#sentBytes > WAITING_BYTES_MAX;
+    if (isFull || at - (oldest?.at ?? at) > PATIENCE_MS)
+      throw new Refused(503, 'overloaded', 'earlier writes still wait; nothing was written');
+    return new Promise((resolve, reject) => {
+      const settle: Sent['settle'] = (outcome, seq) => {
+        if (outcome instanceof Refused) return reject(outcome);
+        if (outcome.result === 'done') onDone?.(seq);
+        resolve(outcome);
+      };
+      this.#send({ command, data, at, settle });
+    });
+  }
+
+  #send(sent: Sent): void {
+    const [id, { command, data }] = [newKey(), sent];
+    this.#sent.set(id, sent);
+    this.#sentBytes += data.length;
+    const messages = encode({ id, known: (this.replay as Replay).seq, command, data });
+    this.client.append(messages, { w: 'majority', key: id }).then(
+      ({ epoch }) => this.#heardOf(epoch),
+      (error: Error) => this.#settle(id, refusalOf(error), 0),
+    );
+  }
+
+  #settle(id: string, outcome: Outcome | Refused | null, seq: number): void {
+    const sent = this.#sent.get(id);
+    if (sent === undefined) return;
+    this.#sent.delete(id);
+    this.#sentBytes -= sent.data.length;
+    // This front end has seen every entry since it sent the command, so it knows that no copy of it has counted.
+    if (outcome === null) this.#send(sent);
+    else sent.settle(outcome, seq);
+  }
+
+  /** Calls `onEnd` once: with true soon after this stream has changed, or with false. Returns what cancels that. */
+  watch(path: string, onEnd: (isChanged: boolean) => void): () => void {
+    const watchers = this.#watchers.get(path) ?? new Set();
+    this.#watchers.set(path, watchers.add(onEnd));
+    return () => {
+      watchers.delete(onEnd);
+      if (watchers.size === 0 && this.#watchers.get(path) === watchers) this.#watchers.delete(path);
+    };
+  }
+
+  /** Ends the waits of all readers. */
+  wakeAll(): void {
+    for (const path of this.#watchers.keys()) this.#wake(path, false);
+  }
+
+  /** After this turn, so that a reader gets all of it at once. */
+  #wake(path: string, isChanged: boolean): void {
+    for (const onEnd of this.#watchers.get(path) ?? []) afterTurn(() => onEnd(isChanged));
+    this.#watchers.delete(path);
+  }
+}
+
+async function masterFirst(client: ReplicatedLogClient): Promise<readonly string[]> {
+  const asked = client.nodes.map(async (url) => {
+    if ((await client.health(url)).role !== 'master') throw new Error('it is not the master');
+    return [url, ...client.nodes.filter((other) => other !== url)];
+  });
+  return Promise.any(asked).catch(() => client.nodes);
+}
+
+/** A node that refuses a command for its size has not appended it. After any other end nobody knows. */
+function refusalOf(error: Error): Refused {
+  if (error instanceof ProblemError && [413, 507].includes(error.status))
+    return new Refused(error.status, error.problem, `the log refuses it: ${error.detail}`);
+  return new Refused(504, 'maybe-written', `it may have been written: ${error.message}`);
+}

@@ -1,0 +1,192 @@
+/**
+ * Serves the Durable Streams protocol: every path is a stream. Who may ask is decided here; writes become commands of the log,
+ * and reads are answered from this front end's copy of the streams.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ProblemError } from '../../client.ts';
+import { readBody } from '../http/body.ts';
+import { hasBearerToken } from '../http/headers.ts';
+import { isOfOtherOrigin } from '../http/permitted-pages.ts';
+import { type RequestContext, send, sendJson } from '../http/request-context.ts';
+import { createServer, type NodeServer } from '../http/server.ts';
+import { type Append, type Create, LaterFormat, type Limits } from './commands.ts';
+import { type Connect, Follower } from './follower.ts';
+import { type Outcome, Refused, refused } from './outcome.ts';
+import { Reads, SAFE_HEADERS } from './reads.ts';
+import { appendOf, createOf, dataOf, endHeaders, type Headers } from './requests.ts';
+import { keepUp, type UpkeepOptions } from './upkeep.ts';
+
+export interface StreamsOptions extends UpkeepOptions {
+  readonly limits: Limits;
+  /** After how long without use a stream expires that has no expiry of its own, in ms; 0 for never. */
+  readonly lifetimeMs: number;
+  readonly longPollMs: number;
+  /** The origins whose pages may use the streams; `*` for all. */
+  readonly origins: readonly string[];
+  /** The token for everything, and one that can only read; null for none. */
+  readonly token: string | null;
+  readonly readToken: string | null;
+}
+
+/** Bytes of one append. Written as JSON, in which a byte may take six, it fits a request to the log. */
+const BODY_BYTES_MAX = 2 * 1024 * 1024;
+/** The pause before the log is followed anew, in ms. */
+const AGAIN_MS = 500;
+const METHODS = 'GET, HEAD, POST, PUT, DELETE';
+const REQUEST_HEADERS =
+  'Authorization, Content-Type, If-None-Match, Stream-Seq, Stream-TTL, Stream-Expires-At, Stream-Closed, Stream-Forked-From, ' +
+  'Stream-Fork-Offset, Stream-Fork-Sub-Offset, Producer-Id, Producer-Epoch, Producer-Seq';
+
+export class FrontEnd {
+  readonly http: NodeServer;
+  readonly #options: StreamsOptions;
+  readonly #connect: Connect;
+  #follower!: Follower;
+  #reads!: Reads;
+
+  constructor(connect: Connect, options: StreamsOptions) {
+    this.#options = options;
+    this.#connect = connect;
+    this.#begin();
+    const server = { routes: [], apiToken: null, clusterToken: null, logger: options.log };
+    this.http = createServer(server, (context) =>
+      this.#handle(context).catch((error: unknown) => fail(context, error)),
+    );
+  }
+
+  #begin(): void {
+    this.#follower = new Follower(this.#connect);
+    this.#reads = new Reads(this.#follower, this.#options.longPollMs, this.#options.token !== null);
+  }
+
+  /** Follows the log, anew from its beginning if need be. Rejects if the token is wrong, or the log of a later format. */
+  async run(): Promise<never> {
+    const { log } = this.#options;
+    for (;;) {
+      const follower = this.#follower;
+      const following = follower.run(({ seq }, machine) => {
+        log.info('streams-loaded', { streams: machine.streams.size, seq });
+        keepUp(follower, machine, this.#options);
+      });
+      const error: Error = await following.catch((thrown) => thrown);
+      const isRefused = error instanceof ProblemError && error.status === 401;
+      if (isRefused || error instanceof LaterFormat || error instanceof RangeError) throw error;
+      log.warn('streams-not-followed', { reason: error.message });
+      follower.end(error);
+      this.#begin();
+      await sleep(AGAIN_MS);
+    }
+  }
+
+  /** Ends the waits of readers, who go on at another front end. Resolves when all requests are answered. */
+  stop(): Promise<void> {
+    this.#reads.isStopping = true;
+    this.#follower.wakeAll();
+    this.http.server.close();
+    return this.http.connections.idle();
+  }
+
+  async #handle(context: RequestContext): Promise<void> {
+    const { req, res, path } = context;
+    const isRead = req.method === 'GET' || req.method === 'HEAD';
+    const isPermitted = this.#permit(context);
+    if (req.method === 'OPTIONS') {
+      res.setHeader('Access-Control-Allow-Methods', METHODS);
+      res.setHeader('Access-Control-Allow-Headers', REQUEST_HEADERS);
+      return void res.writeHead(204, ['Access-Control-Max-Age', '600']).end();
+    }
+    if (path === '/livez' || path === '/readyz') return this.#probe(context, isRead);
+    // A page of any site can send a POST without asking first.
+    if (!isPermitted)
+      throw new Refused(403, 'foreign-page', `--cors does not permit ${req.headers.origin}`);
+    this.#requireToken(context, isRead);
+    if (isRead) return req.method === 'GET' ? this.#reads.get(context) : this.#reads.head(context);
+    const [{ lifetimeMs, limits }, headers] = [this.#options, req.headers as Headers];
+    if (req.method === 'POST') return this.#write(context, appendOf(path, headers, limits));
+    if (req.method === 'PUT')
+      return this.#write(context, createOf(path, headers, lifetimeMs, limits));
+    if (req.method !== 'DELETE') throw notAllowed(METHODS);
+    requireDone(await this.#follower.write({ op: 'delete', path }), []);
+    res.writeHead(204, SAFE_HEADERS).end();
+  }
+
+  /** Whether the request is of no page of another origin, or of one that may read the answer. */
+  #permit({ req, res }: RequestContext): boolean {
+    const { origins } = this.#options;
+    const { origin = '', 'sec-fetch-site': site } = req.headers;
+    const isAny = origins.includes('*');
+    // Also where no page asks: a cache may give the answer to one.
+    if (origins.length > 0 && !isAny) res.setHeader('Vary', 'Origin');
+    if (!isAny && !origins.includes(origin)) return !isOfOtherOrigin(req) || site === 'same-origin';
+    res.setHeader('Access-Control-Allow-Origin', isAny ? '*' : origin);
+    res.setHeader('Access-Control-Expose-Headers', '*');
+    return true;
+  }
+
+  #requireToken({ req }: RequestContext, isRead: boolean): void {
+    const { token, readToken } = this.#options;
+    if (token === null || hasBearerToken(req, token)) return;
+    if (readToken === null || !hasBearerToken(req, readToken)) {
+      const headers = ['WWW-Authenticate', 'Bearer realm="streams"'];
+      throw new Refused(401, 'unauthorized', 'send STREAMS_TOKEN as a bearer token', headers);
+    }
+    if (!isRead) throw new Refused(401, 'read-only-token', 'this token can only read');
+  }
+
+  async #probe({ path, res }: RequestContext, isRead: boolean): Promise<void> {
+    if (!isRead) throw notAllowed('GET, HEAD');
+    const machine = path === '/readyz' ? await this.#follower.current() : null;
+    const health = { status: 'ok', streams: machine?.streams.size, bytes: machine?.size };
+    sendJson(res, 200, JSON.stringify(health));
+  }
+
+  #write(context: RequestContext, command: Create | Append): void {
+    readBody(context, BODY_BYTES_MAX, (body) => {
+      this.#writeBody(context, command, body).catch((error: unknown) => fail(context, error));
+    });
+  }
+
+  async #writeBody(
+    { req, res }: RequestContext,
+    command: Create | Append,
+    body: Uint8Array,
+  ): Promise<void> {
+    const data = dataOf(command, body);
+    const outcome = await this.#follower.write(command, data);
+    const { result, stream, producer: [epoch, seq = -1] = [] } = outcome;
+    const headers = stream === undefined ? [] : endHeaders(stream);
+    const producer = command.op === 'append' ? command.producer : undefined;
+    if (result === 'producer-gap') {
+      headers.push('Producer-Expected-Seq', `${seq + 1}`);
+      headers.push('Producer-Received-Seq', `${producer?.[2]}`);
+    } else if (epoch !== undefined)
+      headers.push('Producer-Epoch', `${epoch}`, 'Producer-Seq', `${seq}`);
+    requireDone(outcome, headers);
+    headers.push(...SAFE_HEADERS);
+    const isNew = result === 'done';
+    if (command.op === 'create') {
+      const scheme = req.headers['x-forwarded-proto'] === 'https' ? 'https' : 'http';
+      if (isNew) headers.push('Location', `${scheme}://${req.headers.host}${command.path}`);
+      send(res, isNew ? 201 : 200, '', [...headers, 'Content-Type', stream?.type as string]);
+    } else if (producer && isNew && data.length > 0) send(res, 200, '', headers);
+    else res.writeHead(204, headers).end();
+  }
+}
+
+function requireDone({ result }: Outcome, headers: readonly string[]): void {
+  if (result !== 'done' && result !== 'repeated') throw refused(result, headers);
+}
+
+function notAllowed(methods: string): Refused {
+  return new Refused(405, 'method-not-allowed', `use ${methods}`, ['Allow', methods]);
+}
+
+function fail(context: RequestContext, error: unknown): void {
+  if (error instanceof Refused && !context.res.headersSent) {
+    const { status, problem, message: detail } = error;
+    const headers = [...SAFE_HEADERS, ...error.headers, 'Content-Type', 'application/problem+json'];
+    if (status >= 500) headers.push('Retry-After', '1');
+    const body = JSON.stringify({ type: `/problems/${problem}`, status, detail });
+    send(context.res, status, `${body}\n`, headers);
+  } else context.fail(error);
+}

@@ -1,0 +1,185 @@
+/** `GET` and `HEAD` of a stream: what is there, or what comes next, by a long poll or as server-sent events. */
+import { matchesEtag } from '../http/headers.ts';
+import { type RequestContext, readyForMore, send } from '../http/request-context.ts';
+import type { Follower } from './follower.ts';
+import { bad, refused } from './outcome.ts';
+import { endHeaders, offsetText, parseOffset } from './requests.ts';
+import { isExpired, isJson, isUseDue, mediaTypeOf, type Stream } from './stream.ts';
+
+/** Bytes of an answer or an event; a larger append comes whole. */
+const READ_BYTES = 1024 * 1024;
+/** After how long an answer of events ends, so that its reader renews the stream; and how often it says something, in ms. */
+const [EVENTS_MS, PULSE_MS] = [60_000, 15_000];
+/** For so long readers have the same cursor, in ms: a cache can then answer all that wait at one offset with one request. */
+const CURSOR_MS = 20_000;
+
+/** Of every answer. Streams have what clients sent, which must not run as a page of this origin. */
+export const SAFE_HEADERS = [
+  ...['X-Content-Type-Options', 'nosniff', 'Content-Security-Policy', 'sandbox'],
+  ...['Cross-Origin-Resource-Policy', 'same-origin'],
+];
+
+export class Reads {
+  /** Whether the front end stops: nobody waits any more. */
+  isStopping = false;
+  readonly #follower: Follower;
+  readonly #longPollMs: number;
+  readonly #cache: string;
+
+  /** @param isPrivate whether only the reader's own cache may keep answers */
+  constructor(follower: Follower, longPollMs: number, isPrivate: boolean) {
+    this.#follower = follower;
+    this.#longPollMs = longPollMs;
+    this.#cache = isPrivate ? 'private' : 'public';
+  }
+
+  async head({ path, res }: RequestContext): Promise<void> {
+    const stream = await this.#open(path, 'look');
+    const { type, ttl, expiresAt, content } = stream;
+    const headers = [...SAFE_HEADERS, 'Content-Type', type, 'Cache-Control', 'no-store'];
+    if (ttl !== null) headers.push('Stream-TTL', String(ttl));
+    if (expiresAt !== null) headers.push('Stream-Expires-At', new Date(expiresAt).toISOString());
+    res.writeHead(200, [...headers, ...endHeaders({ ...stream, length: content.length })]).end();
+  }
+
+  async get(context: RequestContext): Promise<void> {
+    const query = new URLSearchParams(context.query);
+    const [live, [given, other]] = [query.get('live'), query.getAll('offset')];
+    if (other !== undefined) throw bad("'offset' is given twice");
+    if (live !== null && live !== 'sse' && live !== 'long-poll')
+      throw bad("'live' is long-poll or sse");
+    if (live !== null && given === undefined)
+      throw bad("'live' needs an 'offset'; -1 is the beginning");
+    const offset = given === 'now' ? null : parseOffset(given ?? '-1');
+    let stream = await this.#open(context.path, 'use');
+    const [origin, from] = offset ?? [stream.origin, stream.content.length];
+    if (origin < stream.origin && origin + from > 0) throw refused('old-offset');
+    if (origin > stream.origin || !stream.content.isBoundary(from)) throw refused('bad-offset');
+    const cursor = cursorAfter(query.get('cursor'));
+    if (live === 'sse') return this.#sendEvents(context, stream, from, cursor);
+    if (live !== null && from === stream.content.length && stream.state === 'open') {
+      const isChanged = await this.#change(context, this.#longPollMs);
+      if (context.res.destroyed) return;
+      const { id } = stream;
+      // That nothing has come is news only if this front end still hears the cluster.
+      if (!isChanged || (stream as Stream).state === 'gone')
+        stream = await this.#open(context.path, 'look');
+      if (stream.id !== id) throw refused('old-offset');
+    }
+    const kind = offset === null ? 'now' : live !== null && from > 0 ? 'next' : 'all';
+    this.#answer(context, stream, from, live === null ? null : cursor, kind);
+  }
+
+  /** The stream as it is now. Whether it has expired is decided in the log, so that all front ends agree. */
+  async #open(path: string, op: 'use' | 'look'): Promise<Stream> {
+    const { streams } = await this.#follower.current();
+    const [seen, now] = [streams.get(path), Date.now()];
+    const isDue = seen && (isExpired(seen, now) || (op === 'use' && isUseDue(seen, now)));
+    if (isDue && seen.state !== 'gone') await this.#follower.write({ op, path });
+    const stream = streams.get(path);
+    if (stream === undefined || stream.state === 'gone')
+      throw refused(stream ? 'gone' : 'no-stream');
+    return stream;
+  }
+
+  /** Resolves with true when the stream has changed; with false after `ms`, or when the reader or this front end leaves. */
+  #change({ path, res }: RequestContext, ms: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      const end = (isChanged = false) => {
+        clearTimeout(timer);
+        cancel();
+        res.off('close', end);
+        resolve(isChanged);
+      };
+      const timer = setTimeout(end, this.isStopping ? 0 : ms);
+      const cancel = this.#follower.watch(path, end);
+      res.on('close', end);
+    });
+  }
+
+  /** @param kind what was asked for: the end, what follows in a long poll, or all from an offset on */
+  #answer(
+    { req, res }: RequestContext,
+    stream: Stream,
+    from: number,
+    cursor: string | null,
+    kind: 'now' | 'next' | 'all',
+  ): void {
+    const { id, origin, type, content } = stream;
+    const to = content.endFrom(from, READ_BYTES);
+    const isAll = to === content.length;
+    const state = isAll ? stream.state : 'open';
+    const headers = [...SAFE_HEADERS, ...endHeaders({ origin, type, state, length: to })];
+    if (isAll) headers.push('Stream-Up-To-Date', 'true');
+    if (cursor !== null && state === 'open') headers.push('Stream-Cursor', cursor);
+    if (cursor !== null && from === to) {
+      res.writeHead(204, [...headers, 'Cache-Control', 'no-store']).end();
+      return;
+    }
+    // The end of a stream moves on, so a cache has to ask again for an answer that reaches it.
+    const age = isAll && kind === 'all' ? 'no-cache' : 'max-age=60';
+    headers.push('Cache-Control', kind === 'now' ? 'no-store' : `${this.#cache}, ${age}`);
+    const etag = `"${origin}.${id}:${from}:${to}${isAll ? `:${state}` : ''}"`;
+    if (kind !== 'now') headers.push('ETag', etag);
+    if (kind !== 'now' && matchesEtag(req.headers['if-none-match'], etag))
+      res.writeHead(304, headers).end();
+    else send(res, 200, piecesOf(stream, from, to), [...headers, 'Content-Type', type]);
+  }
+
+  async #sendEvents(
+    context: RequestContext,
+    stream: Stream,
+    start: number,
+    cursor: string,
+  ): Promise<void> {
+    const { res } = context;
+    const isText = isJson(stream.type) || mediaTypeOf(stream.type).startsWith('text/');
+    const headers = ['Content-Type', 'text/event-stream', 'X-Accel-Buffering', 'no'];
+    if (!isText) headers.push('Stream-SSE-Data-Encoding', 'base64');
+    res.writeHead(200, [...SAFE_HEADERS, ...headers, 'Cache-Control', 'no-cache, no-transform']);
+    const until = performance.now() + EVENTS_MS;
+    const goesOn = () => !res.destroyed && !this.isStopping && !this.#follower.isOver;
+    for (let from = start, isNews = true; stream.state !== 'gone'; ) {
+      const { origin, content } = stream;
+      const to = content.endFrom(from, READ_BYTES);
+      const upToDate = to === content.length || undefined;
+      const streamClosed = (upToDate && stream.state === 'closed') || undefined;
+      const end = streamClosed ? { streamClosed } : { streamCursor: cursor };
+      const control = JSON.stringify({
+        streamNextOffset: offsetText(origin, to),
+        ...end,
+        upToDate,
+      });
+      const data = Buffer.concat(piecesOf(stream, from, to)).toString(isText ? 'utf8' : 'base64');
+      const events = (to > from ? eventOf('data', data) : '') + eventOf('control', control);
+      res.write(isNews || to > from || streamClosed ? events : ':\n\n');
+      [from, isNews] = [to, false];
+      await readyForMore(res);
+      if (streamClosed || !goesOn() || performance.now() > until) break;
+      if (from === content.length && stream.state === 'open') await this.#change(context, PULSE_MS);
+      if (!goesOn()) break;
+    }
+    res.end();
+  }
+}
+
+const [OPEN_LIST, CLOSE_LIST] = [Buffer.from('['), Buffer.from(']')];
+
+function piecesOf({ type, content }: Stream, from: number, to: number): Buffer[] {
+  if (!isJson(type)) return [content.view(from, to)];
+  return [OPEN_LIST, content.view(from, Math.max(from, to - 1)), CLOSE_LIST];
+}
+
+/** Every line end begins another `data:` line, so no text can pose as an event. A reader drops the first space of each. */
+function eventOf(name: string, data: string): string {
+  const lines = data
+    .split(/\r\n|\r|\n/)
+    .map((line) => `data:${line[0] === ' ' ? ' ' : ''}${line}\n`);
+  return `event: ${name}\n${lines.join('')}\n`;
+}
+
+/** Always after the reader's last cursor, or a cache would give it the same answer again and again. */
+function cursorAfter(last: string | null): string {
+  const now = Math.floor(Date.now() / CURSOR_MS);
+  return String(/^\d{1,15}$/.test(last ?? '') ? Math.max(now, Number(last) + 1) : now);
+}

@@ -1,0 +1,108 @@
+/** Reads the headers and the body of a request as a command, and writes what answers say of a stream. */
+import { isUtf8 } from 'node:buffer';
+import type { Append, Create, Limits, Offset, Producer } from './commands.ts';
+import { bad, type Outcome } from './outcome.ts';
+import { isJson } from './stream.ts';
+
+/** Node joins a header that is given twice to one text. */
+export type Headers = Readonly<Record<string, string | undefined>>;
+
+const DIGITS = 16;
+const MEDIA_TYPE = /^[\w!#$&^.+-]+\/[\w!#$&^.+-]+\s*(;|$)/;
+const RFC_3339 = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i;
+
+export function offsetText(origin: number, bytes: number): string {
+  return `${String(origin).padStart(DIGITS, '0')}_${String(bytes).padStart(DIGITS, '0')}`;
+}
+
+/** `-1` is the beginning of every stream. */
+export function parseOffset(text: string): Offset {
+  const [, origin, bytes] = /^(\d{16})_(\d{16})$/.exec(text) ?? [];
+  if (bytes !== undefined || text === '-1') return [Number(origin ?? 0), Number(bytes ?? 0)];
+  throw bad('an offset is -1, now, or what Stream-Next-Offset has said');
+}
+
+/** Where a stream ends, and whether for good: names and values in turn. */
+export function endHeaders({ origin, length, state }: NonNullable<Outcome['stream']>): string[] {
+  const headers = ['Stream-Next-Offset', offsetText(origin, length)];
+  if (state === 'closed') headers.push('Stream-Closed', 'true');
+  return headers;
+}
+
+export function createOf(path: string, headers: Headers, lifetimeMs: number, limits: Limits) {
+  const ttl = countIn(headers, 'Stream-TTL');
+  const until = headers['stream-expires-at'];
+  const expiresAt = until === undefined ? undefined : Date.parse(until);
+  if (until !== undefined && (!RFC_3339.test(until) || Number.isNaN(expiresAt)))
+    throw bad('Stream-Expires-At must be a time such as 2026-12-24T18:00:00Z');
+  if (until !== undefined && ttl !== undefined)
+    throw bad('Stream-TTL and Stream-Expires-At exclude each other');
+  const [type, close, fork] = [typeIn(headers), closeIn(headers), forkIn(headers)];
+  return { op: 'create', path, type, ttl, expiresAt, lifetimeMs, fork, close, limits } as const;
+}
+
+function forkIn(headers: Headers): Create['fork'] {
+  const { 'stream-forked-from': path, 'stream-fork-offset': offset } = headers;
+  const sub = countIn(headers, 'Stream-Fork-Sub-Offset');
+  if (path === undefined) {
+    if (offset === undefined && sub === undefined) return undefined;
+    throw bad('the offset of a fork needs Stream-Forked-From, the path of a stream');
+  }
+  if (offset !== undefined) return { path, offset: parseOffset(offset), sub: sub ?? 0 };
+  if (sub) throw bad('Stream-Fork-Sub-Offset needs Stream-Fork-Offset');
+  return { path, sub: 0 };
+}
+
+export function appendOf(path: string, headers: Headers, limits: Limits): Append {
+  const [type, close, producer] = [typeIn(headers), closeIn(headers), producerIn(headers)];
+  return { op: 'append', path, type, seq: headers['stream-seq'], producer, close, limits };
+}
+
+function producerIn(headers: Headers): Producer | undefined {
+  const id = headers['producer-id'];
+  const [epoch, seq] = [countIn(headers, 'Producer-Epoch'), countIn(headers, 'Producer-Seq')];
+  if (id && epoch !== undefined && seq !== undefined) return [id, epoch, seq];
+  if (id === undefined && epoch === undefined && seq === undefined) return undefined;
+  throw bad('Producer-Id, Producer-Epoch and Producer-Seq come together, and none is empty');
+}
+
+function countIn(headers: Headers, name: string): number | undefined {
+  const text = headers[name.toLowerCase()];
+  if (text === undefined) return undefined;
+  if (/^(0|[1-9]\d*)$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
+  throw bad(`${name} must be an integer from 0, without a sign or leading zeros`);
+}
+
+function typeIn({ 'content-type': type }: Headers): string | undefined {
+  if (!type || MEDIA_TYPE.test(type)) return type || undefined;
+  throw bad('Content-Type must be a media type, such as text/plain');
+}
+
+function closeIn(headers: Headers): true | undefined {
+  return headers['stream-closed']?.toLowerCase() === 'true' || undefined;
+}
+
+/** The body as the stream keeps it, in bytes of its own. A JSON list is its values; they keep their spelling. */
+export function dataOf(command: Create | Append, body: Uint8Array): Buffer {
+  const { op, type, close } = command;
+  const bytes = Buffer.from(body);
+  if (bytes.length === 0) {
+    if (op === 'create' || close) return bytes;
+    throw bad('an append needs a body, or Stream-Closed: true');
+  }
+  if (type === undefined && (op === 'append' || command.fork))
+    throw bad('a body needs a Content-Type');
+  if (type === undefined || !isJson(type)) return bytes;
+  // Some editors begin a file with a byte order mark.
+  const text = bytes.toString().replace(/^\uFEFF/, '');
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch (error) {
+    throw bad(`the body is not JSON: ${(error as Error).message}`);
+  }
+  if (!isUtf8(bytes)) throw bad('JSON must be UTF-8');
+  const values = Array.isArray(value) ? text.trim().slice(1, -1).trim() : text.trim();
+  if (values === '' && op === 'append') throw bad('an empty list appends nothing');
+  return Buffer.from(values && `${values},`);
+}

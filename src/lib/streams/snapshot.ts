@@ -1,0 +1,68 @@
+/**
+ * A machine as bytes: a line of JSON with its facts, and for each stream a line of JSON and its content. The bytes are cut into
+ * parts, each of which is a command of the log.
+ */
+import { Content } from './content.ts';
+import { Machine } from './machine.ts';
+import type { Stream } from './stream.ts';
+
+const PART_BYTES = 512 * 1024;
+
+/** The parts of the machine as it is now. They are made when they are taken; the machine may go on meanwhile. */
+export function snapshotOf(machine: Machine, partBytes = PART_BYTES): Iterable<Buffer> {
+  const facts = lineOf(machine.facts);
+  const streams = [...machine.streams.values()].map((stream) => {
+    return { ...stream, producers: [...stream.producers], count: stream.content.ends.length };
+  });
+  function* pieces(): Generator<Buffer> {
+    yield facts;
+    for (const { content, count, ...stream } of streams) {
+      const { ends } = content;
+      const lengths = ends.slice(0, count).map((end, index) => end - (ends[index - 1] ?? 0));
+      yield lineOf({ ...stream, lengths });
+      yield content.view(0, ends[count - 1] ?? 0);
+    }
+  }
+  return partsOf(pieces(), partBytes);
+}
+
+function lineOf(value: object): Buffer {
+  return Buffer.from(`${JSON.stringify(value)}\n`);
+}
+
+function* partsOf(pieces: Iterable<Buffer>, partBytes: number): Generator<Buffer> {
+  let [part, used] = [Buffer.alloc(partBytes), 0];
+  for (const piece of pieces) {
+    for (let at = 0; at < piece.length; ) {
+      const copied = piece.copy(part, used, at);
+      [at, used] = [at + copied, used + copied];
+      if (used < partBytes) continue;
+      yield part;
+      [part, used] = [Buffer.alloc(partBytes), 0];
+    }
+  }
+  yield part.subarray(0, used);
+}
+
+export function machineOf(parts: readonly Buffer[]): Machine {
+  const bytes = Buffer.concat(parts);
+  let at = 0;
+  const line = () => {
+    const start = at;
+    at = bytes.indexOf('\n', start) + 1;
+    return JSON.parse(bytes.toString('utf8', start, at));
+  };
+  const facts = line();
+  const streams: Stream[] = [];
+  while (at < bytes.length) {
+    const { lengths, producers, ...stream } = line();
+    const start = at;
+    const ends = (lengths as number[]).map((length) => {
+      at += length;
+      return at - start;
+    });
+    const content = new Content(bytes.subarray(start, at), ends);
+    streams.push({ ...stream, producers: new Map(producers), content });
+  }
+  return new Machine(facts, streams);
+}

@@ -1,0 +1,227 @@
+/**
+ * A model of front ends on one log. They write random commands, which arrive late, twice or never; they write snapshots and die
+ * halfway. The log is trimmed to any point that the machine allows, and a front end that starts there must have the streams of
+ * one that has seen everything.
+ */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { type Command, encode, NO_DATA, type Written } from '../../../src/lib/streams/commands.ts';
+import type { Machine } from '../../../src/lib/streams/machine.ts';
+import type { Outcome } from '../../../src/lib/streams/outcome.ts';
+import { Replay } from '../../../src/lib/streams/replay.ts';
+import { snapshotOf } from '../../../src/lib/streams/snapshot.ts';
+import { Dice, seeds } from '../support.ts';
+
+const PATHS = ['/a', '/b', '/c', '/d'];
+const LIMITS = [300_000, 500_000] as const;
+
+/** All that a machine knows, in a form that can be compared. */
+function stateOf({ facts, size, streams }: Machine) {
+  const all = [...streams.values()].map(({ content, ...stream }) => {
+    return {
+      ...stream,
+      ends: content.ends,
+      bytes: content.view(0, content.length).toString('latin1'),
+    };
+  });
+  return { facts, size, streams: all };
+}
+
+class World {
+  readonly #dice: Dice;
+  readonly #log: { readonly message: string; readonly time: number }[] = [];
+  /** The front end that has seen everything. */
+  readonly whole = new Replay(1, (id, outcome, seq) => this.#applied(id, outcome, seq));
+  #start = 1;
+  #time = 1_800_000_000_000;
+  /** Commands on their way; one stays there after it has arrived if its answer is lost. */
+  #onTheirWay: Written[] = [];
+  /** Where each command is in the log, which remembers its key until it is trimmed. */
+  readonly #keys = new Map<string, number>();
+  readonly #sent = new Map<string, Written>();
+  readonly #counted = new Set<string>();
+  /** What each stream must have, by the commands that were said to be done. */
+  readonly #expected = new Map<string, Buffer>();
+  /** Snapshots that are being written, by the seq of their `begin`. */
+  readonly #snapshots = new Map<number, Iterator<Buffer>>();
+  loads = 0;
+
+  constructor(seed: number) {
+    this.#dice = new Dice(seed);
+  }
+
+  get #machine(): Machine {
+    return this.whole.machine as Machine;
+  }
+
+  step(): void {
+    const dice = this.#dice;
+    this.#time += dice.pick([0, 1, 1, 100, 100, 700, 20_000]);
+    if (dice.chance(0.6)) this.#send(...this.#anyCommand());
+    if (dice.chance(0.05)) this.#send({ op: 'begin' });
+    for (const written of this.#onTheirWay.splice(0)) {
+      const arrives = dice.chance(0.7);
+      if (arrives) this.#append(written);
+      if (dice.chance(arrives ? 0.15 : 0.97)) this.#onTheirWay.push(written);
+    }
+    // A copy that was held up for long.
+    if (dice.chance(0.05) && this.#sent.size > 0) this.#append(dice.pick([...this.#sent.values()]));
+    if (dice.chance(0.3))
+      this.#start = dice.integer(this.#start, Math.max(1, this.#machine.facts.floor));
+    if (dice.chance(0.05)) this.check();
+  }
+
+  /** A front end starts at the present beginning of the log. */
+  check(): void {
+    const fresh = new Replay(this.#start, () => {});
+    for (const { message, time } of this.#log.slice(this.#start - 1)) fresh.take(message, time);
+    assert.deepEqual(stateOf(fresh.machine as Machine), stateOf(this.#machine));
+    if (this.#start > 1) this.loads += 1;
+    const streams = [...this.#machine.streams.values()];
+    assert.equal(
+      this.#machine.size,
+      streams.reduce((sum, { size }) => sum + size, 0),
+    );
+    for (const { path, state, content, forks } of streams) {
+      assert.equal(forks, streams.filter(({ source }) => source === path).length);
+      if (state === 'gone') assert(forks > 0 && content.length === 0);
+      else assert.deepEqual(content.view(0, content.length), this.#expected.get(path));
+    }
+  }
+
+  #anyCommand(): [Command, Buffer?] {
+    const dice = this.#dice;
+    const maybe = <Value>(value: Value, chance = 0.2) => (dice.chance(chance) ? value : undefined);
+    const [path, type, close] = [dice.pick(PATHS), 'text/plain', maybe(true as const, 0.05)];
+    const bytes = Buffer.from(dice.list(dice.integer(1, 9), () => dice.integer(0, 255)));
+    const long = () => Buffer.from(`${dice.pick(['', 'x'])}${'😀'.repeat(66_000)}`);
+    const data = dice.chance(0.003) ? long() : dice.pick([bytes, Buffer.from(dice.text(9))]);
+    const op = dice.pick([
+      'create',
+      'create',
+      'append',
+      'append',
+      'append',
+      'delete',
+      'use',
+      'sweep',
+    ] as const);
+    if (op === 'create') {
+      const until = dice.pick([
+        {},
+        { ttl: dice.integer(0, 60) },
+        { expiresAt: this.#time + 30_000 },
+      ]);
+      const fork = maybe({ path: dice.pick(PATHS), sub: 0 }, 0.4);
+      return [
+        {
+          op,
+          path,
+          type,
+          ...until,
+          lifetimeMs: dice.pick([0, 90_000]),
+          fork,
+          close,
+          limits: LIMITS,
+        },
+        data,
+      ];
+    }
+    if (op !== 'append') return [op === 'sweep' ? { op } : { op, path }];
+    const producer = maybe(
+      [dice.pick(['p', 'q']), dice.integer(0, 1), dice.integer(0, 2)] as const,
+      0.4,
+    );
+    return [
+      { op, path, type, seq: maybe(`${this.whole.seq}`), producer, close, limits: LIMITS },
+      data,
+    ];
+  }
+
+  #send(command: Command, data = NO_DATA): void {
+    const written = { id: `${this.#sent.size}`, known: this.whole.seq, command, data };
+    this.#sent.set(written.id, written);
+    this.#onTheirWay.push(written);
+  }
+
+  #append(written: Written): void {
+    if ((this.#keys.get(written.id) ?? 0) >= this.#start) return;
+    for (const message of [encode(written)].flat()) {
+      assert(message.isWellFormed());
+      this.#keys.set(written.id, this.#log.push({ message, time: this.#time }));
+      this.whole.take(message, this.#time);
+    }
+  }
+
+  #applied(id: string, outcome: Outcome | null, seq: number): void {
+    if (outcome?.result !== 'done') return;
+    assert(!this.#counted.has(id), `command ${id} has counted twice`);
+    this.#counted.add(id);
+    const { command, data } = this.#sent.get(id) as Written;
+    if (command.op === 'begin') {
+      this.#snapshots.set(
+        seq,
+        snapshotOf(this.#machine, this.#dice.pick([150, 400, 100_000]) + (this.#machine.size >> 6))[
+          Symbol.iterator
+        ](),
+      );
+      this.#sendPart(seq, 0);
+    } else if (command.op === 'part') this.#sendPart(command.of, command.index + 1);
+    else if (command.op === 'create' || command.op === 'append') {
+      const from = command.op === 'append' ? command.path : command.fork?.path;
+      this.#expected.set(
+        command.path,
+        Buffer.concat([this.#expected.get(from ?? '') ?? NO_DATA, data]),
+      );
+    }
+  }
+
+  #sendPart(of: number, index: number): void {
+    const { done, value } = (this.#snapshots.get(of) as Iterator<Buffer>).next();
+    this.#send({ op: done ? 'end' : 'part', of, index }, value);
+  }
+}
+
+describe('front ends that begin anywhere in a trimmed log', () => {
+  it('have the same streams, in which each command has counted once', () => {
+    let loads = 0;
+    for (const seed of seeds(1000)) {
+      const world = new World(seed);
+      try {
+        for (let step = 0; step < 300; step += 1) world.step();
+        world.check();
+      } catch (cause) {
+        throw new Error(`seed ${seed}`, { cause });
+      }
+      loads += world.loads;
+    }
+    assert(loads > 500, `only ${loads} have begun with a snapshot`);
+  });
+
+  it('read the format streams/1 as it was first written', () => {
+    const replay = new Replay(7, () => {});
+    const lines = readFileSync(new URL('format-1.ndjson', import.meta.url), 'utf8')
+      .trim()
+      .split('\n');
+    for (const { message, time } of lines.map((line) => JSON.parse(line)))
+      replay.take(message, Date.parse(time));
+    const { streams } = stateOf(replay.machine as Machine);
+    assert.deepEqual(
+      streams.map(({ path, state, bytes, producers }) => [path, state, bytes, [...producers]]),
+      [
+        ['/chat', 'closed', '"Hello","world",', [['anna', [0, 1]]]],
+        ['/fork', 'open', '"Hello",', []],
+        ['/bytes', 'open', '\xff\x00', []],
+      ],
+    );
+  });
+
+  it('take half a command for the message of somebody else', () => {
+    for (const message of ['Hello', 'streams/1 [', 'streams/1 ["id",0,{"op":"create"}]\n']) {
+      const replay = new Replay(1, assert.fail as () => void);
+      replay.take(message, 0);
+      assert.deepEqual([replay.firstForeign, replay.machine?.size], [1, 0]);
+    }
+  });
+});

@@ -1,0 +1,33 @@
+/**
+ * `make streams-check`: the public suite for servers of Durable Streams, at a front end of three members whose master is killed
+ * meanwhile. Some of its tests sleep for fixed times, so it does not run beside other tests.
+ */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { clientOf } from '../client/support.ts';
+import { CommandRun } from '../support/command.ts';
+import { startMembers } from '../support/members.ts';
+import { startFrontEnd } from './front-end.ts';
+
+/** The suite is of a fixed version; its six tests of subscriptions are skipped. */
+const TESTS = 332;
+/** A stream of a test that appends much, and has no fixed times. */
+const KILLED_AT = '/fc-monotonic-';
+
+it(`passes ${TESTS} tests of the suite while the master is killed`, async (t) => {
+  const members = await startMembers(t, 3, { ELECTION_TIMEOUT_MS: 3000 });
+  const { url } = await startFrontEnd(t, members.list);
+  const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json'];
+  const line = [process.execPath, ...vitest, '--config', 'test/streams/vitest.config.mjs'];
+  const suite = new CommandRun(t, line, { STREAMS_URL: url });
+  for await (const { message } of clientOf(members.list).tail({ signal: t.signal })) {
+    if (message.includes(KILLED_AT)) break;
+  }
+  await (await members.master()).kill();
+  const { numPassedTests, numFailedTests, testResults } = JSON.parse((await suite.ended).output);
+  const failed = testResults[0].assertionResults.flatMap(
+    (one: { fullName: string; failureMessages: string[] }) =>
+      one.failureMessages.map((message) => `${one.fullName}: ${message}`),
+  );
+  assert.deepEqual([numPassedTests, numFailedTests, failed], [TESTS, 0, []]);
+});

@@ -1,0 +1,149 @@
+/** Front ends of streams while masters and front ends die, and while the log is compacted. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { DurableStream, IdempotentProducer, stream } from '@durable-streams/client';
+import { clientOf } from '../client/support.ts';
+import { appended } from '../support/client.ts';
+import { startCluster, startMaster } from '../support/local.ts';
+import { startMembers } from '../support/members.ts';
+import { freePort } from '../support/port.ts';
+import { range } from '../support/range.ts';
+import { waitFor } from '../support/wait.ts';
+import { runStreams, startFrontEnd } from './front-end.ts';
+
+const TEXT = { 'content-type': 'text/plain' };
+const put = (url: string, body = '', headers = {}) =>
+  fetch(url, { method: 'PUT', headers: { ...TEXT, ...headers }, body });
+const textAt = async (url: string) => (await fetch(url)).text();
+
+/** Leaves so much garbage in the log. */
+async function litter(url: string): Promise<void> {
+  assert.equal((await put(`${url}/garbage`, 'x'.repeat(300_000))).status, 201);
+  assert.equal((await fetch(`${url}/garbage`, { method: 'DELETE' })).status, 204);
+}
+
+describe('the official client', () => {
+  it('writes and reads each message once, in order, while a master and a front end are killed', async (t) => {
+    const members = await startMembers(t);
+    const start = () => startFrontEnd(t, members.list, ['--garbage-bytes', '0']);
+    const [first, second] = await Promise.all([start(), start()]);
+    // As a balancer that turns to the other front end.
+    let origin = first.url;
+    const balanced: typeof fetch = (url, init) => fetch(`${url}`.replace(first.url, origin), init);
+    const backoffOptions = { initialDelay: 10, maxDelay: 100, multiplier: 2 };
+    const options = { url: `${first.url}/chat`, fetch: balanced, backoffOptions, signal: t.signal };
+    const chat = await DurableStream.create({ ...options, contentType: 'application/json' });
+    const read: number[] = [];
+    const reader = await stream<number>({ ...options, offset: '-1', live: 'long-poll' });
+    reader.subscribeJson(({ items }) => void read.push(...items));
+    // It repeats a request that has no answer only if its `fetch` does.
+    const patient: typeof fetch = (...request) =>
+      waitFor('an answer', () => balanced(...request).catch(() => false as const));
+    const producer = new IdempotentProducer(chat, 'writer', {
+      fetch: patient,
+      lingerMs: 0,
+      onError: assert.ifError,
+    });
+    const numbers = range(1, 300);
+    for (const number of numbers) {
+      producer.append(`${number}`);
+      const flushed = producer.flush();
+      if (number === 100) await (await members.master()).kill();
+      if (number === 150) await litter(origin);
+      if (number === 200) {
+        first.run.child.kill('SIGKILL');
+        origin = second.url;
+      }
+      await flushed;
+    }
+    await waitFor('all to be read', () => read.length >= numbers.length);
+    reader.cancel();
+    assert.deepEqual(read, numbers);
+    assert.deepEqual(await (await fetch(`${(await start()).url}/chat`)).json(), numbers);
+  });
+});
+
+describe('a front end', () => {
+  it('has the log trimmed, and one that starts then has the same streams', async (t) => {
+    const { master, secondaries } = await startCluster(t);
+    const nodes = [...secondaries, master];
+    const start = () => startFrontEnd(t, nodes, ['--garbage-bytes', '1000']);
+    const first = await start();
+    const bytes = Buffer.from(range(1, 50_000).map((n) => n % 251));
+    const producer = { 'producer-id': 'p', 'producer-epoch': '0', 'producer-seq': '0' };
+    const post = ({ url }: { url: string }) =>
+      fetch(`${url}/kept`, { method: 'POST', headers: { ...TEXT, ...producer }, body: bytes });
+    const offset = (await put(`${first.url}/kept`, 'before')).headers.get('stream-next-offset');
+    assert.equal((await post(first)).status, 200);
+    await put(`${first.url}/brief`, 'x'.repeat(300_000), { 'stream-ttl': '1' });
+    await waitFor(
+      'the log to be trimmed',
+      async () => (await clientOf([master]).read({ last: 0 })).start > 3,
+    );
+    for (const one of [first, await start()]) {
+      assert.equal((await post(one)).status, 204, 'it knows the producer');
+      const answer = await fetch(`${one.url}/kept?offset=${offset}`);
+      assert.deepEqual(Buffer.from(await answer.arrayBuffer()), bytes);
+      assert.equal((await fetch(`${one.url}/brief`)).status, 404);
+    }
+  });
+
+  it('trims no message of others unless it is told to', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    await appended(master, { message: 'Hello' });
+    const careful = await startFrontEnd(t, [master], ['--garbage-bytes', '0']);
+    await litter(careful.url);
+    await waitFor('its warning', () => careful.run.output.includes('streams-foreign-message'));
+    assert.equal((await clientOf([master]).get(1)).message, 'Hello');
+    await startFrontEnd(t, [master], ['--garbage-bytes', '0', '--drop-foreign']);
+    await waitFor(
+      'the log to be trimmed',
+      async () => (await clientOf([master]).read({ last: 0 })).start > 1,
+    );
+  });
+
+  it('says so if others have trimmed the log, or a later version has written it', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    await put(`${(await startFrontEnd(t, [master])).url}/a`);
+    assert.equal(await clientOf([master]).trim(2), 2);
+    const port = await freePort();
+    const run = runStreams(t, [master], ['--port', `${port}`]);
+    await waitFor('it to listen', () => run.output.includes('listening'));
+    await waitFor('the reason', async () =>
+      /no snapshot/.test(await textAt(`http://127.0.0.1:${port}/a`)),
+    );
+    await appended(master, { message: 'streams/2 ["id",2,{}]\n' });
+    const { code, errors } = await run.ended;
+    assert.deepEqual(
+      [code, errors],
+      [1, 'replicated-log: the log has the format streams/2: update this front end\n'],
+    );
+  });
+
+  it('forgets the streams of a log that has gone', async (t) => {
+    const port = await freePort();
+    const alone = () => startMaster(t, [], { PORT: port });
+    const master = await alone();
+    const { url } = await startFrontEnd(t, [master]);
+    await put(`${url}/a`, 'old');
+    await master.stop();
+    await alone();
+    await waitFor('the new log', async () => {
+      const { status } = await fetch(`${url}/a`);
+      assert.notEqual(status, 200);
+      return status === 404;
+    });
+    assert.equal((await put(`${url}/a`, 'new')).status, 201);
+    assert.equal(await textAt(`${url}/a`), 'new');
+  });
+
+  it('lets its readers go when it stops, so that they go on at another one', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    const { url, run } = await startFrontEnd(t, [master]);
+    await put(`${url}/a`, ' indented');
+    const events = await fetch(`${url}/a?offset=-1&live=sse`);
+    run.child.kill('SIGTERM');
+    assert.match(await events.text(), /^event: data\ndata: {2}indented\n\nevent: control\n/);
+    await run.succeeded();
+  });
+});

@@ -1,0 +1,28 @@
+/** Starts `replicated-log streams` for a test. */
+import type { TestContext } from 'node:test';
+import { CommandRun } from '../support/command.ts';
+import { programOf } from '../support/runtime.ts';
+import { waitFor } from '../support/wait.ts';
+
+export interface FrontEndRun {
+  readonly url: string;
+  readonly run: CommandRun;
+}
+
+export function runStreams(
+  t: TestContext,
+  nodes: readonly { readonly url: string }[],
+  args: readonly string[] = [],
+  variables: NodeJS.ProcessEnv = {},
+): CommandRun {
+  const { command, env } = programOf('cli');
+  const own = ['--nodes', nodes.map(({ url }) => url).join(), '--port', '0', ...args];
+  return new CommandRun(t, [...command, 'streams', ...own], { ...env, ...variables });
+}
+
+/** Resolves when it has the streams. */
+export async function startFrontEnd(...all: Parameters<typeof runStreams>): Promise<FrontEndRun> {
+  const run = runStreams(...all);
+  await waitFor('a front end', () => run.output.includes('streams-loaded'));
+  return { url: /"url":"([^"]+)"/.exec(run.output)?.[1] as string, run };
+}
