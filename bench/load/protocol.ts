@@ -44,6 +44,8 @@ export class HttpProtocol implements Protocol {
     if (headersEnd < 0) return -1;
     // "HTTP/1.1 2"
     if (bytes[start + 9] !== 0x32) throw new Error(failure(bytes, start, end));
+    // 204 has no body.
+    if (bytes[start + 11] === 0x34) return headersEnd + HEADERS_END.length;
     let at = indexWithin(bytes, CONTENT_LENGTH, start, headersEnd + 2);
     if (at < 0) at = indexWithin(bytes, CONTENT_LENGTH_LOWER, start, headersEnd + 2);
     if (at < 0) throw new Error(`no Content-Length in ${failure(bytes, start, end)}`);

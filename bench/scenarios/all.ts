@@ -19,6 +19,7 @@ import { comeBack } from './return.ts';
 import type { Scenario } from './scenario.ts';
 import { secondaries } from './secondaries.ts';
 import { sizes } from './sizes.ts';
+import { streams } from './streams.ts';
 import { throughput } from './throughput.ts';
 import { tls } from './tls.ts';
 
@@ -44,4 +45,5 @@ export const SCENARIOS: readonly Scenario[] = [
   anywhere,
   frontEnds,
   retention,
+  streams,
 ];

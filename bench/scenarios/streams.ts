@@ -1,0 +1,92 @@
+/** What a front end for streams takes, beside our client at the same cluster, and how much memory it needs. */
+import { startCluster } from '../measure/cluster.ts';
+import { loadTable, versus } from '../measure/load-table.ts';
+import { restingBytes } from '../measure/memory.ts';
+import { Started, startScript } from '../measure/processes.ts';
+import { post } from '../measure/requests.ts';
+import { alternate, appending, type Target } from '../measure/targets.ts';
+import type { Table } from '../report/table.ts';
+import { settings } from '../settings.ts';
+import type { Scenario } from './scenario.ts';
+
+const MESSAGE = JSON.stringify('x'.repeat(98));
+const JSON_TYPE = { 'content-type': 'application/json' };
+const LIMITS = ['--max-stream-bytes', '1000000000', '--max-bytes', '1000000000'];
+const REST_MS = settings.isQuick ? 500 : 20_000;
+
+export const streams: Scenario = {
+  name: 'streams',
+  shows:
+    'appends of 100 bytes to a stream, w=2, 64 connections, beside a program and a bare server',
+  async run({ load }) {
+    // Each has a log of its own: a front end would have to read what the program appends.
+    const [own, other] = [await startFrontEnd(), await startCluster(2)];
+    await fetch(`${own.url}/s`, { method: 'PUT', headers: JSON_TYPE });
+    const floor = await startScript('bench/targets/floor.ts');
+    const all = { variant: '', connections: 64, messages: 1 };
+    const request = { protocol: 'http', text: post('/s', MESSAGE) } as const;
+    const targets: Target[] = [
+      appending('floor', { port: floor.port, pids: { floor: floor.pid } }),
+      {
+        ...all,
+        kind: 'client',
+        port: other.master.port,
+        pids: other.pids,
+        request: { library: 'client' },
+      },
+      { ...all, kind: 'front end', port: own.port, pids: own.pids, request },
+    ];
+    const rounds = await alternate(load, targets, settings.times);
+    const baselines = { 'to the client': versus('client'), 'to the floor': versus('floor') };
+    return { tables: [loadTable(streams.shows, rounds, baselines), await memory()] };
+  },
+};
+
+async function startFrontEnd() {
+  const { master, pids } = await startCluster(2);
+  const [command, ...args] = settings.runtime as [string, ...string[]];
+  const options = ['--port', '0', '--nodes', `${master.port}`, ...LIMITS];
+  const started = new Started(command, [...args, 'src/cli.ts', 'streams', ...options]);
+  const { url, port } = await started.event('listening');
+  await started.event('streams-loaded');
+  return {
+    url: url as string,
+    port: port as number,
+    master,
+    pids: { front: started.pid, ...pids },
+  };
+}
+
+/** Resident bytes of the front end and of the master, for streams and then for messages. */
+async function memory(): Promise<Table> {
+  const { url, pids, master } = await startFrontEnd();
+  const count = settings.messages / 10;
+  const resting = () =>
+    Promise.all([pids.front, master.pid].map((pid) => restingBytes(pid, REST_MS)));
+  const bytesOf = async (method: string, rounds: number) => {
+    const before = await resting();
+    let next = 0;
+    const loop = async () => {
+      for (let at = next++; at < rounds * count; at = next++) {
+        const body = method === 'PUT' ? null : MESSAGE;
+        const answer = await fetch(`${url}/chats/${at % count}`, {
+          method,
+          headers: JSON_TYPE,
+          body,
+        });
+        if (!answer.ok) throw new Error(await answer.text());
+      }
+    };
+    await Promise.all(Array.from({ length: 64 }, loop));
+    return (await resting()).map((bytes, at) => (bytes - (before[at] as number)) / rounds / count);
+  };
+  const rows = [
+    ['a stream', ...(await bytesOf('PUT', 1))],
+    ['a message', ...(await bytesOf('POST', 2))],
+  ];
+  return {
+    title: `resident bytes with ${count} streams`,
+    columns: ['', 'front end', 'master'],
+    rows,
+  };
+}
