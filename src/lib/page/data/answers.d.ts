@@ -49,4 +49,4 @@ export interface Receipt {
 
 export type WriteConcern = import('../../client/receipt.ts').WriteConcern;
 /** The faults of a secondary; `reorder` is only there while it is on, and older nodes do not know it. */
-export type Faults = import('../../core/secondary.ts').Faults & { readonly reorder?: boolean };
+export type Faults = import('../../core/faults.ts').Faults & { readonly reorder?: boolean };
