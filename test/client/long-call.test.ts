@@ -78,30 +78,6 @@ describe('a program that appends all the time', () => {
     await waitFor('the end of the call', () => proxy.open === 0);
   });
 
-  it('keeps keys, waits and refusals apart in it', async (t) => {
-    const { master } = await startCluster(t, { count: 1, master: { MAX_MESSAGE_BYTES: 10 } });
-    const client = clientOf([master]);
-    for (const message of MESSAGES) await client.append(message, { key: message, w: 1 });
-    const end = new AbortController();
-    const [again, reused, large, pending, left, next] = await Promise.allSettled([
-      client.append('m7', { key: 'm7', w: 1 }),
-      client.append('other', { key: 'm7', w: 1 }),
-      client.append('x'.repeat(11), { w: 1 }),
-      client.append('waits', { w: 'all', waitMs: 0 }),
-      client.append('left', { w: 1, signal: AbortSignal.abort('no') }),
-      client.append('next', { w: 1, signal: end.signal }),
-    ]);
-    assert(again.status === 'fulfilled' && again.value.isDuplicate && again.value.seq === 7);
-    assert(reused.status === 'rejected' && reused.reason.problem === 'idempotency-key-reused');
-    assert(large.status === 'rejected' && large.reason.problem === 'content-too-large');
-    assert(pending.status === 'fulfilled' && next.status === 'fulfilled');
-    assert(left.status === 'rejected' && left.reason === 'no');
-    assert.deepEqual(
-      (await messages(master)).toSorted(),
-      [...MESSAGES, 'next', 'waits'].toSorted(),
-    );
-  });
-
   it('appends each message once, in order, while the call is cut', async (t) => {
     const { master } = await startCluster(t);
     const proxy = await new FaultyProxy(Number(new URL(master.url).port)).listen();

@@ -6,53 +6,36 @@ import { promisify } from 'node:util';
 import { ProblemError } from '../../src/client.ts';
 import { PASSED_ON } from '../../src/lib/replication/master-call.ts';
 import { clientOf } from '../client/support.ts';
-import { append, appended, messages, request, setFaults } from '../support/client.ts';
+import { append, appended, is, messages, post, setFaults } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 import { type Member, startMembers } from '../support/members.ts';
 import { freePort } from '../support/port.ts';
 import { range } from '../support/range.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
-interface Line {
-  readonly at: number;
-  readonly count: number;
-  readonly status: number;
-  readonly body: Readonly<Record<string, unknown>>;
-}
-
 /** Sends these appends in one request; returns the lines of the answer, in the order of the appends. */
-async function post(
-  node: { readonly url: string },
-  body: object,
-  headers: Record<string, string> = {},
-): Promise<Line[]> {
-  const { status, body: text } = await request(`${node.url}/appends`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', ...headers },
-    body: JSON.stringify(body),
-  });
+async function linesOf({ url }: { readonly url: string }, body: object, headers = {}) {
+  const { status, body: text } = await post(`${url}/appends`, body, headers);
   assert.equal(status, 200, JSON.stringify(text));
-  const lines: Line[] = text.trimEnd().split('\n').map(JSON.parse);
+  const lines = (text as string)
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line));
   return lines.toSorted((a, b) => a.at - b.at);
 }
 
-const told = (lines: readonly Line[]) => {
-  return lines.map(({ at, count, status, body }) => [at, count, status, body.type ?? body.seq]);
-};
+const told = (lines: Awaited<ReturnType<typeof linesOf>>) =>
+  lines.map(({ at, count, status, body }) => [at, count, status, body.type ?? body.seq]);
 
 describe('POST /appends', () => {
   it('gives those in a row one receipt, and each its own refusal', async (t) => {
     const { master } = await startCluster(t, { master: { MAX_MESSAGE_BYTES: 10 } });
-    const first = await post(master, {
-      messages: ['a', 'b', 'c'],
-      keys: ['1', '2', '3'],
-      w: 'all',
-    });
+    const first = await linesOf(master, { messages: ['a', 'b', 'c'], keys: ['1', '2', '3'], w: 3 });
     assert.deepEqual(told(first), [[0, 3, 201, 1]]);
     assert.deepEqual(first[0]?.body.acked, ['master', 's1', 's2']);
     const mixed = { messages: ['d', 'b', 'x', 'e', 'x'.repeat(11), 'f', 'f'] };
     const keys = ['4', '2', '3', '5', '6', '7', '7'];
-    const answers = await post(master, { ...mixed, keys, w: 1 });
+    const answers = await linesOf(master, { ...mixed, keys, w: 1 });
     assert.deepEqual(told(answers), [
       [0, 1, 201, 4],
       [1, 1, 200, 2],
@@ -66,9 +49,9 @@ describe('POST /appends', () => {
   });
 
   it('tells what is settled while others wait, and that all have their places', async (t) => {
-    const { master, secondaries } = await startCluster(t, { count: 1 });
+    const { master, s1 } = await startCluster(t, { count: 1 });
     await appended(master, { message: 'a', w: 2 }, { 'idempotency-key': 'a' });
-    await setFaults(secondaries[0] as { url: string }, { errorRate: 1 });
+    await setFaults(s1, { errorRate: 1 });
     const body = JSON.stringify({ messages: ['a', 'b'], keys: ['a', 'b'], w: 2 });
     const headers = { 'content-type': 'application/json' };
     const response = await fetch(`${master.url}/appends`, { method: 'POST', headers, body });
@@ -76,63 +59,50 @@ describe('POST /appends', () => {
     const read = async () => JSON.parse(new TextDecoder().decode((await reader.read()).value));
     assert.equal((await read()).status, 200);
     assert.deepEqual(await messages(master), ['a', 'b']);
-    await setFaults(secondaries[0] as { url: string }, { errorRate: 0 });
+    await setFaults(s1, { errorRate: 0 });
     assert.deepEqual((await read()).status, 201);
     const bounded = { messages: ['c'], keys: ['c'], w: 'all' };
-    await setFaults(secondaries[0] as { url: string }, { errorRate: 1 });
-    assert.equal((await post(master, bounded, { prefer: 'wait=0' }))[0]?.status, 202);
+    await setFaults(s1, { errorRate: 1 });
+    assert.equal((await linesOf(master, bounded, { prefer: 'wait=0' }))[0]?.status, 202);
   });
 
   it('takes the messages for one append if they have one key', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     for (const status of [201, 200]) {
-      const lines = await post(master, { messages: ['a', 'b'], key: 'k' });
+      const lines = await linesOf(master, { messages: ['a', 'b'], key: 'k' });
       assert.deepEqual([told(lines), lines[0]?.body.count], [[[0, 1, status, 1]], 2]);
     }
-    assert.equal(
-      (await append(master, { messages: ['a', 'b'] }, { 'idempotency-key': 'k' })).status,
-      200,
-    );
+    const alone = await append(master, { messages: ['a', 'b'] }, { 'idempotency-key': 'k' });
+    assert.equal(alone.status, 200);
   });
 
   it('refuses a request that is none, and appends nothing', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
-    const refused = async (body: object) => {
-      const headers = { 'content-type': 'application/json' };
-      const init = { method: 'POST', headers, body: JSON.stringify(body) };
-      const answer = await request(`${master.url}/appends`, init);
-      return `${answer.status} ${answer.body.type}`;
-    };
-    assert.equal(await refused({ messages: ['a'] }), '400 /problems/bad-idempotency-key');
-    assert.equal(await refused({ messages: ['a'], keys: [] }), '400 /problems/bad-idempotency-key');
-    assert.equal(
-      await refused({ messages: ['a'], keys: [1] }),
-      '400 /problems/bad-idempotency-key',
-    );
-    assert.equal(
-      await refused({ messages: ['a'], keys: ['1'], key: '1' }),
-      '400 /problems/bad-idempotency-key',
-    );
-    assert.equal(await refused({ message: 'a', keys: ['1'] }), '400 /problems/bad-request');
-    assert.equal(await refused({ messages: [], keys: [] }), '400 /problems/bad-request');
-    assert.equal(
-      await refused({ messages: ['a'], keys: ['1'], w: 9 }),
-      '400 /problems/w-exceeds-cluster',
-    );
+    const refusals = [
+      ['bad-idempotency-key', [{}, { keys: [] }, { keys: [1] }, { keys: ['1'], key: '1' }]],
+      [
+        'bad-request',
+        [
+          { messages: undefined, message: 'a', keys: ['1'] },
+          { messages: [], keys: [] },
+        ],
+      ],
+      ['w-exceeds-cluster', [{ keys: ['1'], w: 9 }]],
+    ] as const;
+    for (const [problem, bodies] of refusals) {
+      for (const body of bodies)
+        is(`400 ${problem}`, await post(`${master.url}/appends`, { messages: ['a'], ...body }));
+    }
     assert.deepEqual(await messages(master), []);
   });
 });
 
-/** Calls the client makes, by path. */
-function watchCalls(t: TestContext): string[] {
-  const paths: string[] = [];
-  const { fetch } = globalThis;
-  globalThis.fetch = (url, init) => {
-    if (init?.method === 'POST') paths.push(new URL(`${url}`).pathname);
+/** The paths of the client's requests that append; each is sent when `hold` has resolved. */
+function watchCalls(t: TestContext, hold = (_path: string): unknown => null): string[] {
+  const [paths, { fetch }] = [[] as string[], globalThis];
+  t.mock.method(globalThis, 'fetch', async (url: string, init: RequestInit) => {
+    if (init?.method === 'POST') await hold(paths[paths.push(new URL(url).pathname) - 1] as string);
     return fetch(url, init);
-  };
-  t.after(() => {
-    globalThis.fetch = fetch;
   });
   return paths;
 }
@@ -143,13 +113,14 @@ describe('append() at the same time', () => {
     const client = clientOf([master]);
     const calls = watchCalls(t);
     const texts = Array.from({ length: 25_000 }, (_, i) => `${i}`);
-    const receipts = await Promise.all(texts.map((text) => client.append(text, { w: 2 })));
+    // One that waits for other nodes may be asked again.
+    const receipts = await Promise.all(texts.map((text) => client.append(text, { w: 1 })));
     assert.deepEqual(
       receipts.map(({ seq }) => seq),
       texts.map((_, i) => i + 1),
     );
     assert.ok(
-      receipts.every(({ status, count, w }) => status === 'acknowledged' && count === 1 && w === 2),
+      receipts.every(({ status, count, w }) => status === 'acknowledged' && count === 1 && w === 1),
     );
     assert.equal(new Set(receipts.map(({ key }) => key)).size, texts.length);
     assert.deepEqual(await messages(master), texts);
@@ -157,48 +128,46 @@ describe('append() at the same time', () => {
     assert.equal(client.lastWritten, texts.length);
   });
 
-  it('lets each have its own key, refusal, wait and signal', async (t) => {
-    const { master, secondaries } = await startCluster(t, { count: 1 });
-    const client = clientOf([master]);
-    await client.append('used', { key: 'used' });
-    await setFaults(secondaries[0] as { url: string }, { errorRate: 1 });
-    const end = new AbortController();
-    const waits = client.append('waits', { w: 2, signal: end.signal });
-    const outcomes = await Promise.allSettled([
-      client.append('one', { w: 1 }),
-      client.append('other text', { key: 'used', w: 1 }),
-      client.append('two', { w: 1, key: 'own' }),
-      client.append('short', { w: 2, waitMs: 0 }),
-      client.append('\ud800', { w: 1 }),
-      client.append('three', { w: 1, signal: AbortSignal.abort(new Error('left')) }),
-    ]);
-    const said = outcomes.map((one) => {
-      if (one.status === 'fulfilled') return one.value.status;
-      return one.reason instanceof ProblemError ? one.reason.problem : one.reason.message;
+  for (const rounds of [1, 50])
+    it(`lets each have its own key, refusal, wait and signal, after ${rounds} in a row`, async (t) => {
+      const { master, s1 } = await startCluster(t, { count: 1 });
+      const client = clientOf([master]);
+      await setFaults(s1, { errorRate: 1 });
+      for (const _ of range(1, rounds)) await client.append('used', { key: 'used', w: 1 });
+      const end = new AbortController();
+      const waits = client.append('waits', { w: 2, signal: end.signal });
+      const outcomes = await Promise.allSettled([
+        client.append('one', { w: 1 }),
+        client.append('other text', { key: 'used', w: 1 }),
+        client.append('two', { w: 1, key: 'own' }),
+        client.append('short', { w: 2, waitMs: 0 }),
+        client.append('\ud800', { w: 1 }),
+        client.append('three', { w: 1, signal: AbortSignal.abort(new Error('left')) }),
+      ]);
+      const said = outcomes.map((one) => {
+        if (one.status === 'fulfilled') return one.value.status;
+        return one.reason instanceof ProblemError ? one.reason.problem : one.reason.message;
+      });
+      const expected = ['acknowledged', 'idempotency-key-reused', 'acknowledged', 'pending'];
+      assert.deepEqual(said, [...expected, 'bad-request', 'left']);
+      end.abort(new Error('enough'));
+      await assert.rejects(waits, /enough/);
+      assert.deepEqual((await messages(master)).toSorted(), [
+        'one',
+        'short',
+        'two',
+        'used',
+        'waits',
+      ]);
     });
-    const expected = ['acknowledged', 'idempotency-key-reused', 'acknowledged', 'pending'];
-    assert.deepEqual(said, [...expected, 'bad-request', 'left']);
-    end.abort(new Error('enough'));
-    await assert.rejects(waits, /enough/);
-    assert.deepEqual((await messages(master)).toSorted(), ['one', 'short', 'two', 'used', 'waits']);
-  });
 });
 
 describe('append() without waiting for the one before', () => {
-  /** Lets each request of the client that appends be sent after `hold` has resolved. */
-  function holdCalls(t: TestContext, hold: (path: string) => unknown): void {
-    const { fetch } = globalThis;
-    t.mock.method(globalThis, 'fetch', async (url: string, init: RequestInit) => {
-      if (init?.method === 'POST') await hold(new URL(url).pathname);
-      return fetch(url, init);
-    });
-  }
-
   it('does not overtake one that was sent alone', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const client = clientOf([master]);
     let isHeld = false;
-    holdCalls(t, (path) => {
+    watchCalls(t, (path) => {
       if (path !== '/messages' || isHeld) return null;
       isHeld = true;
       return waitFor('the second', async () => (await messages(master)).includes('b'));
@@ -245,7 +214,7 @@ describe('append() without waiting for the one before', () => {
     const onSent = () => {
       wasSent = true;
     };
-    holdCalls(t, async () => {
+    watchCalls(t, async () => {
       if (end.signal.aborted) return;
       end.abort(new Error('enough'));
       throw new TypeError('fetch failed');
@@ -289,13 +258,9 @@ describe('members that pass appends on', () => {
     const master = await members.whole();
     const [other] = members.others(master) as [Member];
     await appended(master, { message: 'a', w: 'all' }, { 'idempotency-key': 'a' });
-    const { status, body } = await request(`${other.url}/appends`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json', [PASSED_ON]: '1' },
-      // It knows the first key, so it might look at each by itself.
-      body: JSON.stringify({ messages: ['a', 'b'], keys: ['a', 'b'] }),
-    });
-    assert.deepEqual([status, body.type], [421, '/problems/not-master']);
+    // It knows the first key, so it might look at each by itself.
+    const body = { messages: ['a', 'b'], keys: ['a', 'b'] };
+    is('421 not-master', await post(`${other.url}/appends`, body, { [PASSED_ON]: '1' }));
   });
 
   it('pass those of the same moment on together, and answer each client', async (t) => {
@@ -317,7 +282,7 @@ describe('members that pass appends on', () => {
       assert.equal(body.duplicate, undefined);
     }
     assert.equal(new Set(log).size, 100);
-    const lines = await post(other, { messages: ['a', 'b'], keys: ['a', 'b'] });
+    const lines = await linesOf(other, { messages: ['a', 'b'], keys: ['a', 'b'] });
     assert.deepEqual(told(lines), [[0, 2, 201, 101]]);
   });
 

@@ -1,12 +1,13 @@
 /** Makes the animation of the README: a node that lags, and a master that dies, in about twenty seconds. */
-import { writeFile } from 'node:fs/promises';
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { appended, setFaults } from '../../support/client.ts';
+import { newDirectory } from '../../support/directory.ts';
 import { type Member, type Members, startMembers } from '../../support/members.ts';
 import { launch } from '../browser.ts';
 import { type LogPage, logPage } from '../page.ts';
-import { encodeApng, type Frame } from './apng.ts';
 
 const VIEWPORT = { width: 1280, height: 720 };
 const CAPTION_STYLE = `
@@ -40,9 +41,8 @@ export async function film(t: TestContext): Promise<void> {
   }`);
   await page.untilMode('ok');
   const shots = await record(page, () => play(members, master, page));
-  await page.goto('about:blank');
-  await writeFile('docs/page.png', await encodeApng(page, framesOf(shots)));
   await page.close();
+  writeAnimation(shots, newDirectory(t));
 }
 
 async function play(members: Members, master: Member, page: LogPage) {
@@ -94,11 +94,14 @@ async function record(page: LogPage, story: () => Promise<void>): Promise<Shot[]
   return shots;
 }
 
-/** The pictures that differ, each shown until the next one was taken. */
-function framesOf(shots: readonly Shot[]): Frame[] {
+/** Each picture is shown until the next different one. */
+function writeAnimation(shots: readonly Shot[], folder: string): void {
   const different = shots.filter(({ png }, i) => shots[i - 1]?.png.equals(png) !== true);
-  return different.map(({ png, atMs }, i) => {
-    const next = different[i + 1];
-    return { png, delayMs: next === undefined ? LAST_MS : next.atMs - atMs };
+  const list = different.map(({ png, atMs }, i) => {
+    writeFileSync(`${folder}/${i}.png`, png);
+    return `file ${i}.png\nduration ${((different[i + 1]?.atMs ?? atMs) - atMs) / 1000}\n`;
   });
+  writeFileSync(`${folder}/list`, list.join(''));
+  const output = `-vsync vfr -pix_fmt rgba -pred mixed -plays 0 -final_delay ${LAST_MS / 1000} -f apng docs/page.png`;
+  execFileSync('ffmpeg', ['-y', '-f', 'concat', '-i', `${folder}/list`, ...output.split(' ')]);
 }

@@ -9,13 +9,15 @@ import { textOf } from '../support.ts';
 import { serveRoutes } from './served-routes.ts';
 
 /** A master whose appends with w=2 wait until they are in `waiting`, and whose log is full for the message `b`. */
-async function masterOf(t: TestContext) {
+async function masterOf(t: TestContext, confirmation = 'confirmed') {
   const log = new Log();
   const waiting: WaitListener[] = [];
   const cancelled: unknown[] = [];
   const append = ({ messages, w }: AppendRequest, listener: WaitListener) => {
     if (textOf(messages.bytes).includes('"b",'))
       return { kind: 'refused', problem: 'log-full', limit: 1 };
+    if (textOf(messages.bytes) === '"reused",')
+      return { kind: 'refused', problem: 'idempotency-key-reused', seq: 1 };
     const seq = log.length + 1;
     const count = messages.ends.length;
     log.append(messages, { epoch: 1, writer: 'w' });
@@ -45,7 +47,7 @@ async function masterOf(t: TestContext) {
     append,
     await: (seq: number, w: number) => ({ kind: 'accepted', seq, count: 1, w, wait: 'holds' }),
     confirmMaster: (_: number, onEnd: (end: string) => void) => {
-      onEnd('confirmed');
+      onEnd(confirmation);
       return null;
     },
   };
@@ -96,6 +98,25 @@ describe('appends that a member passes on', () => {
     const { body } = await pass([passed([large], 1, headers), passed(['a'])]);
     const [first, second] = linesOf(body).sort((a, b) => a.at - b.at);
     assert.deepEqual([first.status, first.body.requestId, second.status], [413, 'mine', 201]);
+  });
+
+  it('are refused for a key only by a master that a majority confirms', async (t) => {
+    for (const [confirmation, status] of [
+      ['confirmed', 422],
+      ['fenced', 503],
+    ] as const) {
+      const { body } = await (await masterOf(t, confirmation)).pass([passed(['reused', 'b', 'a'])]);
+      assert.deepEqual(
+        linesOf(body)
+          .map((line) => [line.at, line.status])
+          .sort(),
+        [
+          [0, status],
+          [1, 507],
+          [2, 201],
+        ],
+      );
+    }
   });
 
   it('are known to be held while they wait', async (t) => {

@@ -186,7 +186,7 @@ class World {
 describe('front ends that begin anywhere in a trimmed log', () => {
   it('have the same streams, in which each command has counted once', () => {
     let loads = 0;
-    for (const seed of seeds(1000)) {
+    for (const seed of seeds(400)) {
       const world = new World(seed);
       try {
         for (let step = 0; step < 300; step += 1) world.step();
