@@ -39,7 +39,7 @@ import { Recovery } from './recovery/recovery.ts';
 import type { Refusal } from './refusal.ts';
 import { Cluster, type Holders, type Quorum, type StreamFailure } from './replication/cluster.ts';
 import type { Peer } from './replication/peer.ts';
-import type { SecondaryHealth } from './replication/peer-ports.ts';
+import type { SecondaryHealth } from './replication/secondary-health.ts';
 import { tellsOfNewer } from './replication/statements.ts';
 import { KEEP_ALL, Retention } from './retention.ts';
 import { Role } from './role.ts';

@@ -1,11 +1,11 @@
-/** What a peer is told, asks of its environment, and tells of its health. */
+/** What a peer is told, and asks of its environment. */
 
 import type { Replica } from '../log/replica.ts';
 import type { HeartbeatRequest, OutgoingFrame } from '../protocol.ts';
 import type { LogEvent } from '../refusal.ts';
 import type { Voters } from '../voters.ts';
 import type { AttemptsConfig } from './attempts.ts';
-import type { FailureDetectorConfig, Status } from './failure-detector.ts';
+import type { FailureDetectorConfig } from './failure-detector.ts';
 import type { HeartbeatConfig } from './heartbeat.ts';
 import type { Linger } from './linger.ts';
 
@@ -59,23 +59,4 @@ export interface PeerEffects {
   /** Ask for a heartbeat; exactly one `heartbeatAnswered` or `heartbeatMissed` follows. */
   askHeartbeat(secondary: number, request: HeartbeatRequest, timeoutMs: number): void;
   logEvent(event: LogEvent): void;
-}
-
-/** What `GET /health` tells of a secondary. */
-export interface SecondaryHealth {
-  readonly id: string;
-  readonly url: string;
-  readonly status: Status;
-  readonly length: number;
-  /** Whether it is complete, by its last heartbeat; false before the first one. */
-  readonly complete: boolean;
-  /** Up to where entries were sent or are there; not below `length`. */
-  readonly sent: number;
-  /** How many it has received and does not show, as of its last heartbeat; null if it does not say. */
-  readonly held: number | null;
-  readonly lag: number;
-  readonly lastSeenMsAgo: number | null;
-  readonly failures: number;
-  readonly nextAttemptInMs: number | null;
-  readonly lastError: string | null;
 }

@@ -16,8 +16,9 @@ import { Attempts } from './attempts.ts';
 import { FailureDetector, type Status } from './failure-detector.ts';
 import { Heartbeats, NEVER_CONFIRMED } from './heartbeat.ts';
 import { OutgoingStream } from './outgoing-stream.ts';
-import type { PeerContext, SecondaryHealth } from './peer-ports.ts';
+import type { PeerContext } from './peer-ports.ts';
 import { type Asked, type Learned, Progress } from './progress.ts';
+import type { SecondaryHealth } from './secondary-health.ts';
 import { isLogMatched, problemOfAck, problemOfHeartbeat } from './statements.ts';
 
 /** What a peer is asked for. `handover` is the ballot of the master that has handed over to this candidate. */

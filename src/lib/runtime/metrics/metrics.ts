@@ -5,7 +5,7 @@ import { CLUSTER_STATUSES } from '../../core/master-ports.ts';
 import type { Node } from '../../core/node.ts';
 import { ROLES } from '../../core/node-ports.ts';
 import { STATUSES } from '../../core/replication/failure-detector.ts';
-import type { SecondaryHealth } from '../../core/replication/peer-ports.ts';
+import type { SecondaryHealth } from '../../core/replication/secondary-health.ts';
 import { exposed, type Sample } from '../../wire/exposition.ts';
 import { type LoopDelay, RESOLUTION_MS } from './loop-delay.ts';
 import type { MasterCounts } from './master-counts.ts';
