@@ -14,7 +14,7 @@ import type {
   Prepare,
 } from '../../src/lib/core/protocol.ts';
 import type { Refusal } from '../../src/lib/core/refusal.ts';
-import type { SecondaryHealth } from '../../src/lib/core/replication/peer-ports.ts';
+import type { SecondaryHealth } from '../../src/lib/core/replication/secondary-health.ts';
 import type { FrameAnswer } from '../../src/lib/core/secondary.ts';
 import { TIMES, WAITING_MAX } from './config.ts';
 import { must } from './invariant-ids.ts';

@@ -1,4 +1,4 @@
-/** What a front end of streams decides beside the protocol: limits, lifetimes, tokens, pages of other origins. */
+/** What a front end of streams answers. `make streams-check` has the whole protocol; this has one case of each rule. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { startCluster } from '../support/local.ts';
@@ -18,7 +18,123 @@ async function served(t: TestContext, args: readonly string[] = [], variables = 
   };
 }
 
+const producer = (epoch: number, seq: number) => {
+  return { 'producer-id': 'p', 'producer-epoch': `${epoch}`, 'producer-seq': `${seq}` };
+};
+const [CLOSE, FORK] = [{ 'stream-closed': 'true' }, { 'stream-forked-from': '/a' }];
+const [JSON_TYPE, NO_TYPE] = [{ 'content-type': 'application/json' }, { 'content-type': '' }];
+const FAR = '9999999999999999_0000000000000001';
+
+/** A request, its body and headers; what is said, and a header of the answer. */
+const STEPS: readonly (readonly [string, string | null, object, string, string?])[] = [
+  ['PUT /a', 'one', { 'stream-ttl': '600' }, '201'],
+  ['PUT /a', null, { 'stream-ttl': '600' }, '200'],
+  ['PUT /a', null, {}, '409 stream-exists'],
+  ['HEAD /a', null, {}, '200', 'stream-ttl: 600'],
+  ['PUT /b', null, { 'stream-expires-at': '2999-01-01T01:00:00+01:00', ...JSON_TYPE }, '201'],
+  ['HEAD /b', null, {}, '200', 'stream-expires-at: 2999-01-01T00:00:00.000Z'],
+  ['PUT /c', null, { 'stream-expires-at': 'tomorrow' }, '400 bad-request'],
+  [
+    'PUT /c',
+    null,
+    { 'stream-expires-at': '2999-01-01T00:00:00Z', 'stream-ttl': '1' },
+    '400 bad-request',
+  ],
+  ['PUT /c', null, { 'stream-ttl': '01' }, '400 bad-request'],
+  ['PUT /c', null, { 'content-type': 'text' }, '400 bad-request'],
+  ['POST /c', 'x', {}, '404 no-stream'],
+  ['POST /a', null, {}, '400 bad-request'],
+  ['POST /a', 'x', NO_TYPE, '400 bad-request'],
+  ['POST /a', '1', JSON_TYPE, '409 type-differs'],
+  ['POST /b', '[', JSON_TYPE, '400 bad-request'],
+  ['POST /b', '[ ]', JSON_TYPE, '400 bad-request'],
+  ['POST /b', '{"a":1}', JSON_TYPE, '204'],
+  ['POST /a', 'x', { 'stream-seq': 'b' }, '204'],
+  ['POST /a', 'x', { 'stream-seq': 'a' }, '409 seq-not-greater'],
+  ['POST /a', 'x', { 'producer-id': 'p' }, '400 bad-request'],
+  ['POST /a', 'x', producer(1, 1), '409 producer-gap', 'producer-expected-seq: 0'],
+  ['POST /a', 'x', producer(1, 0), '200', 'producer-seq: 0'],
+  ['POST /a', 'x', producer(1, 0), '204'],
+  ['POST /a', 'x', producer(0, 1), '403 stale-producer', 'producer-epoch: 1'],
+  ['POST /a', 'x', producer(2, 1), '400 bad-producer-seq'],
+  ['GET /a?offset=now', null, {}, '200', 'cache-control: no-store'],
+  ['GET /a', null, { 'if-none-match': '*' }, '304'],
+  ['GET /a?offset=1', null, {}, '400 bad-request'],
+  ['GET /a?offset=-1&offset=now', null, {}, '400 bad-request'],
+  ['GET /a?live=sse', null, {}, '400 bad-request'],
+  ['GET /a?offset=-1&live=yes', null, {}, '400 bad-request'],
+  [`GET /a?offset=${FAR}`, null, {}, '400 bad-offset'],
+  [
+    'GET /a?offset=now&live=long-poll&cursor=999999999999',
+    null,
+    {},
+    '204',
+    'stream-cursor: 1000000000000',
+  ],
+  ['PUT /c', null, { 'stream-fork-offset': '-1' }, '400 bad-request'],
+  ['PUT /c', null, { ...FORK, 'stream-fork-sub-offset': '1' }, '400 bad-request'],
+  ['PUT /c', null, { ...FORK, 'stream-fork-offset': FAR }, '400 bad-offset'],
+  [
+    'PUT /c',
+    null,
+    { ...FORK, 'stream-fork-offset': '-1', 'stream-fork-sub-offset': '4' },
+    '400 bad-offset',
+  ],
+  ['PUT /c', null, { ...FORK, ...JSON_TYPE }, '409 type-differs'],
+  ['PUT /c', null, { ...FORK, ...NO_TYPE }, '201', 'content-type: text/plain'],
+  ['POST /a', null, CLOSE, '204', 'stream-closed: true'],
+  ['POST /a', 'x', {}, '409 closed', 'stream-closed: true'],
+  ['GET /a?offset=now&live=long-poll', null, {}, '204', 'stream-closed: true'],
+  ['DELETE /a', null, {}, '204'],
+  ['GET /a', null, {}, '410 gone'],
+  ['DELETE /c', null, {}, '204'],
+  ['DELETE /a', null, {}, '404 no-stream'],
+  ['GET /livez', null, { origin: 'https://any.example' }, '200', 'access-control-allow-origin: *'],
+];
+
 describe('replicated-log streams', () => {
+  it('answers as the protocol says', async (t) => {
+    const ask = await served(t, ['--long-poll', '0', '--cors', '*']);
+    for (const [
+      request,
+      body,
+      own,
+      expected,
+      header = 'x-content-type-options: nosniff',
+    ] of STEPS) {
+      const [[method = '', path = ''], [name = '', value]] = [
+        request.split(' '),
+        header.split(': '),
+      ];
+      const { said, headers } = await ask(method, path, body, own);
+      assert.deepEqual(
+        [said, headers.get(name)],
+        [expected, value],
+        `${request} ${JSON.stringify(own)}`,
+      );
+    }
+  });
+
+  it('gives waiting readers what comes, bytes in base64, and the end', async (t) => {
+    const ask = await served(t, ['--long-poll', '600']);
+    const bytes = { 'content-type': 'application/octet-stream' };
+    const offset = (await ask('PUT', '/a', 'old', bytes)).headers.get('stream-next-offset');
+    const readers = ['long-poll', 'sse'].map((live) =>
+      ask('GET', `/a?offset=${offset}&live=${live}`),
+    );
+    await ask('HEAD', '/a');
+    await ask('POST', '/a', 'new', { ...bytes, ...CLOSE });
+    const [poll, events] = await Promise.all(readers);
+    assert.deepEqual(
+      [poll?.text, poll?.headers.get('cache-control')],
+      ['new', 'public, max-age=60'],
+    );
+    assert.match(
+      `${events?.text}`,
+      /data:bmV3\n\nevent: control\ndata:.*"streamClosed":true.*\n\n$/,
+    );
+  });
+
   it('refuses what is beyond its limits, and takes more when there is room again', async (t) => {
     const ask = await served(t, ['--max-stream-bytes', '5000', '--max-bytes', '9000']);
     const text = 'x'.repeat(3000);

@@ -17,7 +17,10 @@ export function runStreams(
 ): CommandRun {
   const { command, env } = programOf('cli');
   const own = ['--nodes', nodes.map(({ url }) => url).join(), '--port', '0', ...args];
-  return new CommandRun(t, [...command, 'streams', ...own], { ...env, ...variables });
+  // In order, or it would write no coverage.
+  t.after(() => run.child.kill('SIGTERM') && run.ended);
+  const run = new CommandRun(t, [...command, 'streams', ...own], { ...env, ...variables });
+  return run;
 }
 
 /** Resolves when it has the streams. */

@@ -5,7 +5,7 @@ import { FRAME_MESSAGE_BYTES_MAX } from '../../../src/lib/core/replication/frame
 import { LINGER } from '../../../src/lib/core/replication/linger.ts';
 import { STREAM_IDLE_MS } from '../../../src/lib/core/replication/outgoing-stream.ts';
 import { PAUSE_MS } from '../../../src/lib/core/replication/pause.ts';
-import type { SecondaryHealth } from '../../../src/lib/core/replication/peer-ports.ts';
+import type { SecondaryHealth } from '../../../src/lib/core/replication/secondary-health.ts';
 import { messagesOf } from '../support.ts';
 import { NEVER, Stage, type StageOptions } from './stage.ts';
 

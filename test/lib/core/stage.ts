@@ -28,8 +28,8 @@ import type {
   OutgoingFrame,
 } from '../../../src/lib/core/protocol.ts';
 import type { LogEvent, Refusal } from '../../../src/lib/core/refusal.ts';
-import type { SecondaryHealth } from '../../../src/lib/core/replication/peer-ports.ts';
 import { NO_ANSWER_IN_TIME } from '../../../src/lib/core/replication/peer-ports.ts';
+import type { SecondaryHealth } from '../../../src/lib/core/replication/secondary-health.ts';
 import { Transcript } from './transcript.ts';
 
 export const NEVER = Number.POSITIVE_INFINITY;
