@@ -12,7 +12,7 @@ import type { Scenario } from './scenario.ts';
 const MESSAGE = JSON.stringify('x'.repeat(98));
 const JSON_TYPE = { 'content-type': 'application/json' };
 const LIMITS = ['--max-stream-bytes', '1000000000', '--max-bytes', '1000000000'];
-const REST_MS = settings.isQuick ? 500 : 20_000;
+const REST_MS = settings.isQuick ? 500 : 8000;
 
 export const streams: Scenario = {
   name: 'streams',
@@ -60,7 +60,7 @@ async function startFrontEnd() {
 /** Resident bytes of the front end and of the master, for streams and then for messages. */
 async function memory(): Promise<Table> {
   const { url, pids, master } = await startFrontEnd();
-  const count = settings.messages / 10;
+  const count = settings.messages / 40;
   const resting = () =>
     Promise.all([pids.front, master.pid].map((pid) => restingBytes(pid, REST_MS)));
   const bytesOf = async (method: string, rounds: number) => {
@@ -82,7 +82,7 @@ async function memory(): Promise<Table> {
   };
   const rows = [
     ['a stream', ...(await bytesOf('PUT', 1))],
-    ['a message', ...(await bytesOf('POST', 2))],
+    ['a message', ...(await bytesOf('POST', 4))],
   ];
   return {
     title: `resident bytes with ${count} streams`,
