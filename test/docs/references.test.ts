@@ -102,8 +102,11 @@ describe('docs/recovery.md', () => {
 describe('README.md', () => {
   it('has the figures of docs/benchmark.md', () => {
     const measured = textOf('docs/benchmark.md').split('\n');
-    const rows = rowsUnder('README.md', 'How fast it is');
-    assert.equal(rows.length, 4);
+    const all = rowsUnder('README.md', 'How fast it is');
+    const [rows, ofPrograms] = [all.slice(0, 4), all.slice(6)];
+    assert.deepEqual([rows.length, ofPrograms.length], [4, 2]);
+    for (const [, ...rates] of ofPrograms)
+      assert(measured.some((line) => rates.every((rate) => line.includes(`| ${rate} |`))));
     for (const [name, rate = '', ratio = '', times = ''] of rows) {
       const line = measured.find((one) => one.includes(`| ${rate} | ${ratio} (`));
       assert(line !== undefined, `${name}: ${rate} and ${ratio} are not in docs/benchmark.md`);
