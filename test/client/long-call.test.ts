@@ -33,6 +33,8 @@ async function proxyOf(t: TestContext, node: RunningNode, holds = false): Promis
       res.flushHeaders();
       answer.pipe(res);
     });
+    // The node may stop while a call is still being passed on.
+    passed.on('error', () => res.destroy());
     const held: Buffer[] = [];
     req.on('data', (chunk: Buffer) => (holds ? held.push(chunk) : passed.write(chunk)));
     req.on('end', () => {
