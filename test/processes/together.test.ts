@@ -224,6 +224,16 @@ describe('append() without waiting for the one before', () => {
     assert.deepEqual([await cancelled, await messages(master)], [true, ['b']]);
   });
 
+  it('says once who does not answer, and not that it may have been sent', async () => {
+    const onRetry = ({ error }: { error: Error }) => {
+      throw error;
+    };
+    const client = clientOf([{ url: `http://127.0.0.1:${await freePort()}` }], { onRetry });
+    const onSent = () => assert.fail('no connection was made');
+    const appends = ['a', 'b'].map((text) => client.append(text, { onSent }));
+    await Promise.all(appends.map((one) => assert.rejects(one, /Error: no answer from \S+ fetch/)));
+  });
+
   it('lets its program end when all are cancelled', async (t) => {
     const nodes = JSON.stringify([`${await freePort()}`]);
     const program = `

@@ -183,6 +183,7 @@ async function refusalIn(response: Response, scope: Scope): Promise<ProblemError
 /** What a node has said as it is; every other error means that there was no answer. */
 export function noAnswerUnlessProblem(url: string, error: unknown): ProblemError | NoAnswerError {
   if (error instanceof ProblemError || error instanceof OtherLogError) return error;
+  if (error instanceof NoAnswerError && error.silent.includes(url)) return error;
   const { message, cause } = error as FetchError;
   const told = cause?.code === undefined ? message : `${message}: ${cause.code}`;
   const why = tlsProblemOf(error) ?? told;
