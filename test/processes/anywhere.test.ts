@@ -1,6 +1,7 @@
 /** Members that elect their master: clients need not know who it is, also while it dies. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { clientOf } from '../client/support.ts';
 import { append, appended, is, messages, request } from '../support/client.ts';
 import { allShow } from '../support/disk-cluster.ts';
 import { type Member, startMembers } from '../support/members.ts';
@@ -57,20 +58,20 @@ describe('a member that is not the master', () => {
 
   it('appends each message once while the master is killed', async (t) => {
     const [, master, ...others] = await startElected(t);
+    const client = clientOf(others);
     let sent = 0;
+    // Half of them bring no key, and the others share the requests of a client.
     const writers = range(1, 8).map(async (writer) => {
-      const answers = [];
       for (const i of range(1, 25)) {
-        const at = others[(writer + i) % 2] as Member;
-        answers.push(await append(at, { message: `${writer}-${i}` }));
+        const message = `${writer}-${i}`;
+        if (writer > 4) await client.append(message);
+        else assert.equal((await append(others[i % 2] as Member, { message })).status, 201);
         sent += 1;
       }
-      return answers;
     });
     await waitFor('some appends', () => sent > 50);
     await master.kill();
-    const answers = (await Promise.all(writers)).flat();
-    for (const { status, body } of answers) assert.equal(status, 201, JSON.stringify(body));
+    await Promise.all(writers);
     await allShow(others, 200);
     const shown = await messages(others[0]);
     assert.equal(new Set(shown).size, 200, 'nothing is lost or there twice');

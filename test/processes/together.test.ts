@@ -6,12 +6,13 @@ import { promisify } from 'node:util';
 import { ProblemError } from '../../src/client.ts';
 import { PASSED_ON } from '../../src/lib/replication/master-call.ts';
 import { clientOf } from '../client/support.ts';
-import { append, appended, is, messages, post, setFaults } from '../support/client.ts';
+import { append, appended, health, is, messages, post, setFaults } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
-import { type Member, startMembers } from '../support/members.ts';
+import { startMembers } from '../support/members.ts';
 import { freePort } from '../support/port.ts';
 import { range } from '../support/range.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
+import { startElected } from './elections-support.ts';
 
 /** Sends these appends in one request; returns the lines of the answer, in the order of the appends. */
 async function linesOf({ url }: { readonly url: string }, body: object, headers = {}) {
@@ -64,6 +65,21 @@ describe('POST /appends', () => {
     const bounded = { messages: ['c'], keys: ['c'], w: 'all' };
     await setFaults(s1, { errorRate: 1 });
     assert.equal((await linesOf(master, bounded, { prefer: 'wait=0' }))[0]?.status, 202);
+  });
+
+  it('refuses none that it appends, however many wait', async (t) => {
+    const { master, s1 } = await startCluster(t, { count: 1, master: { MAX_WAITING: 1 } });
+    await appended(master, { message: 'a' }, { 'idempotency-key': 'a' });
+    await setFaults(s1, { errorRate: 1 });
+    const all = (texts: string[]) => linesOf(master, { messages: texts, keys: texts });
+    // The repeat parts two runs, of which only one may wait.
+    const first = all(['b', 'a', 'c']);
+    await waitFor('one to wait', async () => (await health(master)).waiting === 1);
+    const statuses = (lines: { status: number }[]) => lines.map(({ status }) => status);
+    assert.deepEqual(statuses(await all(['d', 'a', 'b'])), [503, 200, 503]);
+    await setFaults(s1, { errorRate: 0 });
+    assert.deepEqual(statuses(await first), [201, 200, 202]);
+    assert.deepEqual(await messages(master), ['a', 'b', 'c']);
   });
 
   it('takes the messages for one append if they have one key', async (t) => {
@@ -264,9 +280,7 @@ describe('append() that the master refuses', () => {
 
 describe('members that pass appends on', () => {
   it('are told of all appends at once that they have asked a node that is not the master', async (t) => {
-    const members = await startMembers(t);
-    const master = await members.whole();
-    const [other] = members.others(master) as [Member];
+    const [, master, other] = await startElected(t);
     await appended(master, { message: 'a', w: 'all' }, { 'idempotency-key': 'a' });
     // It knows the first key, so it might look at each by itself.
     const body = { messages: ['a', 'b'], keys: ['a', 'b'] };
@@ -274,9 +288,7 @@ describe('members that pass appends on', () => {
   });
 
   it('pass those of the same moment on together, and answer each client', async (t) => {
-    const members = await startMembers(t);
-    const master = await members.whole();
-    const [other] = members.others(master) as [Member];
+    const [, master, other] = await startElected(t);
     const keyed = (i: number) => ({ 'idempotency-key': `key ${i}` });
     const appends = Array.from({ length: 100 }, (_, i) =>
       append(other, { message: `${i}` }, keyed(i)),
@@ -294,23 +306,5 @@ describe('members that pass appends on', () => {
     assert.equal(new Set(log).size, 100);
     const lines = await linesOf(other, { messages: ['a', 'b'], keys: ['a', 'b'] });
     assert.deepEqual(told(lines), [[0, 2, 201, 101]]);
-  });
-
-  it('lose and double nothing when the master dies', async (t) => {
-    const members = await startMembers(t);
-    const master = await members.whole();
-    const client = clientOf(members.others(master));
-    const texts = Array.from({ length: 300 }, (_, i) => `${i}`);
-    let count = 0;
-    const appends = texts.map(async (text, i) => {
-      await waitFor('its turn', () => count >= Math.floor(i / 10) * 8);
-      await client.append(text);
-      count += 1;
-    });
-    await waitFor('a part of them', () => count > 50);
-    await master.kill();
-    await Promise.all(appends);
-    const [left] = members.others(master) as [Member];
-    assert.deepEqual((await messages(left)).toSorted(), texts.toSorted());
   });
 });

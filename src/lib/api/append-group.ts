@@ -147,10 +147,12 @@ export class AppendGroup {
     const concern = w ?? this.#options.defaultW;
     const runs: Run[] = [];
     const doubts: [at: number, HttpProblem][] = [];
+    // They wait in runs, below. Where no more may wait, each is refused as it would be alone: before it is appended.
+    const deadline = port.core.master?.isCrowded ? this.#deadline : port.now();
     for (const [at, key] of keys.entries()) {
       const message = sliceMessages(messages, at, at + 1);
       const run = this.#runAt(at);
-      const request = { messages: message, key, w: concern, deadline: port.now() };
+      const request = { messages: message, key, w: concern, deadline };
       const outcome = this.#tooLarge(message) ?? port.append(request, run, this.#sender.origin);
       if (outcome instanceof HttpProblem) this.#refuse(at, 1, outcome);
       else if (outcome.kind === 'accepted') {
@@ -159,7 +161,8 @@ export class AppendGroup {
         if (!runs.at(-1)?.joins(run)) runs.push(run);
       } else if (restsOnLog(outcome) && !isSure) doubts.push([at, problemOf(outcome)]);
       // What concerns the node, and not this append, is said of all.
-      else if (at === 0 && problemOf(outcome).status === 503) throw problemOf(outcome);
+      else if (at === 0 && outcome.problem !== 'overloaded' && problemOf(outcome).status === 503)
+        throw problemOf(outcome);
       else this.#refuse(at, 1, problemOf(outcome));
     }
     for (const run of runs) {
@@ -168,7 +171,9 @@ export class AppendGroup {
       const needed = place.isDuplicate && typeof concern === 'number' ? place.w : concern;
       const waited = port.await(place.seq + count - 1, needed, this.#deadline, run);
       if (waited.kind === 'accepted') this.#placed(run, { ...place, count, wait: waited.wait });
-      else if (waited.problem !== 'overloaded') this.#placed(run, { ...place, count });
+      // What is new must not be told to try again: its client may not know its key.
+      else if (waited.problem !== 'overloaded' || !place.isDuplicate)
+        this.#placed(run, { ...place, count });
       else this.#refuse(run.at, count, problemOf({ ...waited, appended: true }));
     }
     if (doubts.length > 0) this.#refuseIfMaster(doubts);

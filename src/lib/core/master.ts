@@ -145,6 +145,11 @@ export class Master extends Role {
     return this.#tracker.waiting;
   }
 
+  /** Whether no more may wait. */
+  get isCrowded(): boolean {
+    return this.waiting >= this.#config.waitingMax;
+  }
+
   /** How long the client that has waited longest has done so, in ms; 0 if nobody waits. */
   oldestWaitMs(now: number): number {
     return Math.max(0, now - this.#tracker.oldestSince);
