@@ -3,9 +3,9 @@
  * are answered as soon as each would have been alone.
  */
 
-import { allBodies } from '../http/body.ts';
+import { allBodies, tooSlow } from '../http/body.ts';
 import { parsePrefer } from '../http/headers.ts';
-import { APPEND_BODY_BYTES_MAX } from '../http/limits.ts';
+import { APPEND_BODY_BYTES_MAX, BODY_TIMEOUT_MS } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { type RequestContext, STREAMED } from '../http/request-context.ts';
 import { type Origin, parseTrace } from '../http/trace.ts';
@@ -35,6 +35,8 @@ export class PassedAppends {
   /** What is answered at the end of this turn of the event loop. */
   #answers = '';
   #isComplete = false;
+  /** For how long the next line has been arriving. It takes from the budget of all bodies, so it has their time limit. */
+  #lineMs = 0;
 
   constructor(port: NodePort, options: AppendOptions, context: RequestContext) {
     this.#port = port;
@@ -47,7 +49,9 @@ export class PassedAppends {
     const { req, res } = this.#context;
     const { stopping } = this.#port;
     const pulse = setInterval(() => {
-      if (this.#open.size > 0) this.#answer('\n');
+      if (this.#lines.isInLine) this.#lineMs += PULSE_MS;
+      if (this.#lineMs > BODY_TIMEOUT_MS) this.#context.fail(tooSlow());
+      else if (this.#open.size > 0) this.#answer('\n');
     }, PULSE_MS);
     // Whoever waited was answered before.
     const onStop = () => this.#end();
@@ -83,6 +87,7 @@ export class PassedAppends {
   }
 
   #take(line: Uint8Array): void {
+    this.#lineMs = 0;
     const told = readAppendsLine(line);
     if ('left' in told) {
       this.#open.get(told.left)?.leave();

@@ -98,7 +98,7 @@ function tooLarge(bytesMax: number): HttpProblem {
   return new HttpProblem('content-too-large', detail, { limit: bytesMax });
 }
 
-function tooSlow(): HttpProblem {
+export function tooSlow(): HttpProblem {
   const detail = `the body must arrive within ${BODY_TIMEOUT_MS} ms`;
   return new HttpProblem('request-timeout', detail, {}, { Connection: 'close' });
 }

@@ -4,6 +4,8 @@ import { describe, it, type TestContext } from 'node:test';
 import type { WaitListener } from '../../../src/lib/api/ports.ts';
 import type { AppendRequest } from '../../../src/lib/core/appends.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
+import { BODY_TIMEOUT_MS } from '../../../src/lib/http/limits.ts';
+import { openRaw } from '../../support/raw.ts';
 import { waitFor } from '../../support/wait.ts';
 import { textOf } from '../support.ts';
 import { serveRoutes } from './served-routes.ts';
@@ -144,6 +146,16 @@ describe('appends that a member passes on', () => {
     leaving.abort();
     await assert.rejects(answer);
     await waitFor('the end of the wait', () => cancelled.length === 1);
+  });
+
+  it('are given up when a line takes longer than a body may', async (t) => {
+    t.mock.timers.enable({ apis: ['setInterval'] });
+    const port = Number(new URL((await masterOf(t)).url).port);
+    const head = 'POST /appends HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-ndjson';
+    const call = openRaw(t, { port }).send(`${head}\r\nContent-Length: 99\r\n\r\n{"left":0}\n{`);
+    await call.until('200 OK');
+    t.mock.timers.tick(2 * BODY_TIMEOUT_MS);
+    await waitFor('the end of the call', () => call.isClosed);
   });
 
   it('are refused as a whole if a line is none, so that older versions send each alone', async (t) => {
