@@ -39,6 +39,10 @@ describe('the table of messages', { skip, concurrency: 2 }, () => {
     await go('never');
     await page.until('#found', 'must be a time');
 
+    for (const width of [650, 950, 1000, 1230, 1280]) {
+      await page.setViewportSize({ width, height: 720 });
+      assert(Number((await page.locator('#search').boundingBox())?.width) > 150, `at ${width} px`);
+    }
     await page.enter('#search', 'nEEDLE');
     await page.until('#found', '3 messages have it.');
     assert.deepEqual(await page.locator('#rows mark').allTextContents(), Array(3).fill('Needle'));
