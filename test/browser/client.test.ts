@@ -6,7 +6,7 @@ import { build } from 'esbuild';
 import { startCluster } from '../support/cluster.ts';
 import { waitFor } from '../support/wait.ts';
 import { itSees, open, skip } from './browser.ts';
-import { startProxy } from './proxy.ts';
+import { startByPath } from './proxy.ts';
 
 /** The program of the page. Without https there is no `randomUUID`. */
 const PROGRAM = `import { ReplicatedLogClient } from './client.ts';
@@ -45,7 +45,7 @@ describe('the client in a browser', () => {
     itSees('appends, reads, follows, and says for whom it waits', async (t) => {
       const { master, s1 } = await startCluster(t);
       const html = `<!doctype html><link rel="icon" href="data:,"><script type="module">${await bundled()}</script>`;
-      const url = await startProxy(t, { master, s1 }, html);
+      const { url } = await startByPath(t, { master, s1 }, html);
       const tolerated = /Failed to load resource.*(412|nobody)|append\(\) goes on trying/;
       const page = await open(t, { url }, { tolerated });
       const title = await waitFor('the page', async () => (await page.title()) || null);

@@ -4,12 +4,12 @@ import { describe } from 'node:test';
 import { appended } from '../support/client.ts';
 import { startCluster } from '../support/cluster.ts';
 import { itSees, open, skip } from './browser.ts';
-import { startProxy } from './proxy.ts';
+import { startByPath } from './proxy.ts';
 
 describe('the page behind a proxy', { skip }, () => {
   itSees('talks to its own node, also if another one is open beside it', async (t) => {
     const { master, s1 } = await startCluster(t);
-    const url = await startProxy(t, { master, s1 });
+    const { url } = await startByPath(t, { master, s1 });
     const page = await open(t, { url: `${url}/master/` });
     await page.compose('behind a proxy', 'all', 'holds');
     await page.click('#more-open');

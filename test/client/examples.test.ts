@@ -2,11 +2,9 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { listen } from '../lib/http/listen.ts';
 import { messages } from '../support/client.ts';
 import { CommandRun } from '../support/command.ts';
 import {
@@ -20,7 +18,6 @@ import {
 import { freePort } from '../support/port.ts';
 import { commandOf } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
-import { fakeNode, json, problem, RECEIPT } from './support.ts';
 
 const EXAMPLES = fileURLToPath(new URL('../../examples', import.meta.url));
 
@@ -123,37 +120,6 @@ describe('the example', () => {
       await check(t, await startCluster(t));
     });
   }
-
-  it('log.py misses no reset that breaks off', { skip }, async (t) => {
-    const seen: unknown[] = [];
-    const reset = 'id: 0\nevent: reset\ndata: {"from":1,"reason":"other-log"}\n\n';
-    const server = createServer((req, res) => {
-      seen.push(req.headers['last-event-id']);
-      res.writeHead(200, { 'content-type': 'text/event-stream' });
-      if (seen.length === 1) res.write(reset.slice(0, -20), () => res.destroy());
-      else res.write(reset);
-    });
-    const address = `127.0.0.1:${await listen(t, server)}`;
-    const program = `${IMPORT}; print(next(Log(sys.argv[2]).follow(after="5-x"))["reason"])`;
-    const example = new CommandRun(t, ['python3', '-Bc', program, EXAMPLES, address], {});
-    assert.equal(await example.succeeded(), 'other-log\n');
-    assert.deepEqual(seen, ['5-x', '5-x']);
-  });
-
-  it('log.py asks again under the same key when nobody knows whether it has appended', {
-    skip,
-  }, async (t) => {
-    const unknown = problem(504, 'maybe-appended', { appended: 'unknown', key: 'k' });
-    const { url, seen } = await fakeNode(t, (res, _, index) => {
-      if (index === 0) json(res, 504, unknown);
-      else json(res, 200, RECEIPT);
-    });
-    const program = `${IMPORT}; print(Log(sys.argv[2]).append("a")["seq"])`;
-    const example = new CommandRun(t, ['python3', '-Bc', program, EXAMPLES, url], {});
-    assert.equal(await example.succeeded(), '1\n');
-    const keys = seen.map(({ headers }) => headers['idempotency-key']);
-    assert.deepEqual([keys.length, new Set(keys).size], [2, 1]);
-  });
 
   it('says whom it tries when nobody answers, and goes on', async (t) => {
     const port = await freePort();

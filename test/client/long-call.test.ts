@@ -1,11 +1,11 @@
 /** Programs that append all the time: over one long call, where there is one. */
 import assert from 'node:assert/strict';
-import { createServer, request } from 'node:http';
-import { describe, it, type TestContext } from 'node:test';
+import type { IncomingMessage } from 'node:http';
+import { describe, it } from 'node:test';
 import { FaultyProxy } from '../chaos/proxy.ts';
-import { listen } from '../lib/http/listen.ts';
 import { messages } from '../support/client.ts';
-import { type RunningNode, startCluster } from '../support/local.ts';
+import { startProxy } from '../support/http-proxy.ts';
+import { startCluster } from '../support/local.ts';
 import { startMembers } from '../support/members.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
@@ -13,49 +13,19 @@ import { clientOf } from './support.ts';
 
 const MESSAGES = range(1, 200).map((n) => `m${n}`);
 
-interface Proxy {
-  readonly url: string;
-  /** Of the requests that came: their bodies' types. */
-  readonly types: string[];
-  /** Long calls whose bodies have not ended. */
-  open: number;
-}
-
-/** A proxy that passes each part of a body on at once, or `holds` it until it has the whole. */
-async function proxyOf(t: TestContext, node: RunningNode, holds = false): Promise<Proxy> {
-  const server = createServer((req, res) => {
-    const { method, url, headers } = req;
-    const type = `${headers['content-type']}`;
-    proxy.types.push(type);
-    if (type === 'application/x-ndjson') proxy.open += 1;
-    const passed = request(node.url + url, { method, headers }, (answer) => {
-      res.writeHead(answer.statusCode ?? 500, answer.headers);
-      res.flushHeaders();
-      answer.pipe(res);
-    });
-    // The node may stop while a call is still being passed on.
-    passed.on('error', () => res.destroy());
-    const held: Buffer[] = [];
-    req.on('data', (chunk: Buffer) => (holds ? held.push(chunk) : passed.write(chunk)));
-    req.on('end', () => {
-      if (type === 'application/x-ndjson') proxy.open -= 1;
-      passed.end(Buffer.concat(held));
-    });
-  });
-  const proxy: Proxy = { url: `http://127.0.0.1:${await listen(t, server)}`, types: [], open: 0 };
-  return proxy;
-}
+/** Whether the bodies of all requests have ended, also those of long calls. */
+const haveEnded = (requests: readonly IncomingMessage[]) => requests.every((one) => one.complete);
 
 describe('a program that appends all the time', () => {
   it('makes one call for most appends, and ends it when it rests', async (t) => {
     const { master } = await startCluster(t);
-    const proxy = await proxyOf(t, master);
+    const proxy = await startProxy(t, master);
     const client = clientOf([proxy]);
     const sent: string[] = [];
     // Without a pause, which would be a rest.
     for (let inCall = 0; inCall < 20; ) {
       assert(sent.length < 10_000, 'it makes a request for each append');
-      const { length: before } = proxy.types;
+      const { length: before } = proxy.requests;
       let isSent = false;
       const onSent = () => {
         isSent = true;
@@ -65,19 +35,19 @@ describe('a program that appends all the time', () => {
         [seq, w, isDuplicate, isSent],
         [sent.push(`${sent.length}`), 2, false, true],
       );
-      inCall = proxy.types.length === before ? inCall + 1 : 0;
+      inCall = proxy.requests.length === before ? inCall + 1 : 0;
     }
     assert.deepEqual(await messages(master), sent);
-    await waitFor('the end of the call', () => proxy.open === 0);
+    await waitFor('the end of the call', () => haveEnded(proxy.requests));
   });
 
   it('goes on by requests where a proxy holds bodies back', async (t) => {
     const { master } = await startCluster(t);
-    const proxy = await proxyOf(t, master, true);
+    const proxy = await startProxy(t, master, { holds: true });
     const client = clientOf([proxy]);
     for (const message of MESSAGES) await client.append(message);
     assert.deepEqual(await messages(master), MESSAGES);
-    await waitFor('the end of the call', () => proxy.open === 0);
+    await waitFor('the end of the call', () => haveEnded(proxy.requests));
   });
 
   it('appends each message once, in order, while the call is cut', async (t) => {

@@ -1,15 +1,15 @@
 /** `examples/log.py` as programs use it: with real nodes, and with a balancer or a proxy between. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { createServer, request, type ServerResponse } from 'node:http';
+import { type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { listen } from '../lib/http/listen.ts';
 import { Authority } from '../support/certificates.ts';
 import { append, messages } from '../support/client.ts';
 import { startMaster as startProcess } from '../support/cluster.ts';
 import { CommandRun } from '../support/command.ts';
+import { startProxy } from '../support/http-proxy.ts';
 import {
   type RunningNode,
   startCluster,
@@ -42,37 +42,14 @@ function python(
 /** Appends one message. */
 const APPEND = 'print(Log(*nodes).append("a")["seq"])';
 
-/** What a balancer does once the node has answered; false if it has answered otherwise itself. */
-type Passing = (res: ServerResponse, index: number) => boolean;
-
-/** A balancer before a node, closed after the test. It notes requests, and the idempotency keys of appends. */
-async function balancer(t: TestContext, node: { url: string }, passes: Passing = () => true) {
-  const made = { asked: [] as string[], keys: [] as string[], connections: 0 };
-  const server = createServer((req, res) => {
-    const index = made.asked.push(`${req.method} ${req.url}`) - 1;
-    const key = req.headers['idempotency-key'];
-    if (key !== undefined) made.keys.push(String(key));
-    const { method, headers } = req;
-    const passed = request(node.url + req.url, { method, headers }, (answer) => {
-      if (!passes(res, index)) return answer.resume();
-      res.writeHead(answer.statusCode ?? 0, answer.headers);
-      res.flushHeaders();
-      return answer.pipe(res);
-    });
-    passed.on('error', () => res.destroy());
-    res.on('close', () => passed.destroy());
-    req.pipe(passed);
-  });
-  server.on('connection', () => {
-    made.connections += 1;
-  });
-  return Object.assign(made, { server, url: `http://127.0.0.1:${await listen(t, server)}` });
-}
+/** The idempotency keys of these requests. */
+const keysOf = (requests: readonly IncomingMessage[]) =>
+  requests.flatMap(({ headers }) => headers['idempotency-key'] ?? []);
 
 describe('log.py', { skip, concurrency: 4 }, () => {
   it('is shared by threads, which keep their connections', async (t) => {
     const { master, secondaries } = await startCluster(t, { count: 1 });
-    const before = await balancer(t, master);
+    const before = await startProxy(t, master);
     const run = python(
       t,
       [...secondaries, before],
@@ -90,7 +67,7 @@ print(errors, len(log.read()))`,
     );
     assert.equal(await run.succeeded(), '[] 200\n');
     // Without keeping them there are 200; a machine that is busy may lose some.
-    assert.ok(before.connections < 50, `${before.connections} connections`);
+    assert.ok(new Set(before.requests.map(({ socket }) => socket)).size < 50);
   });
 
   it('has connections of its own after a fork, also for a tail', async (t) => {
@@ -182,7 +159,7 @@ Log(*nodes).append("a", w=2)`,
 
   it('asks again under the same key whatever a balancer does', async (t) => {
     const master = await startRecovered(t, []);
-    const before = await balancer(t, master, (res, index) => {
+    const passes = (res: ServerResponse, index: number) => {
       if (index === 0) res.writeHead(502, { 'content-type': 'text/html' }).end('<h1>Bad</h1>');
       else if (index === 1) json(res, 504, problem(504, 'maybe-appended', { key: 'k' }));
       else if (index === 2) res.destroy();
@@ -191,21 +168,23 @@ Log(*nodes).append("a", w=2)`,
         res.writeHead(201, { 'content-length': 99 }).write('{"seq":', () => res.destroy());
       else if (index === 5) res.writeHead(500).end();
       return index > 5;
-    });
+    };
+    const before = await startProxy(t, master, { passes });
     assert.equal(await python(t, [before], APPEND).succeeded(), '1\n');
-    assert.ok(before.keys.length >= 7);
-    assert.equal(new Set(before.keys).size, 1);
+    assert.ok(keysOf(before.requests).length >= 7);
+    assert.equal(new Set(keysOf(before.requests)).size, 1);
     assert.deepEqual(await messages(master), ['a']);
   });
 
   it('names the key when a balancer refuses what it may have passed on before', async (t) => {
     const master = await startRecovered(t, []);
-    const before = await balancer(t, master, (res, index) => {
+    const passes = (res: ServerResponse, index: number) => {
       res.writeHead(index === 0 ? 502 : 404).end();
       return false;
-    });
+    };
+    const before = await startProxy(t, master, { passes });
     const { errors } = await python(t, [before], APPEND).ended;
-    const key = JSON.parse(String(before.keys[0]));
+    const key = JSON.parse(String(keysOf(before.requests)[0]));
     assert.match(errors, new RegExp(`HTTP Error 404: Not Found; .*key='${key}'`));
     assert.deepEqual(await messages(master), ['a']);
   });
@@ -272,23 +251,24 @@ except TimeoutError as error: print(error)`,
   it('uses the proxy that it is told, and none of the environment', async (t) => {
     const master = await startRecovered(t, []);
     // A proxy is asked for whole URLs.
-    const { server: proxy, url, asked } = await balancer(t, { url: '' });
-    proxy.on('connect', ({ url }, client: Socket) => {
-      asked.push(`CONNECT ${url}`);
-      const [host, port] = String(url).split(':');
+    const { server: proxy, url, requests } = await startProxy(t, { url: '' });
+    const asked = () => requests.map(({ method, url }) => `${method} ${url}`);
+    proxy.on('connect', (req, client: Socket) => {
+      requests.push(req);
+      const [host, port] = String(req.url).split(':');
       const node = connect(Number(port), host, () => client.write('HTTP/1.1 200 OK\r\n\r\n'));
       for (const end of [client, node]) end.on('error', () => {});
       client.pipe(node).pipe(client);
     });
     const env = { http_proxy: url, HTTP_PROXY: url, all_proxy: url };
     assert.equal(await python(t, [master], APPEND, env).succeeded(), '1\n');
-    assert.deepEqual(asked, []);
+    assert.deepEqual(asked(), []);
     const told = python(t, [master], `print(Log(*nodes, proxy="${url}").append("b")["seq"])`);
     assert.equal(await told.succeeded(), '2\n');
     const secure = master.url.replace('http:', 'https:');
     await python(t, [{ url: secure }], `Log(*nodes, proxy="${url}").read()`).ended;
     const tunnel = `CONNECT 127.0.0.1:${master.port}`;
-    assert.deepEqual(asked, [`POST ${master.url}/messages`, tunnel]);
+    assert.deepEqual(asked(), [`POST ${master.url}/messages`, tunnel]);
   });
 
   it('follows on at another node, and after a reset, without gap or repeat', async (t) => {
@@ -328,6 +308,18 @@ for entry in log.follow():
     const lines = ['1 a', '2 b', '3 c', '4 d', 'None None other-log', '1 e', '2 f'];
     const told = lines.map((line) => (line.startsWith('None') ? line : `${line} None`));
     assert.deepEqual((await run.succeeded()).trimEnd().split('\n'), told);
+  });
+
+  it('misses no reset that breaks off', async (t) => {
+    const reset = 'id: 0\nevent: reset\ndata: {"from":1,"reason":"other-log"}\n\n';
+    const node = await fakeNode(t, (res, _, index) => {
+      res.writeHead(200, { 'content-type': 'text/event-stream' });
+      if (index === 0) res.write(reset.slice(0, -20), () => res.destroy());
+      else res.write(reset);
+    });
+    const run = python(t, [node], 'print(next(Log(*nodes).follow(after="5-x"))["reason"])');
+    assert.equal(await run.succeeded(), 'other-log\n');
+    assert.equal(node.seen.map(({ headers }) => headers['last-event-id']).join(), '5-x,5-x');
   });
 
   it('leaves a node that stays behind the others', async (t) => {

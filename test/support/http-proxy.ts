@@ -1,0 +1,38 @@
+/** An HTTP proxy or balancer before nodes, closed after the test. */
+import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
+import type { TestContext } from 'node:test';
+import { listen } from '../lib/http/listen.ts';
+
+interface ProxyOptions {
+  /** Called once the node has answered; false if the proxy has answered otherwise itself. */
+  readonly passes?: (res: ServerResponse, index: number) => boolean;
+  /** Whether it holds a body back until it has the whole. */
+  readonly holds?: boolean;
+}
+
+/** The URL that a request goes on to; null if it is answered already. */
+type Onward = (path: string, res: ServerResponse) => string | null;
+
+export async function startProxy(
+  t: TestContext,
+  to: { readonly url: string } | Onward,
+  { passes = () => true, holds = false }: ProxyOptions = {},
+) {
+  const requests: IncomingMessage[] = [];
+  const server = createServer((req, res) => {
+    const [index, { method, headers, url = '' }] = [requests.push(req) - 1, req];
+    const onward = typeof to === 'function' ? to(url, res) : to.url + url;
+    if (onward === null) return;
+    const passed = request(onward, { method, headers }, (answer) => {
+      if (!passes(res, index)) return answer.resume();
+      res.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders();
+      return answer.pipe(res);
+    });
+    passed.on('error', () => res.destroy());
+    res.on('close', () => passed.destroy());
+    const held: Buffer[] = [];
+    req.on('data', (chunk: Buffer) => (holds ? held.push(chunk) : passed.write(chunk)));
+    req.on('end', () => passed.end(Buffer.concat(held)));
+  });
+  return { server, requests, url: `http://127.0.0.1:${await listen(t, server)}` };
+}
