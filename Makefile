@@ -52,7 +52,7 @@ coverage: test-all
 promises: node_modules ## play what was written for earlier releases against this one: their tests, pages, programs and clients
 	@npm run --silent promises
 
-fuzz: node_modules ## run 100,000 generated cases against every endpoint; RUNS=..., SEED=... replays
+fuzz: node_modules ## run 100,000 generated cases against the parsers and the main routes; RUNS=..., SEED=... replays
 	@npm run --silent fuzz
 
 simulate: node_modules ## simulate clusters from seeds: SEEDS=10000 [FROM=1]; print all events of one seed: SEED=42 TRACE=1; ELECTIONS=1 elects masters
