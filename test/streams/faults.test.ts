@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DurableStream, IdempotentProducer, stream } from '@durable-streams/client';
 import { clientOf } from '../client/support.ts';
-import { appended } from '../support/client.ts';
+import { appended, messages } from '../support/client.ts';
 import { startCluster, startMaster } from '../support/local.ts';
 import { startMembers } from '../support/members.ts';
 import { freePort } from '../support/port.ts';
 import { range } from '../support/range.ts';
+import { openRaw } from '../support/raw.ts';
 import { waitFor } from '../support/wait.ts';
 import { runStreams, startFrontEnd } from './front-end.ts';
 
@@ -64,6 +65,19 @@ describe('the official client', () => {
 });
 
 describe('a front end', () => {
+  it('writes what comes at the same time as one message, and answers each by itself', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    const { url } = await startFrontEnd(t, [master]);
+    const asked = ['PUT /a', 'POST /a', 'POST /none', 'PUT /b', 'POST /a'].map((line, at) => {
+      return `${line} HTTP/1.1\r\nHost: x\r\nContent-Type: text/plain\r\nContent-Length: 1\r\n\r\n${at}`;
+    });
+    const connection = openRaw(t, { port: Number(new URL(url).port) }).send(asked.join(''));
+    const statuses = () => connection.received.match(/(?<=HTTP\/1.1 )\d+/g) ?? [];
+    await waitFor('all answers', () => statuses().length === asked.length);
+    assert.equal(statuses().join(), '201,204,404,201,204');
+    assert.deepEqual([await textAt(`${url}/a`), (await messages(master)).length], ['014', 1]);
+  });
+
   it('has the log trimmed, and one that starts then has the same streams', async (t) => {
     const { master, secondaries } = await startCluster(t);
     const nodes = [...secondaries, master];
@@ -112,11 +126,11 @@ describe('a front end', () => {
     await waitFor('the reason', async () =>
       /no snapshot/.test(await textAt(`http://127.0.0.1:${port}/a`)),
     );
-    await appended(master, { message: 'streams/2 ["id",2,{}]\n' });
+    await appended(master, { message: 'streams/3 ["id",2,{}]\n' });
     const { code, errors } = await run.ended;
     assert.deepEqual(
       [code, errors],
-      [1, 'replicated-log: the log has the format streams/2: update this front end\n'],
+      [1, 'replicated-log: the log has the format streams/3: update this front end\n'],
     );
   });
 

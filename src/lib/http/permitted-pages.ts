@@ -1,7 +1,7 @@
 /** Lets a page of another origin send requests to this node, and read the answers (CORS). */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
-const METHODS = 'GET, HEAD, POST, PUT, DELETE';
+export const METHODS = 'GET, HEAD, POST, PUT, DELETE';
 const REQUEST_HEADERS =
   'Authorization, Content-Type, Idempotency-Key, Prefer, If-Match, If-None-Match, Last-Event-ID, Traceparent, X-Request-Id, Accept';
 const ANSWER_HEADERS =
@@ -24,9 +24,14 @@ export function permitPage(req: IncomingMessage, res: ServerResponse): boolean {
     res.setHeader('Access-Control-Expose-Headers', ANSWER_HEADERS);
     return false;
   }
+  answerPreflight(res, REQUEST_HEADERS);
+  return true;
+}
+
+/** Tells a browser that a page may send these headers, with any method. */
+export function answerPreflight(res: ServerResponse, headers: string): void {
   res.setHeader('Access-Control-Allow-Methods', METHODS);
-  res.setHeader('Access-Control-Allow-Headers', REQUEST_HEADERS);
+  res.setHeader('Access-Control-Allow-Headers', headers);
   res.setHeader('Access-Control-Max-Age', ASKED_FOR_S);
   res.writeHead(204).end();
-  return true;
 }

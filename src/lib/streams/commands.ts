@@ -1,6 +1,6 @@
 /**
- * What front ends write to the log: a mark, a line of JSON, and the data of the command. A long command is a batch of several
- * messages. All that a command's outcome depends on is in it, or in the log before it.
+ * What front ends write to the log. Commands that came at the same time are one message: a mark, a line of JSON, and the data
+ * of all. A long one is cut into a batch. All that a command's outcome depends on is in it, or in the log before it.
  */
 import { isUtf8 } from 'node:buffer';
 
@@ -20,9 +20,7 @@ export interface Create {
   /** After how long without use it expires if it has neither, in ms; 0 for never. */
   readonly lifetimeMs: number;
   /** `sub`: so many more bytes, or JSON values, of the append that follows `offset`. */
-  readonly fork?:
-    | { readonly path: string; readonly offset?: Offset | undefined; readonly sub: number }
-    | undefined;
+  readonly fork?: Readonly<{ path: string; offset?: Offset | undefined; sub: number }> | undefined;
   readonly close?: true | undefined;
   readonly limits: Limits;
 }
@@ -48,30 +46,39 @@ export type Command =
   /** Of the snapshot that began at seq `of`; the index of `end` is the number of parts. */
   | { readonly op: 'part' | 'end'; readonly of: number; readonly index: number };
 
-/** A command as it is in the log. */
-export interface Written {
+export type Write = { readonly command: Command; readonly data: Buffer };
+
+/** Commands that are in the log together. */
+export interface Group {
   /** By which its front end knows it. */
   readonly id: string;
-  /** The last seq that this front end had applied when it sent the command. */
+  /** The last seq that this front end had applied when it sent the group. */
   readonly known: number;
-  readonly command: Command;
-  readonly data: Buffer;
+  readonly writes: readonly Write[];
 }
 
-const FAMILY = 'streams/';
-const MARK = `${FAMILY}1`;
-/** Follows the mark: a whole command, or the first, a middle or the last piece of one. */
+/** A command in its entry, with its index in the group. The first one has the `bytes` that the group takes in the log. */
+export type Logged = Write &
+  Omit<Group, 'writes'> &
+  Readonly<Record<'index' | 'seq' | 'time' | 'bytes', number>>;
+
+const MARK = 'streams/2';
+/** Format 1 has a single command in place of the list, and is still read. */
+const MARKED = /^streams\/[12][ <|>]/;
+/** Follows the mark: a whole group, or the first, a middle or the last piece of one. */
 const [WHOLE, FIRST, MIDDLE, LAST] = [' ', '<', '|', '>'];
 /** Characters of a piece; three times as many bytes fit the default `MAX_MESSAGE_BYTES`. */
 const PIECE_LENGTH = 128 * 1024;
 
 export const NO_DATA: Buffer = Buffer.alloc(0);
 
-/** The message of a command, or the batch of a long one. */
-export function encode({ id, known, command, data }: Written): string | string[] {
-  const encoding = isUtf8(data) ? undefined : 'base64';
-  const head = JSON.stringify(encoding ? [id, known, command, encoding] : [id, known, command]);
-  const text = `${head}\n${data.toString(encoding)}`;
+/** The message of a group, or the batch of a long one. */
+export function encode({ id, known, writes }: Group): string | string[] {
+  const list = writes.map(({ command, data }) => [command, data.length]);
+  const bytes = Buffer.concat(writes.map(({ data }) => data));
+  const encoding = isUtf8(bytes) ? undefined : 'base64';
+  const head = JSON.stringify(encoding ? [id, known, list, encoding] : [id, known, list]);
+  const text = `${head}\n${bytes.toString(encoding)}`;
   if (text.length <= PIECE_LENGTH + 1) return MARK + WHOLE + text;
   const pieces: string[] = [];
   for (let start = 0, end = 0; start < text.length; start = end) {
@@ -89,13 +96,13 @@ export class LaterFormat extends Error {}
 
 /** Reads the messages of a log in order. */
 export class Decoder {
-  /** The pieces of an unfinished command; null if its beginning is trimmed, or there is none. */
+  /** The pieces of an unfinished group; null if its beginning is trimmed, or there is none. */
   #text: string | null = null;
 
-  /** Null for a piece that ends no command; `foreign` for a message that no front end has written. */
-  read(message: string): Written | 'foreign' | null {
+  /** Null for a piece that ends no group; `foreign` for a message that no front end has written. */
+  read(message: string): Group | 'foreign' | null {
     const [sign, piece] = [message[MARK.length], message.slice(MARK.length + 1)];
-    if (!message.startsWith(MARK) || !`${WHOLE}${FIRST}${MIDDLE}${LAST}`.includes(sign ?? '?')) {
+    if (!MARKED.test(message)) {
       const [later] = /^streams\/\d+(?=[ <|>]\[")/.exec(message) ?? [];
       if (later === undefined) return 'foreign';
       throw new LaterFormat(`the log has the format ${later}: update this front end`);
@@ -107,12 +114,20 @@ export class Decoder {
   }
 }
 
-function parse(text: string): Written | 'foreign' {
+function parse(text: string): Group | 'foreign' {
   try {
     const end = text.indexOf('\n');
-    const [id, known, command, encoding] = JSON.parse(text.slice(0, end));
-    if (end < 0 || typeof command.op !== 'string') return 'foreign';
-    return { id, known, command, data: Buffer.from(text.slice(end + 1), encoding) };
+    const [id, known, listed, encoding] = JSON.parse(text.slice(0, end));
+    const bytes = Buffer.from(text.slice(end + 1), encoding);
+    const list: [Command, number][] = Array.isArray(listed) ? listed : [[listed, bytes.length]];
+    let at = 0;
+    const writes = list.map(([command, length]) => {
+      at += length;
+      return { command, data: bytes.subarray(at - length, at) };
+    });
+    const isWhole = end >= 0 && at === bytes.length && writes.length > 0;
+    const isOurs = isWhole && writes.every(({ command }) => typeof command.op === 'string');
+    return isOurs ? { id, known, writes } : 'foreign';
   } catch {
     return 'foreign';
   }

@@ -2,30 +2,19 @@
  * A front end's copy of the streams: it follows the committed part of one log, and writes commands to it. A command is answered
  * when it comes back in the log, so nothing is answered that a later master could take back.
  */
-import { ProblemError, type ReplicatedLogClient } from '../../client.ts';
-import { newKey } from '../http/new-key.ts';
+import type { ReplicatedLogClient } from '../../client.ts';
 import { afterTurn } from '../http/turn.ts';
 import { type Command, encode, NO_DATA } from './commands.ts';
 import type { Machine } from './machine.ts';
+import { Outbox, PATIENCE_MS } from './outbox.ts';
 import { type Outcome, Refused } from './outcome.ts';
 import { Replay } from './replay.ts';
 
-/** How long a read waits for the cluster, and after how long a waiting command keeps new ones out, in ms. */
-const PATIENCE_MS = 10_000;
-/** Commands that may wait at once, and their bytes. */
-const [WAITING_MAX, WAITING_BYTES_MAX] = [10_000, 256 * 1024 * 1024];
 /** Asks for the length of the log, and for no message. */
 const CONFIRMED = { last: 0, readConcern: 'linearizable', waitMs: PATIENCE_MS } as const;
 
 /** Makes a client of the cluster that ends with the signal; by default of all nodes as they are given. */
 export type Connect = (signal: AbortSignal, nodes?: readonly string[]) => ReplicatedLogClient;
-
-interface Sent {
-  readonly command: Command;
-  readonly data: Buffer;
-  readonly at: number;
-  readonly settle: (outcome: Outcome | Refused, seq: number) => void;
-}
 
 export class Follower {
   readonly client: ReplicatedLogClient;
@@ -38,8 +27,10 @@ export class Follower {
   /** Ends the tail, so that it goes on at the master of a later epoch. */
   #move = new AbortController();
   #isLoaded = false;
-  readonly #sent = new Map<string, Sent>();
-  #sentBytes = 0;
+  readonly #outbox = new Outbox(async (id, writes) => {
+    const messages = encode({ id, known: (this.replay as Replay).seq, writes });
+    this.#heardOf((await this.client.append(messages, { w: 'majority', key: id })).epoch);
+  });
   /** Who waits for a change of a stream, and who waits until a seq is applied. */
   readonly #watchers = new Map<string, Set<(isChanged: boolean) => void>>();
   #behind: { readonly seq: number; readonly go: () => void } | null = null;
@@ -59,7 +50,7 @@ export class Follower {
   /** Follows the log. Rejects when it is trimmed beyond this front end, or another one takes its place. */
   async run(onLoaded: (replay: Replay, machine: Machine) => void): Promise<never> {
     const { start, length, logId } = await this.client.read(CONFIRMED);
-    const replay = new Replay(start, (id, outcome, seq) => this.#settle(id, outcome, seq));
+    const replay = new Replay(start, this.#outbox.cameBack.bind(this.#outbox));
     [this.replay, this.#logId] = [replay, logId];
     const look = () => {
       if (!this.#isLoaded && replay.seq >= length && replay.machine !== null) {
@@ -88,7 +79,7 @@ export class Follower {
   /** Ends all that waits. */
   end(reason: Error): void {
     this.#end.abort(reason);
-    for (const id of this.#sent.keys()) this.#settle(id, refusalOf(reason), 0);
+    this.#outbox.fail(reason);
     this.#behind?.go();
     this.wakeAll();
   }
@@ -137,39 +128,7 @@ export class Follower {
    */
   async write(command: Command, data = NO_DATA, onDone?: (seq: number) => void): Promise<Outcome> {
     if (!this.#isLoaded || this.isOver) await this.current();
-    const [at, [oldest]] = [performance.now(), this.#sent.values()];
-    const isFull = this.#sent.size >= WAITING_MAX || this.#sentBytes > WAITING_BYTES_MAX;
-    if (isFull || at - (oldest?.at ?? at) > PATIENCE_MS)
-      throw new Refused(503, 'overloaded', 'earlier writes still wait; nothing was written');
-    return new Promise((resolve, reject) => {
-      const settle: Sent['settle'] = (outcome, seq) => {
-        if (outcome instanceof Refused) return reject(outcome);
-        if (outcome.result === 'done') onDone?.(seq);
-        resolve(outcome);
-      };
-      this.#send({ command, data, at, settle });
-    });
-  }
-
-  #send(sent: Sent): void {
-    const [id, { command, data }] = [newKey(), sent];
-    this.#sent.set(id, sent);
-    this.#sentBytes += data.length;
-    const messages = encode({ id, known: (this.replay as Replay).seq, command, data });
-    this.client.append(messages, { w: 'majority', key: id }).then(
-      ({ epoch }) => this.#heardOf(epoch),
-      (error: Error) => this.#settle(id, refusalOf(error), 0),
-    );
-  }
-
-  #settle(id: string, outcome: Outcome | Refused | null, seq: number): void {
-    const sent = this.#sent.get(id);
-    if (sent === undefined) return;
-    this.#sent.delete(id);
-    this.#sentBytes -= sent.data.length;
-    // This front end has seen every entry since it sent the command, so it knows that no copy of it has counted.
-    if (outcome === null) this.#send(sent);
-    else sent.settle(outcome, seq);
+    return await this.#outbox.add({ command, data }, onDone);
   }
 
   /** Calls `onEnd` once: with true soon after this stream has changed, or with false. Returns what cancels that. */
@@ -200,11 +159,4 @@ async function masterFirst(client: ReplicatedLogClient): Promise<readonly string
     return [url, ...client.nodes.filter((other) => other !== url)];
   });
   return Promise.any(asked).catch(() => client.nodes);
-}
-
-/** A node that refuses a command for its size has not appended it. After any other end nobody knows. */
-function refusalOf(error: Error): Refused {
-  if (error instanceof ProblemError && [413, 507].includes(error.status))
-    return new Refused(error.status, error.problem, `the log refuses it: ${error.detail}`);
-  return new Refused(504, 'maybe-written', `it may have been written: ${error.message}`);
 }

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ProblemError } from '../../client.ts';
 import { readBody } from '../http/body.ts';
 import { hasBearerToken } from '../http/headers.ts';
-import { isOfOtherOrigin } from '../http/permitted-pages.ts';
+import { answerPreflight, isOfOtherOrigin, METHODS } from '../http/permitted-pages.ts';
 import { type RequestContext, send, sendJson } from '../http/request-context.ts';
 import { createServer, type NodeServer } from '../http/server.ts';
 import { type Append, type Create, LaterFormat, type Limits } from './commands.ts';
@@ -32,7 +32,6 @@ export interface StreamsOptions extends UpkeepOptions {
 const BODY_BYTES_MAX = 2 * 1024 * 1024;
 /** The pause before the log is followed anew, in ms. */
 const AGAIN_MS = 500;
-const METHODS = 'GET, HEAD, POST, PUT, DELETE';
 const REQUEST_HEADERS =
   'Authorization, Content-Type, If-None-Match, Stream-Seq, Stream-TTL, Stream-Expires-At, Stream-Closed, Stream-Forked-From, ' +
   'Stream-Fork-Offset, Stream-Fork-Sub-Offset, Producer-Id, Producer-Epoch, Producer-Seq';
@@ -90,11 +89,7 @@ export class FrontEnd {
     const { req, res, path } = context;
     const isRead = req.method === 'GET' || req.method === 'HEAD';
     const isPermitted = this.#permit(context);
-    if (req.method === 'OPTIONS') {
-      res.setHeader('Access-Control-Allow-Methods', METHODS);
-      res.setHeader('Access-Control-Allow-Headers', REQUEST_HEADERS);
-      return void res.writeHead(204, ['Access-Control-Max-Age', '600']).end();
-    }
+    if (req.method === 'OPTIONS') return answerPreflight(res, REQUEST_HEADERS);
     if (path === '/livez' || path === '/readyz') return this.#probe(context, isRead);
     // A page of any site can send a POST without asking first.
     if (!isPermitted)
@@ -146,11 +141,7 @@ export class FrontEnd {
     });
   }
 
-  async #writeBody(
-    { req, res }: RequestContext,
-    command: Create | Append,
-    body: Uint8Array,
-  ): Promise<void> {
+  async #writeBody({ req, res }: RequestContext, command: Create | Append, body: Uint8Array) {
     const data = dataOf(command, body);
     const outcome = await this.#follower.write(command, data);
     const { result, stream, producer: [epoch, seq = -1] = [] } = outcome;

@@ -2,7 +2,7 @@
  * All streams, as a state machine: the same commands in the same order give the same streams on every front end. It has no I/O
  * and no clock. Its time is that of the entries, which the master gives.
  */
-import type { Append, Create, Limits, Producer, Written } from './commands.ts';
+import type { Append, Create, Limits, Logged, Producer } from './commands.ts';
 import { APPEND_BYTES, Content } from './content.ts';
 import type { Outcome, RefusalName } from './outcome.ts';
 import { isExpired, isJson, mediaTypeOf, type Stream } from './stream.ts';
@@ -48,13 +48,8 @@ export class Machine {
     return snapshot === null || now - snapshot.at >= SNAPSHOT_SILENCE_MS;
   }
 
-  /** Null if the command came too late to count, and must be sent again. It takes `bytes` in the log. */
-  apply(
-    { command, data, known }: Written,
-    seq: number,
-    time: number,
-    bytes: number,
-  ): Outcome | null {
+  /** Null if the command came too late to count, and must be sent again. */
+  apply({ command, data, known, seq, time, bytes }: Logged): Outcome | null {
     const { facts } = this;
     facts.now = Math.max(facts.now, time);
     facts.logBytes += bytes;
@@ -148,6 +143,7 @@ export class Machine {
     const { facts } = this;
     const hasOwn = command.ttl !== undefined || command.expiresAt !== undefined;
     const { ttl = null, expiresAt = null } = hasOwn || !source ? command : source;
+    const lifetimeMs = expiresAt === null ? command.lifetimeMs : 0;
     if (source) source.forks += 1;
     else facts.origin = Math.max(facts.origin + 1, facts.now);
     const stream: Stream = {
@@ -158,8 +154,7 @@ export class Machine {
       terms,
       ttl,
       expiresAt,
-      idleMs:
-        ttl === null ? (expiresAt === null ? command.lifetimeMs : 0) : Math.max(1, 1000 * ttl),
+      idleMs: ttl === null ? lifetimeMs : Math.max(1, 1000 * ttl),
       source: source?.path ?? null,
       producers: new Map(),
       content,

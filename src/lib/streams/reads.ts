@@ -126,12 +126,7 @@ export class Reads {
     else send(res, 200, piecesOf(stream, from, to), [...headers, 'Content-Type', type]);
   }
 
-  async #sendEvents(
-    context: RequestContext,
-    stream: Stream,
-    start: number,
-    cursor: string,
-  ): Promise<void> {
+  async #sendEvents(context: RequestContext, stream: Stream, start: number, cursor: string) {
     const { res } = context;
     const isText = isJson(stream.type) || mediaTypeOf(stream.type).startsWith('text/');
     const headers = ['Content-Type', 'text/event-stream', 'X-Accel-Buffering', 'no'];
@@ -145,13 +140,10 @@ export class Reads {
       const upToDate = to === content.length || undefined;
       const streamClosed = (upToDate && stream.state === 'closed') || undefined;
       const end = streamClosed ? { streamClosed } : { streamCursor: cursor };
-      const control = JSON.stringify({
-        streamNextOffset: offsetText(origin, to),
-        ...end,
-        upToDate,
-      });
+      const control = { streamNextOffset: offsetText(origin, to), ...end, upToDate };
       const data = Buffer.concat(piecesOf(stream, from, to)).toString(isText ? 'utf8' : 'base64');
-      const events = (to > from ? eventOf('data', data) : '') + eventOf('control', control);
+      const events =
+        (to > from ? eventOf('data', data) : '') + eventOf('control', JSON.stringify(control));
       res.write(isNews || to > from || streamClosed ? events : ':\n\n');
       [from, isNews] = [to, false];
       await readyForMore(res);
@@ -172,9 +164,7 @@ function piecesOf({ type, content }: Stream, from: number, to: number): Buffer[]
 
 /** Every line end begins another `data:` line, so no text can pose as an event. A reader drops the first space of each. */
 function eventOf(name: string, data: string): string {
-  const lines = data
-    .split(/\r\n|\r|\n/)
-    .map((line) => `data:${line[0] === ' ' ? ' ' : ''}${line}\n`);
+  const lines = data.split(/\r\n|\r|\n/).map((line) => `data:${line.replace(/^ /, '  ')}\n`);
   return `event: ${name}\n${lines.join('')}\n`;
 }
 

@@ -2,7 +2,7 @@
  * Turns the entries of a log into a machine; it has no I/O. A log that is trimmed begins somewhere before a snapshot. Its entries
  * are kept until a snapshot is whole; the machine is then made from that, and takes all that came after its `begin`.
  */
-import { Decoder, type Written } from './commands.ts';
+import { Decoder, type Logged } from './commands.ts';
 import { Machine } from './machine.ts';
 import type { Outcome } from './outcome.ts';
 import { machineOf } from './snapshot.ts';
@@ -11,8 +11,7 @@ import { machineOf } from './snapshot.ts';
 const ENTRY_BYTES = 64;
 
 /** Called for each command, before the next one changes the machine. */
-type OnOutcome = (id: string, outcome: Outcome | null, seq: number) => void;
-type Applied = readonly [written: Written, seq: number, time: number, bytes: number];
+type OnOutcome = (logged: Logged, outcome: Outcome | null) => void;
 
 export class Replay {
   /** Null until a snapshot is whole. */
@@ -23,8 +22,8 @@ export class Replay {
   firstForeign = Number.POSITIVE_INFINITY;
   readonly #decoder = new Decoder();
   readonly #onOutcome: OnOutcome;
-  #early: Applied[] = [];
-  /** Those of the pieces of the next command. */
+  #early: Logged[] = [];
+  /** Those of the pieces of the next group. */
   #bytes = 0;
 
   /** @param start the seq of the first entry */
@@ -38,43 +37,47 @@ export class Replay {
   take(message: string, time: number): void {
     this.seq += 1;
     this.#bytes += message.length + ENTRY_BYTES;
-    const written = this.#decoder.read(message);
-    if (written === null) return;
+    const group = this.#decoder.read(message);
+    if (group === null) return;
     const [seq, bytes] = [this.seq, this.#bytes];
     this.#bytes = 0;
-    if (written === 'foreign') this.firstForeign = Math.min(this.firstForeign, seq);
-    else if (this.machine !== null) this.#apply(this.machine, [written, seq, time, bytes]);
+    if (group === 'foreign') this.firstForeign = Math.min(this.firstForeign, seq);
     else {
-      this.#early.push([written, seq, time, bytes]);
-      if (written.command.op === 'end') this.#load(written.command.of, written.command.index);
+      const { id, known, writes } = group;
+      for (const [index, { command, data }] of writes.entries())
+        this.#apply({ id, index, command, data, known, seq, time, bytes: index ? 0 : bytes });
     }
   }
 
-  #apply(machine: Machine, applied: Applied): void {
-    const [{ id }, seq] = applied;
-    let outcome: Outcome | null;
+  #apply(logged: Logged): void {
+    const { command, seq } = logged;
+    if (this.machine === null) {
+      this.#early.push(logged);
+      if (command.op === 'end') this.#load(command.of, command.index);
+      return;
+    }
+    let outcome: Outcome | null | undefined;
     try {
-      outcome = machine.apply(...applied);
+      outcome = this.machine.apply(logged);
     } catch (error) {
       // Somebody has written half a command by hand. It must not stop every front end for good.
       if (!(error instanceof TypeError)) throw error;
       this.firstForeign = Math.min(this.firstForeign, seq);
-      return;
     }
-    this.#onOutcome(id, outcome, seq);
+    if (outcome !== undefined) this.#onOutcome(logged, outcome);
   }
 
   #load(of: number, count: number): void {
-    const begin = this.#early.findIndex(([, seq]) => seq === of);
+    const begin = this.#early.findIndex(({ seq, command }) => seq === of && command.op === 'begin');
     if (begin < 0) return;
     const later = this.#early.slice(begin + 1);
     const parts = new Map<number, Buffer>();
-    for (const [{ command, data }] of later) {
+    for (const { command, data } of later) {
       if (command.op === 'part' && command.of === of) parts.set(command.index, data);
     }
     if (parts.size !== count) return;
     this.machine = machineOf(Array.from({ length: count }, (_, at) => parts.get(at) as Buffer));
     this.#early = [];
-    for (const applied of later) this.#apply(this.machine, applied);
+    for (const logged of later) this.#apply(logged);
   }
 }

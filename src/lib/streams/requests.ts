@@ -25,8 +25,7 @@ export function parseOffset(text: string): Offset {
 /** Where a stream ends, and whether for good: names and values in turn. */
 export function endHeaders({ origin, length, state }: NonNullable<Outcome['stream']>): string[] {
   const headers = ['Stream-Next-Offset', offsetText(origin, length)];
-  if (state === 'closed') headers.push('Stream-Closed', 'true');
-  return headers;
+  return state === 'closed' ? [...headers, 'Stream-Closed', 'true'] : headers;
 }
 
 export function createOf(path: string, headers: Headers, lifetimeMs: number, limits: Limits) {

@@ -1,12 +1,19 @@
 /**
- * A model of front ends on one log. They write random commands, which arrive late, twice or never; they write snapshots and die
+ * A model of front ends on one log. They write random groups of commands, which arrive late, twice or never; they write snapshots and die
  * halfway. The log is trimmed to any point that the machine allows, and a front end that starts there must have the streams of
  * one that has seen everything.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { type Command, encode, NO_DATA, type Written } from '../../../src/lib/streams/commands.ts';
+import {
+  type Command,
+  encode,
+  type Group,
+  type Logged,
+  NO_DATA,
+  type Write,
+} from '../../../src/lib/streams/commands.ts';
 import type { Machine } from '../../../src/lib/streams/machine.ts';
 import type { Outcome } from '../../../src/lib/streams/outcome.ts';
 import { Replay } from '../../../src/lib/streams/replay.ts';
@@ -32,15 +39,16 @@ class World {
   readonly #dice: Dice;
   readonly #log: { readonly message: string; readonly time: number }[] = [];
   /** The front end that has seen everything. */
-  readonly whole = new Replay(1, (id, outcome, seq) => this.#applied(id, outcome, seq));
+  readonly whole = new Replay(1, this.#applied.bind(this));
   #start = 1;
   #time = 1_800_000_000_000;
-  /** Commands on their way; one stays there after it has arrived if its answer is lost. */
-  #onTheirWay: Written[] = [];
-  /** Where each command is in the log, which remembers its key until it is trimmed. */
+  readonly #gathered: Write[] = [];
+  /** Groups on their way; one stays there after it has arrived if its answer is lost. */
+  #onTheirWay: Group[] = [];
+  /** Where each group is in the log, which remembers its key until it is trimmed. */
   readonly #keys = new Map<string, number>();
-  readonly #sent = new Map<string, Written>();
-  readonly #counted = new Set<string>();
+  readonly #sent = new Map<string, Group>();
+  readonly #counted = new Set<Write>();
   /** What each stream must have, by the commands that were said to be done. */
   readonly #expected = new Map<string, Buffer>();
   /** Snapshots that are being written, by the seq of their `begin`. */
@@ -60,10 +68,16 @@ class World {
     this.#time += dice.pick([0, 1, 1, 100, 100, 700, 20_000]);
     if (dice.chance(0.6)) this.#send(...this.#anyCommand());
     if (dice.chance(0.05)) this.#send({ op: 'begin' });
-    for (const written of this.#onTheirWay.splice(0)) {
+    if (dice.chance(0.6) && this.#gathered.length > 0) {
+      const writes = this.#gathered.splice(0);
+      const group = { id: `${this.#sent.size}`, known: this.whole.seq, writes };
+      this.#sent.set(group.id, group);
+      this.#onTheirWay.push(group);
+    }
+    for (const group of this.#onTheirWay.splice(0)) {
       const arrives = dice.chance(0.7);
-      if (arrives) this.#append(written);
-      if (dice.chance(arrives ? 0.15 : 0.97)) this.#onTheirWay.push(written);
+      if (arrives) this.#append(group);
+      if (dice.chance(arrives ? 0.15 : 0.97)) this.#onTheirWay.push(group);
     }
     // A copy that was held up for long.
     if (dice.chance(0.05) && this.#sent.size > 0) this.#append(dice.pick([...this.#sent.values()]));
@@ -140,25 +154,24 @@ class World {
   }
 
   #send(command: Command, data = NO_DATA): void {
-    const written = { id: `${this.#sent.size}`, known: this.whole.seq, command, data };
-    this.#sent.set(written.id, written);
-    this.#onTheirWay.push(written);
+    this.#gathered.push({ command, data });
   }
 
-  #append(written: Written): void {
-    if ((this.#keys.get(written.id) ?? 0) >= this.#start) return;
-    for (const message of [encode(written)].flat()) {
+  #append(group: Group): void {
+    if ((this.#keys.get(group.id) ?? 0) >= this.#start) return;
+    for (const message of [encode(group)].flat()) {
       assert(message.isWellFormed());
-      this.#keys.set(written.id, this.#log.push({ message, time: this.#time }));
+      this.#keys.set(group.id, this.#log.push({ message, time: this.#time }));
       this.whole.take(message, this.#time);
     }
   }
 
-  #applied(id: string, outcome: Outcome | null, seq: number): void {
+  #applied({ id, index, seq }: Logged, outcome: Outcome | null): void {
     if (outcome?.result !== 'done') return;
-    assert(!this.#counted.has(id), `command ${id} has counted twice`);
-    this.#counted.add(id);
-    const { command, data } = this.#sent.get(id) as Written;
+    const write = this.#sent.get(id)?.writes[index] as Write;
+    assert(!this.#counted.has(write), `command ${index} of ${id} has counted twice`);
+    this.#counted.add(write);
+    const { command, data } = write;
     if (command.op === 'begin') {
       this.#snapshots.set(
         seq,
@@ -199,26 +212,26 @@ describe('front ends that begin anywhere in a trimmed log', () => {
     assert(loads > 500, `only ${loads} have begun with a snapshot`);
   });
 
-  it('read the format streams/1 as it was first written', () => {
-    const replay = new Replay(7, () => {});
-    const lines = readFileSync(new URL('format-1.ndjson', import.meta.url), 'utf8')
-      .trim()
-      .split('\n');
-    for (const { message, time } of lines.map((line) => JSON.parse(line)))
-      replay.take(message, Date.parse(time));
-    const { streams } = stateOf(replay.machine as Machine);
-    assert.deepEqual(
-      streams.map(({ path, state, bytes, producers }) => [path, state, bytes, [...producers]]),
-      [
-        ['/chat', 'closed', '"Hello","world",', [['anna', [0, 1]]]],
-        ['/fork', 'open', '"Hello",', []],
-        ['/bytes', 'open', '\xff\x00', []],
-      ],
-    );
-  });
+  for (const format of [1, 2])
+    it(`read the format streams/${format} as it was first written`, () => {
+      const text = readFileSync(new URL(`format-${format}.ndjson`, import.meta.url), 'utf8');
+      const entries = text.split(/\n(?=.)/).map((line) => JSON.parse(line));
+      const replay = new Replay(entries[0].seq, () => {});
+      for (const { message, time } of entries) replay.take(message, Date.parse(time));
+      const { streams } = stateOf(replay.machine as Machine);
+      assert.deepEqual(
+        streams.map(({ path, state, bytes, producers }) => [path, state, bytes, [...producers]]),
+        [
+          ['/chat', 'closed', '"Hello","world",', [['anna', [0, 1]]]],
+          ['/fork', 'open', '"Hello",', []],
+          ['/bytes', 'open', '\xff\x00', []],
+        ],
+      );
+    });
 
   it('take half a command for the message of somebody else', () => {
-    for (const message of ['Hello', 'streams/1 [', 'streams/1 ["id",0,{"op":"create"}]\n']) {
+    const halves = ['[', '["id",0,{"op":"create"}]\n', '["id",0,[[{"op":"sweep"},9]]]\n'];
+    for (const message of ['Hello', ...halves.map((half) => `streams/2 ${half}`)]) {
       const replay = new Replay(1, assert.fail as () => void);
       replay.take(message, 0);
       assert.deepEqual([replay.firstForeign, replay.machine?.size], [1, 0]);
