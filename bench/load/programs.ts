@@ -2,6 +2,7 @@
  * Appends as programs make them: so many loops that each await an append by a client library, in the process of the load
  * generator. Libraries that are not installed are left out: `npm install --no-save ioredis nats`.
  */
+import { DurableStream } from '@durable-streams/client';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import type { Latencies } from './latencies.ts';
 
@@ -35,6 +36,12 @@ export const LIBRARIES = {
       return response.json();
     };
     return { append, close: () => {} };
+  },
+  'durable-streams': async (port) => {
+    const url = `http://127.0.0.1:${port}/s`;
+    const stream = new DurableStream({ url, contentType: 'application/json' });
+    const body = JSON.stringify(MESSAGE.slice(2));
+    return { append: () => stream.append(body), close: () => {} };
   },
   ioredis: async (port) => {
     const { Redis } = await load('ioredis');

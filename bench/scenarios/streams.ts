@@ -17,13 +17,14 @@ const REST_MS = settings.isQuick ? 500 : 8000;
 export const streams: Scenario = {
   name: 'streams',
   shows:
-    'appends of 100 bytes to a stream, w=2, 64 connections, beside a program and a bare server',
+    'appends of 100 bytes to a stream, w=2, 64 connections, beside our client, the master and a bare server',
   async run({ load }) {
     // Each has a log of its own: a front end would have to read what the program appends.
     const [own, other] = [await startFrontEnd(), await startCluster(2)];
     await fetch(`${own.url}/s`, { method: 'PUT', headers: JSON_TYPE });
     const floor = await startScript('bench/targets/floor.ts');
     const all = { variant: '', connections: 64, messages: 1 };
+    const atFrontEnd = { ...all, port: own.port, pids: own.pids };
     const request = { protocol: 'http', text: post('/s', MESSAGE) } as const;
     const targets: Target[] = [
       appending('floor', { port: floor.port, pids: { floor: floor.pid } }),
@@ -34,7 +35,9 @@ export const streams: Scenario = {
         pids: other.pids,
         request: { library: 'client' },
       },
-      { ...all, kind: 'front end', port: own.port, pids: own.pids, request },
+      appending('master', { port: other.master.port, pids: other.pids }, { w: 2 }),
+      { ...atFrontEnd, kind: 'front end', request },
+      { ...atFrontEnd, kind: 'official client', request: { library: 'durable-streams' } },
     ];
     const rounds = await alternate(load, targets, settings.times);
     const baselines = { 'to the client': versus('client'), 'to the floor': versus('floor') };
