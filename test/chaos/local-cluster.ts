@@ -43,6 +43,7 @@ export class LocalCluster extends Cluster {
   async start(node: string): Promise<void> {
     const { machines } = this;
     machines.losePower(node);
+    for (const proxy of this.#proxiesTo(node)) await proxy.listen();
     const calls = this.links.filter(({ from }) => from === node);
     const detours = calls.map((link) => [this.port(link.to), this.#proxy(link).port]);
     const { entry, environment } = this.kind.launch(node, this.members, (to) => this.url(to));
@@ -65,7 +66,10 @@ export class LocalCluster extends Cluster {
   async end(node: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     const run = this.#run(node);
     const isServing = run.events('listening').length > 0;
-    const code = await this.#end(run, signal);
+    const ending = this.#end(run, signal);
+    // Others ask at once whether a killed node is down, and only a refused connection says so.
+    if (signal === 'SIGKILL') for (const proxy of this.#proxiesTo(node)) proxy.refuse();
+    const code = await ending;
     if (signal === 'SIGTERM' && isServing && code !== 0) {
       this.endedBadly(node, `was stopped, and ended with ${code}`);
     }
@@ -154,6 +158,10 @@ export class LocalCluster extends Cluster {
   #end(run: NodeProcess, signal: 'SIGKILL' | 'SIGTERM'): Promise<number | null> {
     this.#ended.add(run);
     return run.stop(signal);
+  }
+
+  #proxiesTo(node: string): FaultyProxy[] {
+    return this.links.filter(({ to }) => to === node).map((link) => this.#proxy(link));
   }
 
   #proxy(link: Link): FaultyProxy {

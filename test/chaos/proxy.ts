@@ -8,9 +8,10 @@
  * never valid UTF-8 (0xff, 0xfe): what they touch is neither JSON nor HTTP any more, whatever it was.
  */
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Dice } from '../lib/support.ts';
+import { freePort } from '../support/port.ts';
 
 /** What the proxy can do to connections. */
 export const LINK_FAULTS = [
@@ -56,6 +57,7 @@ type Direction = 'there' | 'back';
 type Pair = readonly [near: Socket, far: Socket];
 
 export class FaultyProxy {
+  port = 0;
   #targetPort: number;
   readonly #random: () => number;
   readonly #pairs = new Set<Pair>();
@@ -71,13 +73,15 @@ export class FaultyProxy {
   }
 
   async listen(): Promise<this> {
-    this.#server.listen(0, '127.0.0.1');
-    await once(this.#server, 'listening');
+    this.port ||= await freePort();
+    if (!this.#server.listening)
+      await once(this.#server.listen(this.port, '127.0.0.1'), 'listening');
     return this;
   }
 
-  get port(): number {
-    return (this.#server.address() as AddressInfo).port;
+  /** Refuses connections until `listen`, as the machine of a node does whose process has ended. */
+  refuse(): void {
+    this.#server.close();
   }
 
   /** How many connections pass through now. */
@@ -109,8 +113,7 @@ export class FaultyProxy {
 
   async close(): Promise<void> {
     for (const pair of this.#pairs) this.#end(...pair);
-    this.#server.close();
-    await once(this.#server, 'close');
+    await new Promise((resolve) => this.#server.close(resolve));
   }
 
   #accept(near: Socket): void {
