@@ -10,6 +10,7 @@ import { rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { WORLDS } from '../simulator/elections/small/worlds.ts';
+import { range } from '../support/range.ts';
 import { integerIn, stop } from '../support/settings.ts';
 import { breakageOf, type Mutant, plant, problemOf, type Simulator } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
@@ -45,7 +46,8 @@ class Worker {
     const folder = plant(mutant);
     const since = performance.now();
     const most = mutant === null ? UNCHANGED_SEEDS : SEEDS_MAX;
-    const seeds = simulator === 'elections/small' ? WORLDS.length : most;
+    const all = range(1, simulator === 'elections/small' ? WORLDS.length : most);
+    const seeds = [...new Set([mutant?.seed ?? 1, ...all])];
     try {
       const found = await this.#play({ folder, seeds, simulator });
       const ms = Math.round(performance.now() - since);
@@ -63,7 +65,7 @@ class Worker {
     });
     const child = this.#child;
     return new Promise((resolve, reject) => {
-      let seed = 1;
+      let [seed = 1, ...later] = task.seeds;
       const end = (found: Found) => {
         clearTimeout(stuck);
         child.removeAllListeners();
@@ -75,10 +77,10 @@ class Worker {
       }, SEED_MS_MAX);
       child.on('message', (played: Played) => {
         stuck.refresh();
-        seed = played.seed + 1;
         const { problem, failsAnyway } = played;
         if (problem !== null && !failsAnyway) end({ seed: played.seed, problem });
-        else if (played.seed === task.seeds) end({ seed: null, problem: '' });
+        else if (later.length === 0) end({ seed: null, problem: '' });
+        else seed = later.shift() as number;
       });
       child.once('exit', (code) => {
         clearTimeout(stuck);

@@ -23,6 +23,8 @@ interface Bug {
   readonly replacement?: string;
   /** What it is found by: one of these, and nothing else. */
   readonly breaks: readonly Breakage[];
+  /** A late seed that has found it, which is tried first. */
+  readonly seed?: number;
   /** It is looked for a second time where elections are searched whole, with what it breaks there for clients. */
   readonly breaksInSmallWorlds?: readonly Breakage[];
 }

@@ -25,6 +25,7 @@ function mutantsFor(simulator: KindName, ...lists: readonly Bugs[]): Mutant[] {
       const again = {
         name: `${name} (small worlds)`,
         simulator: 'elections/small',
+        seed: 1,
         breaks,
       } as const;
       return [mutant, { ...mutant, ...again }];

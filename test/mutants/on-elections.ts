@@ -149,6 +149,7 @@ export const ON_ELECTIONS: Bugs = {
   },
   'election/handover.ts': {
     'a member is told of a handover that is over': {
+      seed: 470,
       text: 'this.#master.withdrawHandover();',
       breaks: ['handover-to-the-whole'],
     },
@@ -162,6 +163,7 @@ export const ON_ELECTIONS: Bugs = {
   },
   'log/log.ts': {
     'an epoch that wrote nothing leaves the one before it in the list twice': {
+      seed: 1598,
       text: 'if (!goesOn) this.#epochs.push({ epoch, firstSeq, writer });',
       replacement: 'this.#epochs.push({ epoch, firstSeq, writer: goesOn ? writer : writer });',
       breaks: ['epochs-in-order'],
@@ -169,6 +171,7 @@ export const ON_ELECTIONS: Bugs = {
   },
   'concerns/follower.ts': {
     'a tail of committed entries is reset by what is not committed': {
+      seed: 1423,
       text: `const length = this.#concern === 'majority' ? shown : log.length;
     const starts =
       this.#concern === 'majority'

@@ -75,9 +75,10 @@ export const ON_MEMBERS: Bugs = {
       breaks: ['works-again'],
     },
     'a master goes on that has met a newer list': {
+      seed: 453,
       text: "if (this.#membership?.learn(list)) this.#master?.stepDown('it has met a newer list of members');",
       replacement: 'this.#membership?.learn(list);',
-      breaks: ['one-acknowledges', 'admitted-by-rule', 'convergence', 'works-again'],
+      breaks: ['one-acknowledges', 'takeover-by-rule', 'admitted-by-rule', 'works-again'],
     },
   },
   'master.ts': {

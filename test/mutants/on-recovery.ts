@@ -22,6 +22,7 @@ export const ON_RECOVERY: Bugs = {
       breaks: ['no-loss', 'best-log-wins', 'waits-only-if-it-must'],
     },
     'an old log wins over a new one that enough complete nodes have': {
+      seed: 605,
       text: 'logs.find((one) => isVouchedFor(one.logId)) ??',
       breaks: ['majority-survives', 'waits-only-if-it-must'],
     },
@@ -113,6 +114,7 @@ export const ON_RECOVERY: Bugs = {
       breaks: ['no-loss', 'best-log-wins'],
     },
     'a fetch that never began is taken for complete if our own log is long enough': {
+      seed: 364,
       text: 'if (this.#isCompared && this.#replica.log.length >= best.length) this.#takeOver();',
       replacement: 'if (this.#replica.log.length >= best.length) this.#takeOver();',
       breaks: ['fetched-log-is-compared'],

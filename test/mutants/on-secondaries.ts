@@ -205,6 +205,7 @@ export const ON_SECONDARIES: Bugs = {
       breaks: ['epochs-in-order'],
     },
     'a cut forgets the epoch that began with the last entry that stays': {
+      seed: 502,
       text: 'countStarts(this.#epochs, length)',
       replacement: 'countStarts(this.#epochs, length - 1)',
       breaks: ['ack-is-a-fact', 'epochs-in-order'],

@@ -11,7 +11,7 @@ type Simulate = (seed: number) => unknown;
 /** What the child is asked to play. */
 export interface Task {
   readonly folder: string;
-  readonly seeds: number;
+  readonly seeds: readonly number[];
   readonly simulator: Simulator;
 }
 
@@ -34,7 +34,7 @@ async function simulatorIn(folder: string, simulator: Simulator): Promise<Simula
 
 async function play({ folder, seeds, simulator }: Task): Promise<void> {
   const simulate = await simulatorIn(folder, simulator);
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (const seed of seeds) {
     const problem = problemOf(simulate, seed);
     const failsAnyway =
       problem !== null && problemOf(await simulatorIn(ROOT, simulator), seed) !== null;
