@@ -55,7 +55,7 @@ promises: node_modules ## play what was written for earlier releases against thi
 fuzz: node_modules ## run 100,000 generated cases against the parsers and the main routes; RUNS=..., SEED=... replays
 	@npm run --silent fuzz
 
-simulate: node_modules ## simulate clusters from seeds: SEEDS=10000 [FROM=1]; print all events of one seed: SEED=42 TRACE=1; ELECTIONS=1 elects masters
+simulate: node_modules ## simulate clusters from seeds: SEEDS=10000 [FROM=1] [SECONDS=60]; print all events of one seed: SEED=42 TRACE=1; ELECTIONS=1 elects masters
 	@npm run --silent simulate
 
 worlds: node_modules ## play three members that elect their master in every way within bounds: CANDIDACIES=2 RESTARTS=2 WIPES=1

@@ -1,6 +1,7 @@
 /**
  * `make simulate`: plays many seeds on all cores, or prints all events of one.
  *   SEEDS=10000          how many; the last line is `10000 passed, 0 failed`
+ *   SECONDS=60           no seed begins later than this; no limit by default
  *   FROM=1               the first of them; drawn, and printed, by default, so that each run plays new ones
  *   SEED=42 TRACE=1      one seed, with all its events
  *   ELECTIONS=1          clusters that elect their master, instead of those with a fixed one
@@ -30,6 +31,7 @@ const PROGRESS_EVERY = 500;
 /** In so many simulations each state of a kind is reached that the simulator must reach. */
 const SEEDS_FOR_ALL_STATES = 1000;
 const SEEDS_PER_TURN = 10;
+const MS_MAX = 1000 * integerIn('SECONDS', Number.MAX_SAFE_INTEGER);
 
 function play(seed: number, onWorld: (world: World) => void = () => {}): Outcome {
   let states: ReadonlySet<string> = new Set();
@@ -68,7 +70,7 @@ async function playAll(seeds: readonly number[], onOutcome: (one: Outcome) => vo
       child.once('exit', (code) => reject(new Error(`a simulator process ended with ${code}`)));
     });
     ended.catch(() => {});
-    while (next < seeds.length) {
+    while (next < seeds.length && performance.now() < MS_MAX) {
       const turn = seeds.slice(next, next + SEEDS_PER_TURN);
       next += turn.length;
       const answer = new Promise<Outcome[]>((resolve) =>
@@ -103,11 +105,12 @@ async function playMany(from: number, count: number): Promise<number> {
   const reached = [...states].sort(([a], [b]) => (a < b ? -1 : 1));
   console.log(`reached: ${reached.map(([state, times]) => `${state} ${times}`).join(', ')}`);
   const missed = kind.states.filter((state) => !states.has(state));
-  if (missed.length > 0 && count >= SEEDS_FOR_ALL_STATES) {
+  if (missed.length > 0 && played >= SEEDS_FOR_ALL_STATES) {
     console.log(`never reached, though the simulator must: ${missed.join(', ')}`);
     return 1;
   }
-  console.log(`${Math.max(0, count - failed.size)} passed, ${failed.size} failed`);
+  const passed = Math.max(0, played - keptSeeds.length - failed.size);
+  console.log(`${passed} passed, ${failed.size} failed`);
   return failed.size === 0 ? 0 : 1;
 }
 
