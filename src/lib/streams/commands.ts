@@ -98,15 +98,18 @@ export class LaterFormat extends Error {}
 export class Decoder {
   /** The pieces of an unfinished group; null if its beginning is trimmed, or there is none. */
   #text: string | null = null;
+  /** The seq of the last group: that of its first piece, so that a log which is trimmed up to it has all of it. */
+  seq = 0;
 
   /** Null for a piece that ends no group; `foreign` for a message that no front end has written. */
-  read(message: string): Group | 'foreign' | null {
+  read(message: string, seq: number): Group | 'foreign' | null {
     const [sign, piece] = [message[MARK.length], message.slice(MARK.length + 1)];
     if (!MARKED.test(message)) {
       const [later] = /^streams\/\d+(?=[ <|>]\[")/.exec(message) ?? [];
       if (later === undefined) return 'foreign';
       throw new LaterFormat(`the log has the format ${later}: update this front end`);
     }
+    if (sign === WHOLE || sign === FIRST) this.seq = seq;
     if (sign === WHOLE) return parse(piece);
     const text = sign === FIRST ? piece : this.#text && this.#text + piece;
     this.#text = sign === LAST ? null : text;

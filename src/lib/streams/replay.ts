@@ -37,11 +37,11 @@ export class Replay {
   take(message: string, time: number): void {
     this.seq += 1;
     this.#bytes += message.length + ENTRY_BYTES;
-    const group = this.#decoder.read(message);
+    const group = this.#decoder.read(message, this.seq);
     if (group === null) return;
-    const [seq, bytes] = [this.seq, this.#bytes];
+    const [seq, bytes] = [this.#decoder.seq, this.#bytes];
     this.#bytes = 0;
-    if (group === 'foreign') this.firstForeign = Math.min(this.firstForeign, seq);
+    if (group === 'foreign') this.firstForeign = Math.min(this.firstForeign, this.seq);
     else {
       const { id, known, writes } = group;
       for (const [index, { command, data }] of writes.entries())

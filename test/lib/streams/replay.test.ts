@@ -110,7 +110,7 @@ class World {
     const [path, type, close] = [dice.pick(PATHS), 'text/plain', maybe(true as const, 0.05)];
     const bytes = Buffer.from(dice.list(dice.integer(1, 9), () => dice.integer(0, 255)));
     const long = () => Buffer.from(`${dice.pick(['', 'x'])}${'😀'.repeat(66_000)}`);
-    const data = dice.chance(0.003) ? long() : dice.pick([bytes, Buffer.from(dice.text(9))]);
+    const data = dice.chance(0.02) ? long() : dice.pick([bytes, Buffer.from(dice.text(9))]);
     const op = dice.pick([
       'create',
       'create',
