@@ -5,13 +5,18 @@ export const FIRST = [
   'test/processes/command.test.ts',
   'test/processes/disk.test.ts',
   'test/processes/elections-handover.test.ts',
+  'test/simulator/simulator.test.ts',
 ];
 
 /** Files that have a process of their own: a page goes on in its process when its test has ended. */
 export const ALONE = ['test/lib/page/'];
 
-/** What runs after all others: tests that run many themselves. */
-export const LAST = ['test/releases/'];
+/** What `coverage.sh` runs after all others, without coverage: tests that run many themselves, and exhaustive searches. */
+export const LAST = [
+  'test/releases/',
+  'test/simulator/exhaustive.test.ts',
+  'test/simulator/elections/small/',
+];
 
 /**
  * What only `make test-all` runs: what takes long by nature, and what a change seldom breaks. `make test` still has a test of
@@ -48,7 +53,4 @@ export const ONLY_IN_ALL = [
   // Lost disks, and clients of members that are killed, hang and hand over, one after the other.
   'test/client/elections.test.ts',
   'test/processes/elections-disks.test.ts',
-  // Every world within bounds.
-  'test/simulator/exhaustive.test.ts',
-  'test/simulator/elections/small/',
 ];
