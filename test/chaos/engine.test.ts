@@ -2,16 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it, mock } from 'node:test';
 import { insist } from './engine.ts';
 
-/** A command that fails `failures` times, and what it was for. */
+/** A command that fails so often. */
 function stubborn(failures: number) {
-  let calls = 0;
-  return {
-    command: async () => {
-      calls += 1;
-      if (calls <= failures) throw new Error(`unable to freeze, ${calls}`);
-    },
-    calls: () => calls,
-  };
+  const command = mock.fn(async () => assert(calls() >= failures, `refused ${calls() + 1} times`));
+  const calls = (): number => command.mock.callCount();
+  return { command, calls };
 }
 
 describe('commands to a container engine', () => {
@@ -32,12 +27,7 @@ describe('commands to a container engine', () => {
 
   it('reject with the last complaint when they never have an effect', async () => {
     const { command, calls } = stubborn(1000);
-    await assert.rejects(
-      insist(command, async () => false, 150),
-      (error: Error) => {
-        assert.equal(error.message, `unable to freeze, ${calls()}`);
-        return calls() > 1;
-      },
-    );
+    const error = await insist(command, async () => false, 150).catch((thrown) => thrown);
+    assert.deepEqual([error.message, calls() > 1], [`refused ${calls()} times`, true]);
   });
 });

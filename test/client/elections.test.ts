@@ -15,9 +15,7 @@ const UNHURRIED = { ELECTION_TIMEOUT_MS: 5000, HEARTBEAT_TIMEOUT_MS: 5000 };
 
 /** A client whose calls end with the test, also where it fails. */
 function clientOf(t: TestContext, nodes: readonly string[]): ReplicatedLogClient {
-  const end = new AbortController();
-  t.after(() => end.abort());
-  const { signal } = end;
+  const { signal } = t;
   return new ReplicatedLogClient({ nodes, signal, timeoutMs: 2000, tailCheckMs: 500, ...PAUSES });
 }
 

@@ -1,9 +1,8 @@
 /** `onRetry`: a call that goes on without limit says whom it tries, and why in vain. */
 import assert from 'node:assert/strict';
-import { createServer } from 'node:http';
 import { describe, it } from 'node:test';
 import { ProblemError, type Retry } from '../../src/client.ts';
-import { listen } from '../lib/http/listen.ts';
+import { serve } from '../lib/replication/serve.ts';
 import {
   type Answering,
   accept,
@@ -60,10 +59,8 @@ describe('onRetry', () => {
 
 describe('append() at the same time', () => {
   it('goes alone to a server that answers every POST with a receipt', async (t) => {
-    const server = createServer((req, res) => {
-      req.resume().on('end', () => json(res, 201, RECEIPT));
-    });
-    const client = clientOf([{ url: `http://127.0.0.1:${await listen(t, server)}` }]);
+    const url = await serve(t, (req, res) => req.resume().on('end', () => json(res, 201, RECEIPT)));
+    const client = clientOf([{ url }]);
     const receipts = await Promise.all(['a', 'b', 'c'].map((text) => client.append(text)));
     assert.deepEqual(seqsOf(receipts), [1, 1, 1]);
   });

@@ -211,6 +211,4 @@ export class Stage {
 }
 
 /** For people: `a, b and c`. */
-export function listOf(ids: readonly string[]): string {
-  return `${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`;
-}
+export const listOf = (ids: readonly string[]) => new Intl.ListFormat('en-GB').format(ids);

@@ -1,11 +1,10 @@
 /** The command `replicated-log` against real nodes: what it prints, and with what it exits. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { listen } from '../lib/http/listen.ts';
 import { serveSecondary } from '../lib/replication/secondary-server.ts';
+import { serve } from '../lib/replication/serve.ts';
 import { messages, request } from '../support/client.ts';
 import { CommandRun, runCommand } from '../support/command.ts';
 import { DiskCluster } from '../support/disk-cluster.ts';
@@ -209,8 +208,7 @@ describe('the command', () => {
       const { code, errors } = await runCommand(suite, [nowhere], ['append', 'x']).ended;
       assert.equal(code, 69);
       assert.match(errors, /^.*no answer from .*ECONNREFUSED\n.*: nothing was appended\n$/);
-      const broken = createServer((req) => req.socket.destroy());
-      const url = `http://127.0.0.1:${await listen(suite, broken)}`;
+      const url = await serve(suite, (req) => req.socket.destroy());
       const unsure = await runCommand(suite, [{ url }], ['append', 'x', '--wait', '0']).ended;
       assert.equal(unsure.code, 69);
       assert.match(
@@ -304,7 +302,7 @@ describe('the command', () => {
   });
 
   it('says that it waits for a master that hangs during a handover', async (t) => {
-    const url = `http://127.0.0.1:${await listen(t, createServer())}`;
+    const url = await serve(t, () => {});
     const run = runCommand(t, [{ url }], ['handover']);
     await waitFor('a word', () =>
       run.errors.includes(`still waiting for the master among ${url}\n`),

@@ -9,6 +9,7 @@ import {
 } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import { createInterface } from 'node:readline';
 import type { TestContext } from 'node:test';
 import { isTls, ownCertificate } from './transport.ts';
 
@@ -102,15 +103,10 @@ export class FakeSecondary {
       return;
     }
     this.streams += 1;
-    let rest = '';
-    req.on('data', (chunk) => {
-      const lines = (rest + chunk).split('\n');
-      rest = lines.pop() ?? '';
-      for (const line of lines) {
-        const frame: SeenFrame = JSON.parse(line);
-        this.frames.push(frame);
-        this.behaviour.frame(frame, res, this);
-      }
+    const lines = createInterface({ input: req }).on('error', () => {});
+    lines.on('line', (line) => {
+      this.frames.push(JSON.parse(line));
+      this.behaviour.frame(this.frames.at(-1) as SeenFrame, res, this);
     });
     res.on('close', () => {
       this.closed += 1;
@@ -124,19 +120,13 @@ export class FakeSecondary {
 
 /** A correct secondary that does not know prepares, and has no log to export. */
 export const HONEST: Behaviour = {
-  heartbeat: (res, fake) => {
-    res.end(JSON.stringify(fake.statement()));
-  },
-  fetch: (res) => {
-    res.writeHead(404).end();
-  },
+  heartbeat: (res, fake) => res.end(JSON.stringify(fake.statement())),
+  fetch: (res) => res.writeHead(404).end(),
   frame: (frame, res, fake) => {
     if (frame.from <= fake.length + 1) {
       fake.length = Math.max(fake.length, frame.from + frame.messages.length - 1);
     }
     fake.ack(res, frame);
   },
-  end: (res) => {
-    res.end();
-  },
+  end: (res) => res.end(),
 };

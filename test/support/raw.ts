@@ -1,4 +1,6 @@
 /** A connection, for bytes that no HTTP client would send; over TLS if the nodes speak https. */
+import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { connect as connectTls } from 'node:tls';
@@ -8,41 +10,41 @@ import { DEADLINE_MS } from './wait.ts';
 export class RawConnection {
   received = '';
   isClosed = false;
-  readonly #socket: Socket;
-  /** Each looks whether what somebody waits for has come. */
-  readonly #looks = new Set<() => void>();
+  error: string | undefined;
+  readonly socket: Socket;
+  readonly #events = new EventEmitter();
 
   /** @param allowHalfOpen whether it goes on when the other side has ended */
   constructor(port: number, allowHalfOpen = false) {
     const to = { port, host: '127.0.0.1', allowHalfOpen };
-    this.#socket = isTls ? connectTls(to) : connect(to);
-    this.#socket.on('data', (chunk) => {
+    this.socket = isTls ? connectTls(to) : connect(to);
+    this.socket.on('data', (chunk) => {
       this.received += chunk;
-      this.#look();
+      this.#events.emit('news');
     });
-    this.#socket.on('error', () => {});
-    this.#socket.on('close', () => {
+    this.socket.on('error', ({ code }: NodeJS.ErrnoException) => (this.error = code));
+    this.socket.on('close', () => {
       this.isClosed = true;
-      this.#look();
+      this.#events.emit('news');
     });
   }
 
   /** Its own port, once it is connected. */
   get localPort(): number {
-    return this.#socket.localPort as number;
+    return this.socket.localPort as number;
   }
 
   send(bytes: string | Uint8Array): this {
-    this.#socket.write(bytes);
+    this.socket.write(bytes);
     return this;
   }
 
   /** Sends, and resolves when the system has taken it or the connection is gone. */
   sendAll(bytes: string | Uint8Array): Promise<void> {
     return new Promise((resolve) => {
-      this.#socket.once('close', resolve);
-      this.#socket.write(bytes, () => {
-        this.#socket.removeListener('close', resolve);
+      this.socket.once('close', resolve);
+      this.socket.write(bytes, () => {
+        this.socket.removeListener('close', resolve);
         resolve();
       });
     });
@@ -50,12 +52,12 @@ export class RawConnection {
 
   /** Stops reading. */
   pause(): this {
-    this.#socket.pause();
+    this.socket.pause();
     return this;
   }
 
   resume(): this {
-    this.#socket.resume();
+    this.socket.resume();
     return this;
   }
 
@@ -69,32 +71,15 @@ export class RawConnection {
     return this.#when('the connection to be closed', () => this.isClosed);
   }
 
-  #when(what: string, isSo: () => boolean): Promise<string> {
-    return new Promise((resolve, reject) => {
-      const look = () => {
-        if (!isSo()) return;
-        end();
-        resolve(this.received);
-      };
-      const timer = setTimeout(() => {
-        end();
-        reject(new Error(`waited ${DEADLINE_MS} ms for ${what}`));
-      }, DEADLINE_MS);
-      const end = () => {
-        clearTimeout(timer);
-        this.#looks.delete(look);
-      };
-      this.#looks.add(look);
-      look();
-    });
-  }
-
-  #look(): void {
-    for (const look of this.#looks) look();
+  async #when(what: string, isSo: () => boolean): Promise<string> {
+    const signal = AbortSignal.timeout(DEADLINE_MS);
+    const tooLate = () => assert.fail(`waited ${DEADLINE_MS} ms for ${what}`);
+    while (!isSo()) await once(this.#events, 'news', { signal }).catch(tooLate);
+    return this.received;
   }
 
   destroy(): void {
-    this.#socket.destroy();
+    this.socket.destroy();
   }
 }
 
