@@ -11,8 +11,10 @@ import { type Outcome, Refused } from './outcome.ts';
 
 /** How long a read waits for the cluster, and after how long a waiting command keeps new ones out, in ms. */
 export const PATIENCE_MS = 10_000;
-/** Bytes of the commands that may wait at once, and about how many one has beside its data. */
-const [WAITING_BYTES_MAX, COMMAND_BYTES] = [256 * 1024 * 1024, 1024];
+/** Commands that may wait at once, and their bytes. */
+const [WAITING_MAX, WAITING_BYTES_MAX] = [10_000, 256 * 1024 * 1024];
+/** About how many bytes a command has beside its data. */
+const COMMAND_BYTES = 1024;
 /** How long commands gather at most while a group is on its way, in ms. */
 const GATHER_MS = 2;
 
@@ -25,6 +27,7 @@ export class Outbox {
   readonly #append: (id: string, writes: readonly Write[]) => Promise<void>;
   readonly #gatherer = new Gatherer<Waiting>((all, onBack) => this.#send(all, onBack), afterTurn);
   readonly #sent = new Map<string, { writes: Waiting[]; at: number; onBack: () => void }>();
+  #count = 0;
   #bytes = 0;
 
   /** @param append appends a group to the log, with its id as the idempotency key */
@@ -33,12 +36,16 @@ export class Outbox {
   }
 
   add({ command, data }: Write, onDone?: (seq: number) => void): Promise<Outcome> {
-    const [[oldest], bytes] = [this.#sent.values(), data.length + COMMAND_BYTES];
-    if (this.#bytes > WAITING_BYTES_MAX || (oldest && performance.now() - oldest.at > PATIENCE_MS))
+    const [oldest] = this.#sent.values();
+    const isStuck = oldest !== undefined && performance.now() - oldest.at > PATIENCE_MS;
+    if (isStuck || this.#count >= WAITING_MAX || this.#bytes > WAITING_BYTES_MAX)
       throw new Refused(503, 'overloaded', 'earlier writes still wait; nothing was written');
+    const bytes = data.length + COMMAND_BYTES;
+    this.#count += 1;
     this.#bytes += bytes;
     return new Promise((resolve, reject) => {
       const settle: Waiting['settle'] = (outcome, seq) => {
+        this.#count -= 1;
         this.#bytes -= bytes;
         if (outcome instanceof Refused) return reject(outcome);
         if (outcome.result === 'done') onDone?.(seq);

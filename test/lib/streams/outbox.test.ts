@@ -21,3 +21,10 @@ it('sends again what came too late, and takes nothing more while too much waits'
   await assert.rejects(second, { status: 504, problem: 'maybe-written' });
   assert.doesNotThrow(() => add('sweep'));
 });
+
+it('lets 10,000 commands wait, however small they are', () => {
+  const outbox = new Outbox(async () => {});
+  const add = () => outbox.add({ command: { op: 'sweep' }, data: NO_DATA });
+  for (let count = 0; count < 10_000; count += 1) add();
+  assert.throws(add, { status: 503, problem: 'overloaded' });
+});
