@@ -164,7 +164,9 @@ function piecesOf({ type, content }: Stream, from: number, to: number): Buffer[]
 
 /** Every line end begins another `data:` line, so no text can pose as an event. A reader drops the first space of each. */
 function eventOf(name: string, data: string): string {
-  const lines = data.split(/\r\n|\r|\n/).map((line) => `data:${line.replace(/^ /, '  ')}\n`);
+  const lines = data
+    .split(/\r\n|\r|\n/)
+    .map((line) => `data:${line[0] === ' ' ? ' ' : ''}${line}\n`);
   return `event: ${name}\n${lines.join('')}\n`;
 }
 

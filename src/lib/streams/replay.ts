@@ -56,15 +56,16 @@ export class Replay {
       if (command.op === 'end') this.#load(command.of, command.index);
       return;
     }
-    let outcome: Outcome | null | undefined;
+    let outcome: Outcome | null;
     try {
       outcome = this.machine.apply(logged);
     } catch (error) {
       // Somebody has written half a command by hand. It must not stop every front end for good.
       if (!(error instanceof TypeError)) throw error;
       this.firstForeign = Math.min(this.firstForeign, seq);
+      return;
     }
-    if (outcome !== undefined) this.#onOutcome(logged, outcome);
+    this.#onOutcome(logged, outcome);
   }
 
   #load(of: number, count: number): void {

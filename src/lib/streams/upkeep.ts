@@ -36,8 +36,7 @@ export async function keepUp(follower: Follower, machine: Machine, options: Upke
       if (facts.floor > start && facts.floor < foreign())
         start = await follower.client.trim(facts.floor);
       const now = Date.now();
-      const hasExpired = [...machine.streams.values()].some((stream) => isExpired(stream, now));
-      if (hasExpired) await follower.write({ op: 'sweep' });
+      if (hasExpired(machine, now)) await follower.write({ op: 'sweep' });
       const isDue = facts.logBytes > 2 * machine.size + garbageBytes && machine.mayBegin(now);
       if (isDue && foreign() > replay.seq) await compact(follower, machine, log);
       else if (isDue && !isTold) {
@@ -50,6 +49,11 @@ export async function keepUp(follower: Follower, machine: Machine, options: Upke
     }
     await sleep(LOOK_MS * (0.5 + Math.random()));
   }
+}
+
+function hasExpired({ streams }: Machine, now: number): boolean {
+  for (const stream of streams.values()) if (isExpired(stream, now)) return true;
+  return false;
 }
 
 async function compact(follower: Follower, machine: Machine, log: StreamsLog): Promise<void> {
