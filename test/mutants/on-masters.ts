@@ -107,8 +107,8 @@ export const ON_MASTERS: Bugs = {
       breaks: ['w-is-held'],
     },
     'any number of clients may wait': {
-      text: 'if (this.#tracker.waiting < waitingMax) return null;',
-      replacement: 'if (waitingMax > 0) return null;',
+      text: 'if (!this.isCrowded) return null;',
+      replacement: 'if (this.#limits.waitingMax > 0) return null;',
       breaks: ['bounded'],
     },
     'a repeated key is appended again': {

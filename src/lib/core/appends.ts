@@ -63,6 +63,11 @@ export class Appends {
     this.#tracker = tracker;
   }
 
+  /** Whether no more may wait. */
+  get isCrowded(): boolean {
+    return this.#tracker.waiting >= this.#limits.waitingMax;
+  }
+
   /** Answers an append whose key was used before; null if it was not, or there is no key. */
   repeat(
     { messages, key, deadline, w: concern }: AppendRequest,
@@ -143,8 +148,7 @@ export class Appends {
   }
 
   #refusalToWait(): (Refusal & { readonly problem: 'overloaded' }) | null {
-    const { waitingMax } = this.#limits;
-    if (this.#tracker.waiting < waitingMax) return null;
-    return { kind: 'refused', problem: 'overloaded', limit: waitingMax };
+    if (!this.isCrowded) return null;
+    return { kind: 'refused', problem: 'overloaded', limit: this.#limits.waitingMax };
   }
 }

@@ -147,7 +147,7 @@ export class Master extends Role {
 
   /** Whether no more may wait. */
   get isCrowded(): boolean {
-    return this.waiting >= this.#config.waitingMax;
+    return this.#appends.isCrowded;
   }
 
   /** How long the client that has waited longest has done so, in ms; 0 if nobody waits. */
