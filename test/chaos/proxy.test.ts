@@ -33,7 +33,7 @@ async function echo(t: TestContext): Promise<{ proxy: FaultyProxy; seen: () => s
 async function disturbed(t: TestContext, fault: LinkFault, strength: Partial<Strength> = {}) {
   const { proxy, seen } = await echo(t);
   const client = openRaw(t, proxy);
-  await client.send('before.').until('before.');
+  assert.equal(await client.send('before.').until('before.'), 'before.');
   proxy.disturb(fault, strength);
   return { proxy, seen, client };
 }
@@ -50,7 +50,7 @@ describe('the faulty proxy', () => {
   it('delays', async (t) => {
     const { client } = await disturbed(t, 'delay', { delayMs: 50 });
     const sentAt = performance.now();
-    await client.send('late').until('before.late');
+    assert.equal(await client.send('late').until('late'), 'before.late');
     assert(performance.now() - sentAt > 95, 'both ways take their time');
   });
 
@@ -115,8 +115,10 @@ describe('the faulty proxy', () => {
 
   it('puts garbage that is no UTF-8 between the bytes, or in their place', async (t) => {
     const { proxy, client } = await disturbed(t, 'garbage', { garbageRate: 1 });
-    client.socket.write('0123456789');
-    await client.until('\uFFFD');
+    const chunks: Buffer[] = [];
+    client.socket.on('data', (chunk: Buffer) => chunks.push(chunk)).write('0123456789');
+    await waitFor('garbage', () => Buffer.concat(chunks).includes(0xff));
+    assert.throws(() => new TextDecoder('utf-8', { fatal: true }).decode(Buffer.concat(chunks)));
     proxy.heal();
     await waitFor('the end', () => client.isClosed);
   });
@@ -124,7 +126,7 @@ describe('the faulty proxy', () => {
   it('is as before when healed', async (t) => {
     const { proxy } = await disturbed(t, 'garbage', { garbageRate: 1 });
     proxy.heal();
-    await openRaw(t, proxy).send('clean').until('clean');
+    assert.equal(await openRaw(t, proxy).send('clean').until('clean'), 'clean');
     assert.equal(proxy.connections, 1);
   });
 });

@@ -6,6 +6,7 @@ import { FaultyProxy } from '../chaos/proxy.ts';
 import { messages } from '../support/client.ts';
 import { startProxy } from '../support/http-proxy.ts';
 import { startCluster } from '../support/local.ts';
+import { startMembers } from '../support/members.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import { clientOf } from './support.ts';
@@ -63,5 +64,16 @@ describe('a program that appends all the time', () => {
       await appending;
     }
     assert.deepEqual(await messages(master), MESSAGES);
+  });
+
+  it('follows the master when that hands over', async (t) => {
+    const members = await startMembers(t);
+    const client = clientOf(members.list);
+    for (const [index, message] of MESSAGES.entries()) {
+      const appending = client.append(message);
+      if (index === 100) await client.handOver();
+      await appending;
+    }
+    assert.deepEqual((await client.read({ afterMyWrites: true })).messages, MESSAGES);
   });
 });

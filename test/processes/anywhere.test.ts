@@ -65,7 +65,10 @@ describe('a member that is not the master', () => {
       for (const i of range(1, 25)) {
         const message = `${writer}-${i}`;
         if (writer > 4) await client.append(message);
-        else assert.equal((await append(others[i % 2] as Member, { message })).status, 201);
+        else {
+          const { status, body } = await append(others[(writer + i) % 2] as Member, { message });
+          assert.equal(status, 201, JSON.stringify(body));
+        }
         sent += 1;
       }
     });

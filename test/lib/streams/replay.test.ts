@@ -231,7 +231,10 @@ describe('front ends that begin anywhere in a trimmed log', () => {
 
   it('take half a command for the message of somebody else', () => {
     const halves = ['[', '["id",0,{"op":"create"}]\n', '["id",0,[[{"op":"sweep"},9]]]\n'];
-    for (const message of ['Hello', ...halves.map((half) => `streams/2 ${half}`)]) {
+    for (const message of [
+      'Hello',
+      ...halves.flatMap((half) => [`streams/1 ${half}`, `streams/2 ${half}`]),
+    ]) {
       const replay = new Replay(1, assert.fail as () => void);
       replay.take(message, 0);
       assert.deepEqual([replay.firstForeign, replay.machine?.size], [1, 0]);
