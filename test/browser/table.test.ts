@@ -15,7 +15,9 @@ describe('the table of messages', { skip, concurrency: 2 }, () => {
   itSees('follows the end, leads to any message, and finds a text in all', async (t) => {
     const { master } = await startCluster(t);
     const texts = range(1, LENGTH).map((seq) =>
-      seq % 5000 === 700 ? `the Needle ${seq}` : `m${seq}.`,
+      seq % 5000 === 700
+        ? `${'MORE '.repeat(9)}Needle ${seq} ${'and more '.repeat(9)}`
+        : `m${seq}.`,
     );
     for (const at of [0, LENGTH / 2]) {
       await appended(master, { messages: texts.slice(at, at + LENGTH / 2) });
@@ -39,13 +41,23 @@ describe('the table of messages', { skip, concurrency: 2 }, () => {
     await go('never');
     await page.until('#found', 'must be a time');
 
-    for (const width of [650, 950, 1000, 1230, 1280]) {
-      await page.setViewportSize({ width, height: 720 });
-      assert(Number((await page.locator('#search').boundingBox())?.width) > 150, `at ${width} px`);
-    }
     await page.enter('#search', 'nEEDLE');
     await page.until('#found', '3 messages have it.');
     assert.deepEqual(await page.locator('#rows mark').allTextContents(), Array(3).fill('Needle'));
+    const box = async (place: string) =>
+      (await page.locator(place).first().boundingBox()) ?? assert.fail(place);
+    for (const width of [605, 765, 905, 1105, 1230]) {
+      await page.setViewportSize({ width, height: 720 });
+      assert((await box('#search')).width > 150, `the search at ${width} px`);
+      const [mark, text] = [await box('#rows mark'), await box('#rows .text')];
+      assert(text.width > 150, `the message at ${width} px`);
+      assert(mark.x + mark.width <= text.x + text.width + 1, `the match at ${width} px`);
+      assert.equal(
+        (await box('#more-open')).y,
+        (await box('#append')).y,
+        `the form at ${width} px`,
+      );
+    }
     await page.row('5,700').click();
     await page.button('Show it among the others').click();
     await page.row('m5699.').waitFor();

@@ -78,7 +78,11 @@ function preview({ text, length }, wanted) {
   const at = wanted === '' ? -1 : line.toLowerCase().indexOf(wanted.toLowerCase());
   const end = at + wanted.length;
   if (at < 0) return [line];
-  return [line.slice(0, at), element('mark', '', line.slice(at, end)), line.slice(end)];
+  return [
+    element('span', 'before', line.slice(0, at)),
+    element('mark', '', line.slice(at, end)),
+    element('span', 'after', line.slice(end)),
+  ];
 }
 
 /** A text as people read it: JSON with a line for each value. @param {string} text */
