@@ -23,7 +23,6 @@ function timerOf(localPort: number, remotePort: number): { kind: number; leftMs:
 describe('a connection without a request', () => {
   it('stays open as long as is set, for load balancers that keep theirs', async (t) => {
     const node = await startMaster(t, [], { KEEP_ALIVE_TIMEOUT_MS: 600_000 });
-    t.after(() => node.stop());
     const { headers } = await fetch(`${node.url}/livez`);
     assert.equal(headers.get('keep-alive'), 'timeout=600');
   });

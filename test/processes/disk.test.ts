@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { append, appended, health, messages, replicate, request } from '../support/client.ts';
-import { DiskCluster, kill, SMALL_DISK, shows } from '../support/disk-cluster.ts';
+import { allShow, DiskCluster, kill, SMALL_DISK } from '../support/disk-cluster.ts';
 import { waitFor } from '../support/wait.ts';
 
 const keyed = { 'idempotency-key': '"one"' };
@@ -146,7 +146,7 @@ describe('a directory at the start', () => {
 
     fs.renameSync(path, `${path}.damaged`);
     const refilled = await cluster.secondary('s1');
-    await shows(refilled, 3);
+    await allShow([refilled], 3);
     assert.deepEqual(await messages(refilled), ['a', 'b', 'c']);
     assert.equal((await append(master, { message: 'd', w: 2 })).status, 201);
   });

@@ -8,7 +8,7 @@ import {
   MESSAGE_BYTES_CEILING,
 } from '../../src/lib/http/limits.ts';
 import { health } from '../support/client.ts';
-import { DiskCluster, kill, shows } from '../support/disk-cluster.ts';
+import { allShow, DiskCluster, kill } from '../support/disk-cluster.ts';
 
 /** A digest of the log as JSON, without a string of all of it. */
 async function sumOf(node: { readonly url: string }): Promise<string> {
@@ -43,7 +43,7 @@ describe('a batch of 10,000 messages and 63 MB, under a key of 255 double quotes
     const again = await cluster.secondary('s1');
     const s2 = await cluster.secondary('s2');
     const next = await cluster.master({ DATA_DIR: cluster.directory('another') });
-    await shows(s2, BATCH_MESSAGES_MAX);
+    await allShow([s2], BATCH_MESSAGES_MAX);
     for (const node of [again, next, s2]) assert.equal(await sumOf(node), expected);
     assert.equal((await health(next)).status, 'ok');
   });

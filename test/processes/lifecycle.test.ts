@@ -10,7 +10,7 @@ import {
 } from '../support/cluster.ts';
 import { CommandRun } from '../support/command.ts';
 import { stoppedAtOnce } from '../support/log-times.ts';
-import { RawConnection, rawAppend } from '../support/raw.ts';
+import { openRaw, rawAppend } from '../support/raw.ts';
 import { isBun, programOf } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
 
@@ -116,7 +116,7 @@ describe('stopping', () => {
   it('answers 503 with the receipt if they do not, to all who wait on one connection', async (t) => {
     const { master } = await startDegraded(t);
     const appends = ['a', 'b', 'c'].map((message) => rawAppend({ message, w: 3 }));
-    const connection = new RawConnection(master.port).send(appends.join(''));
+    const connection = openRaw(t, master).send(appends.join(''));
     await waitFor('them to wait', async () => (await health(master)).waiting === 3);
     master.signal('SIGINT');
     const answers = await connection.closed();
@@ -145,7 +145,7 @@ describe('stopping', () => {
 
   it('does not wait for connections on which nothing is asked', async (t) => {
     const { master } = await startCluster(t);
-    const idle = new RawConnection(master.port).send('G');
+    const idle = openRaw(t, master).send('G');
     await health(master);
     assert.equal(await master.stop(), 0);
     assert(stoppedAtOnce(master));

@@ -8,6 +8,7 @@ import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { startCluster } from '../support/cluster.ts';
 import { CommandRun } from '../support/command.ts';
+import { newDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/port.ts';
 import { RUNTIME } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
@@ -73,8 +74,7 @@ describe('the package', () => {
   });
 
   it('is small, and needs nothing but itself in an empty project', async (suite) => {
-    const folder = fs.mkdtempSync(join(tmpdir(), 'package-'));
-    suite.after(() => fs.rmSync(folder, { recursive: true }));
+    const folder = newDirectory(suite);
     const manifest = fs.readFileSync(join(ROOT, 'package.json'), 'utf8');
     const [packed] = JSON.parse(
       run(ROOT, 'npm', 'pack', '--json', '--silent', '--pack-destination', folder),

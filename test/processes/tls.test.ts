@@ -1,12 +1,13 @@
 /** Nodes that speak https: whom they trust, how certificates are renewed, and what else may call their ports. */
 import assert from 'node:assert/strict';
 import { copyFileSync, readFileSync } from 'node:fs';
-import { connect, type Socket } from 'node:net';
+import { connect } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { Authority, type Pair } from '../support/certificates.ts';
 import { health } from '../support/client.ts';
 import { FAST, startMaster, startSecondary } from '../support/cluster.ts';
+import { openRaw, rawAppend } from '../support/raw.ts';
 import { isBun } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
 
@@ -15,24 +16,10 @@ const speaking = ({ certFile, keyFile }: Pair) => ({
   TLS_KEY_FILE: keyFile,
 });
 
-/** Everything that a connection receives; closed after the test. */
-function received<Connection extends Socket>(t: TestContext, socket: Connection) {
-  const seen = { socket, text: '', isClosed: false };
-  socket.on('data', (chunk) => {
-    seen.text += chunk;
-  });
-  socket.on('error', () => {});
-  socket.on('close', () => {
-    seen.isClosed = true;
-  });
-  t.after(() => socket.destroy());
-  return seen;
-}
-
 /** A connection over TLS that trusts this authority. */
 function open(t: TestContext, port: number, authority: Authority) {
   const ca = readFileSync(authority.file);
-  return received<TLSSocket>(t, connectTls({ port, host: '127.0.0.1', ca }));
+  return openRaw(t, connectTls({ port, host: '127.0.0.1', ca }));
 }
 
 const GET = 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n';
@@ -45,15 +32,11 @@ describe('a node with TLS_CERT_FILE', () => {
     const list = secondaries.map(({ port }, index) => `s${index + 1}=https://127.0.0.1:${port}`);
     const master = await startMaster(t, [], { ...FAST, ...tls, SECONDARIES: list.join(',') });
     await waitFor('the master to take appends', () => master.events('recovered')[0]);
-    const body = '{"message":"Hello","w":3}';
-    const headers = `Host: x\r\nContent-Type: application/json\r\nContent-Length: ${body.length}`;
-    const append = open(t, master.port, authority);
-    append.socket.write(`POST /messages HTTP/1.1\r\n${headers}\r\n\r\n${body}`);
-    await waitFor('a receipt', () => append.text.includes('"acked":["master","s1","s2"]'));
+    const append = open(t, master.port, authority).send(rawAppend({ message: 'Hello', w: 3 }));
+    await append.until('"acked":["master","s1","s2"]');
     for (const { port } of secondaries) {
-      const page = open(t, port, authority);
-      page.socket.write(GET.replace('livez', 'messages'));
-      await waitFor('the message', () => page.text.endsWith('["Hello"]\n'));
+      const page = open(t, port, authority).send(GET.replace('livez', 'messages'));
+      await page.until('\r\n\r\n["Hello"]\n');
     }
   });
 
@@ -108,10 +91,9 @@ describe('a node with TLS_CERT_FILE', () => {
     const { certFile, keyFile } = authority.issue();
     const node = await startSecondary(t, speaking({ certFile, keyFile }));
     const first = open(t, node.port, authority);
-    first.socket.write(GET);
-    await waitFor('an answer', () => first.text.includes('200 OK'));
+    await first.send(GET).until('200 OK');
     const nameOf = async () => {
-      const { socket } = open(t, node.port, authority);
+      const socket = open(t, node.port, authority).socket as TLSSocket;
       await waitFor('a certificate', () => socket.getPeerCertificate().subject);
       return socket.getPeerCertificate().subject.CN;
     };
@@ -131,9 +113,8 @@ describe('a node with TLS_CERT_FILE', () => {
     copyFileSync(third.certFile, certFile);
     copyFileSync(third.keyFile, keyFile);
     await waitFor('the third certificate', async () => (await nameOf()) === 'third');
-    first.text = '';
-    first.socket.write(GET);
-    await waitFor('an answer on the first connection', () => first.text.includes('200 OK'));
+    first.received = '';
+    await first.send(GET).until('200 OK');
     assert.equal(node.events('certificate-refused').length, 1);
   });
 
@@ -141,28 +122,21 @@ describe('a node with TLS_CERT_FILE', () => {
     const authority = new Authority(t);
     const node = await startSecondary(t, { ...speaking(authority.issue()), LOG_LEVEL: 'debug' });
     const to = { port: node.port, host: '127.0.0.1' };
-    const plain = received(t, connect(to));
-    plain.socket.write(GET);
-    const others = ['garbage\r\n\r\n', '\x16\x03\x01\x02\x00garbage', '\x80\x2e\x01'].map(
-      (bytes) => {
-        const connection = received(t, connect(to));
-        connection.socket.write(bytes, 'latin1');
-        return connection;
-      },
+    const plain = openRaw(t, connect(to)).send(GET);
+    const others = ['garbage\r\n\r\n', '\x16\x03\x01\x02\x00garbage', '\x80\x2e\x01'].map((bytes) =>
+      openRaw(t, connect(to)).send(Buffer.from(bytes, 'latin1')),
     );
-    const old = received(t, connectTls({ ...to, minVersion: 'TLSv1', maxVersion: 'TLSv1.1' }));
-    const silent = received(t, connect(to));
-    const ended = received(t, connect({ ...to, allowHalfOpen: true }));
+    const old = openRaw(t, connectTls({ ...to, minVersion: 'TLSv1', maxVersion: 'TLSv1.1' }));
+    const silent = openRaw(t, connect(to));
+    const ended = openRaw(t, connect({ ...to, allowHalfOpen: true }));
     ended.socket.end();
     const all = [plain, ...others, old, silent, ended];
     // Who says nothing is given as long as for the headers of a request.
     await waitFor('all of them to be closed', () => all.every(({ isClosed }) => isClosed));
     if (!isBun) {
-      assert.match(plain.text, /^HTTP\/1.1 400 .*this port speaks TLS: call it as https:\/\//s);
+      assert.match(plain.received, /^HTTP\/1.1 400 .*this port speaks TLS: call it as https:\/\//s);
       assert(node.events('handshake-failed').length >= all.length - 1);
     }
-    const good = open(t, node.port, authority);
-    good.socket.write(GET);
-    await waitFor('an answer', () => good.text.includes('200 OK'));
+    await open(t, node.port, authority).send(GET).until('200 OK');
   });
 });

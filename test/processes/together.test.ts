@@ -107,7 +107,7 @@ describe('POST /appends', () => {
     ] as const;
     for (const [problem, bodies] of refusals) {
       for (const body of bodies)
-        is(`400 ${problem}`, await post(`${master.url}/appends`, { messages: ['a'], ...body }));
+        await is(`400 ${problem}`, post(`${master.url}/appends`, { messages: ['a'], ...body }));
     }
     assert.deepEqual(await messages(master), []);
   });
@@ -284,7 +284,7 @@ describe('members that pass appends on', () => {
     await appended(master, { message: 'a', w: 'all' }, { 'idempotency-key': 'a' });
     // It knows the first key, so it might look at each by itself.
     const body = { messages: ['a', 'b'], keys: ['a', 'b'] };
-    is('421 not-master', await post(`${other.url}/appends`, body, { [PASSED_ON]: '1' }));
+    await is('421 not-master', post(`${other.url}/appends`, body, { [PASSED_ON]: '1' }));
   });
 
   it('pass those of the same moment on together, and answer each client', async (t) => {

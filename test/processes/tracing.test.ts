@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { append, appended, request } from '../support/client.ts';
 import { type RunningNode, startCluster, startMaster } from '../support/local.ts';
-import { RawConnection } from '../support/raw.ts';
+import { openRaw } from '../support/raw.ts';
 import { waitFor } from '../support/wait.ts';
 
 const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736';
@@ -21,7 +21,7 @@ describe('request ids', () => {
     const refused = () => master.events('request-refused').map(({ requestId }) => requestId);
     await waitFor('the lines', () => refused().length === 2);
     assert.deepEqual(refused(), [first.body.requestId, second.body.requestId]);
-    const broken = new RawConnection(master.port).send('garbage\r\n\r\n');
+    const broken = openRaw(t, master).send('garbage\r\n\r\n');
     assert.match(await broken.closed(), /X-Request-Id: \S+\r\n.*"requestId":"/s);
     const good = await append(master, { message: 'a' });
     assert.equal(good.headers.get('x-request-id'), null);

@@ -94,12 +94,7 @@ export async function kill(...nodes: NodeProcess[]): Promise<void> {
   await Promise.all(nodes.map((node) => node.exited()));
 }
 
-/** Waits until a node shows this many messages. */
-export function shows(node: At, length: number): Promise<void> {
-  return untilHealth(node, { length });
-}
-
-/** Waits until each of these nodes does. */
+/** Waits until each of these nodes shows this many messages. */
 export async function allShow(nodes: readonly At[], length: number): Promise<void> {
-  for (const node of nodes) await shows(node, length);
+  for (const node of nodes) await untilHealth(node, { length });
 }

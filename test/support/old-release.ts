@@ -1,10 +1,9 @@
 /** Nodes of earlier releases, whose sources are in the history of this repository. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
 import type { TestContext } from 'node:test';
 import { realPorts } from './described.ts';
+import { newDirectory } from './directory.ts';
 import { NodeProcess } from './node-process.ts';
 import { Starters } from './starters.ts';
 
@@ -52,8 +51,7 @@ export function releasedPaths(commit: string, end: string): string[] {
 
 /** A folder with these files and folders of a release; removed after the test. */
 export function releasedFolder(t: TestContext, commit: string, ...paths: string[]): string {
-  const folder = mkdtempSync(join(tmpdir(), 'release-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = newDirectory(t);
   const archive = execFileSync('git', ['archive', commit, ...paths], { maxBuffer: 2 ** 28 });
   execFileSync('tar', ['-x', '-C', folder], { input: archive });
   return folder;

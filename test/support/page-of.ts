@@ -1,5 +1,6 @@
 /** A web page of some origin, and what its browser lets it do at a node. */
-import http, { type IncomingHttpHeaders } from 'node:http';
+import { once } from 'node:events';
+import http from 'node:http';
 import https from 'node:https';
 import { answersOf, headersOf } from './described.ts';
 
@@ -9,35 +10,17 @@ interface Sent {
   readonly body?: string;
 }
 
-interface Got {
-  readonly status: number;
-  readonly headers: IncomingHttpHeaders;
-  readonly body: string;
-}
-
 /** Sends a request with just these headers, also those that `fetch` keeps to itself. */
-export function send(url: string, { method = 'GET', headers = {}, body }: Sent): Promise<Got> {
-  const { request } = url.startsWith('https:') ? https : http;
-  return new Promise((resolve, reject) => {
-    const onAnswer = async (answer: http.IncomingMessage) => {
-      const chunks = await answer.setEncoding('utf8').toArray();
-      const { headers: got, statusCode: status = 0 } = answer;
-      const text = chunks.join('');
-      const { port, pathname, search } = new URL(url);
-      const answered = {
-        method,
-        target: `${pathname}${search}`,
-        status,
-        headers: headersOf(answer),
-      };
-      if (method !== 'OPTIONS') answersOf(Number(port))(answered, text);
-      resolve({ status, headers: got, body: text });
-    };
-    const sent = request(url, { method, headers, agent: false }, (answer) => {
-      onAnswer(answer).catch(reject);
-    });
-    sent.on('error', reject).end(body);
-  });
+export async function send(url: string, { method = 'GET', headers = {}, body }: Sent) {
+  const { port, pathname, search, protocol } = new URL(url);
+  const { request } = protocol === 'https:' ? https : http;
+  const sent = request(url, { method, headers, agent: false }).end(body);
+  const [answer] = (await once(sent, 'response')) as [http.IncomingMessage];
+  const text = (await answer.setEncoding('utf8').toArray()).join('');
+  const { statusCode: status = 0 } = answer;
+  const answered = { method, target: `${pathname}${search}`, status, headers: headersOf(answer) };
+  if (method !== 'OPTIONS') answersOf(Number(port))(answered, text);
+  return { status, headers: answer.headers, body: text };
 }
 
 /**
@@ -47,7 +30,7 @@ export function send(url: string, { method = 'GET', headers = {}, body }: Sent):
 export async function sendFrom(origin: string, url: string, options: Sent = {}) {
   const { method = 'GET', body } = options;
   const headers = { ...options.headers, origin };
-  const permits = (got: Got) =>
+  const permits = (got: Awaited<ReturnType<typeof send>>) =>
     got.headers['access-control-allow-origin'] === origin &&
     /\bOrigin\b/.test(`${got.headers.vary}`);
   if (method !== 'GET') {

@@ -1,7 +1,7 @@
 /** A connection, for bytes that no HTTP client would send; over TLS if the nodes speak https. */
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
-import { connect, type Socket } from 'node:net';
+import { connect, Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { isTls } from './transport.ts';
@@ -14,10 +14,8 @@ export class RawConnection {
   readonly socket: Socket;
   readonly #events = new EventEmitter();
 
-  /** @param allowHalfOpen whether it goes on when the other side has ended */
-  constructor(port: number, allowHalfOpen = false) {
-    const to = { port, host: '127.0.0.1', allowHalfOpen };
-    this.socket = isTls ? connectTls(to) : connect(to);
+  constructor(socket: Socket) {
+    this.socket = socket;
     this.socket.on('data', (chunk) => {
       this.received += chunk;
       this.#events.emit('news');
@@ -83,11 +81,16 @@ export class RawConnection {
   }
 }
 
-/** A connection to a node; closed after the test. */
-export function openRaw(t: TestContext, { port }: { readonly port: number }): RawConnection {
-  const connection = new RawConnection(port);
+/** A connection to a node, or by a socket of the test's own; closed after the test. */
+export function openRaw(t: TestContext, to: { url: string } | { port: number } | Socket) {
+  const connection = new RawConnection(to instanceof Socket ? to : socketTo(to));
   t.after(() => connection.destroy());
   return connection;
+}
+
+function socketTo(node: { url: string } | { port: number }): Socket {
+  const port = 'port' in node ? node.port : Number(new URL(node.url).port);
+  return isTls ? connectTls(port, '127.0.0.1') : connect(port, '127.0.0.1');
 }
 
 /** The bytes of a POST to `/messages`. */

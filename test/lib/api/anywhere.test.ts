@@ -6,24 +6,28 @@ import { describe, it, type TestContext } from 'node:test';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import type { Refusal } from '../../../src/lib/core/refusal.ts';
 import { PASSED_ON } from '../../../src/lib/replication/master-call.ts';
-import { fakeNode, json, problem, RECEIPT, type Seen } from '../../client/support.ts';
+import {
+  type Answering,
+  fakeNode,
+  inTurn,
+  json,
+  problem,
+  RECEIPT,
+  type Seen,
+} from '../../client/support.ts';
 import { range } from '../../support/range.ts';
 import { openRaw, rawAppend } from '../../support/raw.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { listen } from '../http/listen.ts';
-import { type Ask, serveRoutes } from './served-routes.ts';
+import { serveRoutes } from './served-routes.ts';
 
 /** A member that knows a master, which answers its requests in turn, the last way for all that follow. */
 const memberOf = (t: TestContext, ...answers: Answering[]) =>
   memberWaiting(t, DEADLINE_MS, ...answers);
 
-type Answering = (res: ServerResponse, seen: Seen) => void;
-
 /** The same, and it waits so long for an election. */
 async function memberWaiting(t: TestContext, waitMs: number, ...answers: Answering[]) {
-  const { url, seen } = await fakeNode(t, (res, asked, index) => {
-    (answers[index] ?? answers.at(-1))?.(res, asked);
-  });
+  const { url, seen } = await fakeNode(t, inTurn(...answers));
   return { ...(await memberUnder(t, answers.length === 0 ? null : url, waitMs)), seen };
 }
 
@@ -72,7 +76,6 @@ async function memberUnder(t: TestContext, url: string | null, waitMs: number) {
   return { append, ask, clock, core, port, stops };
 }
 
-const portOf = ({ url }: Ask) => ({ port: Number(new URL(url).port) });
 const breaksOff = (res: ServerResponse) => void res.destroy();
 const says = (status: number, body: object) => (res: ServerResponse) => json(res, status, body);
 const repeated = { ...RECEIPT, duplicate: true };
@@ -133,7 +136,7 @@ describe('an append that is passed on', () => {
   it('does not overtake one that came before it on the connection', async (t) => {
     const held: ServerResponse[] = [];
     const { ask, seen } = await memberOf(t, (res) => held.push(res));
-    const raw = openRaw(t, portOf(ask)).send(rawAppend({ message: 'a' }).repeat(2));
+    const raw = openRaw(t, ask).send(rawAppend({ message: 'a' }).repeat(2));
     for (const count of [1, 2]) {
       await waitFor(`${count} appends at the master`, () => held.length === count);
       assert.equal(seen.length, count);
@@ -517,7 +520,7 @@ describe('other requests for the master', () => {
   it('are passed on however they are written', async (t) => {
     const { ask, seen } = await memberOf(t, says(200, { seq: 3 }));
     assert.equal((await ask('/messages/3?%77=2')).status, 200);
-    const raw = openRaw(t, portOf(ask));
+    const raw = openRaw(t, ask);
     raw.send('GET http://a/messages/3?w=2 HTTP/1.1\r\nhost: a\r\n\r\n');
     await raw.until('"seq":3');
     assert.deepEqual(

@@ -150,9 +150,9 @@ describe('appends that a member passes on', () => {
 
   it('are given up when a line takes longer than a body may', async (t) => {
     t.mock.timers.enable({ apis: ['setInterval'] });
-    const port = Number(new URL((await masterOf(t)).url).port);
+    const master = await masterOf(t);
     const head = 'POST /appends HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-ndjson';
-    const call = openRaw(t, { port }).send(`${head}\r\nContent-Length: 99\r\n\r\n{"left":0}\n{`);
+    const call = openRaw(t, master).send(`${head}\r\nContent-Length: 99\r\n\r\n{"left":0}\n{`);
     await call.until('200 OK');
     t.mock.timers.tick(2 * BODY_TIMEOUT_MS);
     await waitFor('the end of the call', () => call.isClosed);

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { connect } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { listRoute } from '../../../src/lib/api/messages.ts';
@@ -16,7 +17,7 @@ import {
 import { type RequestContext, sendJson } from '../../../src/lib/http/request-context.ts';
 import { createServer, JSON_ONLY, type Route, route } from '../../../src/lib/http/server.ts';
 import { Logger } from '../../../src/lib/runtime/logger.ts';
-import { openRaw, RawConnection } from '../../support/raw.ts';
+import { openRaw, type RawConnection } from '../../support/raw.ts';
 import { waitFor } from '../../support/wait.ts';
 import { serveSecondary } from '../replication/secondary-server.ts';
 import { listen } from './listen.ts';
@@ -39,11 +40,8 @@ async function serve(t: TestContext, routes: readonly Route[], readerStallMs?: n
   const { server, connections } = createServer(options);
   if (readerStallMs !== undefined) server.timeout = readerStallMs;
   const port = await listen(t, server);
-  const open = (bytes: string, halfOpen = false) => {
-    const connection = new RawConnection(port, halfOpen).send(bytes);
-    t.after(() => connection.destroy());
-    return connection;
-  };
+  const open = (bytes: string, allowHalfOpen = false) =>
+    openRaw(t, connect({ port, host: '127.0.0.1', allowHalfOpen })).send(bytes);
   const count = promisify(server.getConnections.bind(server));
   return { open, count, connections };
 }
@@ -185,8 +183,7 @@ describe('the limits of a stream', () => {
 
   async function serveStreams(t: TestContext) {
     const { url, stop } = await serveSecondary(t);
-    const port = Number(new URL(url).port);
-    return { open: (text: string) => openRaw(t, { port }).send(head + chunk(text)), stop };
+    return { open: (text: string) => openRaw(t, { url }).send(head + chunk(text)), stop };
   }
 
   it('are told to who sends too long a line', async (t) => {

@@ -149,8 +149,7 @@ describe('a long answer of a secondary', () => {
 
   /** Begins to read, and reads on when something has happened; the answer must not look complete. */
   async function breaksOff(t: TestContext, node: ServedSecondary, path: string, act: () => void) {
-    const connection = openRaw(t, { port: Number(new URL(node.url).port) });
-    connection.send(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`);
+    const connection = openRaw(t, node).send(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`);
     await connection.until('xx');
     connection.pause();
     act();

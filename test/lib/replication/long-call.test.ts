@@ -1,14 +1,14 @@
 /** When a long call is used, and when it is given up. What travels on it is tested with members and with the client. */
 import assert from 'node:assert/strict';
-import { createServer, type RequestListener } from 'node:http';
+import type { RequestListener } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { type LongCall, LongCalls } from '../../../src/lib/replication/long-call.ts';
 import { range } from '../../support/range.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
-import { listen } from '../http/listen.ts';
+import { serve } from './serve.ts';
 
 async function callsTo(t: TestContext, node: RequestListener, silenceMs = DEADLINE_MS) {
-  const url = `http://127.0.0.1:${await listen(t, createServer(node))}`;
+  const url = await serve(t, node);
   const calls = new LongCalls({ fetch, restMs: DEADLINE_MS, silenceMs });
   return (token = 'a') => calls.to(url, token);
 }
