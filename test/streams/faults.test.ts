@@ -71,7 +71,7 @@ describe('a front end', () => {
     const asked = ['PUT /a', 'POST /a', 'POST /none', 'PUT /b', 'POST /a'].map((line, at) => {
       return `${line} HTTP/1.1\r\nHost: x\r\nContent-Type: text/plain\r\nContent-Length: 1\r\n\r\n${at}`;
     });
-    const connection = openRaw(t, { port: Number(new URL(url).port) }).send(asked.join(''));
+    const connection = openRaw(t, { url }).send(asked.join(''));
     const statuses = () => connection.received.match(/(?<=HTTP\/1.1 )\d+/g) ?? [];
     await waitFor('all answers', () => statuses().length === asked.length);
     assert.equal(statuses().join(), '201,204,404,201,204');
@@ -126,6 +126,7 @@ describe('a front end', () => {
     await waitFor('the reason', async () =>
       /no snapshot/.test(await textAt(`http://127.0.0.1:${port}/a`)),
     );
+    await waitFor('its log to say so', () => /streams-request-failed.*503/.test(run.output));
     await appended(master, { message: 'streams/3 ["id",2,{}]\n' });
     const { code, errors } = await run.ended;
     assert.deepEqual(

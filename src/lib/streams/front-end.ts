@@ -32,6 +32,8 @@ export interface StreamsOptions extends UpkeepOptions {
 const BODY_BYTES_MAX = 2 * 1024 * 1024;
 /** The pause before the log is followed anew, in ms. */
 const AGAIN_MS = 500;
+/** Of the requests that fail within so many ms, the log tells only the first. */
+const QUIET_MS = 10_000;
 const REQUEST_HEADERS =
   'Authorization, Content-Type, If-None-Match, Stream-Seq, Stream-TTL, Stream-Expires-At, Stream-Closed, Stream-Forked-From, ' +
   'Stream-Fork-Offset, Stream-Fork-Sub-Offset, Producer-Id, Producer-Epoch, Producer-Seq';
@@ -42,6 +44,7 @@ export class FrontEnd {
   readonly #connect: Connect;
   #follower!: Follower;
   #reads!: Reads;
+  #quietUntil = 0;
 
   constructor(connect: Connect, options: StreamsOptions) {
     this.#options = options;
@@ -49,7 +52,7 @@ export class FrontEnd {
     this.#begin();
     const server = { routes: [], apiToken: null, clusterToken: null, logger: options.log };
     this.http = createServer(server, (context) =>
-      this.#handle(context).catch((error: unknown) => fail(context, error)),
+      this.#handle(context).catch((error: unknown) => this.#fail(context, error)),
     );
   }
 
@@ -137,7 +140,7 @@ export class FrontEnd {
 
   #write(context: RequestContext, command: Create | Append): void {
     readBody(context, BODY_BYTES_MAX, (body) => {
-      this.#writeBody(context, command, body).catch((error: unknown) => fail(context, error));
+      this.#writeBody(context, command, body).catch((error: unknown) => this.#fail(context, error));
     });
   }
 
@@ -162,6 +165,22 @@ export class FrontEnd {
     } else if (producer && isNew && data.length > 0) send(res, 200, '', headers);
     else res.writeHead(204, headers).end();
   }
+
+  #fail(context: RequestContext, error: unknown): void {
+    if (!(error instanceof Refused) || context.res.headersSent) {
+      context.fail(error);
+      return;
+    }
+    const { status, problem, message: detail } = error;
+    const headers = [...SAFE_HEADERS, ...error.headers, 'Content-Type', 'application/problem+json'];
+    if (status >= 500) headers.push('Retry-After', '1');
+    if (status >= 500 && performance.now() >= this.#quietUntil) {
+      this.#quietUntil = performance.now() + QUIET_MS;
+      this.#options.log.warn('streams-request-failed', { status, problem, reason: detail });
+    }
+    const body = JSON.stringify({ type: `/problems/${problem}`, status, detail });
+    send(context.res, status, `${body}\n`, headers);
+  }
 }
 
 function requireDone({ result }: Outcome, headers: readonly string[]): void {
@@ -170,14 +189,4 @@ function requireDone({ result }: Outcome, headers: readonly string[]): void {
 
 function notAllowed(methods: string): Refused {
   return new Refused(405, 'method-not-allowed', `use ${methods}`, ['Allow', methods]);
-}
-
-function fail(context: RequestContext, error: unknown): void {
-  if (error instanceof Refused && !context.res.headersSent) {
-    const { status, problem, message: detail } = error;
-    const headers = [...SAFE_HEADERS, ...error.headers, 'Content-Type', 'application/problem+json'];
-    if (status >= 500) headers.push('Retry-After', '1');
-    const body = JSON.stringify({ type: `/problems/${problem}`, status, detail });
-    send(context.res, status, `${body}\n`, headers);
-  } else context.fail(error);
 }
