@@ -1,7 +1,7 @@
 /**
- * Runs the tests of `make test`, with `--all` every test, or the files that are given, as `compile.mjs` has compiled them. Prints a
- * line for each file that is done: the time since the start, and how long the file took. Of single tests it prints those
- * that fail or are skipped.
+ * Runs the tests of `make test`, a part of `make test-all` (`--counted`, `--uncounted`), or the files that are given, as
+ * `compile.mjs` has compiled them. Prints a line for each file that is done: the time since the start, and how long the file
+ * took. Of single tests it prints those that fail or are skipped.
  */
 import { mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -9,7 +9,7 @@ import { join, relative, resolve } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
-import { ALONE, FIRST, LAST, ONLY_IN_ALL } from './selection.mjs';
+import { ALONE, FIRST, ONLY_IN_ALL, UNCOUNTED } from './selection.mjs';
 import { endTogether } from './support/end-together.mjs';
 
 await endTogether();
@@ -19,8 +19,8 @@ const SUMS = ['tests', 'suites', 'pass', 'fail', 'cancelled', 'skipped', 'todo',
 const COMPILED = resolve('node_modules/.cache/compiled');
 const compiledOf = (source) => join(COMPILED, source.replace(/\.ts$/, '.js'));
 const args = process.argv.slice(2);
-const isAll = args.includes('--all');
-const given = args.filter((arg) => arg !== '--all').map((file) => relative('', file));
+const part = args.find((arg) => arg === '--counted' || arg === '--uncounted');
+const given = args.filter((arg) => arg !== part).map((file) => relative('', file));
 
 /** Whether one of these paths is, or begins, that of the file. */
 const isIn = (paths) => (file) => paths.some((path) => file.startsWith(path));
@@ -28,12 +28,14 @@ const isIn = (paths) => (file) => paths.some((path) => file.startsWith(path));
 /** All files of tests, those that take long first: none of them is to run alone at the end. */
 function allFiles() {
   const found = readdirSync('test', { recursive: true }).map((name) => join('test', name));
-  const isTest = (file) => file.endsWith('.test.ts') && !isIn(LAST)(file);
-  const files = found.filter(isTest).sort();
-  const chosen = files.filter((file) => isAll || !isIn(ONLY_IN_ALL)(file));
-  const time = isAll ? 'ten' : 'three';
-  const others = isAll ? '' : '; `make test-all` runs all';
-  console.log(`${chosen.length} files of tests: some ${time} minutes on two cores${others}.`);
+  const files = found.filter((file) => file.endsWith('.test.ts')).sort();
+  const chosen =
+    {
+      '--counted': files.filter((file) => !isIn(UNCOUNTED)(file)),
+      '--uncounted': UNCOUNTED.flatMap((path) => files.filter(isIn([path]))),
+    }[part] ?? files.filter((file) => !isIn(ONLY_IN_ALL)(file));
+  const time = part ? '' : ': some three minutes on two cores; `make test-all` runs all';
+  console.log(`${chosen.length} files of tests${time}.`);
   return [...chosen.filter(isIn(FIRST)), ...chosen.filter((file) => !isIn(FIRST)(file))];
 }
 
@@ -48,7 +50,7 @@ writeFileSync(
   JSON.stringify(shared.map((source) => [source, compiledOf(source)])),
 );
 process.env.TEST_QUEUE = queue;
-if (isAll) process.env.TEST_ALL = '1';
+if (part) process.env.TEST_ALL = '1';
 // Tests wait more than they compute.
 const lanes = Array(Math.min(shared.length, availableParallelism() + 2)).fill(
   compiledOf('test/lane.ts'),

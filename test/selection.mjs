@@ -11,11 +11,16 @@ export const FIRST = [
 /** Files that have a process of their own: a page goes on in its process when its test has ended. */
 export const ALONE = ['test/lib/page/'];
 
-/** What `coverage.sh` runs after all others, without coverage: tests that run many themselves, and exhaustive searches. */
-export const LAST = [
+/**
+ * What `make test-all` runs after all others, without coverage: counting slows it down, and other tests cover the same lines.
+ * The tests of releases come last, for they take all processors.
+ */
+export const UNCOUNTED = [
+  'test/simulator/',
+  'test/promises/',
+  'test/deploy/',
+  'test/docs/',
   'test/releases/',
-  'test/simulator/exhaustive.test.ts',
-  'test/simulator/elections/small/',
 ];
 
 /**
@@ -43,6 +48,10 @@ export const ONLY_IN_ALL = [
   'test/processes/update.test.ts',
   // What was written for earlier releases.
   'test/promises/',
+  'test/releases/',
+  // Exhaustive searches.
+  'test/simulator/exhaustive.test.ts',
+  'test/simulator/elections/small/',
   // Much memory, many connections, slow links.
   'test/processes/endpoints-bytes.test.ts',
   'test/processes/endpoints-connections.test.ts',
