@@ -4,8 +4,8 @@
 # it created, also the swarm, if it created one.
 set -eu
 cd "$(dirname "$0")/.."
-export STACK=replog-check MASTER_PORT=18080 S1_PORT=18081 S2_PORT=18082 MORE_SECONDARIES=1 DATA_DIR= API_TOKEN=
-export A_PORT=$MASTER_PORT B_PORT=$S1_PORT C_PORT=$S2_PORT READER_PORT=18083
+export STACK=replog-check MASTER_PORT=10180 S1_PORT=10181 S2_PORT=10182 MORE_SECONDARIES=1 DATA_DIR= API_TOKEN=
+export A_PORT=$MASTER_PORT B_PORT=$S1_PORT C_PORT=$S2_PORT READER_PORT=10183
 CLUSTER_TOKEN=$(od -An -N24 -tx1 /dev/urandom | tr -d ' \n')
 export CLUSTER_TOKEN
 master=http://127.0.0.1:$MASTER_PORT

@@ -25,36 +25,38 @@ const FILES = [
 ];
 const COMPOSE_FILES = ['docker-compose.yml', 'docker-compose.failover.yml'];
 
-/** A clone in a folder with a space, whose cluster has a name and ports of its own. */
+/** A clone in a folder with a space, whose cluster has a name, ports and images of its own. */
 async function clone(t: TestContext) {
   const cwd = fs.mkdtempSync(join(tmpdir(), 'a clone '));
-  for (const name of [...FILES, ...COMPOSE_FILES]) {
-    fs.cpSync(name, join(cwd, name), { recursive: true });
-  }
+  for (const name of FILES) fs.cpSync(name, join(cwd, name), { recursive: true });
   const port = await freePorts(4);
+  const own = `replicated-log-typed-${process.pid}-${port}`;
+  for (const name of COMPOSE_FILES) {
+    const text = fs.readFileSync(name, 'utf8');
+    fs.writeFileSync(join(cwd, name), text.replace('image: replicated-log', `image: ${own}`));
+  }
   const names = [
     ['MASTER', 'S1', 'S2', 'S3'],
     ['A', 'B', 'C'],
   ];
   const ports = names.flatMap((of) => of.map((name, at) => [`${name}_PORT`, `${port + at}`]));
   const { PATH, HOME, DOCKER_CONFIG } = process.env;
-  const project = { COMPOSE_PROJECT_NAME: `replicated-log-typed-${process.pid}-${port}` };
   const env: NodeJS.ProcessEnv = {
     PATH,
     HOME,
     DOCKER_CONFIG,
-    ...project,
+    COMPOSE_PROJECT_NAME: own,
     ...Object.fromEntries(ports),
   };
   t.after(() => {
-    const down = 'down --volumes --remove-orphans --rmi local --timeout 1'.split(' ');
+    const down = 'down --volumes --remove-orphans --rmi all --timeout 1'.split(' ');
     for (const file of COMPOSE_FILES) {
       execFileSync('docker', ['compose', '-f', file, ...down], { cwd, env, stdio: 'ignore' });
     }
     fs.rmSync(cwd, { recursive: true });
   });
   const nodes = [0, 1, 2].map((at) => `http://127.0.0.1:${port + at}`);
-  return { typed: (command: string) => type(command, { cwd, env }), nodes, cwd };
+  return { typed: (command: string) => type(command, { cwd, env }), nodes, cwd, image: own };
 }
 
 /** Appends a message with w=2, and reads it at the second node. */
@@ -201,10 +203,9 @@ describe('the demonstration in Docker', { skip, timeout: 20 * DEADLINE_MS }, () 
   });
 
   it('has an image that passes on to node what is meant for it', async (t) => {
-    const { typed } = await clone(t);
-    await typed('docker build --quiet --tag replicated-log .');
-    const run = async (args: string) =>
-      (await typed(`docker run --rm replicated-log ${args}`)).trim();
+    const { typed, image } = await clone(t);
+    await typed(`docker build --quiet --tag ${image} .`);
+    const run = async (args: string) => (await typed(`docker run --rm ${image} ${args}`)).trim();
     const { version } = JSON.parse(fs.readFileSync('package.json', 'utf8'));
     assert.equal(await run('--version'), version);
     assert.match(await run('--help'), /^Usage: replicated-log COMMAND/);
