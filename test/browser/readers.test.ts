@@ -13,7 +13,7 @@ import { suitsReaders } from './axe.ts';
 import { itSees, open, skip } from './browser.ts';
 
 /** No election unless a node dies; see members.test.ts. */
-const PATIENT = { ELECTION_TIMEOUT_MS: 10_000 };
+const PATIENT = { ELECTION_TIMEOUT_MS: 30_000 };
 /** A node that is asked for its faults may be late, or forgotten by then; and what is refused is an error on the console. */
 const TOLERATED = { tolerated: /404|409|503/ };
 
@@ -25,9 +25,10 @@ function startReader(t: TestContext, id: string, at: { readonly url: string }, m
 /** Waits until these are the columns, in this order: `a master, b secondary`. */
 async function untilColumns(page: Page, ...expected: string[]): Promise<void> {
   const shown = `[...document.querySelectorAll('th.node')].map(({ dataset: { node, role } }) => node + ' ' + role)`;
-  await waitFor(`the columns ${expected}`, async () => {
-    return String(await page.evaluate(shown)) === String(expected);
-  });
+  const now = async () => String(await page.evaluate(shown));
+  await waitFor('the columns', async () => (await now()) === String(expected)).catch(async () =>
+    assert.fail(`the columns are ${await now()}, not ${expected}`),
+  );
 }
 
 describe('the page while nodes come and go', { skip, concurrency: 2 }, () => {
@@ -44,7 +45,7 @@ describe('the page while nodes come and go', { skip, concurrency: 2 }, () => {
 
     // Before it has joined it does not know what it may become.
     const directory = fs.mkdtempSync(join(tmpdir(), 'reader-'));
-    const r1 = await startReader(t, 'r1', master, { DATA_DIR: directory });
+    const r1 = await startReader(t, 'r1', master, { ...PATIENT, DATA_DIR: directory });
     t.after(() => fs.rmSync(directory, { recursive: true, force: true }));
     await untilColumns(page, ...listed, 'r1 reader');
     const r2 = await startReader(t, 'r2', master);

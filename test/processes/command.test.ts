@@ -310,9 +310,11 @@ describe('the command', () => {
   });
 
   it('tells and changes who the members are', async (t) => {
-    const members = await startCalmMembers(t, { CLUSTER_TOKEN });
+    // The master stays, however busy the machine is.
+    const shared = { CLUSTER_TOKEN, ELECTION_TIMEOUT_MS: 30_000 };
+    const members = await startCalmMembers(t, shared);
     const [other] = members.others(await members.whole()) as [Member];
-    const own = { NODE_ID: 'd', DATA_DIR: new DiskCluster(t).directory('d'), CLUSTER_TOKEN };
+    const own = { NODE_ID: 'd', DATA_DIR: new DiskCluster(t).directory('d'), ...shared };
     const reader = await startSecondary(t, { JOIN: other.url, ...own });
     const variables = { REPLICATED_LOG_NODES: members.urls.join(), CLUSTER_TOKEN };
     const run = (...args: string[]) => runWith(t, variables, 'members', ...args);
