@@ -16,7 +16,8 @@ export const ALONE = ['test/lib/page/'];
  * The tests of releases come last, for they take all processors.
  */
 export const UNCOUNTED = [
-  'test/simulator/',
+  'test/simulator/exhaustive.test.ts',
+  'test/simulator/elections/small/',
   'test/promises/',
   'test/deploy/',
   'test/docs/',
