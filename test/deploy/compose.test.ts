@@ -13,11 +13,9 @@ const VARIABLES = Object.entries(SETTINGS).map(([name, { nodes }]) => ({ name, n
 /** The image sets the first; TLS has a file of its own, DATA_DIR is a volume, and a container is reached where it calls from. */
 const ELSEWHERE = ['HOST', 'TLS_CERT_FILE', 'TLS_KEY_FILE', 'DATA_DIR', 'ADVERTISE_URL'];
 
+const servicesOf = (file: string) => parse(readFileSync(file, 'utf8'), { merge: true }).services;
 /** The names of the variables that a service gets. */
-function given(file: string, service: string): string[] {
-  const { services } = parse(readFileSync(file, 'utf8'), { merge: true });
-  return Object.keys(services[service].environment);
-}
+const given = (file: string, service: string) => Object.keys(servicesOf(file)[service].environment);
 
 describe('the compose files', () => {
   for (const [service, kind] of [
@@ -35,7 +33,7 @@ describe('the compose files', () => {
 
   for (const file of ['docker-compose.yml', 'docker-compose.failover.yml']) {
     it(`build every node of ${file} by itself, into an image of its own`, () => {
-      const { services } = parse(readFileSync(file, 'utf8'), { merge: true });
+      const services = servicesOf(file);
       const names = Object.keys(services);
       assert.deepEqual(
         names.filter((name) => services[name].build !== '.'),
@@ -56,9 +54,7 @@ describe('the compose files', () => {
     ['docker-compose.failover.yml', 'deploy/tls-failover.yml'],
   ] as const) {
     it(`tell the command in every container of ${file} where all nodes are`, () => {
-      const [plain, tls] = [file, tlsFile].map((one) => {
-        return parse(readFileSync(one, 'utf8'), { merge: true }).services;
-      });
+      const [plain, tls] = [file, tlsFile].map(servicesOf);
       const nodes = Object.keys(tls).map((name) => `${name}:${plain[name].environment.PORT}`);
       assert.equal(nodes.length, 3);
       for (const [services, scheme] of [
@@ -76,7 +72,7 @@ describe('the compose files', () => {
   it('have as many more secondaries as are wanted, each like s2', () => {
     const { stdout } = spawnSync('deploy/more-secondaries.sh', ['9'], { encoding: 'utf8' });
     const { services, volumes } = parse(stdout, { merge: true });
-    const own = parse(readFileSync('docker-compose.yml', 'utf8'), { merge: true }).services;
+    const own = servicesOf('docker-compose.yml');
     const secondaries = Array.from({ length: 11 }, (_, at) => `s${at + 1}`);
     const urls = secondaries.map((name, at) => `http://${name}:${8081 + at}`);
     const more = secondaries.slice(2);

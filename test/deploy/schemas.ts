@@ -1,8 +1,8 @@
 /** Whether objects are as Kubernetes wants them: values by its schemas, and no field that it does not know. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { ROOT } from '../docs/pages.ts';
+import { compile } from '../promises/compiler.ts';
 import { newFolder, type Resource } from './kustomization.ts';
 
 export async function checkValues(resources: readonly Resource[]): Promise<void> {
@@ -23,11 +23,6 @@ export function checkFields(resources: readonly Resource[]): void {
   symlinkSync(`${ROOT}node_modules`, `${project}/node_modules`);
   writeFileSync(`${project}/package.json`, '{"type":"module"}');
   writeFileSync(`${project}/all.ts`, lines.join('\n'));
-  const options = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext'];
-  const tsc = `${ROOT}node_modules/typescript/bin/tsc`;
-  const { status, stdout } = spawnSync(process.execPath, [tsc, ...options, 'all.ts'], {
-    cwd: project,
-    encoding: 'utf8',
-  });
-  assert.equal(status, 0, stdout);
+  const options = { noEmit: true, module: 'nodenext', moduleResolution: 'nodenext' };
+  assert.deepEqual(compile(project, ['all.ts'], options), []);
 }
