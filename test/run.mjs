@@ -1,5 +1,5 @@
 /**
- * Runs the tests of `make test`, a part of `make test-all` (`--counted`, `--uncounted`), or the files that are given, as
+ * Runs the tests of `make test`, `--all` or a part of them (`--counted`, `--uncounted`), or the files that are given, as
  * `compile.mjs` has compiled them. Prints a line for each file that is done: the time since the start, and how long the file
  * took. Of single tests it prints those that fail or are skipped.
  */
@@ -19,7 +19,7 @@ const SUMS = ['tests', 'suites', 'pass', 'fail', 'cancelled', 'skipped', 'todo',
 const COMPILED = resolve('node_modules/.cache/compiled');
 const compiledOf = (source) => join(COMPILED, source.replace(/\.ts$/, '.js'));
 const args = process.argv.slice(2);
-const part = args.find((arg) => arg === '--counted' || arg === '--uncounted');
+const part = args.find((arg) => ['--all', '--counted', '--uncounted'].includes(arg));
 const given = args.filter((arg) => arg !== part).map((file) => relative('', file));
 
 /** Whether one of these paths is, or begins, that of the file. */
@@ -29,12 +29,13 @@ const isIn = (paths) => (file) => paths.some((path) => file.startsWith(path));
 function allFiles() {
   const found = readdirSync('test', { recursive: true }).map((name) => join('test', name));
   const files = found.filter((file) => file.endsWith('.test.ts')).sort();
-  const chosen =
-    {
-      '--counted': files.filter((file) => !isIn(UNCOUNTED)(file)),
-      '--uncounted': UNCOUNTED.flatMap((path) => files.filter(isIn([path]))),
-    }[part] ?? files.filter((file) => !isIn(ONLY_IN_ALL)(file));
-  const time = part ? '' : ': some three minutes on two cores; `make test-all` runs all';
+  const counted = files.filter((file) => !isIn(UNCOUNTED)(file));
+  const uncounted = UNCOUNTED.flatMap((path) => files.filter(isIn([path])));
+  const parts = { '--all': files, '--counted': counted, '--uncounted': uncounted };
+  const chosen = parts[part] ?? files.filter((file) => !isIn(ONLY_IN_ALL)(file));
+  const time = part
+    ? '; all take ten to twenty minutes on two cores'
+    : ': some three minutes on two cores; `make test-all` runs all';
   console.log(`${chosen.length} files of tests${time}.`);
   return [...chosen.filter(isIn(FIRST)), ...chosen.filter((file) => !isIn(FIRST)(file))];
 }
