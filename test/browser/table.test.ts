@@ -46,7 +46,7 @@ describe('the table of messages', { skip, concurrency: 2 }, () => {
     assert.deepEqual(await page.locator('#rows mark').allTextContents(), Array(3).fill('Needle'));
     const box = async (place: string) =>
       (await page.locator(place).first().boundingBox()) ?? assert.fail(place);
-    for (const width of [605, 765, 905, 1105, 1230]) {
+    for (const width of [605, 650, 765, 905, 950, 1000, 1105, 1230, 1280]) {
       await page.setViewportSize({ width, height: 720 });
       assert((await box('#search')).width > 150, `the search at ${width} px`);
       const [mark, text] = [await box('#rows mark'), await box('#rows .text')];

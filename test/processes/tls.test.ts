@@ -36,7 +36,7 @@ describe('a node with TLS_CERT_FILE', () => {
     await append.until('"acked":["master","s1","s2"]');
     for (const { port } of secondaries) {
       const page = open(t, port, authority).send(GET.replace('livez', 'messages'));
-      await page.until('\r\n\r\n["Hello"]\n');
+      assert.match(await page.until('["Hello"]\n'), /\r\n\r\n\["Hello"\]\n$/);
     }
   });
 

@@ -28,7 +28,8 @@ export function compile(folder: string, files: readonly string[], options: objec
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
   const args = [join(ROOT, 'node_modules/typescript/bin/tsc'), '-p', folder, '--pretty', 'false'];
-  const { stdout } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
+  const { status, stdout } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
+  assert(status === 0 || stdout !== '', `the compiler ended with ${status}, and said nothing`);
   const texts = stdout.split(/\n(?=\S)/).filter((text) => text !== '');
   return texts.map((text) => {
     const [, file = '', line = '', message] = /^(.*?)\((\d+),\d+\): (.*)$/s.exec(text) ?? [];
