@@ -153,7 +153,10 @@ export class ReplicatedLogClient {
       requireWaitMs(waitMs);
       requireMessages(messages);
       if (key !== undefined) requireKey(key);
-      return this.#together.append(messages, options, key ?? newKey());
+      // The caller may reuse its options object before the request is built.
+      const { w, expectedLength, signal, onSent } = options;
+      const copy = { w, waitMs: options.waitMs, expectedLength, signal, onSent };
+      return this.#together.append(messages, copy, key ?? newKey());
     } catch (error) {
       return Promise.reject(error);
     }
