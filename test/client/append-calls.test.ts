@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { messages } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
+import { waitFor } from '../support/wait.ts';
 import { accept, clientOf, fakeNode } from './support.ts';
 
 describe('append() copies its arguments', () => {
@@ -40,5 +41,34 @@ describe('append() copies its arguments', () => {
       await append;
     }
     assert.deepEqual(await messages(master), ['a', 'b', 'a', 'b']);
+  });
+});
+
+describe('onSent', () => {
+  it('is called before an aborted append is stored by the request of a later one', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    const { fetch } = globalThis;
+    let isDown = true;
+    t.mock.method(globalThis, 'fetch', async (url: string, init: RequestInit) => {
+      if (isDown) throw new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } });
+      return fetch(url, init);
+    });
+    let [isRetrying, wasSent] = [false, false];
+    const onRetry = () => {
+      isRetrying = true;
+    };
+    const onSent = () => {
+      wasSent = true;
+    };
+    const client = clientOf([master], { onRetry, backoffBaseMs: 2000, backoffMaxMs: 2000 });
+    const abort = new AbortController();
+    const first = client.append('a', { signal: abort.signal, onSent }).catch(() => {});
+    await waitFor('a retry', () => isRetrying);
+    assert.equal(wasSent, false);
+    isDown = false;
+    await client.append('b');
+    abort.abort();
+    await first;
+    assert.deepEqual([wasSent, await messages(master)], [true, ['a', 'b']]);
   });
 });

@@ -68,8 +68,8 @@ export class SentGroup {
     const onSent = () => {
       for (const append of this.#appends) append.tellSent();
     };
-    const onAbort = ({ options, isRepeat }: Waiting) => {
-      if (this.#isOnItsWay && !isRepeat) options.onSent?.();
+    const onAbort = ({ options }: Waiting) => {
+      if (this.#isOnItsWay) options.onSent?.();
       if (this.#appends.findLast(({ isOver }) => !isOver) === undefined) this.#scope.close();
     };
     for (const append of this.#appends) append.onAbort = onAbort;

@@ -68,7 +68,7 @@ export class Waiting {
 
   /** A node may have got it. The program hears of that only before the append is settled. */
   tellSent(): void {
-    if (!this.#isOver && this.#original === null) this.options.onSent?.();
+    if (!this.isOver) this.options.onSent?.();
   }
 
   resolve(receipt: Receipt): void {
