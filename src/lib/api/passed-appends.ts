@@ -5,10 +5,10 @@
 
 import { allBodies, tooSlow } from '../http/body.ts';
 import { parsePrefer } from '../http/headers.ts';
-import { APPEND_BODY_BYTES_MAX, BODY_TIMEOUT_MS } from '../http/limits.ts';
+import { APPEND_BODY_BYTES_MAX, BODY_TIMEOUT_MS, HEADER_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { type RequestContext, STREAMED } from '../http/request-context.ts';
-import { type Origin, parseTrace } from '../http/trace.ts';
+import { isRequestId, type Origin, parseTrace } from '../http/trace.ts';
 import { afterTurn } from '../http/turn.ts';
 import { type PassedHeaders, readAppendsLine } from '../wire/append-body.ts';
 import { type AppendsAnswer, appendsAnswerLine } from '../wire/appends-answer.ts';
@@ -114,16 +114,26 @@ export class PassedAppends {
         this.#tell(at, { at: 0, count: body.keys.length, status: problem.status, body: told });
       },
     };
-    const deadline = deadlineOf(port, parsePrefer(headers.prefer));
-    const group = new AppendGroup(port, this.#options, sender, deadline);
-    this.#open.set(at, group);
-    group.take(body);
+    try {
+      if (Buffer.byteLength(Object.entries(headers).join()) > HEADER_BYTES_MAX)
+        throw new HttpProblem(
+          'headers-too-large',
+          `all headers may have ${HEADER_BYTES_MAX} bytes`,
+        );
+      const deadline = deadlineOf(port, parsePrefer(headers.prefer));
+      const group = new AppendGroup(port, this.#options, sender, deadline);
+      this.#open.set(at, group);
+      group.take(body);
+    } catch (error) {
+      sender.fail(error);
+    }
   }
 
   /** What was sent by clients that name no request is told as of this one. */
   #originOf({ traceparent, 'x-request-id': requestId }: PassedHeaders): Origin {
     if (traceparent === undefined && requestId === undefined) return this.#context;
-    return { requestId: requestId ?? this.#context.requestId, trace: parseTrace(traceparent) };
+    const id = isRequestId(requestId) ? requestId : this.#context.requestId;
+    return { requestId: id, trace: parseTrace(traceparent) };
   }
 
   #tell(first: number, { at, ...answer }: AppendsAnswer): void {

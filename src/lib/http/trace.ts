@@ -36,10 +36,15 @@ export function parseTrace(header: string | undefined): Trace | null {
 const incarnation = randomBytes(4).toString('hex');
 let count = 0;
 
+/** Whether a client's `X-Request-Id` is used: 1 to 128 ASCII characters without spaces. */
+export function isRequestId(header: unknown): header is string {
+  return typeof header === 'string' && /^[\x21-\x7e]{1,128}$/.test(header);
+}
+
 /** The client's `X-Request-Id` if it is one word of ASCII, else a new id. */
 export function requestIdOf(req: IncomingMessage | null): string {
   const header = req?.headers['x-request-id'];
-  if (typeof header === 'string' && /^[\x21-\x7e]{1,128}$/.test(header)) return header;
+  if (isRequestId(header)) return header;
   count += 1;
   return `${incarnation}-${count.toString(36)}`;
 }

@@ -4,7 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import type { WaitListener } from '../../../src/lib/api/ports.ts';
 import type { AppendRequest } from '../../../src/lib/core/appends.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
-import { BODY_TIMEOUT_MS } from '../../../src/lib/http/limits.ts';
+import { BODY_TIMEOUT_MS, HEADER_BYTES_MAX } from '../../../src/lib/http/limits.ts';
 import { openRaw } from '../../support/raw.ts';
 import { waitFor } from '../../support/wait.ts';
 import { textOf } from '../support.ts';
@@ -100,6 +100,25 @@ describe('appends that a member passes on', () => {
     const { body } = await pass([passed([large], 1, headers), passed(['a'])]);
     const [first, second] = linesOf(body).sort((a, b) => a.at - b.at);
     assert.deepEqual([first.status, first.body.requestId, second.status], [413, 'mine', 201]);
+  });
+
+  it('ignore an x-request-id that would be invalid as a header', async (t) => {
+    const { pass } = await masterOf(t);
+    for (const id of ['r'.repeat(129), 'two words', 'ü']) {
+      const { body } = await pass([passed(['b'], 1, { 'x-request-id': id })]);
+      assert.match(linesOf(body)[0].body.requestId, /^[0-9a-f]{8}-\w+$/);
+    }
+  });
+
+  it('are rejected line by line for oversized headers or an invalid Prefer', async (t) => {
+    const { pass } = await masterOf(t);
+    const long = 'x'.repeat(HEADER_BYTES_MAX);
+    const headers = [{ 'x-request-id': long }, { prefer: long }, { prefer: 'wait=soon' }, {}];
+    const { body } = await pass(headers.map((own) => passed(['a'], 1, own)));
+    assert.deepEqual(
+      linesOf(body).map(({ status }) => status),
+      [431, 431, 400, 201],
+    );
   });
 
   it('are refused for a key only by a master that a majority confirms', async (t) => {
