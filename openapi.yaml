@@ -62,6 +62,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/Prefer'
         - $ref: '#/components/parameters/IdempotencyKey'
+        - $ref: '#/components/parameters/AfterKey'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/Traceparent'
       requestBody:
@@ -164,6 +165,7 @@ paths:
                 anyOf:
                   - $ref: '#/components/schemas/LengthDiffersProblem'
                   - $ref: '#/components/schemas/PreconditionFailedProblem'
+                  - $ref: '#/components/schemas/OutOfOrderProblem'
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
         '421': { $ref: '#/components/responses/NotMaster' }
         '422':
@@ -1305,6 +1307,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/RequestId'
       - $ref: '#/components/parameters/Prefer'
+      - $ref: '#/components/parameters/AfterKey'
     post:
       tags: [master]
       operationId: passAppends
@@ -1326,7 +1329,7 @@ paths:
             schema: { type: string }
             x-item-schema:
               type: object
-              description: 'As a request of its own, in a long call; a notice with `left` is answered by a blank line'
+              description: 'A line of a bulk stream, handled like a request of its own. The response to `left` is a blank line'
               properties:
                 messages: { type: array, items: { type: string } }
                 keys: { type: array, items: { type: string } }
@@ -1334,10 +1337,10 @@ paths:
                 w: { $ref: '#/components/schemas/WriteConcern' }
                 headers:
                   type: object
-                  description: Those of the appends, with names in lower case
+                  description: '`prefer`, `log-after-key`, `traceparent` and `x-request-id`, with the limits of those headers'
                   additionalProperties: { type: string }
                 left:
-                  { type: integer, minimum: 0, description: 'Alone: nobody waits for the line that began with this append' }
+                  { type: integer, minimum: 0, description: 'Alone: cancels the wait of the line that began with this append' }
             example: |
               {"messages":["Msg1","Msg2"],"keys":["order-17","order-18"],"w":2}
       responses:
@@ -1347,6 +1350,7 @@ paths:
             Cache-Control: { $ref: '#/components/headers/Streamed' }
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
             Log-Id: { $ref: '#/components/headers/LogId' }
+            X-Accel-Buffering: { $ref: '#/components/headers/NoBuffering' }
           content:
             application/x-ndjson:
               schema: { type: string }
@@ -1359,7 +1363,7 @@ paths:
                   status: { type: integer, description: 'That of each, as `POST /messages` answers it' }
                   headers:
                     type: array
-                    description: 'In a long call: those of the log, names and values in turn'
+                    description: 'In a bulk stream: the headers of the log, names and values in turn'
                     items: { type: string }
                   body:
                     description: 'The receipt of the first, whose `seq` goes on by one; or the problem of each'
@@ -1369,6 +1373,8 @@ paths:
         '400':
           description: The request is not valid; nothing was appended
           headers:
+            Log-Committed: { $ref: '#/components/headers/LogCommitted' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
             X-Request-Id: { $ref: '#/components/headers/RequestId' }
           content:
             application/problem+json:
@@ -1381,10 +1387,38 @@ paths:
                   - $ref: '#/components/schemas/WExceedsClusterProblem'
         '401': { $ref: '#/components/responses/Unauthorized' }
         '404': { $ref: '#/components/responses/NotFound' }
+        '412':
+          description: The log lacks the append in `Log-After-Key`; nothing was appended
+          headers:
+            Log-Committed: { $ref: '#/components/headers/LogCommitted' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            X-Request-Id: { $ref: '#/components/headers/RequestId' }
+          content:
+            application/problem+json:
+              schema:
+                anyOf:
+                  - $ref: '#/components/schemas/OutOfOrderProblem'
+                  - $ref: '#/components/schemas/PreconditionFailedProblem'
         '413': { $ref: '#/components/responses/ContentTooLarge' }
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
         '421': { $ref: '#/components/responses/NotMaster' }
-        '503': { $ref: '#/components/responses/NoWritingMaster' }
+        '503':
+          description: No master accepts appends now; nothing was appended
+          headers:
+            Retry-After: { $ref: '#/components/headers/RetryAfter' }
+            Log-Committed: { $ref: '#/components/headers/LogCommitted' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            X-Request-Id: { $ref: '#/components/headers/RequestId' }
+          content:
+            application/problem+json:
+              schema:
+                anyOf:
+                  - $ref: '#/components/schemas/NoMasterProblem'
+                  - $ref: '#/components/schemas/RecoveringProblem'
+                  - $ref: '#/components/schemas/FencedProblem'
+                  - $ref: '#/components/schemas/ReadOnlyProblem'
+                  - $ref: '#/components/schemas/OverloadedProblem'
+                  - $ref: '#/components/schemas/ShuttingDownProblem'
         default: { $ref: '#/components/responses/AnyRequest' }
 
   /read-index:
@@ -1552,7 +1586,9 @@ components:
       in: query
       description: |
         In place of `from`: so many of the newest messages that `readConcern` allows, or fewer if there are fewer. A node that
-        is still filling waits until it has them, as for `minSeq`. Events with 0 begin with the next message.
+        is still filling waits until it has them, as for `minSeq`. Events with 0 begin with the next message, and include
+        every message appended after the response headers. A complete node that no master has contacted for 3 s, and a read-only
+        fixed master, count from their own end.
       schema: { $ref: '#/components/schemas/Count' }
       example: 10
     Since:
@@ -1592,12 +1628,20 @@ components:
         once; a repeat gets the same seq, and waits for its own `w`.
       schema: { type: string, pattern: '^[\x20-\x7e]+$' }
       example: '"order-17"'
+    AfterKey:
+      name: Log-After-Key
+      in: header
+      description: |
+        The idempotency key of an earlier append. If the log has no append with this key, the request is rejected with 412
+        `out-of-order`. A client that pipelines appends uses it to keep their order across a failover.
+      schema: { type: string, pattern: '^[\x20-\x7e]+$' }
     IfMatch:
       name: If-Match
       in: header
       description: |
         The entity tag of the whole log, as it was read: nothing is done if the log has changed since, but 412
-        `precondition-failed` is the answer. So it is to any condition that cannot be evaluated, on every path.
+        `precondition-failed` is the answer. `*` is true for any resource that exists, on every path. `If-Unmodified-Since` is
+        ignored.
       schema: { type: string }
     IfNoneMatch:
       name: If-None-Match
@@ -1728,7 +1772,7 @@ components:
       description: It must not be cached, nor compressed on its way, for that would hold lines back.
       schema: { const: 'no-store, no-transform' }
     NoBuffering:
-      description: With events, so that a proxy passes them on at once.
+      description: Tells nginx not to buffer the response, so that each event or line arrives at once.
       schema: { const: 'no' }
     Allow:
       required: true
@@ -3067,6 +3111,13 @@ components:
       properties:
         type: { const: /problems/precondition-failed }
         title: { type: string, examples: [A condition of the request is not met] }
+        status: { const: 412 }
+    OutOfOrderProblem:
+      type: object
+      allOf: [{ $ref: '#/components/schemas/Problem' }]
+      properties:
+        type: { const: /problems/out-of-order }
+        title: { type: string, examples: [The log does not have the preceding append] }
         status: { const: 412 }
     IdempotencyKeyReusedProblem:
       type: object

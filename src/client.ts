@@ -4,7 +4,8 @@
  * idempotency key: however often it retries, the log has the message once. Reads and tails go on at another node when one
  * fails.
  */
-import { Caller, logIn } from './lib/client/caller.ts';
+import { AppendQueue } from './lib/client/append/append-queue.ts';
+import { Caller } from './lib/client/caller.ts';
 import { OtherLogError } from './lib/client/errors.ts';
 import { type HandoverOptions, handOver, type Successor } from './lib/client/handover.ts';
 import type { Health } from './lib/client/health.ts';
@@ -18,15 +19,12 @@ import {
 import { Nodes, urlOfNode } from './lib/client/nodes.ts';
 import {
   type AppendOptions,
-  appendQuestion,
   type CallOptions,
   type ClientOptions,
   type ConcernOptions,
   type EntryOptions,
   type ReadOptions,
   rangeOf,
-  requireKey,
-  requireMessages,
   requireWaitMs,
   type TailOptions,
   type WaitOptions,
@@ -40,17 +38,14 @@ import {
   type LogReset,
   type Receipt,
   readHeldEntry,
-  readReceipt,
   type TailEntry,
   type WriteConcern,
 } from './lib/client/receipt.ts';
 import type { Retry } from './lib/client/retries.ts';
 import { Scope } from './lib/client/scope.ts';
 import { followEntries } from './lib/client/tail.ts';
-import { Together } from './lib/client/together.ts';
 import { askMaster } from './lib/client/writing.ts';
 import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/http/limits.ts';
-import { newKey } from './lib/http/new-key.ts';
 
 export {
   LogResetError,
@@ -97,7 +92,7 @@ const NOTHING_WRITTEN: Written = { seq: 0, logId: null };
 export class ReplicatedLogClient {
   readonly #caller: Caller;
   readonly #nodes: Nodes;
-  readonly #together: Together;
+  readonly #appends: AppendQueue;
   readonly #signal: AbortSignal | undefined;
   #written = NOTHING_WRITTEN;
 
@@ -118,13 +113,9 @@ export class ReplicatedLogClient {
     this.#caller = new Caller({ token, timeoutMs, tailCheckMs, ...pauses });
     this.#nodes = new Nodes(nodes, this.#caller, signal);
     this.#signal = signal;
-    this.#together = new Together({
-      caller: this.#caller,
-      nodes: this.#nodes,
-      signal,
-      alone: (...append) => this.#appendAlone(...append),
-      wrote: (seq, logId) => this.#wrote(seq, logId),
-    });
+    this.#appends = new AppendQueue(this.#caller, this.#nodes, signal, (seq, logId) =>
+      this.#wrote(seq, logId),
+    );
   }
 
   /** The URLs of its nodes. */
@@ -141,6 +132,7 @@ export class ReplicatedLogClient {
    * Appends a message once, or several at consecutive positions, and resolves when `w` nodes hold it (or after
    * `waitMs`: then the receipt says `pending`). Retries without limit while there is no answer or no node can take
    * it, as during an election. `signal` ends that, but the message may have been appended already: `onSent` tells.
+   * Appends get their positions in the order of the calls, also across retries and failover.
    * @throws ProblemError if it is refused for good (4xx, or the log is full): nothing was appended. 421 `not-master`
    *   comes when its nodes have named a master for `2 * timeoutMs` that is none of them; an earlier attempt may have
    *   appended it
@@ -148,35 +140,17 @@ export class ReplicatedLogClient {
    */
   append(messages: string | readonly string[], options: AppendOptions = {}): Promise<Receipt> {
     // Not `async`: another promise for each append would cost a busy program a fifth of its speed.
-    try {
-      const { waitMs = 0, key } = options;
-      requireWaitMs(waitMs);
-      requireMessages(messages);
-      if (key !== undefined) requireKey(key);
-      // The caller may reuse its options object before the request is built.
-      const { w, expectedLength, signal, onSent } = options;
-      const copy = { w, waitMs: options.waitMs, expectedLength, signal, onSent };
-      return this.#together.append(messages, copy, key ?? newKey());
-    } catch (error) {
-      return Promise.reject(error);
-    }
+    return this.#appends.append(messages, options);
   }
 
-  #appendAlone(
-    messages: string | readonly string[],
-    options: AppendOptions,
-    key: string,
-  ): Promise<Receipt> {
-    const { waitMs = Number.POSITIVE_INFINITY, signal } = options;
-    const question = appendQuestion(messages, options, key);
-    const read = (body: unknown, { status, headers }: Response) => {
-      const receipt = readReceipt(body, status, key);
-      this.#wrote(receipt.seq + receipt.count - 1, logIn(headers));
-      return receipt;
-    };
-    return this.#during(signal, (scope) =>
-      askMaster(this.#caller, this.#nodes, scope, question, read, waitMs),
-    );
+  /**
+   * Back-pressure: resolves when at most `max` appends are unsettled; by default when all are settled. The client keeps
+   * every unsettled append in memory, so a loop that does not await its appends should await `drain(10_000)` before each.
+   * @throws RangeError if `max` is not a number from 0
+   */
+  drain(max = 0): Promise<void> {
+    if (max >= 0) return this.#appends.drain(max);
+    return Promise.reject(new RangeError(`max must be a number of appends from 0; got ${max}`));
   }
 
   #wrote(seq: number, logId: string | null): void {

@@ -7,8 +7,9 @@ import type { WaitEnd, Waiter } from '../core/concerns/write-concern.ts';
 import type { Master } from '../core/master.ts';
 import type { Refusal } from '../core/refusal.ts';
 import type { WaitPreference } from '../http/headers.ts';
-import { HttpProblem, problemOf } from '../http/problems.ts';
+import { problemOf } from '../http/problems.ts';
 import type { HeaderList, RequestContext } from '../http/request-context.ts';
+import { writeConcernError } from './append/receipt.ts';
 import type { NodePort, WaitListener } from './ports.ts';
 
 export abstract class HeldAnswer implements WaitListener {
@@ -68,69 +69,13 @@ export abstract class HeldAnswer implements WaitListener {
   #answer(end: WaitEnd, members: object): void {
     this.#waiter = null;
     if (end === 'stopping' || end === 'fenced' || end === 'trimmed') {
-      this.context.sendProblem(unheld(this.port, this.master, end, members));
+      this.context.sendProblem(writeConcernError(this.port, this.master, end, members));
       return;
     }
     const headers = this.context.logHeaders();
     if (this.#preference !== null) headers.push('Preference-Applied', this.#preference.applied);
     this.send(members, this.#accepted as Accepted, end, headers);
   }
-}
-
-/** What a client learns of its append; of a batch also the count. */
-export function receiptOf(
-  master: Master,
-  { seq, count, w, isDuplicate }: Pick<Accepted, 'seq' | 'count' | 'w' | 'isDuplicate'>,
-  epoch: number,
-  isBatch: boolean,
-): object {
-  const { acked, pending } = master.holders(seq + count - 1);
-  const receipt = { seq, epoch, w, acked, pending };
-  if (!isBatch && !isDuplicate) return receipt;
-  return { ...receipt, ...(isBatch && { count }), ...(isDuplicate && { duplicate: true }) };
-}
-
-/** The status of that answer. */
-export function statusOf(end: WaitEnd, isDuplicate: boolean): number {
-  if (end !== 'holds') return 202;
-  return isDuplicate ? 200 : 201;
-}
-
-const SEND_AGAIN =
-  'send it there again, with the same idempotency key; without one it may be there twice then';
-
-const UNHELD = {
-  stopping: [
-    'shutting-down',
-    'the message is stored, but this node stops before the write concern holds',
-  ],
-  fenced: [
-    'fenced',
-    'the message is stored here, but another master has taken over and may not have it; ' +
-      SEND_AGAIN,
-  ],
-  'stepped-down': [
-    'fenced',
-    'the message is stored here, but this node is not the master any more, and the next one may not have it; ' +
-      SEND_AGAIN,
-  ],
-  trimmed: [
-    'trimmed',
-    'the message was stored, and is not kept any more; the nodes that do not have it will not get it',
-  ],
-} as const;
-
-/** 503 or 410: the message was stored here, but this run of the master will not see its write concern hold. */
-export function unheld(
-  { core }: NodePort,
-  { log }: Master,
-  end: Exclude<WaitEnd, 'holds' | 'time-is-up'>,
-  members: object,
-): HttpProblem {
-  const [problem, detail] =
-    UNHELD[end === 'fenced' && core.members !== null ? 'stepped-down' : end];
-  const start = end === 'trimmed' ? { start: log.start } : {};
-  return new HttpProblem(problem, detail, { ...members, ...start, appended: true });
 }
 
 /** When the wait of a client with this preference ends, in ms on the core's clock; Infinity for never. */

@@ -50,7 +50,14 @@ export interface NodePort extends ReplicationPort {
   /** The body of `GET /metrics`. */
   metrics(): string;
   append(request: AppendRequest, listener: WaitListener, origin: Origin): Accepted | Refusal;
-  await(seq: number, w: WriteConcern, deadline: number, listener: WaitListener): Accepted | Refusal;
+  /** @param appends how many appends share this wait, for the metrics; default 0 */
+  await(
+    seq: number,
+    w: WriteConcern,
+    deadline: number,
+    listener: WaitListener,
+    appends?: number,
+  ): Accepted | Refusal;
   /** Calls `onEnd` once, perhaps at once, when a majority has said that this node is the master still, or why none has. */
   confirmMaster(deadline: number, onEnd: (end: ConfirmEnd) => void): Refusal | null;
   /** While the master hands over: calls `onEnd` once when that is over, and returns true; else false. */

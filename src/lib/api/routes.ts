@@ -6,12 +6,14 @@ import { type RequestContext, send } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
 import { replicationRoutes } from '../replication/routes.ts';
 import { EXPOSITION_TYPE } from '../wire/exposition.ts';
-import { anywhere } from './anywhere.ts';
-import { APPENDS_GO_TO_THE_MASTER, type AppendOptions, append } from './append.ts';
-import { appendsRoute } from './appends.ts';
+import type { AppendOptions } from './append/bulk-append.ts';
+import { bulkRoute } from './append/bulk-route.ts';
+import { singleRoute } from './append/single-route.ts';
+import { APPENDS_GO_TO_THE_MASTER, AppendPipeline } from './append/submit.ts';
 import { ClusterPages } from './cluster-pages.ts';
 import { readEntry } from './entry.ts';
 import { faultRoutes, secondaryFaultRoutes } from './faults.ts';
+import { withForwarding } from './forward/forwarded-request.ts';
 import { handoverAndRecoveryRoutes } from './handover-recovery.ts';
 import { healthRoutes } from './health.ts';
 import { type MasterLength, readIndexRoute } from './linearizable.ts';
@@ -68,7 +70,7 @@ export function nodeRoutes(
       ...listRoute(port, masterLength),
       ...(master === null && { otherMethods: APPENDS_GO_TO_THE_MASTER }),
     },
-    anywhere(
+    withForwarding(
       port,
       master?.electionWaitMs ?? null,
       route('GET', '/messages/{}', 'client', JSON_ONLY, entry),
@@ -85,11 +87,11 @@ export function nodeRoutes(
 
 /** What a node has that is the master, or may become it. */
 function masterRoutes(port: NodePort, master: MasterOptions): Route[] {
-  const appends = (context: RequestContext) => append(port, master, context);
+  const pipeline = new AppendPipeline(port, master);
   return [
-    { ...route('POST', '/messages', 'client', JSON_ONLY, appends), isConditional: true },
-    appendsRoute(port, master),
-    anywhere(port, master.electionWaitMs ?? null, trimRoute(port)),
+    singleRoute(pipeline),
+    bulkRoute(pipeline),
+    withForwarding(port, master.electionWaitMs ?? null, trimRoute(port)),
   ];
 }
 

@@ -22,12 +22,8 @@ export interface NodeRequest {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** Whether the answer is short, and comes in one piece. */
-  readonly isShort?: boolean;
   /** The log that it is about; null for any. */
   readonly logId?: string | null;
-  /** Called whenever a node may have got it. */
-  readonly onSent?: (() => void) | undefined;
 }
 
 /** A successful answer whose body is still to be read; the caller must close its scope. */
@@ -58,9 +54,13 @@ export class Caller {
     this.#headers = authorization(options.token);
   }
 
-  /** The value of the header with the token. */
-  get authorization(): string | undefined {
-    return this.#headers.authorization;
+  /** The headers of every request. */
+  get headers(): Readonly<Record<string, string>> {
+    return this.#headers;
+  }
+
+  get hasOnRetry(): boolean {
+    return this.#options.onRetry !== undefined;
   }
 
   /**
@@ -108,9 +108,7 @@ export class Caller {
     const { response, scope } = await this.open(outer, url, request, waitMs);
     try {
       scope.expireIn(this.timeoutMs);
-      const text = await (request.isShort
-        ? scope.within(response.text())
-        : textOf(response, scope, this.timeoutMs));
+      const text = await textOf(response, scope, this.timeoutMs);
       scope.done();
       return read(JSON.parse(text), response);
     } catch (error) {
@@ -122,10 +120,21 @@ export class Caller {
   /**
    * What paces the attempts of one call at these nodes.
    * @param call the method that goes on until `scope` ends; null if it has a time limit
+   * @param since when the call began, if not now
    */
-  retries(nodes: readonly string[], scope: Scope, call: string | null): Retries {
-    const isTold = call === null || this.#options.onRetry !== undefined;
-    return new Retries(nodes, this.#options, isTold ? null : new Wait(call, nodes, scope));
+  retries(nodes: readonly string[], scope: Scope, call: string | null, since?: number): Retries {
+    const isTold = call === null || this.hasOnRetry;
+    return new Retries(
+      nodes,
+      this.#options,
+      isTold ? null : new Wait(call, nodes, scope, since),
+      since,
+    );
+  }
+
+  /** Warns when appends wait for long, until `scope` ends. Null if the program has an `onRetry`. */
+  stallWarning(nodes: readonly string[], scope: Scope, since?: number): Wait | null {
+    return this.hasOnRetry ? null : new Wait('append', nodes, scope, since);
   }
 }
 
@@ -169,6 +178,11 @@ function requireLog({ url, headers }: Response, wanted: string | null): void {
 }
 
 async function refusalIn(response: Response, scope: Scope): Promise<ProblemError> {
+  return problemOf(response.status, response.headers, await errorText(response, scope));
+}
+
+/** The body of an error response, or the beginning of a long one. */
+export async function errorText(response: Response, scope: Scope): Promise<string> {
   const decoder = new TextDecoder();
   let text = '';
   let bytes = 0;
@@ -177,7 +191,7 @@ async function refusalIn(response: Response, scope: Scope): Promise<ProblemError
     bytes += chunk.length;
     if (bytes > REFUSAL_BYTES_MAX) break;
   }
-  return problemOf(response.status, response.headers, text + decoder.decode());
+  return text + decoder.decode();
 }
 
 /** What a node has said as it is; every other error means that there was no answer. */
@@ -196,6 +210,7 @@ type FetchError = Error & { readonly code?: string; readonly cause?: { readonly 
 /** Failures before there is a connection. */
 const UNCONNECTED = [
   'ECONNREFUSED',
+  'ConnectionRefused', // Bun
   'ENOTFOUND',
   'EAI_AGAIN',
   'EHOSTUNREACH',

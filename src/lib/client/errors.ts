@@ -130,7 +130,11 @@ export function moreTelling(before: unknown, now: unknown): unknown {
 }
 
 /** The error for an answer with this status and any body. */
-export function problemOf(status: number, headers: Headers, body: string): ProblemError {
+export function problemOf(
+  status: number,
+  headers: Pick<Headers, 'get'>,
+  body: string,
+): ProblemError {
   const retryAfterMs = parseRetryAfter(headers.get('retry-after'));
   try {
     const { type, title, status: _, detail, ...fields } = JSON.parse(body);
@@ -142,7 +146,7 @@ export function problemOf(status: number, headers: Headers, body: string): Probl
   } catch {
     // The body is not JSON: a proxy answered, or another server that is not a node.
   }
-  const detail = 'the answer is not a problem of a node';
+  const detail = 'the response is not problem+json; it may come from a proxy';
   return new ProblemError(status, `http-${status}`, detail, {}, retryAfterMs);
 }
 

@@ -3,10 +3,8 @@
 import type { ReadConcern as ShownConcern } from '../core/concerns/read-concern.ts';
 import { isIdempotencyKey } from '../core/log/idempotency.ts';
 import { READ_WAIT_MS } from '../http/limits.ts';
-import { quote } from '../http/quoted-string.ts';
 import type { LogReset, WriteConcern } from './receipt.ts';
 import type { Retry } from './retries.ts';
-import type { MasterRequest } from './writing.ts';
 
 export interface ClientOptions {
   /**
@@ -26,7 +24,7 @@ export interface ClientOptions {
   readonly backoffMaxMs?: number;
   /**
    * Called before each pause of a call that tries again: an append, a tail, a linearizable read. So a program can say
-   * for whom it waits. What it throws ends the call. Without it a warning of the process (`ReplicatedLogWarning`) says
+   * for whom it waits. What it throws ends the call; pending appends share their pauses, and end together. Without it a warning of the process (`ReplicatedLogWarning`) says
    * why a call has waited for 3 s, also if the master waits for nodes that are away.
    */
   readonly onRetry?: ((retry: Retry) => void) | undefined;
@@ -72,7 +70,10 @@ export interface ConcernOptions {
 export interface WaitOptions extends CallOptions {
   /** How many nodes must hold it; default the master's `DEFAULT_W`. */
   readonly w?: WriteConcern | undefined;
-  /** How long the master waits for them once it answers, in ms (rounded up to seconds); default without limit. */
+  /**
+   * How long to wait for them, in ms (rounded up to seconds); default without limit. For an append it counts from the call.
+   * The call still lasts until a master has responded.
+   */
   readonly waitMs?: number | undefined;
 }
 
@@ -83,7 +84,7 @@ export interface AppendOptions extends WaitOptions {
   readonly expectedLength?: number | undefined;
   /**
    * Called whenever a node may have got the messages. If the call ends before that, as when every connection was
-   * refused, nothing was appended.
+   * refused, nothing was appended. It runs in the async context of the call, and what it throws rejects only that call.
    */
   readonly onSent?: (() => void) | undefined;
 }
@@ -158,29 +159,6 @@ export function requireKey(key: string): void {
   if (!isIdempotencyKey(key)) {
     throw new TypeError('key must be 1 to 255 printable ASCII characters');
   }
-}
-
-/** The request to append one message, or a batch. */
-export function appendQuestion(
-  messages: string | readonly string[],
-  { w, expectedLength, onSent }: AppendOptions,
-  key: string,
-): MasterRequest {
-  const content = typeof messages === 'string' ? { message: messages } : { messages };
-  const headers = {
-    'content-type': 'application/json',
-    'idempotency-key': quote(key),
-  };
-  const body = JSON.stringify({ ...content, w, expectedLength });
-  return {
-    call: 'append',
-    method: 'POST',
-    path: '/messages',
-    headers,
-    body,
-    isShort: true,
-    onSent,
-  };
 }
 
 /**

@@ -34,12 +34,18 @@ export class Retries {
   readonly #nodes: readonly string[];
   readonly #options: RetryOptions;
   #failures = 0;
-  #since = performance.now();
+  #since: number;
   /** Says why the call waits; null if the program does so itself, or the call ends soon in any case. */
   readonly wait: Wait | null;
 
   /** @param nodes the URLs that are tried */
-  constructor(nodes: readonly string[], options: RetryOptions, wait: Wait | null) {
+  constructor(
+    nodes: readonly string[],
+    options: RetryOptions,
+    wait: Wait | null,
+    since = performance.now(),
+  ) {
+    this.#since = since;
     this.#nodes = nodes;
     this.#options = options;
     this.wait = wait;

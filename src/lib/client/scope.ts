@@ -60,6 +60,12 @@ export class Scope {
     if (this.#isOver) throw this.#reason;
   }
 
+  /** Calls `listener` once, with the reason, when the scope ends; at once if it has ended. */
+  onEnd(listener: (reason: unknown) => void): void {
+    if (this.#isOver) listener(this.#reason);
+    else this.#listeners.add(() => listener(this.#reason));
+  }
+
   /** Ends the scope after `ms`, unless `expireIn` or `rest` is called before. */
   expireIn(ms: number): void {
     clearTimeout(this.#timer);

@@ -28,16 +28,18 @@ export class Wait {
   readonly #call: string;
   readonly #nodes: string;
   readonly #scope: Scope;
-  readonly #beganAt = performance.now();
+  readonly #beganAt: number;
   /** Since when it is silent; Infinity if there is nothing more to tell. */
-  #since = this.#beganAt;
+  #since: number;
   #isAnswered = false;
   #failure: string;
   /** Who does not hold yet what the call wants on more nodes. */
   #lacking: readonly string[] = [];
 
   /** @param call the method that goes on until `scope` ends */
-  constructor(call: string, nodes: readonly string[], scope: Scope) {
+  constructor(call: string, nodes: readonly string[], scope: Scope, beganAt = performance.now()) {
+    this.#beganAt = beganAt;
+    this.#since = beganAt;
     this.#call = call;
     this.#nodes = nodes.join(', ');
     this.#scope = scope;

@@ -3,7 +3,7 @@
  * to wait a few seconds, so that a dead connection is noticed. The next attempt has the same key, so it waits for
  * the same message, also at the next master.
  */
-import { type Caller, isUnsent, type NodeRequest } from './caller.ts';
+import type { Caller, NodeRequest } from './caller.ts';
 import { mayPass, type NoAnswerError, ProblemError } from './errors.ts';
 import { type KnownMaster, readKnownMaster } from './health.ts';
 import type { AssumedMaster } from './master-search.ts';
@@ -17,6 +17,8 @@ const ELSEWHERE = ['not-master', 'no-master', 'maybe-appended', 'fenced', 'shutt
 
 /** How long the master may wait at first, in ms: short, so that it is soon known who is missing. */
 const FIRST_PART_MS = 2000;
+/** The longest wait in one request, in ms, however long `timeoutMs` is: `fetch` gives up after 300 s. */
+const POLL_MS_MAX = 120_000;
 
 /** A request that only the master answers. */
 export interface MasterRequest extends NodeRequest {
@@ -29,16 +31,20 @@ export function preferWait(waitMs: number): Record<string, string> {
   return { prefer: `wait=${Math.ceil(waitMs / 1000)}` };
 }
 
-/** Asks a node once: with these headers, and for an answer after `waitMs`. */
-type Ask<Answer> = (
-  attempt: Scope,
-  url: string,
-  headers: Readonly<Record<string, string>>,
-  waitMs: number,
-) => Promise<Answer>;
+/** The target of an attempt for which no master was found. */
+export const NO_MASTER: AssumedMaster = { url: '', isKnown: false, epoch: null };
 
-/** Sends this request to the current master, as `untilHeld` does. */
-export function askMaster<Answer extends Holding>(
+/** How long the master is asked to wait in one request, in ms: whole seconds. */
+export function pollMsOf({ timeoutMs }: Caller, isFirst: boolean): number {
+  return Math.ceil(Math.min(isFirst ? FIRST_PART_MS : POLL_MS_MAX, timeoutMs) / 1000) * 1000;
+}
+
+/**
+ * Sends a request to the current master until its response is no longer pending, or `waitMs` have passed since the first
+ * request.
+ * @throws ProblemError for a rejection that a retry cannot change; the reason of an abort
+ */
+export async function askMaster<Answer extends Holding>(
   caller: Caller,
   nodes: Nodes,
   scope: Scope,
@@ -47,47 +53,27 @@ export function askMaster<Answer extends Holding>(
   read: (body: any, response: Response) => Answer,
   waitMs: number,
 ): Promise<Answer> {
-  const ask: Ask<Answer> = (attempt, url, prefer, ms) => {
-    const headers = { ...request.headers, ...prefer };
-    return caller.ask(attempt, url, { ...request, headers }, read, ms);
-  };
-  return untilHeld(caller, nodes, scope, request, ask, waitMs);
-}
-
-/**
- * Asks the current master until its answer is no longer pending, or `waitMs` have passed since the first request.
- * @throws ProblemError for a refusal that a retry cannot change; the reason of an abort
- */
-export async function untilHeld<Answer extends Holding>(
-  caller: Caller,
-  nodes: Nodes,
-  scope: Scope,
-  request: Pick<MasterRequest, 'call' | 'onSent'>,
-  ask: Ask<Answer>,
-  waitMs: number,
-): Promise<Answer> {
-  const course = new Course(caller, nodes, scope, request.call);
-  let partMsMax = Math.min(FIRST_PART_MS, caller.timeoutMs);
+  const retry = new RetryState(caller, nodes, scope, request.call);
+  let pollMs = pollMsOf(caller, true);
   let deadline: number | null = null;
   for (;;) {
-    let asked: AssumedMaster = { url: '', isKnown: false, epoch: null };
+    let asked = NO_MASTER;
     try {
       asked = await nodes.master(scope);
       deadline ??= performance.now() + waitMs;
       const leftMs = Math.max(0, deadline - performance.now());
-      const partMs = Math.min(leftMs, partMsMax);
+      const partMs = Math.min(leftMs, pollMs);
+      const headers = { ...request.headers, ...preferWait(partMs) };
       const answer = await untilSucceeded(nodes, scope, asked, (attempt) =>
         // The node counts whole seconds, and may take that long.
-        ask(attempt, asked.url, preferWait(partMs), partMs + 1000),
+        caller.ask(attempt, asked.url, { ...request, headers }, read, partMs + 1000),
       );
-      request.onSent?.();
-      course.answered(answer, waitMs);
+      retry.answered(answer, waitMs);
       if (answer.status === 'acknowledged' || partMs === leftMs) return answer;
-      partMsMax = caller.timeoutMs;
+      pollMs = pollMsOf(caller, false);
     } catch (error) {
-      if (asked.url !== '' && !isUnsent(error)) request.onSent?.();
       scope.throwIfOver();
-      await course.failed(scope, asked, error);
+      await retry.failed(scope, asked, error);
     }
   }
 }
@@ -113,7 +99,7 @@ export async function untilSucceeded<Answer>(
 }
 
 /** Where one call looks for the master next. */
-class Course {
+export class RetryState {
   readonly #caller: Caller;
   readonly #nodes: Nodes;
   readonly #retries: Retries;
@@ -122,10 +108,10 @@ class Course {
   /** The master that nodes name and that is none of them, and since when. */
   #strange: { readonly master: KnownMaster; readonly since: number } | null = null;
 
-  constructor(caller: Caller, nodes: Nodes, scope: Scope, call: string) {
+  constructor(caller: Caller, nodes: Nodes, scope: Scope, call: string, since?: number) {
     this.#caller = caller;
     this.#nodes = nodes;
-    this.#retries = caller.retries(nodes.urls, scope, call);
+    this.#retries = caller.retries(nodes.urls, scope, call, since);
   }
 
   answered(answer: Holding, waitMs: number): void {
@@ -135,12 +121,13 @@ class Course {
   }
 
   /** Chooses the next node, and waits before it is asked unless it is news. Throws what cannot pass. */
-  async failed(scope: Scope, { url, isKnown }: AssumedMaster, error: unknown): Promise<void> {
+  async failed(scope: Scope, asked: AssumedMaster, error: unknown): Promise<void> {
+    const { url } = asked;
     const named = masterNamedIn(error);
     if (named === null) {
       this.#nodes.forgetMaster(url);
       this.#strange = null;
-      if (!mayPass(error) && !(isKnown && isOfSecondary(error))) throw error;
+      if (!isRetryableAt(asked, error)) throw error;
     } else {
       if (this.#isStrangeTooLong(named)) throw error;
       // A node that is behind may name the master before: following it again would go round in circles.
@@ -174,7 +161,10 @@ export function masterNamedIn(error: unknown): KnownMaster | null {
   return isOne ? readKnownMaster(error.fields.master) : null;
 }
 
-/** Whether a secondary now runs where the master was; another node may be the master. */
-function isOfSecondary(error: unknown): boolean {
-  return error instanceof ProblemError && error.problem === 'method-not-allowed';
+/** Whether a request that has failed at this node may succeed later, or at another one. */
+export function isRetryableAt({ isKnown }: AssumedMaster, error: unknown): boolean {
+  if (mayPass(error) || masterNamedIn(error) !== null) return true;
+  const problem = error instanceof ProblemError ? error.problem : null;
+  // With a 405, a secondary now runs where the master was.
+  return problem === 'out-of-order' || (isKnown && problem === 'method-not-allowed');
 }

@@ -45,10 +45,11 @@ export const JSON_COUNTED_BYTES = 64 * 1024;
 export const JSON_CONTAINERS_MAX = 10_000;
 /** Commas in such JSON: members of lists and objects. */
 export const JSON_MEMBERS_MAX = 500_000;
-/** Bytes of the body of an append that a member passes on with others; one with more is passed on alone. */
-export const PASSED_BODY_BYTES_MAX = 4096;
-/** After how long a master says that it has taken appends which wait for other nodes, in ms. */
-export const TAKEN_MS = 5;
+/** Lines of one bulk stream that wait for a handover or are being forwarded, and their bytes; beyond either, 503. */
+export const DEFERRED_LINES_MAX = 10_000;
+export const DEFERRED_LINES_BYTES_MAX = 64 * 1024 * 1024;
+/** How long `POST /appends` delays its response headers in the hope of sending the results with them, in ms. */
+export const PLACED_NOTICE_MS = 5;
 /** Bytes of any other body. */
 export const SMALL_BODY_BYTES_MAX = 16 * 1024;
 /** How long the rest of a refused body is read and discarded, in ms. */

@@ -39,6 +39,7 @@ export const PROBLEMS = {
   trimmed: [410, 'The message is not kept any more'],
   'length-differs': [412, 'The log has another length'],
   'precondition-failed': [412, 'A condition of the request is not met'],
+  'out-of-order': [412, 'The log does not have the preceding append'],
   'content-too-large': [413, 'The content is too large'],
   'unsupported-media-type': [415, 'The media type is not supported'],
   'expectation-failed': [417, 'The expectation cannot be met'],

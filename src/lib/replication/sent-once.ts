@@ -1,7 +1,7 @@
 /** Bodies that `fetch` sends once. */
 
 /** By HTTP/1.1 browsers send no stream, or its name in place of it. */
-const IS_BROWSER = globalThis.process?.versions?.node === undefined;
+export const IS_BROWSER = globalThis.process?.versions?.node === undefined;
 
 const utf8 = new TextEncoder();
 

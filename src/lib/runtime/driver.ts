@@ -112,10 +112,11 @@ export class NodeDriver implements NodePort, NodeEffects {
     const { activeMaster: master } = this.core;
     if (master === null) return this.core.notMaster(now);
     const w = nodesRequired(request.w, master.nodes);
+    const appends = request.keys?.length ?? 1;
     const log = AppendLog.of(this.#logger, origin);
     const onEnd = (end: WaitEnd) => {
       const waitedMs = this.now() - now;
-      this.#counts.ended(w, end, waitedMs);
+      this.#counts.ended(w, end, waitedMs, appends);
       log?.ended(outcome as Accepted, end, master, waitedMs);
       listener.over(end);
     };
@@ -126,7 +127,7 @@ export class NodeDriver implements NodePort, NodeEffects {
       this.#counts.accepted(outcome);
       if (trace !== null) this.#traces.add(outcome.seq, trace.parent);
       if (typeof outcome.wait === 'string') {
-        this.#counts.ended(w, outcome.wait, 0);
+        this.#counts.ended(w, outcome.wait, 0, appends);
         log?.ended(outcome, outcome.wait, master, 0);
       }
     }
@@ -139,11 +140,16 @@ export class NodeDriver implements NodePort, NodeEffects {
     w: WriteConcern,
     deadline: number,
     listener: WaitListener,
+    appends = 0,
   ): Accepted | Refusal {
     const now = this.now();
     const { activeMaster: master } = this.core;
     if (master === null) return this.core.notMaster(now);
-    const outcome = master.await(seq, w, deadline, now, (end) => listener.over(end));
+    const required = nodesRequired(w, master.nodes);
+    const outcome = master.await(seq, w, deadline, now, (end) => {
+      this.#counts.ended(required, end, this.now() - now, appends);
+      listener.over(end);
+    });
     this.after();
     return outcome;
   }

@@ -1,6 +1,6 @@
 /**
- * The body of `POST /messages`. There are two ways to read it, with the same result for every body: the quick one takes
- * the messages as bytes (`json-messages.ts`), the other one parses the whole body.
+ * Decodes the bodies of `POST /messages` and `POST /appends`. A fast path takes the messages as bytes (`json-messages.ts`);
+ * any other body is parsed in full, with the same result.
  */
 
 import type { WriteConcern } from '../core/concerns/write-concern.ts';
@@ -24,7 +24,7 @@ import { findMessages } from './json-messages.ts';
 
 /** What an append asks for; null for what the body does not have. */
 interface Terms {
-  /** Of appends that travel together: that of each message, or the one of a batch. */
+  /** For `POST /appends`: the key of each message, or the one key of a batch. */
   readonly keys: readonly string[] | null;
   readonly w: WriteConcern | null;
   /** It is made only while the log has so many messages. */
@@ -37,16 +37,14 @@ export interface AppendBody extends Terms {
   readonly isBatch: boolean;
 }
 
-/** Appends that travel together. */
-export type AppendsBody = AppendBody & {
+/** The body of `POST /appends`, or a line of it. */
+export type BulkBody = AppendBody & {
   readonly keys: readonly string[];
-  /** On a long call: the headers that concern them. */
-  readonly headers?: PassedHeaders;
+  /** In a line: its request headers. */
+  readonly headers?: LineHeaders;
 };
 
-export type PassedHeaders = {
-  readonly [Name in 'prefer' | 'traceparent' | 'x-request-id']?: string;
-};
+export type LineHeaders = Readonly<Record<string, string | undefined>>;
 
 /**
  * Reads the body of `POST /messages`: the quick way if its form permits, else by parsing it. Modifies `bytes`, of which
@@ -57,53 +55,22 @@ export function readAppend(bytes: Uint8Array, messageBytesMax: number): AppendBo
 }
 
 /** Reads the body of `POST /appends` likewise, or a line of one: each message is an append, with a key of its own. */
-export function readAppends(bytes: Uint8Array, route: GroupRoute = 'POST /appends'): AppendsBody {
+export function readBulk(bytes: Uint8Array, route: BulkRoute = 'POST /appends'): BulkBody {
   const max = MESSAGE_BYTES_CEILING;
   const body = plainAppend(bytes, max, route) ?? parseAppend(parseJson(bytes), max, route);
-  return body as AppendsBody;
+  return body as BulkBody;
 }
 
-/** Reads a line of a long call: appends, or a notice that nobody waits for the line that began with this one. */
-export function readAppendsLine(line: Uint8Array): AppendsBody | { readonly left: number } {
+/** Reads a line of a bulk stream: appends, or the cancellation of the line whose first append has the index `left`. */
+export function readBulkLine(line: Uint8Array): BulkBody | { readonly left: number } {
   // A line of appends is longer.
   const { left } = (line.length < 32 && fieldsOf(line)) || {};
-  return isCount(left) ? { left } : readAppends(line, 'a line of POST /appends');
-}
-
-/** Writes such a line, of appends whose `text` is the JSON of a message with a comma. */
-export function writeAppendsLine(
-  appends: readonly { readonly text: Uint8Array; readonly key: string }[],
-  w: WriteConcern | null,
-  headers: PassedHeaders,
-): Uint8Array {
-  const texts = Buffer.concat(appends.map(({ text }) => text)).subarray(0, -1);
-  const terms = JSON.stringify({ keys: appends.map(({ key }) => key), w: w ?? undefined, headers });
-  return Buffer.concat([Buffer.from('{"messages":['), texts, Buffer.from(`],${terms.slice(1)}\n`)]);
-}
-
-/** The body of the same append, in bytes of its own. */
-export function writeAppend({
-  messages,
-  isBatch,
-  keys,
-  w,
-  expectedLength,
-}: AppendBody): Uint8Array<ArrayBuffer> {
-  const texts = messages.bytes.subarray(0, -1);
-  const given = {
-    ...(keys !== null && (keys.length < messages.ends.length ? { key: keys[0] } : { keys })),
-    w: w ?? undefined,
-    expectedLength: expectedLength ?? undefined,
-  };
-  const terms = JSON.stringify(given).slice(1);
-  const start = isBatch ? '{"messages":[' : '{"message":';
-  const end = `${isBatch ? ']' : ''}${terms === '}' ? '' : ','}${terms}`;
-  return Buffer.concat([Buffer.from(start), texts, Buffer.from(end)]);
+  return isCount(left) ? { left } : readBulk(line, 'a line of POST /appends');
 }
 
 /** The routes that append. */
-type GroupRoute = 'POST /appends' | 'a line of POST /appends';
-type Route = 'POST /messages' | GroupRoute;
+type BulkRoute = 'POST /appends' | 'a line of POST /appends';
+type Route = 'POST /messages' | BulkRoute;
 
 function plainAppend(
   bytes: Uint8Array,
@@ -120,12 +87,12 @@ function plainAppend(
   if (!Object.keys(fields).every((name) => isKnownIn(route, name)) || !(isSingle || isList)) {
     return null;
   }
-  const own = isSingle ? { keys: null } : groupIn(fields, ends.length);
+  const own = isSingle ? { keys: null } : bulkFieldsIn(fields, ends.length);
   return { ...termsIn(fields), ...own, messages: found.pack(), isBatch: isList };
 }
 
-/** What only appends that travel together have; their messages are so many. */
-function groupIn(fields: Fields, count: number): Pick<AppendsBody, 'keys' | 'headers'> {
+/** The fields that only `POST /appends` has, for `count` messages. */
+function bulkFieldsIn(fields: Fields, count: number): Pick<BulkBody, 'keys' | 'headers'> {
   const { key, keys = [key], headers = {} } = fields;
   const isKey = (one: unknown) => typeof one === 'string' && isIdempotencyKey(one);
   const isOneOfBoth = Object.hasOwn(fields, 'key') !== Object.hasOwn(fields, 'keys');
@@ -135,7 +102,7 @@ function groupIn(fields: Fields, count: number): Pick<AppendsBody, 'keys' | 'hea
     throw new HttpProblem('bad-idempotency-key', `${rule}; a key is 1 to 255 printable ASCII`);
   }
   if (Object.values(requireObject(headers)).every((one) => typeof one === 'string'))
-    return { keys, headers: headers as PassedHeaders };
+    return { keys, headers: headers as LineHeaders };
   throw bad("'headers' must map names to texts");
 }
 
@@ -165,7 +132,7 @@ export function parseAppend(
     throw bad(`'messages' must be a list of 1 to ${BATCH_MESSAGES_MAX} strings`);
   }
   const list = hasBatch ? (messages as unknown[]) : [message];
-  const own = route === 'POST /messages' ? { keys: null } : groupIn(fields, list.length);
+  const own = route === 'POST /messages' ? { keys: null } : bulkFieldsIn(fields, list.length);
   const name = (index: number) => (hasBatch ? `messages[${index}]` : 'message');
   for (const [index, item] of list.entries()) checkMessage(item, name(index), messageBytesMax);
   return {

@@ -37,7 +37,7 @@ describe('appends during a handover', () => {
   it('are made as they came when this node stays the master, whatever has come since', async (t) => {
     const [waiting, appended]: [(() => void)[], string[]] = [[], []];
     const port = {
-      core: { role: 'master', members: [], hasHeardMaster: true },
+      core: { role: 'master', members: [], hasHeardMaster: true, isHandingOver: true },
       now: () => 0,
       whenHandedOver: (onEnd: () => void) => waiting.push(onEnd),
       append: ({ messages }: AppendRequest) => {

@@ -13,13 +13,13 @@ export class Histogram {
   #sum = 0;
   #count = 0;
 
-  /** Counts one value, in seconds. */
-  observe(seconds: number): void {
+  /** Counts a value, in seconds, `times` times. */
+  observe(seconds: number, times = 1): void {
     let i = 0;
     while (i < BOUNDS.length && seconds > (BOUNDS[i] as number)) i += 1;
-    if (i < BOUNDS.length) this.#counts[i] = (this.#counts[i] as number) + 1;
-    this.#sum += seconds;
-    this.#count += 1;
+    if (i < BOUNDS.length) this.#counts[i] = (this.#counts[i] as number) + times;
+    this.#sum += seconds * times;
+    this.#count += times;
   }
 
   /** A bucket has all values up to its bound. */

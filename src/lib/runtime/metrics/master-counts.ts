@@ -20,12 +20,12 @@ export class MasterCounts {
     else this.messages += count;
   }
 
-  /** The wait of an append ended after `ms`. */
-  ended(w: number, end: WaitEnd, ms: number): void {
+  /** A wait that so many appends share has ended after `ms`. */
+  ended(w: number, end: WaitEnd, ms: number, appends: number): void {
     if (end !== 'holds') return;
     // Members may have come.
     while (this.durations.length < w) this.durations.push(new Histogram());
-    this.durations[w - 1]?.observe(ms / 1000);
+    this.durations[w - 1]?.observe(ms / 1000, appends);
   }
 
   of(secondary: string) {

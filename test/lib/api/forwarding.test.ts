@@ -1,11 +1,11 @@
-/** A member that is not the master passes on what only the master can do, until somebody has done it. */
+/** A member forwards requests for the master, and retries until a master has responded. */
 import assert from 'node:assert/strict';
 import { createServer, type ServerResponse } from 'node:http';
 import { createInterface } from 'node:readline';
 import { describe, it, type TestContext } from 'node:test';
+import { FORWARDED } from '../../../src/lib/api/forward/master-retry.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import type { Refusal } from '../../../src/lib/core/refusal.ts';
-import { PASSED_ON } from '../../../src/lib/replication/master-call.ts';
 import {
   type Answering,
   fakeNode,
@@ -298,11 +298,11 @@ describe('appends that a member passes on together', () => {
     readonly at: number;
     readonly messages: readonly string[];
     readonly w?: number;
-    readonly headers: object;
+    readonly headers: { readonly prefer?: string };
   }
   type Tell = (status: number, body: object) => void;
 
-  /** A member whose master takes long calls, and answers an append that comes alone as a repeat. */
+  /** A member whose master accepts bulk streams, and reports a single append as a duplicate. */
   async function calling(
     t: TestContext,
     onLine: (line: Line, tell: Tell, res: ServerResponse) => void,
@@ -311,15 +311,18 @@ describe('appends that a member passes on together', () => {
     const server = createServer((req, res) => {
       if (req.url !== '/appends') {
         seen.alone += 1;
-        return json(res, 200, repeated);
+        return json(res, 200, repeated, { 'log-committed': '7' });
       }
-      seen.calls += 1;
       let at = 0;
       createInterface({ input: req })
         .on('error', () => {})
+        // A ping in a request of its own is the slower one.
+        .on('close', () => setTimeout(() => res.end(), 30))
         .on('line', (text) => {
           const line = { ...JSON.parse(text), at };
-          if ('left' in line) return res.headersSent ? seen.left.push(line.left) : res.write('\n');
+          if (line.left === Number.MAX_SAFE_INTEGER) return res.write('\n');
+          if ('left' in line) return seen.left.push(line.left);
+          if (at === 0) seen.calls += 1;
           const { length: count } = line.messages;
           const answer = { at, count, headers: ['Log-Committed', '7'] };
           at += count;
@@ -365,11 +368,14 @@ describe('appends that a member passes on together', () => {
     const { append, seen } = await calling(t, (_, tell) => tell(201, RECEIPT));
     const waits = append({ message: 'a' }, { prefer: 'wait=0' });
     await Promise.all([waits, append({ message: 'b', w: 2 }), append({ message: 'c' })]);
-    assert.deepEqual(seen.lines.map(({ messages, w, headers }) => [messages, w, headers]).sort(), [
-      [['a'], undefined, { prefer: 'wait=0' }],
-      [['b'], 2, {}],
-      [['c'], undefined, {}],
-    ]);
+    assert.deepEqual(
+      seen.lines.map(({ messages, w, headers }) => [messages, w, headers.prefer]).sort(),
+      [
+        [['a'], undefined, 'wait=0'],
+        [['b'], 2, 'wait=30'],
+        [['c'], undefined, 'wait=30'],
+      ],
+    );
     assert.equal((await waits).headers.get('preference-applied'), 'wait=0');
   });
 
@@ -457,7 +463,7 @@ describe('a master that may have been replaced', () => {
       assert.deepEqual((await ask(path, { method })).body, { seq: 3 });
       const { status } = await (await deposed(t)).ask(path, {
         method,
-        headers: { [PASSED_ON]: '1' },
+        headers: { [FORWARDED]: '1' },
       });
       assert.equal(status, 421, 'the member that has passed it on looks further');
     }
@@ -486,7 +492,7 @@ describe('a master that may have been replaced', () => {
     const { status, body } = await append({ message: 'a' });
     assert.deepEqual([status, body.type, seen.length], [503, '/problems/no-master', 0]);
     assert.match(body.detail, /^no majority has confirmed/);
-    const headers = { [PASSED_ON]: '1' };
+    const headers = { [FORWARDED]: '1' };
     assert.equal((await ask('/messages?before=5', { method: 'DELETE', headers })).status, 421);
   });
 
@@ -543,7 +549,7 @@ describe('other requests for the master', () => {
     const { seen, ask } = await memberOf(t, says(200, {}));
     const answer = await ask('/messages?before=5', {
       method: 'DELETE',
-      headers: { [PASSED_ON]: '1' },
+      headers: { [FORWARDED]: '1' },
     });
     assert.equal(answer.status, 421);
     assert.equal(seen.length, 0);

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { ProblemError } from '../../src/client.ts';
-import { PASSED_ON } from '../../src/lib/replication/master-call.ts';
+import { FORWARDED } from '../../src/lib/api/forward/master-retry.ts';
 import { clientOf } from '../client/support.ts';
 import { append, appended, health, is, messages, post, setFaults } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
@@ -284,7 +284,7 @@ describe('members that pass appends on', () => {
     await appended(master, { message: 'a', w: 'all' }, { 'idempotency-key': 'a' });
     // It knows the first key, so it might look at each by itself.
     const body = { messages: ['a', 'b'], keys: ['a', 'b'] };
-    await is('421 not-master', post(`${other.url}/appends`, body, { [PASSED_ON]: '1' }));
+    await is('421 not-master', post(`${other.url}/appends`, body, { [FORWARDED]: '1' }));
   });
 
   it('pass those of the same moment on together, and answer each client', async (t) => {

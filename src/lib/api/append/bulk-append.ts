@@ -1,0 +1,106 @@
+/** The one form in which a node handles appends. Every route decodes its request into it; a single append has one key. */
+import type { WriteConcern } from '../../core/concerns/write-concern.ts';
+import { isIdempotencyKey } from '../../core/log/idempotency.ts';
+import type { PackedMessages } from '../../core/log/messages.ts';
+import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
+import { HttpProblem } from '../../http/problems.ts';
+import { unquote } from '../../http/quoted-string.ts';
+import type { RequestContext } from '../../http/request-context.ts';
+import type { Origin } from '../../http/trace.ts';
+import type { BulkBody } from '../../wire/append-body.ts';
+import type { AppendResult } from '../../wire/append-result.ts';
+import { AFTER_KEY } from '../../wire/bulk-request.ts';
+
+export interface AppendOptions {
+  readonly defaultW: WriteConcern;
+  /** The largest message, in bytes of UTF-8. */
+  readonly messageBytesMax: number;
+  /** How long an append waits for a master to be elected, in ms; null where none is elected. */
+  readonly electionWaitMs?: number | null;
+}
+
+/** What the headers of a request, or of a line of a bulk stream, say about its appends. */
+export interface AppendHeaders {
+  /** The headers as they arrived, for forwarding. */
+  readonly raw: Readonly<Record<string, string | string[] | undefined>>;
+  readonly preference: WaitPreference | null;
+  /** The key of an append that the log must already have. */
+  readonly afterKey: string | null;
+}
+
+export interface BulkAppend {
+  /** May be a view of a buffer that is reused after `submit` returns. */
+  readonly messages: PackedMessages;
+  /** One key for each append; null for a single append without a key. */
+  readonly keys: readonly string[] | null;
+  /** Whether all messages are one atomic append. */
+  readonly isBatch: boolean;
+  /** Null for the master's default. */
+  readonly w: WriteConcern | null;
+  readonly expectedLength: number | null;
+  /** Whether the request has HTTP preconditions, such as `If-Match`. */
+  readonly hasPreconditions: boolean;
+  readonly headers: AppendHeaders;
+  readonly context: RequestContext;
+  readonly origin: Origin;
+}
+
+/** A result, with its problem if this node rejected the appends. */
+export interface LocalResult extends AppendResult {
+  readonly problem?: HttpProblem;
+}
+
+/** Encodes the results of one bulk append for its route. Each append gets exactly one result. */
+export interface ResultSink {
+  add(result: LocalResult): void;
+  /** Every append has its position or is rejected, and the results known so far were added. */
+  flush(isDone: boolean): void;
+}
+
+/** Throws a 400 if a header is invalid. */
+export function parseAppendHeaders(raw: AppendHeaders['raw']): AppendHeaders {
+  const preference = parsePrefer(raw.prefer);
+  if (raw[AFTER_KEY] === undefined) return { raw, preference, afterKey: null };
+  const value = `${raw[AFTER_KEY]}`;
+  const afterKey = value.startsWith('"') ? unquote(value) : value;
+  if (afterKey !== null && isIdempotencyKey(afterKey)) return { raw, preference, afterKey };
+  throw new HttpProblem('bad-idempotency-key', 'Log-After-Key must be one idempotency key');
+}
+
+/** The bulk append for a body of `POST /appends`, or for a line of it. */
+export function bulkAppendOf(
+  { messages, keys, w }: BulkBody,
+  headers: AppendHeaders,
+  context: RequestContext,
+  origin: Origin,
+): BulkAppend {
+  const isBatch = keys.length < messages.ends.length;
+  const expectedLength = null;
+  return {
+    messages,
+    keys,
+    isBatch,
+    w,
+    expectedLength,
+    hasPreconditions: false,
+    headers,
+    context,
+    origin,
+  };
+}
+
+/** The number of appends. */
+export function countOf({ keys }: BulkAppend): number {
+  return keys?.length ?? 1;
+}
+
+/** The result of `count` appends from index `at` that are rejected with this problem. */
+export function rejection(
+  origin: Origin,
+  at: number,
+  count: number,
+  problem: HttpProblem,
+): LocalResult {
+  const body = JSON.parse(problem.body(origin.requestId));
+  return { at, count, status: problem.status, body, problem };
+}

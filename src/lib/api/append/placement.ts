@@ -1,0 +1,280 @@
+/**
+ * Places a bulk append in the master's log and waits for its write concern. All appends get their positions in one
+ * synchronous step, so later requests cannot overtake them. Each gets the result that it would have had alone.
+ */
+import type { Accepted } from '../../core/appends.ts';
+import type { WaitEnd, Waiter, WriteConcern } from '../../core/concerns/write-concern.ts';
+import { messageText, type PackedMessages, sliceMessages } from '../../core/log/messages.ts';
+import type { Master } from '../../core/master.ts';
+import type { Refusal } from '../../core/refusal.ts';
+import { unmetCondition } from '../../http/headers.ts';
+import { HttpProblem, problemOf } from '../../http/problems.ts';
+import { tooLarge } from '../../wire/append-body.ts';
+import { logEtags } from '../messages.ts';
+import type { NodePort, WaitListener } from '../ports.ts';
+import { isStillMaster } from '../still-master.ts';
+import {
+  type AppendOptions,
+  type BulkAppend,
+  countOf,
+  type ResultSink,
+  rejection,
+} from './bulk-append.ts';
+import { receiptOf, statusOf, writeConcernError } from './receipt.ts';
+
+/** Rejections that depend on the log or the members. A master that was replaced may be wrong about them. */
+const NEED_LEADERSHIP_CHECK: readonly Refusal['problem'][] = [
+  'length-differs',
+  'idempotency-key-reused',
+  'w-exceeds-cluster',
+];
+
+/** An expected length that no log has. */
+const IMPOSSIBLE_LENGTH = -1;
+
+const utf8 = new TextDecoder();
+
+/** Consecutive appends at consecutive positions, which share one wait and one result. */
+class Run implements WaitListener {
+  readonly #placement: Placement;
+  /** The index of its first append in the request. */
+  readonly at: number;
+  count = 1;
+  accepted!: Accepted;
+  /** Read when the run is placed, because its entries may be trimmed before the wait ends. */
+  epoch = 0;
+
+  constructor(placement: Placement, at: number) {
+    this.#placement = placement;
+    this.at = at;
+  }
+
+  /** Adds the single append of `next` if it continues this run; returns whether it does. */
+  extend({ at, epoch, accepted: { seq, isDuplicate, wait } }: Run): boolean {
+    const { accepted } = this;
+    const isAdjacent = at === this.at + this.count && seq === accepted.seq + this.count;
+    const isAlike = epoch === this.epoch && isDuplicate === accepted.isDuplicate;
+    if (!isAdjacent || !isAlike || wait !== accepted.wait) return false;
+    this.count += 1;
+    return true;
+  }
+
+  over(end: WaitEnd): void {
+    this.#placement.waitEnded(this, end);
+  }
+}
+
+export class Placement {
+  readonly isDeferred = false;
+  readonly #port: NodePort;
+  readonly #options: AppendOptions;
+  readonly #bulk: BulkAppend;
+  readonly #sink: ResultSink;
+  readonly #deadline: number;
+  /** Runs that have had to wait, and how many appends have no result yet. */
+  readonly #waited: Run[] = [];
+  #remaining: number;
+  /** The master that placed them; it may have stepped down by the time a wait ends. */
+  #master!: Master;
+
+  /** @param deadline when the wait for the write concern ends, on the core's clock */
+  constructor(
+    port: NodePort,
+    options: AppendOptions,
+    bulk: BulkAppend,
+    sink: ResultSink,
+    deadline: number,
+  ) {
+    this.#port = port;
+    this.#options = options;
+    this.#bulk = bulk;
+    this.#sink = sink;
+    this.#deadline = deadline;
+    this.#remaining = countOf(bulk);
+  }
+
+  /**
+   * Throws a problem that rejects the whole request. Returns false instead, having appended nothing, if that problem
+   * needs a leadership check.
+   * @param isConfirmed whether the master is fixed, or a majority has just confirmed it
+   */
+  place(isConfirmed: boolean): boolean {
+    if (this.#canPlaceAtOnce()) {
+      const run = new Run(this, 0);
+      const outcome = this.#appendAll(run);
+      if (outcome instanceof HttpProblem) {
+        if (isConfirmed) throw outcome;
+        return false;
+      }
+      if (outcome.kind === 'accepted') {
+        run.count = this.#remaining;
+        this.#note(run, outcome);
+        this.#waitFor(run);
+        this.#flush();
+        return true;
+      }
+      if (!isConfirmed && NEED_LEADERSHIP_CHECK.includes(outcome.problem)) return false;
+      // In a log that is nearly full, some of several appends may still fit.
+      if (outcome.problem !== 'log-full' || this.#remaining === 1) throw problemOf(outcome);
+    }
+    this.#placeEach(isConfirmed);
+    return true;
+  }
+
+  cancel(): void {
+    if (this.#remaining === 0) return;
+    for (const { accepted } of this.#waited) this.#master.cancel(accepted.wait as Waiter);
+  }
+
+  waitEnded(run: Run, end: WaitEnd): void {
+    this.#report(run, end);
+    this.#flush();
+  }
+
+  get #w(): WriteConcern {
+    return this.#bulk.w ?? this.#options.defaultW;
+  }
+
+  /** Whether one call of the core gives every append its result. Throws what rejects the whole request. */
+  #canPlaceAtOnce(): boolean {
+    const { core } = this.#port;
+    const { messages, keys, headers } = this.#bulk;
+    // The core rejects all of it, and names the master.
+    if (core.activeMaster === null) return true;
+    if (headers.afterKey !== null && core.keys.find(headers.afterKey) === undefined) {
+      const detail = 'the log has no append with the key in Log-After-Key; nothing was appended';
+      throw new HttpProblem('out-of-order', detail);
+    }
+    const sizeProblem = this.#sizeProblem(messages);
+    if (keys !== null && keys.length > 1) return sizeProblem === null && core.keys.areNew(keys);
+    if (sizeProblem !== null) throw sizeProblem;
+    return true;
+  }
+
+  #appendAll(run: Run): Accepted | Refusal | HttpProblem {
+    const port = this.#port;
+    const { messages, keys, expectedLength, hasPreconditions, context, origin } = this.#bulk;
+    const [w, deadline] = [this.#w, this.#deadline];
+    if (keys !== null && keys.length > 1)
+      return port.append({ messages, key: null, keys, w, deadline }, run, origin);
+    const request = { messages, key: keys?.[0] ?? null, expectedLength, w, deadline };
+    if (!hasPreconditions) return port.append(request, run, origin);
+    // A precondition becomes an expected length, so that a retry under its key succeeds whatever has changed since.
+    const unmet = unmetCondition(context.req, logEtags(port.core));
+    const length = unmet === null ? (expectedLength ?? port.core.length) : IMPOSSIBLE_LENGTH;
+    const outcome = port.append({ ...request, expectedLength: length }, run, origin);
+    const isLengthWrong = outcome.kind === 'refused' && outcome.problem === 'length-differs';
+    return isLengthWrong && unmet !== null ? unmet : outcome;
+  }
+
+  /** For a request with duplicates, or with appends that are rejected while others are not. */
+  #placeEach(isConfirmed: boolean): void {
+    const port = this.#port;
+    const { messages, keys, origin } = this.#bulk;
+    const runs: Run[] = [];
+    const unconfirmed: [at: number, HttpProblem][] = [];
+    // The appends wait in runs, below. At the waiter limit each passes its deadline, so that the core rejects it before
+    // it is stored.
+    const deadline = port.core.master?.isCrowded ? this.#deadline : port.now();
+    for (const [at, key] of (keys as readonly string[]).entries()) {
+      const message = sliceMessages(messages, at, at + 1);
+      const run = new Run(this, at);
+      const request = { messages: message, key, w: this.#w, deadline };
+      const outcome = this.#sizeProblem(message) ?? port.append(request, run, origin);
+      if (outcome instanceof HttpProblem) this.#reject(at, 1, outcome);
+      else if (outcome.kind === 'accepted') {
+        this.#note(run, outcome);
+        if (!runs.at(-1)?.extend(run)) runs.push(run);
+      } else {
+        const problem = problemOf(outcome);
+        const isAboutNode = problem.status === 503 && outcome.problem !== 'overloaded';
+        if (at === 0 && isAboutNode) throw problem;
+        if (isConfirmed || !NEED_LEADERSHIP_CHECK.includes(outcome.problem))
+          this.#reject(at, 1, problem);
+        else unconfirmed.push([at, problem]);
+      }
+    }
+    for (const run of runs) this.#awaitRun(run);
+    if (unconfirmed.length > 0) this.#rejectOnceConfirmed(unconfirmed);
+    this.#flush();
+  }
+
+  /** Starts one wait for a run whose appends were placed one by one. */
+  #awaitRun(run: Run): void {
+    const { accepted, count } = run;
+    let { wait } = accepted;
+    if (wait === 'time-is-up') {
+      // A duplicate may need a majority, whatever it asks for.
+      const w = accepted.isDuplicate && typeof this.#w === 'number' ? accepted.w : this.#w;
+      const outcome = this.#port.await(accepted.seq + count - 1, w, this.#deadline, run, count);
+      if (outcome.kind === 'accepted') wait = outcome.wait;
+      // A new append is reported as pending instead: a 503 would invite a retry, perhaps without its key.
+      else if (outcome.problem === 'overloaded' && accepted.isDuplicate) {
+        this.#reject(run.at, count, problemOf({ ...outcome, appended: true }));
+        return;
+      }
+    }
+    run.accepted = { ...accepted, count, wait };
+    this.#waitFor(run);
+  }
+
+  /** Sends these rejections if a majority confirms this master, and a retryable 503 otherwise. */
+  async #rejectOnceConfirmed(
+    problems: readonly (readonly [at: number, HttpProblem])[],
+  ): Promise<void> {
+    const isMaster = await isStillMaster(this.#port).catch(() => false);
+    const reason = 'no majority has confirmed that this node is the master';
+    const noMaster = problemOf({ kind: 'refused', problem: 'no-master', reason });
+    for (const [at, problem] of problems) this.#reject(at, 1, isMaster ? problem : noMaster);
+    this.#flush();
+  }
+
+  #sizeProblem(messages: PackedMessages): HttpProblem | null {
+    const { messageBytesMax: limit } = this.#options;
+    if (messages.bytes.length <= limit) return null;
+    const { ends } = messages;
+    for (let index = 0; index < ends.length; index += 1) {
+      // A message has at most as many bytes as its JSON between the quotes.
+      if ((ends[index] as number) - (ends[index - 1] ?? 0) - '"",'.length <= limit) continue;
+      const bytes = Buffer.byteLength(JSON.parse(utf8.decode(messageText(messages, index))));
+      if (bytes > limit)
+        return tooLarge(this.#bulk.isBatch ? `'messages[${index}]'` : "'message'", bytes, limit);
+    }
+    return null;
+  }
+
+  #note(run: Run, accepted: Accepted): void {
+    this.#master = this.#port.core.master as Master;
+    run.accepted = accepted;
+    run.epoch = this.#master.log.epochAt(accepted.seq);
+  }
+
+  #waitFor(run: Run): void {
+    const { wait } = run.accepted;
+    if (typeof wait === 'string') this.#report(run, wait);
+    else this.#waited.push(run);
+  }
+
+  #report({ at, count, accepted, epoch }: Run, end: WaitEnd): void {
+    const { wait, isDuplicate } = accepted;
+    // `majority` and `all` follow the size of the cluster, which may have changed during the wait.
+    const current =
+      typeof wait === 'string' || wait.w === accepted.w ? accepted : { ...accepted, w: wait.w };
+    const body = receiptOf(this.#master, current, epoch, this.#bulk.isBatch);
+    if (end !== 'holds' && end !== 'time-is-up') {
+      this.#reject(at, count, writeConcernError(this.#port, this.#master, end, body));
+      return;
+    }
+    this.#remaining -= count;
+    this.#sink.add({ at, count, status: statusOf(end, isDuplicate), body });
+  }
+
+  #reject(at: number, count: number, problem: HttpProblem): void {
+    this.#remaining -= count;
+    this.#sink.add(rejection(this.#bulk.origin, at, count, problem));
+  }
+
+  #flush(): void {
+    this.#sink.flush(this.#remaining === 0);
+  }
+}

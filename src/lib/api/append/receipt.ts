@@ -1,0 +1,62 @@
+/** The receipt of an append, and the errors of an append that is stored but whose write concern cannot be met. */
+import type { Accepted } from '../../core/appends.ts';
+import type { WaitEnd } from '../../core/concerns/write-concern.ts';
+import type { Master } from '../../core/master.ts';
+import { HttpProblem } from '../../http/problems.ts';
+import type { NodePort } from '../ports.ts';
+
+/** The body of a successful append; for a batch it includes `count`. */
+export function receiptOf(
+  master: Master,
+  { seq, count, w, isDuplicate }: Pick<Accepted, 'seq' | 'count' | 'w' | 'isDuplicate'>,
+  epoch: number,
+  isBatch: boolean,
+): object {
+  const { acked, pending } = master.holders(seq + count - 1);
+  const receipt = { seq, epoch, w, acked, pending };
+  if (!isBatch && !isDuplicate) return receipt;
+  return { ...receipt, ...(isBatch && { count }), ...(isDuplicate && { duplicate: true }) };
+}
+
+/** 201 for a new append, 200 for a duplicate, 202 if the wait ended before the write concern was met. */
+export function statusOf(end: WaitEnd, isDuplicate: boolean): number {
+  if (end !== 'holds') return 202;
+  return isDuplicate ? 200 : 201;
+}
+
+const SEND_AGAIN =
+  'send it there again, with the same idempotency key; without one it may be there twice then';
+
+const WRITE_CONCERN_ERRORS = {
+  stopping: [
+    'shutting-down',
+    'the message is stored, but this node stops before the write concern holds',
+  ],
+  fenced: [
+    'fenced',
+    'the message is stored here, but another master has taken over and may not have it; ' +
+      SEND_AGAIN,
+  ],
+  'stepped-down': [
+    'fenced',
+    'the message is stored here, but this node is not the master any more, and the next one may not have it; ' +
+      SEND_AGAIN,
+  ],
+  trimmed: [
+    'trimmed',
+    'the message was stored, and is not kept any more; the nodes that do not have it will not get it',
+  ],
+} as const;
+
+/** 503 or 410: the message was stored here, but this run of the master will not see its write concern hold. */
+export function writeConcernError(
+  { core }: NodePort,
+  { log }: Master,
+  end: Exclude<WaitEnd, 'holds' | 'time-is-up'>,
+  receipt: object,
+): HttpProblem {
+  const [problem, detail] =
+    WRITE_CONCERN_ERRORS[end === 'fenced' && core.members !== null ? 'stepped-down' : end];
+  const start = end === 'trimmed' ? { start: log.start } : {};
+  return new HttpProblem(problem, detail, { ...receipt, ...start, appended: true });
+}

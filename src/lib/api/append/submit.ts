@@ -1,0 +1,118 @@
+/**
+ * The entry of every append. `submit` places a bulk append in this node's log if it is the master, and forwards it
+ * otherwise. Routes only decode the request and encode the results.
+ */
+import { copyMessages } from '../../core/log/messages.ts';
+import { HttpProblem } from '../../http/problems.ts';
+import type { RequestContext } from '../../http/request-context.ts';
+import { ForwardCoalescer } from '../forward/forward-coalescer.ts';
+import { ForwardedAppend } from '../forward/forwarded-append.ts';
+import { confirmUnlessReplaced, isForwarded, MasterRetry } from '../forward/master-retry.ts';
+import { deadlineOf } from '../held-answer.ts';
+import type { NodePort } from '../ports.ts';
+import { isElected } from '../still-master.ts';
+import {
+  type AppendOptions,
+  type BulkAppend,
+  countOf,
+  type ResultSink,
+  rejection,
+} from './bulk-append.ts';
+import { Placement } from './placement.ts';
+
+/** The detail of the 405 from a node that can never be the master. */
+export const APPENDS_GO_TO_THE_MASTER =
+  'appends go to the master; a secondary is read-only for clients';
+
+export interface Submission {
+  /** Whether the node keeps a copy of the messages, to place or forward them later. */
+  readonly isDeferred: boolean;
+  /** Stops waiting, because the client has disconnected. Messages that are in the log stay there. */
+  cancel(): void;
+}
+
+export class AppendPipeline {
+  readonly port: NodePort;
+  readonly options: AppendOptions;
+  readonly #coalescer = new ForwardCoalescer();
+
+  constructor(port: NodePort, options: AppendOptions) {
+    this.port = port;
+    this.options = options;
+  }
+
+  /** Call before reading the body. Throws a 405 at a read replica of a fixed master. */
+  admit(context: RequestContext): void {
+    const { core } = this.port;
+    // Until it has heard from a master, a read replica does not know which kind of cluster it has joined.
+    if (core.role === 'reader' && core.members === null && core.hasHeardMaster) {
+      const headers = { Allow: 'GET, HEAD' };
+      throw new HttpProblem('method-not-allowed', APPENDS_GO_TO_THE_MASTER, {}, headers);
+    }
+    context.log = core;
+  }
+
+  /** Whether this node would forward the request now. A request is forwarded at most once. */
+  shouldForward(context: RequestContext): boolean {
+    return this.#isElected && this.port.core.activeMaster === null && !isForwarded(context);
+  }
+
+  /** Never throws: every failure reaches the sink as a result, perhaps before this returns. */
+  submit(bulk: BulkAppend, sink: ResultSink): Submission {
+    const deadline = deadlineOf(this.port, bulk.headers.preference);
+    if (!this.port.core.isHandingOver && !this.shouldForward(bulk.context)) {
+      const placement = new Placement(this.port, this.options, bulk, sink, deadline);
+      try {
+        if (placement.place(!this.#isElected)) return placement;
+      } catch (error) {
+        rejectAll(bulk, sink, error);
+        return placement;
+      }
+    }
+    return this.#defer({ ...bulk, messages: copyMessages(bulk.messages) }, sink, deadline);
+  }
+
+  get #isElected(): boolean {
+    return (this.options.electionWaitMs ?? null) !== null && isElected(this.port);
+  }
+
+  /** The slow path: waits for the end of a handover, then confirms leadership or forwards. */
+  #defer(bulk: BulkAppend, sink: ResultSink, deadline: number): Submission {
+    const { port, options } = this;
+    let isCancelled = false;
+    let placement: Placement | undefined;
+    let retry: MasterRetry | undefined;
+    const place = (part: BulkAppend, partSink: ResultSink, isConfirmed = true) => {
+      if (isCancelled) return true;
+      placement = new Placement(port, options, part, partSink, deadline);
+      return placement.place(isConfirmed);
+    };
+    const run = async (isAfterHandover: boolean) => {
+      if (isCancelled) return;
+      const mayBeHere = isAfterHandover && !this.shouldForward(bulk.context);
+      if (mayBeHere && place(bulk, sink, !this.#isElected)) return;
+      if (isForwarded(bulk.context)) {
+        await confirmUnlessReplaced(port);
+        place(bulk, sink);
+        return;
+      }
+      const forwarded = new ForwardedAppend(bulk, sink, this.#coalescer, place);
+      const { preference } = bulk.headers;
+      retry = new MasterRetry(port, bulk.context, preference, options.electionWaitMs as number);
+      await retry.run(forwarded).catch((error: unknown) => forwarded.rejectRemaining(error));
+    };
+    const fail = (error: unknown) => rejectAll(bulk, sink, error);
+    if (!port.whenHandedOver(() => run(true).catch(fail))) run(false).catch(fail);
+    const cancel = () => {
+      isCancelled = true;
+      retry?.cancel();
+      placement?.cancel();
+    };
+    return { isDeferred: true, cancel };
+  }
+}
+
+function rejectAll(bulk: BulkAppend, sink: ResultSink, error: unknown): void {
+  sink.add(rejection(bulk.origin, 0, countOf(bulk), bulk.context.problemOf(error)));
+  sink.flush(true);
+}

@@ -1,0 +1,47 @@
+/** Limits an attempt to forward a request, or the backoff before the next one. */
+import { Scope } from '../../client/scope.ts';
+import type { MasterFacts } from '../../core/node-ports.ts';
+import { LAST_ANSWERS_MS, TIMER_MS_MAX } from '../../http/limits.ts';
+import type { NodePort } from '../ports.ts';
+
+export class AttemptTimeout {
+  /** Ends with the outer scope, after `ms`, when the master changes, or shortly after this node begins to stop. */
+  readonly scope: Scope;
+  /** Whether the scope ended because the time was up. */
+  hasExpired = false;
+  #timer: NodeJS.Timeout;
+  readonly #unwatch: () => void;
+
+  constructor(port: NodePort, outer: Scope, master: MasterFacts | null, ms: number) {
+    this.scope = new Scope([outer]);
+    const expire = () => {
+      this.hasExpired = true;
+      this.close();
+    };
+    const limitMs = port.stopping.aborted ? LAST_ANSWERS_MS : TIMER_MS_MAX;
+    this.#timer = setTimeout(expire, Math.min(ms, limitMs));
+    this.#unwatch = port.whenMasterChanges(master, () => {
+      // A node that stops gives the master a moment, so that its clients still get their responses.
+      const graceMs = port.stopping.aborted ? Math.min(ms, LAST_ANSWERS_MS) : 0;
+      clearTimeout(this.#timer);
+      this.#timer = setTimeout(() => this.close(), graceMs);
+    });
+  }
+
+  /** Resolves when the scope ends. */
+  async ended(): Promise<void> {
+    await new Promise((resolve) => this.scope.onEnd(resolve));
+    this.close();
+  }
+
+  /** From now on only the outer scope ends it. */
+  stop(): void {
+    clearTimeout(this.#timer);
+    this.#unwatch();
+  }
+
+  close(): void {
+    this.stop();
+    this.scope.close();
+  }
+}

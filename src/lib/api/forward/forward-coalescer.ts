@@ -1,0 +1,139 @@
+/**
+ * Sends forwarded appends through the client's `BulkSender`. Single messages that arrive at the same time with the same
+ * options and headers are coalesced into one bulk request, whose results are split again.
+ */
+import {
+  BulkSender,
+  FallbackError,
+  type SendListener,
+  utf8Length,
+} from '../../client/append/bulk-sender.ts';
+import { Scope } from '../../client/scope.ts';
+import { Gatherer } from '../../http/gatherer.ts';
+import type { Origin } from '../../http/trace.ts';
+import { afterTurn } from '../../http/turn.ts';
+import { fetchPeer } from '../../replication/peer-fetch.ts';
+import { type AppendResult, bodyAt } from '../../wire/append-result.ts';
+import type { BulkRequest } from '../../wire/bulk-request.ts';
+import { FORWARDED } from './master-retry.ts';
+
+/** Senders that are kept, one for each master and token. Without `API_TOKEN`, clients may send any token. */
+const SENDERS_MAX = 8;
+/** How long appends are collected while the previous request has no result, in ms. */
+const LINGER_MS = 5;
+/** A bulk stream ends after so long without appends, and fails after so long without a byte from the master; in ms. */
+const STREAM_TIMES = { idleMs: 10_000, silenceMs: 5000 };
+
+/** One attempt to forward one bulk append. */
+export interface Forwarding extends SendListener {
+  readonly url: string;
+  readonly authorization: string | undefined;
+  readonly request: BulkRequest;
+  readonly origin: Origin;
+  readonly scope: Scope;
+}
+
+interface Queued {
+  readonly forwarding: Forwarding;
+  readonly sender: BulkSender;
+  readonly bytes: number;
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
+}
+
+export class ForwardCoalescer {
+  readonly #senders = new Map<string, BulkSender>();
+  readonly #gatherer = new Gatherer<Queued>((queued, onTaken) => {
+    sendCoalesced(queued, onTaken).finally(onTaken);
+    return LINGER_MS;
+  }, afterTurn);
+  #uncoalesced = 0;
+
+  /** Resolves when every append has a result. Rejects if the request fails, or when its scope ends. */
+  send(forwarding: Forwarding): Promise<void> {
+    const { url, authorization, request, scope } = forwarding;
+    const senderName = `${url} ${authorization}`;
+    const sender = this.#senders.get(senderName) ?? this.#addSender(senderName, forwarding);
+    const { json, keys, isBatch, isSingleOnly, w, headers } = request;
+    const canCoalesce = keys.length === 1 && !isBatch && !isSingleOnly && sender.health.canBulk;
+    // The others also pass through the gatherer, so that requests leave in the order in which they arrived.
+    if (!canCoalesce) this.#uncoalesced += 1;
+    const lane = canCoalesce
+      ? `${senderName}\n${w}\n${JSON.stringify(headers)}`
+      : `${this.#uncoalesced}`;
+    const bytes = keys.reduce((sum, key) => sum + key.length, utf8Length(json));
+    return new Promise((resolve, reject) => {
+      scope.onEnd(reject);
+      this.#gatherer.add(lane, { forwarding, sender, bytes, resolve, reject });
+    });
+  }
+
+  #addSender(name: string, { url, authorization }: Forwarding): BulkSender {
+    const [oldest] = this.#senders.keys();
+    if (this.#senders.size === SENDERS_MAX) this.#senders.delete(oldest as string);
+    const headers = { [FORWARDED]: '1', ...(authorization !== undefined && { authorization }) };
+    const sender = new BulkSender({ url, headers, fetch: fetchPeer, ...STREAM_TIMES });
+    this.#senders.set(name, sender);
+    return sender;
+  }
+}
+
+/** Sends these in one request, which is cancelled when all of them are. Never rejects. */
+async function sendCoalesced(all: readonly Queued[], onTaken: () => void): Promise<void> {
+  const queued = all.filter(({ forwarding }) => !forwarding.scope.isOver);
+  const [first] = queued;
+  if (first === undefined) return;
+  const scope = new Scope([]);
+  const open = new Set(queued);
+  let active = queued.length;
+  for (const { forwarding } of queued) {
+    forwarding.scope.onEnd(() => {
+      active -= 1;
+      if (active === 0) scope.close();
+    });
+  }
+  const onResult = (result: AppendResult) => {
+    onTaken();
+    if (queued.length === 1) return first.forwarding.onResult(result);
+    for (const [offset, one] of queued.slice(result.at, result.at + result.count).entries()) {
+      if (!one.forwarding.scope.isOver)
+        one.forwarding.onResult({ ...result, at: 0, count: 1, body: bodyAt(result, offset) });
+      open.delete(one);
+      one.resolve();
+    }
+  };
+  const onPlaced = () => {
+    onTaken();
+    for (const { forwarding } of open) if (!forwarding.scope.isOver) forwarding.onPlaced();
+  };
+  const { sender } = first;
+  const request = requestOf(queued);
+  const bytes = queued.reduce((sum, one) => sum + one.bytes, 0);
+  const encoding = sender.encodingFor(request.keys.length, bytes, request.isSingleOnly, false);
+  try {
+    await sender.send([request], encoding, { onResult, onPlaced }, scope);
+    for (const { resolve } of open) resolve();
+  } catch (error) {
+    const rejection = error instanceof FallbackError ? error.rejection : null;
+    if (rejection === null) for (const { reject } of open) reject(error);
+    // The route or the size was rejected, and nothing was appended. Each append is sent by itself.
+    else if (queued.length > 1) for (const one of open) sendCoalesced([one], onTaken);
+    // A client's own bulk request is split by that client.
+    else {
+      first.forwarding.onResult(rejection);
+      first.resolve();
+    }
+  } finally {
+    scope.close();
+  }
+}
+
+function requestOf(queued: readonly Queued[]): BulkRequest {
+  const { request, origin } = (queued[0] as Queued).forwarding;
+  // A request of its own has the id that this node logs.
+  if (queued.length === 1)
+    return { ...request, headers: { ...request.headers, 'x-request-id': origin.requestId } };
+  const requests = queued.map(({ forwarding }) => forwarding.request);
+  const json = requests.map((one) => one.json).join();
+  return { ...request, json, keys: requests.map(({ keys }) => keys[0] as string) };
+}

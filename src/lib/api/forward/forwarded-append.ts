@@ -1,0 +1,191 @@
+/**
+ * A bulk append that a member forwards. Each attempt carries the appends that have no final result yet. An append without
+ * a key gets one first, so that retries store it once.
+ */
+import { joinMessages, sliceMessages } from '../../core/log/messages.ts';
+import { CONDITIONS } from '../../http/headers.ts';
+import { newKey } from '../../http/new-key.ts';
+import { quote } from '../../http/quoted-string.ts';
+import { isDown } from '../../replication/down.ts';
+import { leaveConnection } from '../../replication/peer-fetch.ts';
+import { bodyAt, problemNameOf } from '../../wire/append-result.ts';
+import { AFTER_KEY, type BulkRequest } from '../../wire/bulk-request.ts';
+import {
+  type BulkAppend,
+  type LocalResult,
+  type ResultSink,
+  rejection,
+} from '../append/bulk-append.ts';
+import type { ForwardCoalescer } from './forward-coalescer.ts';
+import {
+  type AttemptOutcome,
+  type ForwardAttempt,
+  type Forwardable,
+  NOT_MASTER_PROBLEMS,
+} from './master-retry.ts';
+
+/**
+ * Rejections by a master that has looked for the key in its log. Any other one says nothing about earlier attempts: that
+ * master may be about to recover the entry, or may have been replaced.
+ */
+const CONCLUSIVE_STATUSES = [412, 422];
+
+const utf8 = new TextDecoder();
+
+/** Places appends in this node's log; throws a problem that rejects all of them. */
+type Place = (bulk: BulkAppend, sink: ResultSink) => void;
+
+export class ForwardedAppend implements Forwardable {
+  readonly #bulk: BulkAppend;
+  readonly #keys: readonly string[];
+  readonly #sink: ResultSink;
+  readonly #coalescer: ForwardCoalescer;
+  readonly #place: Place;
+  /** The indices of the appends without a final result, ascending. */
+  readonly #remaining: Set<number>;
+  /** Appends that the client has sent for the first time, even if the master reports a retry of this node as a duplicate. */
+  readonly #knownNew = new Set<number>();
+  #mayBeAppended = false;
+
+  constructor(bulk: BulkAppend, sink: ResultSink, coalescer: ForwardCoalescer, place: Place) {
+    this.#bulk = bulk;
+    this.#keys = bulk.keys ?? [newKey()];
+    this.#sink = sink;
+    this.#coalescer = coalescer;
+    this.#place = place;
+    this.#remaining = new Set(this.#keys.keys());
+    if (bulk.keys === null) this.#knownNew.add(0);
+  }
+
+  get keyInDoubt(): string | null {
+    const [first = 0] = this.#remaining;
+    return this.#mayBeAppended ? (this.#keys[first] as string) : null;
+  }
+
+  isInDoubt(status: number): boolean {
+    return this.#mayBeAppended && status >= 400 && !CONCLUSIVE_STATUSES.includes(status);
+  }
+
+  serve(): void {
+    const indices = [...this.#remaining];
+    this.#place(this.#subset(indices), {
+      add: (result) => this.#deliver(indices, result),
+      flush: (isDone) => this.#sink.flush(isDone),
+    });
+  }
+
+  async forward(attempt: ForwardAttempt): Promise<AttemptOutcome> {
+    const indices = [...this.#remaining];
+    let hasFailed = false;
+    const onResult = (result: LocalResult) => {
+      if (this.#needsRetry(result, attempt)) hasFailed = true;
+      else if (result.status === 202 && attempt.isEndOfPoll()) this.#notePending(indices, result);
+      else {
+        this.#deliver(indices, result);
+        this.#sink.flush(this.#remaining.size === 0);
+      }
+    };
+    const { context, origin } = this.#bulk;
+    try {
+      await this.#coalescer.send({
+        url: attempt.master.url,
+        authorization: context.req.headers.authorization,
+        request: this.#requestOf(this.#subset(indices), attempt.waitMs),
+        origin,
+        scope: attempt.scope,
+        onResult,
+        onPlaced: () => this.#sink.flush(false),
+      });
+    } catch (error) {
+      this.#mayBeAppended ||= !isDown(error);
+      hasFailed = true;
+    }
+    if (this.#remaining.size === 0) return 'done';
+    return hasFailed ? 'failed' : 'pending';
+  }
+
+  /** Gives up on the appends that have no final result. */
+  rejectRemaining(error: unknown): void {
+    const { context, origin } = this.#bulk;
+    const indices = [...this.#remaining];
+    this.#deliver(indices, rejection(origin, 0, indices.length, context.problemOf(error)));
+    this.#sink.flush(true);
+  }
+
+  #needsRetry({ status, body }: LocalResult, { master }: ForwardAttempt): boolean {
+    if (status !== 421 && status < 500) return this.isInDoubt(status);
+    const problem = problemNameOf(body);
+    if (problem !== null && !NOT_MASTER_PROBLEMS.includes(problem)) return this.isInDoubt(status);
+    leaveConnection(master.url);
+    // A proxy may have delivered the request before it failed, and the next master may have what this one stored.
+    this.#mayBeAppended ||= problem === null || body.appended !== undefined;
+    return true;
+  }
+
+  #notePending(indices: readonly number[], { at, count, body }: LocalResult): void {
+    this.#mayBeAppended = true;
+    if (!body.duplicate)
+      for (const index of indices.slice(at, at + count)) this.#knownNew.add(index);
+  }
+
+  /** Delivers a result for a subset, split into runs that are consecutive in the client's request. */
+  #deliver(indices: readonly number[], result: LocalResult): void {
+    for (let offset = 0; offset < result.count; ) {
+      const at = indices[result.at + offset] as number;
+      const isNew = this.#knownNew.has(at);
+      let count = 0;
+      while (
+        offset + count < result.count &&
+        indices[result.at + offset + count] === at + count &&
+        this.#knownNew.has(at + count) === isNew
+      ) {
+        this.#remaining.delete(at + count);
+        count += 1;
+      }
+      let { status } = result;
+      let body = bodyAt(result, offset);
+      if (isNew && body.duplicate) {
+        const { duplicate: _, ...receipt } = body;
+        [status, body] = [status === 200 ? 201 : status, receipt];
+      }
+      if (body.requestId !== undefined) body = { ...body, requestId: this.#bulk.origin.requestId };
+      this.#sink.add({ ...result, at, count, status, body });
+      offset += count;
+    }
+  }
+
+  #subset(indices: readonly number[]): BulkAppend {
+    const bulk = this.#bulk;
+    if (indices.length === this.#keys.length) return { ...bulk, keys: this.#keys };
+    const messages = joinMessages(
+      indices.map((index) => sliceMessages(bulk.messages, index, index + 1)),
+    );
+    return { ...bulk, messages, keys: indices.map((index) => this.#keys[index] as string) };
+  }
+
+  #requestOf(bulk: BulkAppend, waitMs: number | null): BulkRequest {
+    const { messages, keys, isBatch, w, expectedLength, hasPreconditions, origin } = bulk;
+    const { raw, afterKey, preference } = bulk.headers;
+    const headers: Record<string, string> = {};
+    // A deadline is rounded up to 0.1 s, so that appends with the same `Prefer` can be coalesced.
+    const stepMs = preference === null ? 1 : 100;
+    if (waitMs !== null) headers.prefer = `wait=${(Math.ceil(waitMs / stepMs) * stepMs) / 1000}`;
+    if (afterKey !== null) headers[AFTER_KEY] = quote(afterKey);
+    if (origin.trace !== null) headers.traceparent = origin.trace.parent;
+    if (raw['x-request-id'] !== undefined) headers['x-request-id'] = origin.requestId;
+    for (const name of hasPreconditions ? CONDITIONS : []) {
+      if (raw[name] !== undefined) headers[name] = `${raw[name]}`;
+    }
+    // `POST /appends` has no conditions, and its receipt for a batch of one message lacks `count`.
+    const isBatchOfOne = isBatch && messages.ends.length === 1;
+    return {
+      json: utf8.decode(messages.bytes.subarray(0, -1)),
+      keys: keys as readonly string[],
+      isBatch,
+      w: w ?? undefined,
+      expectedLength: expectedLength ?? undefined,
+      isSingleOnly: hasPreconditions || expectedLength !== null || isBatchOfOne,
+      headers,
+    };
+  }
+}

@@ -1,0 +1,134 @@
+/** Forwards the master's requests other than appends: `DELETE /messages` and `GET /messages/{seq}?w=`. Both are idempotent. */
+import { chunksOf } from '../../http/chunks.ts';
+import { CONDITIONS, parsePrefer, type WaitPreference } from '../../http/headers.ts';
+import { SMALL_BODY_BYTES_MAX } from '../../http/limits.ts';
+import { type RequestContext, readyForMore, send } from '../../http/request-context.ts';
+import type { Route } from '../../http/server.ts';
+import { sendToken } from '../../http/token-forms.ts';
+import { readAnswer } from '../../replication/peer-answers.ts';
+import { fetchPeer, leaveConnection } from '../../replication/peer-fetch.ts';
+import { problemNameOf } from '../../wire/append-result.ts';
+import { fieldsOf } from '../../wire/fields.ts';
+import type { NodePort } from '../ports.ts';
+import { isElected } from '../still-master.ts';
+import {
+  type AttemptOutcome,
+  confirmUnlessReplaced,
+  FORWARDED,
+  type ForwardAttempt,
+  type Forwardable,
+  isForwarded,
+  MasterRetry,
+  NOT_MASTER_PROBLEMS,
+} from './master-retry.ts';
+
+/** Response headers that describe the connection, or that this node writes itself. */
+const HOP_HEADERS = [
+  'connection',
+  'keep-alive',
+  'transfer-encoding',
+  'date',
+  'vary',
+  'preference-applied',
+];
+
+/**
+ * Makes a route of the master available at every member.
+ * @param electionWaitMs how long a request without a preference waits for a master; null where none is elected
+ */
+export function withForwarding(
+  port: NodePort,
+  electionWaitMs: number | null,
+  served: Route,
+): Route {
+  if (electionWaitMs === null) return served;
+  const handle = (context: RequestContext): void | Promise<void> => {
+    const { req, res, query } = context;
+    const isForMaster = req.method === 'DELETE' || new URLSearchParams(query).has('w');
+    const serve = () => served.handle(context);
+    if (!isForMaster || !isElected(port)) return serve();
+    context.log = port.core;
+    if (isForwarded(context)) return confirmUnlessReplaced(port).then(serve);
+    const preference = parsePrefer(req.headers.prefer);
+    const retry = new MasterRetry(port, context, preference, electionWaitMs);
+    res.once('close', () => retry.cancel());
+    return retry.run(new ForwardedRequest(context, preference, serve));
+  };
+  return { ...served, handle };
+}
+
+class ForwardedRequest implements Forwardable {
+  readonly #context: RequestContext;
+  readonly #preference: WaitPreference | null;
+  readonly serve: Forwardable['serve'];
+  readonly keyInDoubt = null;
+
+  constructor(
+    context: RequestContext,
+    preference: WaitPreference | null,
+    serve: Forwardable['serve'],
+  ) {
+    this.#context = context;
+    this.#preference = preference;
+    this.serve = serve;
+  }
+
+  isInDoubt(): boolean {
+    return false;
+  }
+
+  async forward(attempt: ForwardAttempt): Promise<AttemptOutcome> {
+    const { req, res } = this.#context;
+    const { signal } = attempt.scope;
+    const response = await this.#fetch(attempt);
+    const { status } = response;
+    if (status === 202 && attempt.isEndOfPoll()) return 'pending';
+    const headers = [...response.headers].filter(([name]) => !HOP_HEADERS.includes(name));
+    if (this.#preference !== null && status < 300)
+      headers.push(['preference-applied', this.#preference.applied]);
+    if (req.method !== 'DELETE' && status < 300) {
+      attempt.stopTimeout();
+      res.writeHead(status, headers.flat());
+      await this.#pipe(response, signal).catch(() => res.destroy());
+      return 'done';
+    }
+    const body = await readAnswer(response, signal, SMALL_BODY_BYTES_MAX);
+    if (status === 421 || status >= 500) {
+      const problem = problemNameOf(fieldsOf(body) ?? {});
+      // A proxy has responded.
+      if (problem === null) return 'failed';
+      if (NOT_MASTER_PROBLEMS.includes(problem)) {
+        leaveConnection(attempt.master.url);
+        return 'failed';
+      }
+    }
+    send(res, status, [body], headers.filter(([name]) => name !== 'content-length').flat());
+    return 'done';
+  }
+
+  #fetch({ master, waitMs, scope }: ForwardAttempt): Promise<Response> {
+    const { req, requestId, path, query } = this.#context;
+    const headers: Record<string, string> = { [FORWARDED]: '1', 'x-request-id': requestId };
+    for (const name of ['authorization', 'traceparent', ...CONDITIONS]) {
+      const value = req.headers[name];
+      if (typeof value === 'string') headers[name] = value;
+    }
+    if (waitMs !== null) headers.prefer = `wait=${waitMs / 1000}`;
+    const url = `${master.url}${path}${query === '' ? '' : `?${query}`}`;
+    // HEAD becomes GET: without a body, an error would not show whether it comes from the master.
+    const method = req.method === 'DELETE' ? 'DELETE' : 'GET';
+    const init = { method, redirect: 'error', signal: scope.signal } as const;
+    return sendToken(master.url, headers, (withToken) =>
+      fetchPeer(url, { ...init, headers: withToken }),
+    );
+  }
+
+  async #pipe(response: Response, signal: AbortSignal): Promise<void> {
+    const { res } = this.#context;
+    for await (const chunk of chunksOf(response, signal)) {
+      res.write(chunk);
+      await readyForMore(res);
+    }
+    res.end();
+  }
+}

@@ -1,0 +1,186 @@
+/**
+ * The retry loop of a member that forwards a request. It tries the master that it knows, and tries again when the connection
+ * fails or another master is elected, until it has a response or there has been no master for too long. If this node is the
+ * master by then, it serves the request itself.
+ */
+import { Scope } from '../../client/scope.ts';
+import type { MasterFacts } from '../../core/node-ports.ts';
+import type { WaitPreference } from '../../http/headers.ts';
+import { READ_WAIT_MS } from '../../http/limits.ts';
+import { HttpProblem, problemOf } from '../../http/problems.ts';
+import type { RequestContext } from '../../http/request-context.ts';
+import type { NodePort } from '../ports.ts';
+import { isStillMaster } from '../still-master.ts';
+import { AttemptTimeout } from './attempt-timeout.ts';
+
+/** Marks a forwarded request, which must not be forwarded again. */
+export const FORWARDED = 'replicated-log-passed-on';
+
+/** Problems of a node that is not the master, or soon will not be. The next master may accept the request. */
+export const NOT_MASTER_PROBLEMS = ['not-master', 'no-master', 'fenced', 'shutting-down'];
+
+/** The backoff before the same master is tried again, in ms; it doubles. */
+const [BACKOFF_MS_MIN, BACKOFF_MS_MAX] = [25, 400];
+/** How much longer than the requested wait the master may take to respond, in ms. */
+const RESPONSE_MS = 2000;
+/** The longest poll of a wait without limit, in ms: `fetch` gives up after 300 s, some proxies after 60 s. */
+const POLL_MS_MAX = 30_000;
+
+/** `pending`: the master responded with 202 at the end of a poll, and the wait continues. */
+export type AttemptOutcome = 'done' | 'pending' | 'failed';
+
+export interface ForwardAttempt {
+  readonly master: MasterFacts;
+  /** How long the master is to wait, in ms; null for its default. */
+  readonly waitMs: number | null;
+  /** Ends when the attempt times out, the master changes or the client disconnects. */
+  readonly scope: Scope;
+  /** Whether a 202 that arrives now only ends a poll. One that comes early means that too few members are left. */
+  isEndOfPoll(): boolean;
+  /** The response has begun, and may take as long as the client takes to read it. */
+  stopTimeout(): void;
+}
+
+export interface Forwardable {
+  /** Sends the request once. A rejected promise counts as `failed`. */
+  forward(attempt: ForwardAttempt): Promise<AttemptOutcome>;
+  /** Serves the request at this node, which a majority has just confirmed as the master. */
+  serve(): void | Promise<void>;
+  /** Whether an earlier attempt may have taken effect, so that a rejection with this status would be a false promise. */
+  isInDoubt(status: number): boolean;
+  /** The key to retry with, if an attempt may have appended; otherwise null. */
+  readonly keyInDoubt: string | null;
+}
+
+export function isForwarded({ req }: RequestContext): boolean {
+  return req.headers[FORWARDED] !== undefined;
+}
+
+/**
+ * The leadership check for a forwarded request. Throws a 421 if this node still acts as the master but no majority confirms
+ * it. If it has stepped down, serving the request produces that rejection.
+ */
+export async function confirmUnlessReplaced(port: NodePort): Promise<void> {
+  const isSettled = port.core.activeMaster === null || (await isStillMaster(port));
+  if (!isSettled && port.core.activeMaster !== null)
+    throw problemOf(port.core.notMaster(port.now()));
+}
+
+export class MasterRetry {
+  readonly #port: NodePort;
+  readonly #context: RequestContext;
+  readonly #scope = new Scope([]);
+  /** Whether the client has limited its wait with `Prefer`. */
+  readonly #hasDeadline: boolean;
+  /** How long the request may go without a master, or without a response, in ms. */
+  readonly #timeoutMs: number;
+  /** A wait without limit is a series of polls of this length, or it would look like a lost connection. Null otherwise. */
+  readonly #pollMs: number | null;
+  #giveUpAt = 0;
+
+  /** @param electionWaitMs how long a request without a preference waits for a master */
+  constructor(
+    port: NodePort,
+    context: RequestContext,
+    preference: WaitPreference | null,
+    electionWaitMs: number,
+  ) {
+    this.#port = port;
+    this.#context = context;
+    this.#hasDeadline = preference !== null;
+    this.#timeoutMs = preference?.waitMs ?? electionWaitMs;
+    const isEndless = preference === null && context.req.method !== 'DELETE';
+    this.#pollMs = isEndless ? Math.min(2 * electionWaitMs, POLL_MS_MAX) : null;
+  }
+
+  /** The client has disconnected. */
+  cancel(): void {
+    this.#scope.close();
+  }
+
+  /** Resolves when the request is served or cancelled. Rejects with the problem for the client. */
+  async run(request: Forwardable): Promise<void> {
+    const port = this.#port;
+    const { res } = this.#context;
+    // A write must not overtake the requests pipelined before it on the connection (RFC 9112, 9.3.2).
+    if (res.socket === null) await new Promise((resolve) => res.once('socket', resolve));
+    this.#giveUpAt = port.now() + this.#timeoutMs;
+    let backoffMs = BACKOFF_MS_MIN;
+    while (!this.#scope.isOver && !port.stopping.aborted) {
+      if (port.core.activeMaster !== null && (await this.#serveHere(request))) return;
+      const master = port.core.masterAt(port.now());
+      // An unconfirmed master does not forward to itself.
+      if (master !== null && port.core.activeMaster === null) {
+        const outcome = await this.#attempt(request, master);
+        if (outcome === 'done') return;
+        if (outcome === 'pending') continue;
+      }
+      const leftMs = this.#giveUpAt - port.now();
+      if (leftMs <= 0) break;
+      const backoff = new AttemptTimeout(port, this.#scope, master, Math.min(backoffMs, leftMs));
+      await backoff.ended();
+      backoffMs = Math.min(2 * backoffMs, BACKOFF_MS_MAX);
+    }
+    if (!this.#scope.isOver) throw this.#unavailable(request.keyInDoubt);
+  }
+
+  /** Returns false if the request has to be retried. */
+  async #serveHere(request: Forwardable): Promise<boolean> {
+    try {
+      if (!(await isStillMaster(this.#port))) return false;
+      await request.serve();
+      return true;
+    } catch (error) {
+      if (error instanceof HttpProblem && request.isInDoubt(error.status)) return false;
+      throw error;
+    }
+  }
+
+  async #attempt(request: Forwardable, master: MasterFacts): Promise<AttemptOutcome> {
+    const port = this.#port;
+    const pollMs = this.#pollMs;
+    const startedAt = port.now();
+    const waitMs = this.#hasDeadline ? Math.max(0, this.#giveUpAt - startedAt) : pollMs;
+    // `DELETE /messages` waits as long as a read by default.
+    const timeout = new AttemptTimeout(
+      port,
+      this.#scope,
+      master,
+      (waitMs ?? READ_WAIT_MS) + RESPONSE_MS,
+    );
+    const attempt = {
+      master,
+      waitMs,
+      scope: timeout.scope,
+      isEndOfPoll: () => pollMs !== null && port.now() - startedAt >= pollMs / 2,
+      stopTimeout: () => timeout.stop(),
+    };
+    const outcome = await request.forward(attempt).catch(() => 'failed' as const);
+    timeout.close();
+    if (this.#hasDeadline) return outcome;
+    // Only time without a master counts against the timeout, and half of it for each attempt without a response.
+    if (outcome === 'pending') this.#giveUpAt = port.now() + this.#timeoutMs;
+    else this.#giveUpAt += port.now() - startedAt - (timeout.hasExpired ? this.#timeoutMs / 2 : 0);
+    return outcome;
+  }
+
+  /** 503 if nothing was appended, 504 if that is unknown. */
+  #unavailable(key: string | null): HttpProblem {
+    const port = this.#port;
+    const now = port.now();
+    const isStopping = port.stopping.aborted;
+    const problem = problemOf(
+      isStopping
+        ? { kind: 'refused', problem: 'shutting-down' }
+        : { kind: 'refused', problem: 'no-master', reason: port.core.noMasterReason(now) },
+    );
+    const master = isStopping ? null : port.core.masterAt(now);
+    const failure = key === null ? 'does not answer' : 'gives no receipt';
+    let reason = problem.message;
+    if (port.core.activeMaster) reason = 'no majority has confirmed that this node is the master';
+    else if (master !== null) reason = `the master, ${master.id} at ${master.url}, ${failure}`;
+    if (key === null) return new HttpProblem(problem.problem, reason, problem.fields);
+    const detail = `${reason}; repeat the append with \`key\` as its Idempotency-Key, and the log has it once`;
+    return new HttpProblem('maybe-appended', detail, { appended: 'unknown', key });
+  }
+}

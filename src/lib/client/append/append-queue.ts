@@ -1,0 +1,253 @@
+/**
+ * The client's appends, in the order of the calls. Three rules keep that order in the log:
+ *
+ * 1. A request is sent only when all earlier ones have their positions, or are ahead of it on the same bulk stream. It never
+ *    waits for their write concern. Appends that are called meanwhile share the next request.
+ * 2. After a failure, all unsettled appends from the failed one on are sent again, in order and under their keys.
+ * 3. A request names the latest unsettled append before it. A master that lacks that append, as after a failover that the
+ *    client has not noticed yet, rejects the request, like Kafka's check of producer sequence numbers.
+ */
+import { BATCH_MESSAGES_MAX } from '../../http/limits.ts';
+import type { Caller } from '../caller.ts';
+import { ProblemError, retryAfterMs } from '../errors.ts';
+import type { AssumedMaster } from '../master-search.ts';
+import type { Nodes } from '../nodes.ts';
+import type { AppendOptions } from '../options.ts';
+import type { Receipt } from '../receipt.ts';
+import { Scope } from '../scope.ts';
+import { NO_MASTER, RetryState } from '../writing.ts';
+import { Attempt, type AttemptOwner } from './attempt.ts';
+import { Backlog } from './backlog.ts';
+import { BulkSender, FallbackError } from './bulk-sender.ts';
+import { type AppendOwner, PendingAppend } from './pending-append.ts';
+import { SendWindow } from './send-window.ts';
+
+/** The client's bulk stream ends after so long without appends, in ms, so that it delays no program's exit. */
+const STREAM_IDLE_MS = 25;
+/** A new call ends a backoff that has lasted so long, in ms: the cluster may have been back for a while. */
+const BACKOFF_INTERRUPT_MS = 500;
+/** Rejections by a master that is still in office, so earlier appends keep their positions. */
+const SAME_MASTER_PROBLEMS = ['overloaded', 'read-only'];
+
+interface Failure {
+  readonly master: AssumedMaster;
+  readonly error: unknown;
+}
+
+/** Failures in a row. */
+interface Outage {
+  readonly scope: Scope;
+  readonly retry: RetryState;
+  /** Appends with a smaller index were pending when it began. */
+  readonly endIndex: number;
+}
+
+export class AppendQueue implements AppendOwner, AttemptOwner {
+  readonly caller: Caller;
+  readonly nodes: Nodes;
+  readonly needsContext: boolean;
+  readonly #signal: AbortSignal | undefined;
+  readonly #onWritten: (seq: number, logId: string | null) => void;
+  readonly #backlog = new Backlog();
+  readonly #window = new SendWindow(() => this.#wake());
+  readonly #attempts = new Set<Attempt>();
+  readonly #senders = new Map<string, BulkSender>();
+  /** Lasts while there are unsettled appends. */
+  #scope: Scope | null = null;
+  #nextIndex = 0;
+  #isSending = false;
+  /** The failure to back off from before the next request. */
+  #failure: Failure | null = null;
+  #outage: Outage | null = null;
+  #backoff: { readonly scope: Scope; readonly interruptibleAt: number } | null = null;
+  #lastStoredAt = 0;
+
+  /** @param onWritten called with the last seq of appends that are in the log */
+  constructor(
+    caller: Caller,
+    nodes: Nodes,
+    signal: AbortSignal | undefined,
+    onWritten: (seq: number, logId: string | null) => void,
+  ) {
+    this.caller = caller;
+    this.nodes = nodes;
+    this.needsContext = caller.hasOnRetry;
+    this.#signal = signal;
+    this.#onWritten = onWritten;
+  }
+
+  append(messages: string | readonly string[], options: AppendOptions): Promise<Receipt> {
+    return new Promise((resolve, reject) => {
+      if (this.#signal?.aborted) throw this.#signal.reason;
+      const append = new PendingAppend(this, this.#nextIndex, messages, options, resolve, reject);
+      this.#nextIndex += 1;
+      this.#scope ??= this.#newScope();
+      const isFirstQueued = this.#backlog.add(append);
+      if (this.#backoff !== null && append.calledAt >= this.#backoff.interruptibleAt)
+        this.#backoff.scope.close();
+      if (isFirstQueued) this.#wake();
+    });
+  }
+
+  /** Resolves when at most `max` appends are unsettled. */
+  drain(max: number): Promise<void> {
+    return this.#backlog.drain(max);
+  }
+
+  onSettled(): void {
+    this.#backlog.noteSettled();
+    if (this.#backlog.size > 0) return;
+    this.#scope?.close();
+    this.#scope = null;
+    this.#failure = null;
+    this.#outage = null;
+  }
+
+  onPlaced(attempt: Attempt): void {
+    this.#window.placed(attempt);
+  }
+
+  onStored({ plan }: Attempt, receipt: Receipt, lastSeq: number, logId: string | null): void {
+    this.#onWritten(lastSeq, logId);
+    if (plan.polled !== undefined) return;
+    this.#lastStoredAt = performance.now();
+    this.#outage?.retry.answered(receipt, 0);
+    this.#endOutage();
+  }
+
+  onEnded(attempt: Attempt, polls: readonly Attempt[]): void {
+    this.#attempts.delete(attempt);
+    this.#window.remove(attempt);
+    for (const poll of polls) this.#start(poll);
+  }
+
+  onFailed({ plan: { appends, master } }: Attempt, error: unknown): void {
+    const problem = error instanceof ProblemError ? error.problem : '';
+    const isSameMaster = error instanceof FallbackError || SAME_MASTER_PROBLEMS.includes(problem);
+    this.#rewind(isSameMaster ? (appends[0] as PendingAppend).index : 0);
+    if (problem === 'out-of-order') this.#window.slowStart();
+    else if (!(error instanceof FallbackError) && this.#backlog.size > 0)
+      this.#failure = { master, error };
+    this.#wake();
+  }
+
+  /** Cancels the requests for all appends from this index on, and queues those appends again. */
+  #rewind(index: number): void {
+    const lastOf = ({ plan }: Attempt) => (plan.appends.at(-1) as PendingAppend).index;
+    let from = index;
+    for (const attempt of [...this.#attempts].sort((one, other) => lastOf(other) - lastOf(one))) {
+      if (lastOf(attempt) < from) break;
+      from = Math.min(from, (attempt.plan.appends[0] as PendingAppend).index);
+      attempt.cancel();
+    }
+    this.#backlog.requeue(from);
+  }
+
+  #newScope(): Scope {
+    const scope = new Scope([this.#signal]);
+    scope.onEnd((reason) => {
+      if (this.#signal?.aborted)
+        for (const append of this.#backlog.unsettled()) append.abort(reason);
+    });
+    return scope;
+  }
+
+  /** Sends after the current microtasks, so that the calls of one moment share a request. Fake timers leave promises alone. */
+  #wake(): void {
+    if (this.#isSending) return;
+    this.#isSending = true;
+    Promise.resolve().then(() => this.#sendQueued());
+  }
+
+  async #sendQueued(): Promise<void> {
+    while (this.#backlog.next !== undefined) {
+      const scope = this.#scope as Scope;
+      const failure = this.#failure;
+      this.#failure = null;
+      if (failure !== null) await this.#backOff(failure, scope);
+      else if (!this.#window.admits(this.#backlog.next)) break;
+      else {
+        try {
+          const master = await this.nodes.master(scope);
+          if (this.#failure === null) this.#sendTo(master);
+        } catch (error) {
+          if (!scope.isOver) this.#failure = { master: NO_MASTER, error };
+        }
+      }
+    }
+    this.#isSending = false;
+  }
+
+  #sendTo(master: AssumedMaster): void {
+    const backlog = this.#backlog;
+    const sender = this.#senderFor(master.url);
+    if (backlog.next === undefined || !this.#window.admits(backlog.next, sender)) return;
+    const { canBulk, bytesMax } = sender.health;
+    const afterKey = backlog.lastSent?.key ?? null;
+    const appends = backlog.take(
+      canBulk ? Math.min(this.#window.appendsMax, BATCH_MESSAGES_MAX) : 1,
+      bytesMax,
+    );
+    const hasSuccessors = backlog.next !== undefined;
+    const isRetry = this.#outage !== null;
+    const attempt = new Attempt(this, {
+      appends,
+      master,
+      sender,
+      afterKey,
+      hasSuccessors,
+      isRetry,
+    });
+    this.#window.add(attempt);
+    this.#start(attempt);
+  }
+
+  #start(attempt: Attempt): void {
+    this.#attempts.add(attempt);
+    attempt.run();
+  }
+
+  #senderFor(url: string): BulkSender {
+    let sender = this.#senders.get(url);
+    if (sender === undefined) {
+      const { headers, timeoutMs } = this.caller;
+      const times = { idleMs: STREAM_IDLE_MS, silenceMs: timeoutMs + 1000 };
+      // Looked up for each request, because tests replace it.
+      sender = new BulkSender({ url, headers, fetch: (...request) => fetch(...request), ...times });
+      this.#senders.set(url, sender);
+    }
+    return sender;
+  }
+
+  /** Waits before the next attempt. If retrying is pointless or `onRetry` throws, rejects the appends that saw every failure. */
+  async #backOff({ master, error }: Failure, outer: Scope): Promise<void> {
+    const oldest = this.#backlog.next as PendingAppend;
+    if (this.#outage === null) {
+      const scope = new Scope([outer]);
+      const since = Math.max(oldest.calledAt, this.#lastStoredAt);
+      const retry = new RetryState(this.caller, this.nodes, scope, 'append', since);
+      this.#outage = { scope, retry, endIndex: this.#nextIndex };
+    }
+    const { retry, endIndex } = this.#outage;
+    const scope = new Scope([outer]);
+    const interruptibleAt = performance.now() + Math.max(BACKOFF_INTERRUPT_MS, retryAfterMs(error));
+    this.#backoff = { scope, interruptibleAt };
+    try {
+      await oldest.inCallerContext(() => retry.failed(scope, master, error));
+    } catch (reason) {
+      if (scope.isOver) return;
+      this.#endOutage();
+      const isAffected = ({ index }: PendingAppend) =>
+        index >= oldest.index && (index < endIndex || index === oldest.index);
+      for (const append of this.#backlog.unsettled().filter(isAffected)) append.abort(reason);
+    } finally {
+      scope.close();
+      this.#backoff = null;
+    }
+  }
+
+  #endOutage(): void {
+    this.#outage?.scope.close();
+    this.#outage = null;
+  }
+}

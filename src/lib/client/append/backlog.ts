@@ -1,0 +1,91 @@
+/** The unsettled appends of a client, in call order: first those that were sent, then those that are queued. */
+import { canShareRun } from './bulk-builder.ts';
+import { LINE_OVERHEAD_BYTES, type PendingAppend } from './pending-append.ts';
+
+/** Settled appends stay in the lists until they outnumber the others by so many. */
+const SETTLED_SLACK = 1024;
+
+export class Backlog {
+  /** The number of unsettled appends. */
+  size = 0;
+  #sent: PendingAppend[] = [];
+  /** Queued appends begin at `#head`. */
+  #queued: PendingAppend[] = [];
+  #head = 0;
+  /** Calls of `drain`, the one with the highest limit last. */
+  readonly #drains: { readonly max: number; readonly resolve: () => void }[] = [];
+
+  /** The oldest queued append. */
+  get next(): PendingAppend | undefined {
+    while (this.#queued[this.#head]?.isSettled) this.#head += 1;
+    return this.#queued[this.#head];
+  }
+
+  /** The latest unsettled append that was sent. */
+  get lastSent(): PendingAppend | undefined {
+    while (this.#sent.at(-1)?.isSettled) this.#sent.pop();
+    return this.#sent.at(-1);
+  }
+
+  /** Returns whether no other append is queued. */
+  add(append: PendingAppend): boolean {
+    this.size += 1;
+    this.#queued.push(append);
+    return this.next === append;
+  }
+
+  /** Takes the appends for one request: the next one, and as many more as fit. */
+  take(appendsMax: number, bytesMax: number): PendingAppend[] {
+    const taken: PendingAppend[] = [];
+    let bytes = 0;
+    for (
+      let append = this.next;
+      append !== undefined && taken.length < appendsMax;
+      append = this.next
+    ) {
+      const last = taken.at(-1);
+      bytes +=
+        append.bytes + (last !== undefined && canShareRun(last, append) ? 0 : LINE_OVERHEAD_BYTES);
+      if (last !== undefined && (bytes > bytesMax || last.isSingleOnly || append.isSingleOnly))
+        break;
+      taken.push(append);
+      this.#sent.push(append);
+      this.#head += 1;
+    }
+    return taken;
+  }
+
+  /** Queues the sent appends from this index on again. */
+  requeue(from: number): void {
+    const again = this.#sent.splice(this.#sent.findLastIndex(({ index }) => index < from) + 1);
+    this.#queued = again.concat(this.#queued.slice(this.#head));
+    this.#head = 0;
+  }
+
+  unsettled(): PendingAppend[] {
+    return this.#sent.concat(this.#queued.slice(this.#head)).filter(isUnsettled);
+  }
+
+  noteSettled(): void {
+    this.size -= 1;
+    while (this.size <= (this.#drains.at(-1)?.max ?? -1)) this.#drains.pop()?.resolve();
+    // The slots of `#queued` before `#head` count as well.
+    if (this.size > 0 && this.#sent.length + this.#queued.length < 4 * this.size + SETTLED_SLACK)
+      return;
+    this.#sent = this.#sent.filter(isUnsettled);
+    this.#queued = this.#queued.slice(this.#head).filter(isUnsettled);
+    this.#head = 0;
+  }
+
+  drain(max: number): Promise<void> {
+    if (this.size <= max) return Promise.resolve();
+    return new Promise((resolve) => {
+      const index = this.#drains.findIndex((other) => other.max >= max);
+      this.#drains.splice(index < 0 ? this.#drains.length : index, 0, { max, resolve });
+    });
+  }
+}
+
+function isUnsettled({ isSettled }: PendingAppend): boolean {
+  return !isSettled;
+}

@@ -1,0 +1,64 @@
+/** Turns pending appends into bulk requests: consecutive messages with the same options share one. */
+import { quote } from '../../http/quoted-string.ts';
+import { AFTER_KEY, type BulkRequest } from '../../wire/bulk-request.ts';
+import type { PendingAppend } from './pending-append.ts';
+
+/** Appends with the same write concern and wait; they are consecutive, or it is one batch. */
+export interface Run {
+  readonly appends: PendingAppend[];
+  /** How long the master is to wait for the write concern, in ms. */
+  readonly waitMs: number;
+}
+
+/** How long the master is to wait for an append now: until its deadline, in steps of 0.1 s, but at most `pollMs`. */
+export function waitMsOf({ deadline }: PendingAppend, now: number, pollMs: number): number {
+  // Rounding errors must not add a step.
+  return Math.min(pollMs, Math.max(0, Math.ceil((deadline - now) / 100 - 1e-6) * 100));
+}
+
+/** Whether two appends can be in the same run if they are consecutive and wait equally long. */
+export function canShareRun(one: PendingAppend, next: PendingAppend): boolean {
+  return one.w === next.w && !one.isBatch && !next.isBatch;
+}
+
+export function runsOf(
+  appends: readonly PendingAppend[],
+  pollMs: number,
+  appendsMax: number,
+): Run[] {
+  const now = performance.now();
+  const runs: Run[] = [];
+  let run: Run | undefined;
+  for (const append of appends) {
+    const waitMs = waitMsOf(append, now, pollMs);
+    const fits = run?.waitMs === waitMs && run.appends.length < appendsMax;
+    if (fits && canShareRun(run?.appends[0] as PendingAppend, append)) run?.appends.push(append);
+    else {
+      run = { appends: [append], waitMs };
+      runs.push(run);
+    }
+  }
+  return runs;
+}
+
+/** @param afterKey the key that the log must have; null for none */
+export function requestOf({ appends, waitMs }: Run, afterKey: string | null): BulkRequest {
+  const { isBatch, w, expectedLength, isSingleOnly } = appends[0] as PendingAppend;
+  const prefer = preferOf(waitMs);
+  return {
+    json: appends.map(({ json }) => json).join(),
+    keys: appends.map(({ key }) => key),
+    isBatch,
+    w,
+    expectedLength,
+    isSingleOnly,
+    headers: afterKey === null ? { prefer } : { prefer, [AFTER_KEY]: quote(afterKey) },
+  };
+}
+
+/** A node uses the first `wait` that it can read, and the first release reads only whole seconds. */
+function preferOf(waitMs: number): string {
+  const seconds = waitMs / 1000;
+  if (Number.isInteger(seconds)) return `wait=${seconds}`;
+  return `wait=${seconds}, wait=${waitMs < 100 ? 0 : Math.ceil(seconds)}`;
+}

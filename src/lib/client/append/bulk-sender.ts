@@ -1,0 +1,329 @@
+/**
+ * Sends bulk requests to one node, for the client and for members that forward. It chooses the cheapest encoding that works
+ * on the way to that node, and reports the same results for all of them. It makes one attempt; its callers retry.
+ */
+import { linesOf } from '../../http/chunks.ts';
+import { sendToken } from '../../http/token-forms.ts';
+import { IS_BROWSER, sentOnce } from '../../replication/sent-once.ts';
+import {
+  type AppendResult,
+  problemNameOf,
+  type ResultBody,
+  readResultLine,
+} from '../../wire/append-result.ts';
+import {
+  AFTER_KEY,
+  type BulkRequest,
+  type EncodedRequest,
+  encodeBulk,
+  encodeLine,
+  encodeSingle,
+  NDJSON,
+} from '../../wire/bulk-request.ts';
+import { errorText, isUnsent, noAnswerUnlessProblem } from '../caller.ts';
+import { NoAnswerError } from '../errors.ts';
+import { Scope } from '../scope.ts';
+import { BulkStream, type Post, type StreamTimes } from './bulk-stream.ts';
+import { afterRealMs } from './real-timer.ts';
+import { RouteHealth } from './route-health.ts';
+
+/** `POST /messages`, `POST /appends`, or lines on the bulk stream. */
+export type Encoding = 'single' | 'bulk' | 'stream';
+
+/** A sender opens a bulk stream after so many requests without a rest. Browsers cannot stream a request body. */
+const BUSY_REQUESTS = IS_BROWSER ? Number.POSITIVE_INFINITY : 10;
+/** The proof of a bulk stream may take a fixed time plus so many round trips, up to a limit; in ms. */
+const PROOF = { fixedMs: 100, roundTrips: 8, msMax: 2000 };
+
+/** Response headers that are part of a result. */
+const RESULT_HEADERS = ['log-committed', 'log-id', 'retry-after', 'www-authenticate', 'allow'];
+/** Problems by which a node rejects the route or the encoding, not the appends. */
+const UNSUPPORTED_PROBLEMS = [
+  'not-found',
+  'method-not-allowed',
+  'unsupported-media-type',
+  'bad-request',
+];
+
+export interface SendListener {
+  /** `at` counts across all bulk requests of the call. If this throws, the call fails. */
+  onResult(result: AppendResult): void;
+  /** Every append has its position or is rejected. Not every encoding reports this before the results. */
+  onPlaced(): void;
+}
+
+export interface SenderOptions extends StreamTimes {
+  readonly url: string;
+  /** Added to every request. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
+}
+
+/** An encoding has failed, and the sender has switched to a simpler one or to smaller requests. Resend without backoff. */
+export class FallbackError extends Error {
+  /** The response that rejected the whole request; null if the appends may have been stored. */
+  readonly rejection: AppendResult | null;
+
+  constructor(cause: unknown, rejection: AppendResult | null = null) {
+    super('the request has to be resent in another encoding', { cause });
+    this.rejection = rejection;
+  }
+}
+
+const utf8 = new TextEncoder();
+
+export const utf8Length: (text: string) => number = IS_BROWSER
+  ? (text) => utf8.encode(text).length
+  : (text) => Buffer.byteLength(text);
+
+export class BulkSender {
+  readonly health = new RouteHealth();
+  readonly #options: SenderOptions;
+  /** `starting` until the timer that opens it fires. */
+  #stream: BulkStream | 'starting' | null = null;
+  /** Plain requests that are in flight, when the last one ended, and how many were sent without a rest. */
+  #inFlight = 0;
+  #lastEndedAt = 0;
+  #inARow = 0;
+
+  constructor(options: SenderOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * The encoding for so many appends of so many bytes.
+   * @param needsPlacedNotice whether later appends are likely to wait until these have their positions
+   */
+  encodingFor(
+    count: number,
+    bytes: number,
+    isSingleOnly: boolean,
+    needsPlacedNotice: boolean,
+  ): Encoding {
+    const { canBulk, bytesMax } = this.health;
+    const isOversized = bytes > bytesMax;
+    if (isSingleOnly || (count === 1 && (isOversized || !canBulk))) return 'single';
+    if (this.#stream instanceof BulkStream && this.#stream.isOpen && !isOversized) return 'stream';
+    return count > 1 || needsPlacedNotice ? 'bulk' : 'single';
+  }
+
+  /**
+   * Resolves when every append has a result; a rejection is a result too.
+   * @param encoding what `encodingFor` has just returned
+   * @throws FallbackError; NoAnswerError if the response is missing or invalid; the reason why the scope ended
+   */
+  async send(
+    bulks: readonly BulkRequest[],
+    encoding: Encoding,
+    listener: SendListener,
+    outer: Scope,
+  ): Promise<void> {
+    if (encoding === 'stream') return this.#sendLines(bulks, listener, outer);
+    const [first] = bulks as [BulkRequest];
+    if (!first.isSingleOnly) this.#openStreamIfBusy();
+    const scope = new Scope([outer]);
+    this.#inFlight += 1;
+    try {
+      if (encoding === 'single') await this.#sendSingle(first, listener, scope);
+      else await this.#sendBulk(bulks, listener, scope);
+      scope.done();
+    } catch (error) {
+      const isCancelled = outer.isOver && !(error instanceof NoAnswerError);
+      if (error instanceof FallbackError || isCancelled) throw error;
+      const failure = noAnswerUnlessProblem(this.#options.url, error);
+      if (encoding === 'single') this.health.singleFailed();
+      else if (this.health.bulkFailed()) throw new FallbackError(failure);
+      throw failure;
+    } finally {
+      scope.close();
+      this.#inFlight -= 1;
+      this.#lastEndedAt = performance.now();
+    }
+  }
+
+  async #sendSingle(bulk: BulkRequest, listener: SendListener, scope: Scope): Promise<void> {
+    const response = await this.#request(encodeSingle(bulk), scope);
+    const result = response.ok
+      ? await receiptIn(response, scope)
+      : await rejectionIn(response, 1, scope);
+    if (result.status < 500) this.health.singleWorked();
+    else this.health.singleFailed();
+    listener.onResult(result);
+  }
+
+  async #sendBulk(
+    bulks: readonly BulkRequest[],
+    listener: SendListener,
+    scope: Scope,
+  ): Promise<void> {
+    const request = encodeBulk(bulks);
+    const count = bulks.reduce((sum, { keys }) => sum + keys.length, 0);
+    const response = await this.#request(request, scope);
+    if (!response.ok) {
+      const rejection = await rejectionIn(response, count, scope);
+      this.#checkForFallback(rejection, request);
+      listener.onResult(rejection);
+      return;
+    }
+    // Some mocks and proxies respond to every path.
+    if (!response.headers.get('content-type')?.startsWith(NDJSON))
+      throw new TypeError('the response does not have the results of appends');
+    // With several lines, the headers only show that the first has arrived.
+    if (bulks.length === 1) listener.onPlaced();
+    const headers = resultHeaders(response);
+    let remaining = count;
+    for await (const lines of linesOf(response, scope.signal)) {
+      for (const line of lines) {
+        if (line === '') continue;
+        const result = readResultLine(line);
+        if (result.at + result.count > count)
+          throw new TypeError('a result is for an unknown append');
+        // Members of earlier releases do not forward lines.
+        if (result.status === 421 && bulks.length > 1)
+          throw new Error('the node does not forward lines');
+        remaining -= result.count;
+        listener.onResult({ headers, ...result });
+      }
+    }
+    if (remaining !== 0) throw new Error('the response lacks some results');
+    this.health.bulkWorked();
+  }
+
+  /** Throws unless this rejection of a whole `POST /appends` is a node's verdict on its appends. */
+  #checkForFallback(rejection: AppendResult, request: EncodedRequest): void {
+    const { status, body } = rejection;
+    const problem = problemNameOf(body);
+    const isAboutRoute = problem === null || UNSUPPORTED_PROBLEMS.includes(problem);
+    if (!isAboutRoute && status !== 413) {
+      this.health.bulkWorked();
+      return;
+    }
+    if (status === 413) this.health.tooLarge(utf8Length(request.body));
+    else if (status < 500) this.health.bulkRejected();
+    // A proxy's 5xx may be about the route or about the node.
+    else if (!this.health.bulkFailed()) return;
+    throw new FallbackError(
+      new Error(`POST /appends was rejected with ${status}`),
+      status < 500 ? rejection : null,
+    );
+  }
+
+  async #sendLines(
+    bulks: readonly BulkRequest[],
+    listener: SendListener,
+    scope: Scope,
+  ): Promise<void> {
+    const stream = this.#stream as BulkStream;
+    const cancels: (() => void)[] = [];
+    let [total, received] = [0, 0];
+    const results = new Promise<void>((resolve, reject) => {
+      const onError = (error: unknown) => {
+        stream.close(true);
+        reject(new FallbackError(error));
+      };
+      for (const bulk of bulks) {
+        const [offset, count] = [total, bulk.keys.length];
+        total += count;
+        const onResult = (result: AppendResult) => {
+          try {
+            if (result.at + result.count > count)
+              throw new TypeError('a result is for an unknown append');
+            if (result.status === 421) throw new Error('the node does not forward lines');
+            received += result.count;
+            listener.onResult({ ...result, at: offset + result.at });
+            if (received === total) resolve();
+          } catch (error) {
+            onError(error);
+          }
+        };
+        cancels.push(stream.send(encodeLine(bulk), { count, onResult, onError }));
+      }
+    });
+    try {
+      await scope.within(results);
+    } finally {
+      for (const cancel of cancels) cancel();
+    }
+  }
+
+  async #request(request: EncodedRequest, scope: Scope): Promise<Response> {
+    const startedAt = performance.now();
+    const response = await scope.within(this.#post(request, request.body, scope.signal));
+    if (response.headers.has('log-committed'))
+      this.health.nodeResponded(performance.now() - startedAt);
+    return response;
+  }
+
+  readonly #post: Post = (request, body, signal) => {
+    const { url, fetch } = this.#options;
+    const all: Record<string, string> = { ...this.#options.headers, ...request.headers };
+    // Older nodes and CORS proxies would fail the preflight of a request with this header.
+    if (IS_BROWSER) delete all[AFTER_KEY];
+    const init = { method: 'POST', redirect: 'error', signal } as const;
+    const send = (headers: Readonly<Record<string, string>>) =>
+      fetch(url + request.path, { ...init, headers, ...sentOnce(body) });
+    return sendToken(url, all, send, typeof body !== 'string');
+  };
+
+  #openStreamIfBusy(): void {
+    const hasRested =
+      this.#inFlight === 0 && performance.now() - this.#lastEndedAt > this.#options.idleMs;
+    this.#inARow = hasRested ? 1 : this.#inARow + 1;
+    if (this.#inARow <= BUSY_REQUESTS || this.#stream !== null || !this.health.mayTryStream) return;
+    this.#stream = 'starting';
+    const proofMs = Math.min(
+      PROOF.fixedMs + PROOF.roundTrips * this.health.roundTripMs,
+      PROOF.msMax,
+    );
+    // Only timers end an idle stream. If this one never fires, no stream is left open.
+    afterRealMs(0, () => {
+      this.#stream = new BulkStream(this.#post, this.#options, proofMs, (hasFailed) => {
+        this.#stream = null;
+        this.#inARow = 0;
+        this.health.streamClosed(hasFailed);
+      });
+    });
+  }
+}
+
+/** Whether a node may have received the request that failed with this error. */
+export function mayHaveArrived(error: unknown): boolean {
+  return !isUnsent(error instanceof FallbackError ? error.cause : error);
+}
+
+function resultHeaders({ headers }: Response): string[] {
+  const found: string[] = [];
+  for (const name of RESULT_HEADERS) {
+    const value = headers.get(name);
+    if (value !== null) found.push(name, value);
+  }
+  return found;
+}
+
+async function receiptIn(response: Response, scope: Scope): Promise<AppendResult> {
+  const body = JSON.parse(await scope.within(response.text()));
+  if (!Number.isSafeInteger(body?.seq)) throw new TypeError('the response is not a receipt');
+  return { at: 0, count: 1, status: response.status, headers: resultHeaders(response), body };
+}
+
+/** The result of all `count` appends of a request that was rejected as a whole, by a node or by a proxy. */
+async function rejectionIn(response: Response, count: number, scope: Scope): Promise<AppendResult> {
+  const { status } = response;
+  const detail = 'the response is not problem+json; it may come from a proxy';
+  const body = problemIn(await errorText(response, scope)) ?? {
+    type: 'about:blank',
+    title: `HTTP ${status}`,
+    status,
+    detail,
+  };
+  return { at: 0, count, status, headers: resultHeaders(response), body };
+}
+
+function problemIn(text: string): ResultBody | null {
+  try {
+    const body = JSON.parse(text);
+    return problemNameOf(body) === null ? null : body;
+  } catch {
+    return null;
+  }
+}

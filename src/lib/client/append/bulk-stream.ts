@@ -1,0 +1,203 @@
+/**
+ * A bulk stream: one long `POST /appends` whose request and response bodies both stay open. A line costs much less than a
+ * `fetch`, but proxies may buffer or delay the lines, and the stream may occupy the only connection of a pool. So no append
+ * uses it until a ping on it has proved faster than the same ping in a request of its own.
+ */
+import { linesOf } from '../../http/chunks.ts';
+import { type AppendResult, readResultLine } from '../../wire/append-result.ts';
+import { encodeCancel, encodeLines } from '../../wire/bulk-request.ts';
+import { afterRealMs } from './real-timer.ts';
+
+/** Cancels an append that does not exist, so its only effect is the blank line in response. */
+const PING = encodeCancel(Number.MAX_SAFE_INTEGER);
+/** The longest interval between checks for idleness and silence, in ms. */
+const CHECK_MS_MAX = 1000;
+/** How long the response may take to end after the request body has, in ms; then the request is aborted. */
+const CLOSE_MS = 250;
+
+const utf8 = new TextEncoder();
+
+export type Post = (
+  request: { readonly path: string; readonly headers: Readonly<Record<string, string>> },
+  body: string | ReadableStream<Uint8Array>,
+  signal: AbortSignal,
+) => Promise<Response>;
+
+export interface StreamTimes {
+  /** The stream ends after so long without appends, in ms, because an open request keeps its process alive. */
+  readonly idleMs: number;
+  /** The stream fails after so long without a byte while results are outstanding, in ms. A node sends one every second. */
+  readonly silenceMs: number;
+}
+
+/** The receiver of the results of one line. */
+export interface LineListener {
+  /** The number of appends in the line. */
+  readonly count: number;
+  /** `at` counts from the first append of the line. Must not throw. */
+  onResult(result: AppendResult): void;
+  /** The stream has failed, and the outcome of the remaining appends is unknown. */
+  onError(error: unknown): void;
+}
+
+interface OpenLine {
+  /** The index of its first append in the stream. */
+  readonly start: number;
+  readonly listener: LineListener;
+  remaining: number;
+}
+
+export class BulkStream {
+  readonly #post: Post;
+  readonly #times: StreamTimes;
+  readonly #onClose: (hasFailed: boolean) => void;
+  readonly #abort = new AbortController();
+  /** Null once the request body has ended. */
+  #body: ReadableStreamDefaultController<Uint8Array> | null = null;
+  /** `closing`: it takes no more lines, and outstanding results still arrive. */
+  #state: 'proving' | 'open' | 'closing' | 'closed' = 'proving';
+  /** Lines with outstanding results, in order. */
+  readonly #lines: OpenLine[] = [];
+  #nextIndex = 0;
+  /** The time since a byte arrived, or a line was sent on an idle stream. Counted by checks, since tests may fake the clock. */
+  #quietMs = 0;
+  #onPong: (() => void) | null = null;
+
+  /**
+   * @param proofMs how long the proof may take; in a pool of one connection, other requests wait that long
+   * @param onClose called once, when the stream takes no more lines
+   */
+  constructor(
+    post: Post,
+    times: StreamTimes,
+    proofMs: number,
+    onClose: (hasFailed: boolean) => void,
+  ) {
+    this.#post = post;
+    this.#times = times;
+    this.#onClose = onClose;
+    const body = new ReadableStream<Uint8Array>({
+      start: (controller) => {
+        this.#body = controller;
+      },
+      cancel: () => {
+        this.#body = null;
+      },
+    });
+    const giveUp = () => this.#state === 'proving' && this.close(true);
+    this.#prove().then(giveUp, giveUp);
+    this.#read(body).catch((error: unknown) => this.#end(error));
+    afterRealMs(proofMs, giveUp);
+    this.#checkLater();
+  }
+
+  get isOpen(): boolean {
+    return this.#state === 'open';
+  }
+
+  /** Sends a line on an open stream. Returns a function that cancels its wait. */
+  send(text: string, listener: LineListener): () => void {
+    const line = { start: this.#nextIndex, listener, remaining: listener.count };
+    if (this.#lines.push(line) === 1) this.#quietMs = 0;
+    this.#nextIndex += listener.count;
+    this.#write(text);
+    return () => {
+      if (line.remaining > 0 && this.#remove(line) && this.isOpen)
+        this.#write(encodeCancel(line.start));
+    };
+  }
+
+  /** Ends the request body, after which a node ends its response. The connection can then be reused. */
+  close(hasFailed: boolean): void {
+    if (this.#state === 'closing' || this.#state === 'closed') return;
+    this.#state = 'closing';
+    this.#quietMs = 0;
+    this.#closeBody();
+    this.#onClose(hasFailed);
+  }
+
+  async #prove(): Promise<void> {
+    // The first ping travels with the request headers, which even a proxy that delays lines sends at once.
+    await this.#ping();
+    const streamMs = Math.min(await this.#ping(), await this.#ping());
+    if (this.#state !== 'proving') return;
+    const startedAt = performance.now();
+    const request = encodeLines(PING);
+    await (await this.#post(request, request.body, this.#abort.signal)).arrayBuffer();
+    const isFaster = streamMs < performance.now() - startedAt;
+    if (isFaster && this.#state === 'proving') this.#state = 'open';
+  }
+
+  /** Resolves with the round-trip time, in ms. */
+  #ping(): Promise<number> {
+    const startedAt = performance.now();
+    return new Promise((resolve) => {
+      this.#onPong = () => resolve(performance.now() - startedAt);
+      this.#write(PING);
+    });
+  }
+
+  async #read(body: ReadableStream<Uint8Array>): Promise<never> {
+    const { signal } = this.#abort;
+    const response = await this.#post(encodeLines(''), body, signal);
+    if (!response.ok) throw new Error(`the bulk stream was rejected with ${response.status}`);
+    for await (const lines of linesOf(response, signal)) {
+      this.#quietMs = 0;
+      for (const line of lines) {
+        if (line === '') this.#onPong?.();
+        else this.#dispatch(readResultLine(line));
+      }
+    }
+    throw new Error('the node has ended the bulk stream');
+  }
+
+  #dispatch(result: AppendResult): void {
+    const line = this.#lines.find(({ start, listener }) => result.at < start + listener.count);
+    // The line was cancelled.
+    if (line === undefined || result.at < line.start) return;
+    line.remaining -= result.count;
+    if (line.remaining <= 0) this.#remove(line);
+    line.listener.onResult({ ...result, at: result.at - line.start });
+  }
+
+  #remove(line: OpenLine): boolean {
+    const index = this.#lines.indexOf(line);
+    if (index >= 0) this.#lines.splice(index, 1);
+    return index >= 0;
+  }
+
+  #write(text: string): void {
+    this.#body?.enqueue(utf8.encode(text));
+  }
+
+  #checkLater(): void {
+    const { idleMs, silenceMs } = this.#times;
+    const intervalMs = Math.min(idleMs, CHECK_MS_MAX);
+    afterRealMs(intervalMs, () => {
+      if (this.#state === 'closed') return;
+      const isIdle = this.#lines.length === 0;
+      if (isIdle && this.isOpen && this.#quietMs >= idleMs) this.close(false);
+      else if (isIdle && this.#state === 'closing' && this.#quietMs >= CLOSE_MS) this.#end(null);
+      else if (!isIdle && this.#quietMs >= silenceMs)
+        this.#end(new Error(`nothing came within ${silenceMs} ms`));
+      this.#quietMs += intervalMs;
+      this.#checkLater();
+    });
+  }
+
+  #end(error: unknown): void {
+    if (this.#state === 'closed') return;
+    const wasClosing = this.#state === 'closing';
+    this.#state = 'closed';
+    this.#abort.abort();
+    // An abort does not reach whatever reads the body, such as a mock of `fetch`.
+    this.#closeBody();
+    if (!wasClosing) this.#onClose(true);
+    for (const { listener } of this.#lines.splice(0)) listener.onError(error);
+  }
+
+  #closeBody(): void {
+    this.#body?.close();
+    this.#body = null;
+  }
+}

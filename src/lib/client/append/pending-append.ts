@@ -1,0 +1,158 @@
+/**
+ * One call of `append`, until it is settled. It copies everything that it reads later, because the caller may reuse its
+ * options and its array. A program may have a million of these, so they have fields and no closures.
+ */
+import type { AsyncResource } from 'node:async_hooks';
+import { BATCH_MESSAGES_MAX } from '../../http/limits.ts';
+import { newKey } from '../../http/new-key.ts';
+import { type AppendOptions, requireKey, requireMessages, requireWaitMs } from '../options.ts';
+import type { Receipt, WriteConcern } from '../receipt.ts';
+import { listenTo } from '../scope.ts';
+import { utf8Length } from './bulk-sender.ts';
+
+/** Browsers have none, and an import would keep the client out of them. */
+const ASYNC_HOOKS = globalThis.process?.getBuiltinModule?.('node:async_hooks');
+
+/** The bytes of JSON around a message and its key. */
+const OVERHEAD_BYTES = 4;
+/** The bytes of a line of its own: field names and headers. */
+export const LINE_OVERHEAD_BYTES = 150;
+
+/** What a pending append needs of the queue. */
+export interface AppendOwner {
+  /** Whether the client has an `onRetry`, which runs in the async context of a call. */
+  readonly needsContext: boolean;
+  onSettled(append: PendingAppend): void;
+}
+
+/** What it needs of the request that carries it. */
+export interface Carrier {
+  /** The append was settled by its signal or its callback. */
+  onAbandoned(): void;
+}
+
+export class PendingAppend {
+  /** Its place in the order of the calls. */
+  readonly index: number;
+  /** The JSON of its messages, separated by commas; empty once it is settled. */
+  json: string;
+  readonly key: string;
+  readonly isBatch: boolean;
+  readonly w: WriteConcern | undefined;
+  readonly expectedLength: number | undefined;
+  /** A conditional append, or an invalid one, for which a node would reject a whole bulk request. */
+  readonly isSingleOnly: boolean;
+  readonly bytes: number;
+  readonly calledAt = performance.now();
+  /** When it resolves as `pending`; Infinity for never. */
+  readonly deadline: number;
+  /** The request that carries it now; null while it is queued. */
+  carrier: Carrier | null = null;
+  /** Whether this call is known to have stored it, so that a duplicate is only the client's own retry. */
+  isNew = false;
+  isSettled = false;
+  readonly #owner: AppendOwner;
+  readonly #signal: AbortSignal | undefined;
+  readonly #onSent: (() => void) | undefined;
+  readonly #context: AsyncResource | undefined;
+  readonly #resolve: (receipt: Receipt) => void;
+  readonly #reject: (reason: unknown) => void;
+
+  /** @throws TypeError or RangeError for arguments that cannot be sent; the reason of an aborted signal */
+  constructor(
+    owner: AppendOwner,
+    index: number,
+    messages: string | readonly string[],
+    { w, waitMs = Number.POSITIVE_INFINITY, key, expectedLength, signal, onSent }: AppendOptions,
+    resolve: (receipt: Receipt) => void,
+    reject: (reason: unknown) => void,
+  ) {
+    requireWaitMs(waitMs);
+    requireMessages(messages);
+    if (key !== undefined) requireKey(key);
+    if (signal?.aborted) throw signal.reason;
+    this.index = index;
+    this.isBatch = typeof messages !== 'string';
+    this.json = this.isBatch ? JSON.stringify(messages).slice(1, -1) : JSON.stringify(messages);
+    this.key = key ?? newKey();
+    this.isSingleOnly = expectedLength !== undefined || !isValid(messages, w);
+    // What cannot be encoded, such as a BigInt, must fail this call instead of every request behind it.
+    if (this.isSingleOnly)
+      ({ w, expectedLength } = JSON.parse(JSON.stringify({ w, expectedLength })));
+    this.w = w;
+    this.expectedLength = expectedLength;
+    this.bytes = utf8Length(this.json) + this.key.length + OVERHEAD_BYTES;
+    this.deadline = this.calledAt + Math.ceil(waitMs / 1000) * 1000;
+    this.#owner = owner;
+    this.#signal = signal;
+    this.#onSent = onSent;
+    const needsContext = onSent !== undefined || owner.needsContext;
+    this.#context =
+      needsContext && ASYNC_HOOKS
+        ? new ASYNC_HOOKS.AsyncResource('ReplicatedLogAppend')
+        : undefined;
+    this.#resolve = resolve;
+    this.#reject = reject;
+    if (signal !== undefined) listenTo(signal, this);
+  }
+
+  /** Runs `work` in the async context of the call, for `AsyncLocalStorage`. */
+  inCallerContext<Value>(work: () => Value): Value {
+    return this.#context === undefined ? work() : this.#context.runInAsyncScope(work);
+  }
+
+  /** A node may have received it. What `onSent` throws rejects this append and no other. */
+  notifySent(): void {
+    if (this.#onSent === undefined || this.isSettled) return;
+    try {
+      this.inCallerContext(this.#onSent);
+    } catch (error) {
+      this.#abandon(error);
+    }
+  }
+
+  resolve(receipt: Receipt): void {
+    if (this.#settle()) this.#resolve(receipt);
+  }
+
+  reject(reason: unknown): void {
+    if (this.#settle()) this.#reject(reason);
+  }
+
+  /** Rejects it, perhaps while a request carries it. */
+  abort(reason: unknown): void {
+    if (this.carrier !== null) this.notifySent();
+    this.#abandon(reason);
+  }
+
+  /** Its signal has aborted. */
+  handleEvent(): void {
+    this.abort(this.#signal?.reason);
+  }
+
+  #abandon(reason: unknown): void {
+    if (this.isSettled) return;
+    const { carrier } = this;
+    this.reject(reason);
+    carrier?.onAbandoned();
+  }
+
+  #settle(): boolean {
+    if (this.isSettled) return false;
+    this.isSettled = true;
+    this.json = '';
+    this.carrier = null;
+    this.#signal?.removeEventListener('abort', this);
+    this.#owner.onSettled(this);
+    return true;
+  }
+}
+
+function isValid(messages: string | readonly string[], w: unknown): boolean {
+  const isCount = Number.isSafeInteger(w) && (w as number) >= 1;
+  if (!isCount && w !== undefined && w !== 'majority' && w !== 'all') return false;
+  if (typeof messages === 'string') return messages.isWellFormed();
+  if (messages.length === 0 || messages.length > BATCH_MESSAGES_MAX) return false;
+  // Unlike `every`, this also visits the holes of a sparse array.
+  return messages.findIndex((one) => typeof one !== 'string' || !one.isWellFormed()) < 0;
+}

@@ -1,0 +1,11 @@
+/**
+ * A timer for the client's housekeeping, which has to run even while a program's tests fake the timers. Jest does not
+ * replace `AbortSignal.timeout`, and `node:test` replaces it only after this module has taken it.
+ */
+const timeout = globalThis.AbortSignal?.timeout?.bind(AbortSignal);
+
+/** Calls `work` after `ms`. The timer cannot be cancelled, and keeps no process alive. */
+export function afterRealMs(ms: number, work: () => void): void {
+  if (timeout === undefined) setTimeout(work, ms);
+  else timeout(Math.ceil(ms)).addEventListener('abort', work, { once: true });
+}

@@ -1,0 +1,78 @@
+/**
+ * What a sender has learned about the way to one node. Old nodes, proxies and mocks may not support `POST /appends`, and
+ * fail it in any manner. When it fails without a clear reason, the next request is a single append: if that works, the
+ * route was at fault, and otherwise the node.
+ */
+
+/** The bytes of messages and keys in one bulk request. Many proxies accept 1 MiB. */
+const BULK_BYTES_MAX = 512 * 1024;
+/** How long `POST /appends` is avoided, in ms: if it has worked before, and if it never has. */
+const [AVOID_BRIEFLY_MS, AVOID_MS] = [1000, 60_000];
+/** The backoff before another bulk stream after one has failed, in ms; it doubles. */
+const [STREAM_BACKOFF_MS_MIN, STREAM_BACKOFF_MS_MAX] = [1000, 60_000];
+
+export class RouteHealth {
+  /** The size limit of a bulk request; a 413 lowers it. */
+  bytesMax = BULK_BYTES_MAX;
+  /** The time of the fastest response from a node, in ms. Infinite until one has come, as with a mock. */
+  roundTripMs = Number.POSITIVE_INFINITY;
+  /** `suspect`: it has failed, and the next single append decides why. */
+  #bulk: 'unproven' | 'working' | 'suspect' = 'unproven';
+  #hasBulkEverWorked = false;
+  #avoidBulkUntil = 0;
+  #avoidStreamUntil = 0;
+  #streamBackoffMs = STREAM_BACKOFF_MS_MIN;
+
+  get canBulk(): boolean {
+    return this.#bulk !== 'suspect' && performance.now() >= this.#avoidBulkUntil;
+  }
+
+  get mayTryStream(): boolean {
+    const isNode = Number.isFinite(this.roundTripMs);
+    return isNode && this.canBulk && performance.now() >= this.#avoidStreamUntil;
+  }
+
+  nodeResponded(afterMs: number): void {
+    this.roundTripMs = Math.min(this.roundTripMs, afterMs);
+  }
+
+  bulkWorked(): void {
+    this.#bulk = 'working';
+    this.#hasBulkEverWorked = true;
+  }
+
+  /** The route was rejected with a 4xx. */
+  bulkRejected(): void {
+    this.#bulk = 'unproven';
+    this.#avoidBulkUntil = performance.now() + AVOID_MS;
+  }
+
+  /** There was no usable response. Returns whether a single append should be tried at once. */
+  bulkFailed(): boolean {
+    this.#bulk = this.#bulk === 'working' ? 'unproven' : 'suspect';
+    return this.#bulk === 'suspect';
+  }
+
+  /** A bulk request of this size got a 413. */
+  tooLarge(bytes: number): void {
+    this.bytesMax = Math.floor(Math.min(this.bytesMax, bytes) / 2);
+  }
+
+  singleWorked(): void {
+    if (this.#bulk !== 'suspect') return;
+    this.#bulk = 'unproven';
+    this.#avoidBulkUntil =
+      performance.now() + (this.#hasBulkEverWorked ? AVOID_BRIEFLY_MS : AVOID_MS);
+  }
+
+  singleFailed(): void {
+    if (this.#bulk === 'suspect') this.#bulk = 'unproven';
+  }
+
+  streamClosed(hasFailed: boolean): void {
+    if (hasFailed) this.#avoidStreamUntil = performance.now() + this.#streamBackoffMs;
+    this.#streamBackoffMs = hasFailed
+      ? Math.min(2 * this.#streamBackoffMs, STREAM_BACKOFF_MS_MAX)
+      : STREAM_BACKOFF_MS_MIN;
+  }
+}

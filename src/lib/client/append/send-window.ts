@@ -1,0 +1,107 @@
+/**
+ * Decides when the next request may be sent. It tracks the attempts whose appends may not have their positions yet. Plain
+ * requests can overtake each other, so only one is unplaced at a time; lines on the bulk stream are pipelined.
+ */
+import type { Attempt } from './attempt.ts';
+import type { BulkSender } from './bulk-sender.ts';
+import type { PendingAppend } from './pending-append.ts';
+import { afterRealMs } from './real-timer.ts';
+
+/** The unplaced bytes on the bulk stream. More would only queue in the client, while their time-outs run. */
+const PIPELINED_BYTES_MAX = 1024 * 1024;
+/** After a line with fewer appends, new ones are collected until it has a result, but for at most so many ms. */
+const LINGER = { belowAppends: 100, ms: 5 };
+/**
+ * How long a response may take to show that a request is placed, before a probe is sent, in ms. `POST /appends` shows it
+ * after 5 ms unless a proxy buffers the response. `POST /messages` never does, so its probe is due after two round trips.
+ */
+const PROBE = { msMin: 10, msMax: 100, bytesPerMs: 2000 };
+
+export class SendWindow {
+  /** The limit for the next request. It is finite only during a slow start. */
+  appendsMax = Number.POSITIVE_INFINITY;
+  /** In the order in which they were sent. */
+  readonly #unplaced: Attempt[] = [];
+  readonly #onOpen: () => void;
+  /** The delay that is being timed for an attempt. A flag marks its end, because tests may freeze the clock. */
+  #timer: { readonly attempt: Attempt; readonly ms: number; hasFired: boolean } | null = null;
+
+  /** @param onOpen called when `admits` may have become true */
+  constructor(onOpen: () => void) {
+    this.#onOpen = onOpen;
+  }
+
+  add(attempt: Attempt): void {
+    this.#unplaced.push(attempt);
+  }
+
+  /** The attempt has its positions, and so have those before it. */
+  placed(attempt: Attempt): void {
+    const count = this.#unplaced.indexOf(attempt) + 1;
+    if (count === 0) return;
+    this.#unplaced.splice(0, count);
+    this.appendsMax = this.appendsMax < 1000 ? 2 * this.appendsMax : Number.POSITIVE_INFINITY;
+    this.#onOpen();
+  }
+
+  remove(attempt: Attempt): void {
+    const index = this.#unplaced.indexOf(attempt);
+    if (index < 0) return;
+    this.#unplaced.splice(index, 1);
+    this.#onOpen();
+  }
+
+  /**
+   * Sends one append next, then twice as many each time. An append that is rejected makes the lines behind it fail as out
+   * of order; without this, each such append would cause the whole backlog to be resent.
+   */
+  slowStart(): void {
+    this.appendsMax = 1;
+  }
+
+  /**
+   * Whether a request that begins with this append may be sent now. If not, it arranges for `onOpen` to be called.
+   * @param sender where it would go; by default where the last one went
+   */
+  admits(next: PendingAppend, sender?: BulkSender): boolean {
+    const last = this.#unplaced.at(-1);
+    if (last === undefined) return true;
+    if (this.#canPipeline(last, next, sender ?? last.plan.sender))
+      return last.plan.appends.length >= LINGER.belowAppends || this.#isOlderThan(last, LINGER.ms);
+    if (last.mayBlock && this.#isOlderThan(last, probeMsOf(last))) last.probe();
+    return false;
+  }
+
+  #canPipeline(last: Attempt, next: PendingAppend, sender: BulkSender): boolean {
+    if (
+      last.encoding !== 'stream' ||
+      sender !== last.plan.sender ||
+      Number.isFinite(this.appendsMax)
+    )
+      return false;
+    const bytes = this.#unplaced.reduce((sum, attempt) => sum + attempt.bytes, 0);
+    return (
+      bytes < PIPELINED_BYTES_MAX &&
+      sender.encodingFor(1, next.bytes, next.isSingleOnly, true) === 'stream'
+    );
+  }
+
+  /** If it is not, `onOpen` is called when it is. */
+  #isOlderThan(attempt: Attempt, ms: number): boolean {
+    const leftMs = attempt.sentAt + ms - performance.now();
+    if (leftMs <= 0) return true;
+    if (this.#timer?.attempt === attempt && this.#timer.ms === ms) return this.#timer.hasFired;
+    const timer = { attempt, ms, hasFired: false };
+    this.#timer = timer;
+    afterRealMs(leftMs, () => {
+      timer.hasFired = true;
+      if (this.#timer === timer) this.#onOpen();
+    });
+    return false;
+  }
+}
+
+function probeMsOf({ encoding, bytes, plan }: Attempt): number {
+  const singleMs = Math.min(PROBE.msMin + 2 * plan.sender.health.roundTripMs, PROBE.msMax);
+  return (encoding === 'single' ? singleMs : PROBE.msMax) + bytes / PROBE.bytesPerMs;
+}

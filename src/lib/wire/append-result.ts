@@ -1,0 +1,52 @@
+/** The response of `POST /appends`: one line for each run of consecutive appends that have the same result. */
+
+export interface AppendResult {
+  /** The index of the first append of the run, in request order. */
+  readonly at: number;
+  readonly count: number;
+  /** The status that `POST /messages` would return for each of them. */
+  readonly status: number;
+  /** Response headers, names and values in turn. On the wire only a bulk stream has them. */
+  readonly headers?: readonly string[] | undefined;
+  /** The receipt of the first append, or the problem of each. */
+  readonly body: ResultBody;
+}
+
+/** The fields of a receipt or problem that decide what happens next; it has others. */
+export interface ResultBody {
+  readonly seq?: number;
+  readonly duplicate?: boolean;
+  readonly type?: string;
+  readonly appended?: unknown;
+  readonly requestId?: string;
+}
+
+export function resultLine({ at, count, status, headers, body }: AppendResult): string {
+  return `${JSON.stringify({ at, count, status, headers, body })}\n`;
+}
+
+/** Throws if the line is not a result. */
+export function readResultLine(line: string): AppendResult {
+  const result = JSON.parse(line);
+  const { at, count, status, headers = [], body } = result ?? {};
+  const hasRange = [at, count, status].every(Number.isSafeInteger) && at >= 0 && count > 0;
+  if (hasRange && Array.isArray(headers) && typeof body === 'object' && body !== null)
+    return result;
+  throw new TypeError('a line of the response is not the result of an append');
+}
+
+/** The body for the append at `offset` within a run, whose seqs are consecutive. */
+export function bodyAt({ body }: AppendResult, offset: number): ResultBody {
+  return body.seq === undefined || offset === 0 ? body : { ...body, seq: body.seq + offset };
+}
+
+/** The name of a node's problem, such as `read-only`; null for a receipt, or for an error response of a proxy. */
+export function problemNameOf({ type }: ResultBody): string | null {
+  return typeof type === 'string' ? (type.split('/problems/')[1] ?? null) : null;
+}
+
+/** The value of a header of a result. `name` is in lower case. */
+export function headerOf({ headers = [] }: AppendResult, name: string): string | null {
+  const index = headers.findIndex((one, at) => at % 2 === 0 && `${one}`.toLowerCase() === name);
+  return index < 0 ? null : (headers[index + 1] ?? null);
+}

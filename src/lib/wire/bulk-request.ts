@@ -1,0 +1,77 @@
+/**
+ * An outgoing bulk request and its three encodings: `POST /messages` for a single append, the JSON body of `POST /appends`,
+ * and a line of a bulk stream. `append-body.ts` decodes them.
+ */
+import type { WriteConcern } from '../core/concerns/write-concern.ts';
+import { quote } from '../http/quoted-string.ts';
+
+/** Names an idempotency key that the log must have, or the request is rejected with 412 `out-of-order`. */
+export const AFTER_KEY = 'log-after-key';
+
+/** Appends that share their options: one append for each key. */
+export interface BulkRequest {
+  /** The JSON of the messages, separated by commas. */
+  readonly json: string;
+  readonly keys: readonly string[];
+  /** Whether all messages are one atomic append, with the only key. */
+  readonly isBatch: boolean;
+  /** Undefined for the master's default. */
+  readonly w: WriteConcern | undefined;
+  readonly expectedLength: number | undefined;
+  /** Whether only `POST /messages` can express it, as with a condition. */
+  readonly isSingleOnly: boolean;
+  /** Request headers, with names in lower case. */
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+export interface EncodedRequest {
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+}
+
+export const NDJSON = 'application/x-ndjson';
+const JSON_TYPE = 'application/json';
+
+/** `POST /messages`, for a request with one key. */
+export function encodeSingle(bulk: BulkRequest): EncodedRequest {
+  const { json, keys, isBatch, w, expectedLength } = bulk;
+  const key = quote(keys[0] as string);
+  const headers = { 'content-type': JSON_TYPE, 'idempotency-key': key, ...bulk.headers };
+  const messages = isBatch ? `"messages":[${json}]` : `"message":${json}`;
+  return { path: '/messages', headers, body: objectWith(messages, { w, expectedLength }) };
+}
+
+/** `POST /appends`: JSON for one request, lines for several. */
+export function encodeBulk(bulks: readonly BulkRequest[]): EncodedRequest {
+  const [first] = bulks as [BulkRequest];
+  if (bulks.length > 1) return encodeLines(bulks.map(encodeLine).join(''));
+  const headers = { 'content-type': JSON_TYPE, ...first.headers };
+  return { path: '/appends', headers, body: bulkBody(first) };
+}
+
+/** `POST /appends` with these lines. */
+export function encodeLines(body: string): EncodedRequest {
+  return { path: '/appends', headers: { 'content-type': NDJSON }, body };
+}
+
+/** A line of a bulk stream, which carries its own headers. */
+export function encodeLine(bulk: BulkRequest): string {
+  return `${bulkBody(bulk, bulk.headers)}\n`;
+}
+
+/** Cancels the wait of the line whose first append has this index. The node responds with a blank line. */
+export function encodeCancel(index: number): string {
+  return `{"left":${index}}\n`;
+}
+
+function bulkBody({ json, keys, isBatch, w }: BulkRequest, headers?: object): string {
+  const fields = isBatch ? { key: keys[0], w, headers } : { keys, w, headers };
+  return objectWith(`"messages":[${json}]`, fields);
+}
+
+/** A JSON object that starts with a field that is already encoded. */
+function objectWith(encodedField: string, fields: object): string {
+  const rest = JSON.stringify(fields).slice(1);
+  return `{${encodedField}${rest === '}' ? '' : ','}${rest}`;
+}

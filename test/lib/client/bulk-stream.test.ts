@@ -1,0 +1,69 @@
+/** When a bulk stream is used, and when it is given up. Its appends are tested with the client and with members. */
+import assert from 'node:assert/strict';
+import type { RequestListener } from 'node:http';
+import { createInterface } from 'node:readline';
+import { describe, it, type TestContext } from 'node:test';
+import { BulkStream, type Post } from '../../../src/lib/client/append/bulk-stream.ts';
+import { sentOnce } from '../../../src/lib/replication/sent-once.ts';
+import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+import { serve } from '../replication/serve.ts';
+
+/** A node that delays each pong: by `streamMs` on the first request, which is the stream, and by `plainMs` on others. */
+function ponging(streamMs: number, plainMs: number | 'never'): RequestListener {
+  let requests = 0;
+  return (req, res) => {
+    requests += 1;
+    const lines = createInterface({ input: req }).on('error', () => {});
+    if (requests > 1) {
+      if (plainMs !== 'never') setTimeout(() => res.end('\n'), plainMs);
+      return;
+    }
+    lines.on(
+      'line',
+      (line) => line.includes('left') && setTimeout(() => res.write('\n'), streamMs),
+    );
+    lines.on('close', () => res.end());
+  };
+}
+
+async function streamTo(t: TestContext, node: RequestListener, times = {}) {
+  const url = await serve(t, node);
+  const post: Post = ({ path, headers }, body, signal) =>
+    fetch(url + path, { method: 'POST', headers, signal, ...sentOnce(body) });
+  const all = { idleMs: DEADLINE_MS, silenceMs: DEADLINE_MS, proofMs: DEADLINE_MS, ...times };
+  const closes: boolean[] = [];
+  const stream = new BulkStream(post, all, all.proofMs, (hasFailed) => closes.push(hasFailed));
+  await waitFor('the end of the proof', () => stream.isOpen || closes.length > 0);
+  return { stream, closes };
+}
+
+describe('a bulk stream', () => {
+  const unusable: Record<string, [RequestListener, times?: object]> = {
+    'it is rejected': [(_, res) => res.writeHead(404).end('\n')],
+    'the response is not that of a node': [(_, res) => res.end('{"seq":1}\n')],
+    'a proxy buffers the request': [() => {}, { proofMs: 200 }],
+    'a proxy delays its lines': [ponging(500, 0)],
+    'it occupies the only connection': [ponging(0, 'never'), { proofMs: 200 }],
+  };
+  for (const [why, [node, times]] of Object.entries(unusable)) {
+    it(`is not used if ${why}`, async (t) => {
+      const { stream, closes } = await streamTo(t, node, times);
+      assert.deepEqual([stream.isOpen, closes], [false, [true]]);
+    });
+  }
+
+  it('fails its lines when the node stays silent', async (t) => {
+    const { stream, closes } = await streamTo(t, ponging(0, 500), { silenceMs: 1000 });
+    const error = await new Promise((onError) => {
+      stream.send('{}\n', { count: 1, onResult: () => assert.fail('no result is sent'), onError });
+    });
+    assert.match(`${error}`, /nothing came within/);
+    assert.deepEqual([stream.isOpen, closes], [false, [true]]);
+  });
+
+  it('ends when it is idle', async (t) => {
+    const { closes } = await streamTo(t, ponging(0, 500), { idleMs: 50 });
+    await waitFor('its end', () => closes.length > 0);
+    assert.deepEqual(closes, [false]);
+  });
+});
