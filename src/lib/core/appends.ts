@@ -140,10 +140,11 @@ export class Appends {
 
   #refusalOfSize({ messages, key, keys = [] }: AppendRequest): Refusal | null {
     const { logBytesMax } = this.#limits;
+    if (logBytesMax === 0) return null;
     const used = this.#replica.bytes;
     const own = key === null ? keys : [key];
     const more = own.reduce((sum, one) => sum + bytesOfKey(one), bytesOf(messages));
-    if (logBytesMax === 0 || used + more <= logBytesMax) return null;
+    if (used + more <= logBytesMax) return null;
     return { kind: 'refused', problem: 'log-full', limit: logBytesMax, used };
   }
 

@@ -6,10 +6,27 @@
  * the list is off the JavaScript heap, in blocks that go when all their entries are trimmed. Hash tables lead from a key
  * to its run. Only a small one grows: when a large one is full, a larger one begins. So no append waits while many others
  * are hashed again.
+ *
+ * A run can also be a range: up to 16 single appends at consecutive seqs whose keys are UUIDs that count up in their last
+ * digit, as the typed client's do. A range stores only its first key. A UUID is hashed without its last digit, so one lookup
+ * finds every run that could contain it, and covers a whole range of new keys. There is no state per client: keys in any
+ * order are exact, and cost one run each at worst.
  */
 import { type HashKey, halfSipHash } from './half-sip-hash.ts';
 import { BLOCK_RUNS, type Block, doubled, growKeys, newBlock } from './key-block.ts';
+import {
+  encodedLength,
+  encodeKey,
+  haveSameStem,
+  isRangeAt,
+  lastDigitAt,
+  NOT_UUID,
+  setRangeAt,
+  UUID_LENGTH,
+  UuidText,
+} from './key-encoding.ts';
 import { KeyTable } from './key-table.ts';
+import { KeyTail } from './key-tail.ts';
 
 /** A key has at most so many characters, all of them printable ASCII. */
 export const KEY_LENGTH_MAX = 255;
@@ -21,15 +38,16 @@ export const RUN_BYTES = 28;
 const USUAL_KEY_LENGTH = 16;
 
 const ascii = new TextDecoder();
+const uuidText = new UuidText();
 
 /** Whether `key` is 1 to 255 printable ASCII characters. */
 export function isIdempotencyKey(key: string): boolean {
   return key.length <= KEY_LENGTH_MAX && /^[\x20-\x7e]+$/.test(key);
 }
 
-/** Bytes of memory that a key takes. */
+/** Bytes of memory that a key takes at most: it takes none if it extends a range. */
 export function bytesOfKey(key: string): number {
-  return key.length + RUN_BYTES;
+  return encodedLength(key) + RUN_BYTES;
 }
 
 /** The idempotency keys of some entries, as (seq, key), ascending. */
@@ -42,6 +60,15 @@ export interface KeyedRun {
   readonly count: number;
 }
 
+/** Receives the seqs of one append, and its key as ASCII at `start..end - 1` of bytes that are valid only during the call. */
+export type KeyVisitor = (
+  first: number,
+  last: number,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+) => void;
+
 export class KeyIndex {
   readonly #hashKey: HashKey;
   readonly #hashOf: typeof halfSipHash;
@@ -53,10 +80,13 @@ export class KeyIndex {
   /** Entries before this seq are trimmed; so are the runs before `#firstKept`. */
   #start = 1;
   #firstKept = 0;
+  #tail = new KeyTail();
   /** The key that was looked for last, for it is often recorded next. */
   #wanted: string | null = null;
   readonly #wantedBytes = new Uint8Array(KEY_LENGTH_MAX);
-  #wantedHash = 0;
+  #wantedLength = 0;
+  #wantedDigit = NOT_UUID;
+  #wantedHash: number | null = null;
 
   /** @param hashKey what clients must not know, or they could choose keys that all hash to the same */
   constructor(hashKey: HashKey = [0, 0], hash = halfSipHash) {
@@ -77,15 +107,17 @@ export class KeyIndex {
     if (keys.length === 0) return true;
     let run = this.#runs;
     let end = this.#keyStart(run);
-    let [lastSeq, lastKey] = [0, ''];
+    const tail = this.#tail.copy();
     try {
       for (const [seq, key] of keys) {
-        if (key !== lastKey || seq !== lastSeq + 1) {
+        const link = tail.linkOf(key, seq);
+        if (tail.needsRun(link)) {
+          // A UUID takes less, but to find out would mean parsing it.
           end = key.length + (run % BLOCK_RUNS === 0 ? 0 : end);
           this.#makeRoom(run, end);
           run += 1;
         }
-        [lastSeq, lastKey] = [seq, key];
+        tail.advance(key, seq, link);
       }
       this.#tableFor(run);
       return true;
@@ -99,24 +131,20 @@ export class KeyIndex {
    * notes nothing, if there is no memory for it.
    */
   record(key: string, seq: number): void {
-    this.#want(key);
-    const run = this.#runs;
-    if (run > 0 && this.#lastOf(run - 1) + 1 === seq && this.#isWanted(run - 1)) {
-      this.#endAt(run - 1, seq);
-      return;
+    const tail = this.#tail;
+    const link = tail.linkOf(key, seq);
+    const newest = this.#runs - 1;
+    if (tail.needsRun(link)) {
+      this.#addRun(key, link === 'batch' ? seq - 1 : seq, seq);
+      if (link === 'batch') this.#endAt(newest, seq - 2);
+    } else {
+      this.#endAt(newest, seq);
+      // A range that was truncated to one entry may become a batch.
+      if (tail.link === 'none') {
+        setRangeAt(this.#block(newest).keys, this.#keyStart(newest), link === 'range');
+      }
     }
-    const start = this.#keyStart(run);
-    this.#makeRoom(run, start + key.length);
-    const table = this.#tableFor(run + 1);
-    const { seqs, counts, ends, keys } = this.#block(run);
-    const index = run % BLOCK_RUNS;
-    seqs[index] = seq;
-    counts[index] = 1;
-    ends[index] = start + key.length;
-    for (let i = 0; i < key.length; i += 1) keys[start + i] = this.#wantedBytes[i] as number;
-    this.#keyBytes += key.length;
-    this.#runs += 1;
-    table.add(run, this.#wantedHash);
+    tail.advance(key, seq, link);
   }
 
   /** Forgets the entries before `start`. */
@@ -142,6 +170,7 @@ export class KeyIndex {
     [this.#blocks, this.#tables] = [[], []];
     [this.#runs, this.#keyBytes, this.#firstKept] = [0, 0, 0];
     this.#start = start;
+    this.#tail = new KeyTail();
   }
 
   /** Forgets the entries behind `length`. */
@@ -157,6 +186,7 @@ export class KeyIndex {
     this.#tables = this.#tables.filter(({ first }) => first < left);
     this.#tables.at(-1)?.truncate(left);
     this.#endAt(left - 1, Math.min(length, this.#lastOf(left - 1)));
+    this.#tail = this.#tailOf(left - 1);
   }
 
   /**
@@ -166,38 +196,55 @@ export class KeyIndex {
   find(key: string): KeyedRun | undefined {
     if (key.length > KEY_LENGTH_MAX) return undefined;
     this.#want(key);
-    const isWanted = (run: number) => run >= this.#firstKept && this.#isWanted(run);
-    for (const table of this.#tables) {
-      const run = table.find(this.#wantedHash, isWanted);
-      if (run === undefined) continue;
-      const seq = Math.max(this.#start, this.#firstOf(run));
-      return { key, seq, count: this.#lastOf(run) - seq + 1 };
+    const run = this.#findRun(1);
+    if (run === undefined) return undefined;
+    if (this.#isRange(run)) {
+      return { key, seq: this.#firstOf(run) + (this.#wantedDigit - this.#digitOf(run)), count: 1 };
     }
-    return undefined;
+    const seq = Math.max(this.#start, this.#firstOf(run));
+    return { key, seq, count: this.#lastOf(run) - seq + 1 };
   }
 
   /** Whether none of these keys was used, and none is among them twice. */
   areNew(keys: readonly string[]): boolean {
     // A `Set` would hash each once more.
     const seen = new KeyTable(0, keys.length);
-    return keys.every((key, index) => {
-      if (this.find(key) !== undefined) return false;
-      const twin = seen.find(this.#wantedHash, (other) => keys[other] === key);
-      seen.add(index, this.#wantedHash);
-      return twin === undefined;
-    });
+    // At the first key of each range: its last digits, as bits.
+    const digits = new Array<number>(keys.length);
+    const tail = new KeyTail();
+    for (let first = 0, end = 1; first < keys.length; first = end, end += 1) {
+      const key = keys[first] as string;
+      tail.advance(key, first, 'none');
+      for (; end < keys.length && tail.linkOf(keys[end] as string, end) === 'range'; end += 1) {
+        tail.advance(keys[end] as string, end, 'range');
+      }
+      this.#want(key);
+      const isUuid = this.#wantedDigit !== NOT_UUID;
+      if (this.#findRun(end - first) !== undefined) return false;
+      const bits = isUuid ? digitBits(this.#wantedDigit, end - first) : 0;
+      const overlaps = (other: number) =>
+        isUuid
+          ? ((digits[other] as number) & bits) !== 0 && haveSameStem(keys[other] as string, key)
+          : keys[other] === key;
+      if (seen.find(this.#hashOfWanted(), overlaps) !== undefined) return false;
+      seen.add(first, this.#hashOfWanted());
+      digits[first] = bits;
+    }
+    return true;
   }
 
   /** The first seq of the keyed append that the entry at `seq` belongs to; `seq` if it has no key. */
   runStart(seq: number): number {
     const run = this.#firstRunEndingAt(seq);
-    return run === this.#runs ? seq : Math.min(seq, this.#firstOf(run));
+    return run === this.#runs || this.#isRange(run) ? seq : Math.min(seq, this.#firstOf(run));
   }
 
   /** The last seq of the keyed append that the entry at `seq` belongs to; `seq` if it has no key. */
   runEnd(seq: number): number {
     const run = this.#firstRunEndingAt(seq);
-    return run === this.#runs || this.#firstOf(run) > seq ? seq : this.#lastOf(run);
+    return run === this.#runs || this.#firstOf(run) > seq || this.#isRange(run)
+      ? seq
+      : this.#lastOf(run);
   }
 
   /** The keys of the entries at `from..to` as (seq, key), ascending. */
@@ -211,24 +258,22 @@ export class KeyIndex {
 
   /** The same, with one (first seq, last seq, key) for entries of one append. */
   runsWithin(from: number, to: number): [first: number, last: number, key: string][] {
-    const start = Math.max(from, this.#start);
     const runs: [number, number, string][] = [];
+    this.forEachWithin(from, to, (first, last, bytes, start, end) => {
+      runs.push([first, last, ascii.decode(bytes.subarray(start, end))]);
+    });
+    return runs;
+  }
+
+  /** Visits the keyed appends at `from..to` in ascending order, without creating strings. */
+  forEachWithin(from: number, to: number, visit: KeyVisitor): void {
+    const start = Math.max(from, this.#start);
     // Between two entries of one append there may be none, too.
     const end = to < start ? 0 : this.#countBeginningUpTo(to);
-    for (let run = this.#firstRunEndingAt(start); run < end; ) {
-      // The keys of a block lie end to end, and decoding them at once is a lot quicker.
-      const { keys, ends } = this.#block(run);
-      const blockEnd = Math.min(end, run - (run % BLOCK_RUNS) + BLOCK_RUNS);
-      const textStart = this.#keyStart(run);
-      const text = ascii.decode(keys.subarray(textStart, ends[(blockEnd - 1) % BLOCK_RUNS]));
-      for (let keyStart = 0; run < blockEnd; run += 1) {
-        const keyEnd = (ends[run % BLOCK_RUNS] as number) - textStart;
-        const key = text.slice(keyStart, keyEnd);
-        runs.push([Math.max(start, this.#firstOf(run)), Math.min(to, this.#lastOf(run)), key]);
-        keyStart = keyEnd;
-      }
+    for (let run = this.#firstRunEndingAt(start); run < end; run += 1) {
+      const first = Math.max(start, this.#firstOf(run));
+      this.#visit(run, first, Math.min(to, this.#lastOf(run)), visit);
     }
-    return runs;
   }
 
   // --- runs ------------------------------------------------------------------------------------
@@ -260,6 +305,64 @@ export class KeyIndex {
 
   #keyLength(run: number): number {
     return (this.#block(run).ends[run % BLOCK_RUNS] as number) - this.#keyStart(run);
+  }
+
+  /** The last digit of the first key of a run, or `NOT_UUID`. */
+  #digitOf(run: number): number {
+    return lastDigitAt(this.#block(run).keys, this.#keyStart(run));
+  }
+
+  #isRange(run: number): boolean {
+    return isRangeAt(this.#block(run).keys, this.#keyStart(run));
+  }
+
+  /** Visits the appends at `first..last` of a run. */
+  #visit(run: number, first: number, last: number, visit: KeyVisitor): void {
+    const { keys } = this.#block(run);
+    const start = this.#keyStart(run);
+    const digit = lastDigitAt(keys, start);
+    if (digit === NOT_UUID) {
+      visit(first, last, keys, start, start + this.#keyLength(run));
+      return;
+    }
+    uuidText.setStem(keys, start);
+    if (!isRangeAt(keys, start)) {
+      uuidText.setLastDigit(digit);
+      visit(first, last, uuidText.bytes, 0, UUID_LENGTH);
+      return;
+    }
+    const runFirst = this.#firstOf(run);
+    for (let seq = first; seq <= last; seq += 1) {
+      uuidText.setLastDigit(digit + (seq - runFirst));
+      visit(seq, seq, uuidText.bytes, 0, UUID_LENGTH);
+    }
+  }
+
+  /** The last entry of a run, as it was when it was recorded. */
+  #tailOf(run: number): KeyTail {
+    const seq = this.#lastOf(run);
+    const [[, , key]] = this.runsWithin(seq, seq) as [[number, number, string]];
+    if (seq === this.#firstOf(run)) return new KeyTail(key, seq, 'none');
+    return new KeyTail(key, seq, this.#isRange(run) ? 'range' : 'batch');
+  }
+
+  /** Appends a run. Throws a `RangeError`, and changes nothing, if there is no memory for it. */
+  #addRun(key: string, first: number, last: number): void {
+    this.#want(key);
+    const length = this.#wantedLength;
+    const run = this.#runs;
+    const start = this.#keyStart(run);
+    this.#makeRoom(run, start + length);
+    const table = this.#tableFor(run + 1);
+    const { seqs, counts, ends, keys } = this.#block(run);
+    const index = run % BLOCK_RUNS;
+    seqs[index] = first;
+    counts[index] = last - first + 1;
+    ends[index] = start + length;
+    for (let i = 0; i < length; i += 1) keys[start + i] = this.#wantedBytes[i] as number;
+    this.#keyBytes += length;
+    this.#runs += 1;
+    table.add(run, this.#hashOfWanted());
   }
 
   /** The first run that ends at `seq` or later. */
@@ -310,26 +413,66 @@ export class KeyIndex {
 
   #hashOfRun(run: number): number {
     const start = this.#keyStart(run);
-    return this.#hashOf(this.#block(run).keys, start, start + this.#keyLength(run), this.#hashKey);
+    return this.#hashAt(this.#block(run).keys, start, start + this.#keyLength(run));
   }
 
-  /** Takes note of the key that is looked for, and hashes it. */
+  #hashOfWanted(): number {
+    this.#wantedHash ??= this.#hashAt(this.#wantedBytes, 0, this.#wantedLength);
+    return this.#wantedHash;
+  }
+
+  /** The hash of a stored key; for a UUID, of its stem. */
+  #hashAt(bytes: Uint8Array, start: number, end: number): number {
+    const skipped = lastDigitAt(bytes, start) === NOT_UUID ? 0 : 1;
+    // As a signed integer it needs no allocation.
+    return this.#hashOf(bytes, start + skipped, end, this.#hashKey) | 0;
+  }
+
+  /** Encodes the key that is looked up or recorded next. */
   #want(key: string): void {
     if (key === this.#wanted) return;
-    for (let i = 0; i < key.length; i += 1) this.#wantedBytes[i] = key.charCodeAt(i);
-    this.#wantedHash = this.#hashOf(this.#wantedBytes, 0, key.length, this.#hashKey);
+    this.#wantedLength = encodeKey(key, this.#wantedBytes);
+    this.#wantedDigit = lastDigitAt(this.#wantedBytes, 0);
+    this.#wantedHash = null;
     this.#wanted = key;
   }
 
-  /** Whether this run has the wanted key. */
-  #isWanted(run: number): boolean {
-    const length = this.#keyLength(run);
-    if (length !== this.#wanted?.length) return false;
+  /** The first run with an untrimmed entry that has the wanted key, or any of the `count` UUIDs that begin with it. */
+  #findRun(count: number): number | undefined {
+    const hash = this.#hashOfWanted();
+    const isWanted = (run: number) => run >= this.#firstKept && this.#hasWanted(run, count);
+    for (const table of this.#tables) {
+      const run = table.find(hash, isWanted);
+      if (run !== undefined) return run;
+    }
+    return undefined;
+  }
+
+  #hasWanted(run: number, count: number): boolean {
     const { keys } = this.#block(run);
     const start = this.#keyStart(run);
-    for (let i = 0; i < length; i += 1) {
+    const digit = lastDigitAt(keys, start);
+    const isUuid = digit !== NOT_UUID && this.#wantedDigit !== NOT_UUID;
+    if (isUuid && (this.#keptDigits(run, digit) & digitBits(this.#wantedDigit, count)) === 0)
+      return false;
+    const length = this.#keyLength(run);
+    if (length !== this.#wantedLength) return false;
+    for (let i = isUuid ? 1 : 0; i < length; i += 1) {
       if (keys[start + i] !== this.#wantedBytes[i]) return false;
     }
     return true;
   }
+
+  /** The last digits of the untrimmed UUIDs of a run, as bits. */
+  #keptDigits(run: number, firstDigit: number): number {
+    if (!this.#isRange(run)) return digitBits(firstDigit, 1);
+    const first = this.#firstOf(run);
+    const trimmed = Math.max(0, this.#start - first);
+    return digitBits(firstDigit + trimmed, this.#lastOf(run) - first + 1 - trimmed);
+  }
+}
+
+/** The set of `count` consecutive hex digits, with one bit for each digit. */
+function digitBits(first: number, count: number): number {
+  return ((1 << count) - 1) << first;
 }

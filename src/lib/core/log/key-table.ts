@@ -11,6 +11,9 @@ export class KeyTable {
   /**
    * The low bits of a hash name the slot of its run, or the one from which on the first free one was taken. The low bits
    * of a slot, as many, count the runs from 1 on; the others are those of the hash. A free slot is 0.
+   *
+   * Probing is quadratic (steps of 1, 2, 3, ..., which visit every slot): up to 16 UUIDs share a hash, and with linear
+   * probing they would form long clusters that slow down all lookups.
    */
   readonly #slots: Uint32Array;
 
@@ -35,7 +38,7 @@ export class KeyTable {
     const slots = this.#slots;
     const low = slots.length - 1;
     let at = hash & low;
-    while (slots[at] !== 0) at = (at + 1) & low;
+    for (let step = 1; slots[at] !== 0; step += 1) at = (at + step) & low;
     slots[at] = (hash & ~low) | (run - this.first + 1);
   }
 
@@ -43,7 +46,7 @@ export class KeyTable {
   find(hash: number, isWanted: (run: number) => boolean): number | undefined {
     const slots = this.#slots;
     const low = slots.length - 1;
-    for (let at = hash & low; slots[at] !== 0; at = (at + 1) & low) {
+    for (let at = hash & low, step = 1; slots[at] !== 0; at = (at + step) & low, step += 1) {
       const slot = slots[at] as number;
       const run = this.first + (slot & low) - 1;
       if (((slot ^ hash) & ~low) === 0 && isWanted(run)) return run;
