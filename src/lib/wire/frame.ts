@@ -4,10 +4,14 @@
  */
 
 import { EPOCH_MAX, isEpoch } from '../core/ballot.ts';
-import { isIdempotencyKey } from '../core/log/idempotency.ts';
+import { type EntryKeys, isIdempotencyKey } from '../core/log/idempotency.ts';
 import { isTime, type PackedMessages, packMessages, type TimeRun } from '../core/log/messages.ts';
 import type { EntryTrace, Frame, OutgoingFrame } from '../core/protocol.ts';
-import { FRAME_JOINED_BYTES_MAX, FRAME_MESSAGES_TAKEN_MAX } from '../http/limits.ts';
+import {
+  FRAME_JOINED_BYTES_MAX,
+  FRAME_MESSAGES_TAKEN_MAX,
+  JSON_CONTAINERS_MAX,
+} from '../http/limits.ts';
 import { parsePosition } from '../http/query.ts';
 import { parseTrace } from '../http/trace.ts';
 import {
@@ -22,7 +26,13 @@ import {
   requireObject,
 } from './fields.ts';
 import { epochsJson, parseEpochs } from './frame-epochs.ts';
+import { encodeKeys, type FoundKeys, findKeys, KEYS_START } from './frame-keys.ts';
 import { findMessages } from './json-messages.ts';
+import { isAffordableJson } from './json-size.ts';
+
+const [COMMA, OPEN_OBJECT, CLOSE_OBJECT] = [0x2c, 0x7b, 0x7d];
+const KEYS_RULE =
+  "a frame's 'keys' must map seqs of the frame, or runs of them, to idempotency keys";
 
 /**
  * The line of a frame with its newline, in pieces. The pieces of a large frame are views of the log; a small one is
@@ -48,14 +58,17 @@ export function encodeFrame(
     ...(epochs === null ? {} : epochsJson(epochs, part)),
     trimmedTime: (epochs !== null && frame.log.trimmedTime) || undefined,
   }).slice(0, -1);
-  const keys = frame.keys.runsWithin(from, to).map(([first, last, key]) => {
-    return [first === last ? first : `${first}-${last}`, key] as const;
-  });
-  const tail = bySeq('keys', keys) + bySeq('traces', traces) + bySeq('times', timesIn(frame));
+  const members = bySeq('traces', traces) + bySeq('times', timesIn(frame));
+  const keys = encodeKeys(frame.keys, from, to);
+  const end =
+    keys === null
+      ? [Buffer.from(`]${members}}\n`)]
+      : [KEYS_START, keys, Buffer.from(`}${members}}\n`)];
   const messages = frame.log.slices(from, to);
   const bytes = messages.reduce((sum, slice) => sum + slice.length, 0);
-  const pieces = [Buffer.from(`${head},"messages":[`), ...messages, Buffer.from(`]${tail}}\n`)];
-  return bytes > FRAME_JOINED_BYTES_MAX ? pieces : [Buffer.concat(pieces)];
+  const start = Buffer.from(`${head},"messages":[`);
+  if (bytes > FRAME_JOINED_BYTES_MAX) return [start, ...messages, Buffer.concat(end)];
+  return [Buffer.concat([start, ...messages, ...end])];
 }
 
 /** Where a log begins, as a member; nothing if it was never trimmed. */
@@ -66,12 +79,12 @@ function startJson({ start }: { readonly start: number }): { start?: number } {
 /** A member of the frame with a value for some of its entries; nothing if there are none. */
 function bySeq(
   name: string,
-  values: readonly (readonly [seqs: number | string, value: string | number])[],
+  values: readonly (readonly [seq: number, value: string | number])[],
 ): string {
   if (values.length === 0) return '';
   // There may be one for each entry, and an object in between takes as long again.
   let members = '';
-  for (const [seqs, value] of values) members += `,"${seqs}":${JSON.stringify(value)}`;
+  for (const [seq, value] of values) members += `,"${seq}":${JSON.stringify(value)}`;
   return `,"${name}":{${members.slice(1)}}`;
 }
 
@@ -87,6 +100,9 @@ function timesIn({ log, from, to }: OutgoingFrame): [seq: number, time: number][
 
 /** Reads the line of a frame. Modifies `bytes`, of which the messages are views. */
 export function readFrame(bytes: Uint8Array): Frame {
+  const keys = findKeys(bytes);
+  const keyed = keys === null ? null : readAroundKeys(bytes, keys);
+  if (keyed !== null) return keyed;
   const found = findMessages(bytes);
   if (found === null || !found.isList || found.ends.length > FRAME_MESSAGES_TAKEN_MAX) {
     return parseFrame(parseJson(bytes));
@@ -94,13 +110,48 @@ export function readFrame(bytes: Uint8Array): Frame {
   return frameOf(found.fields, found.pack());
 }
 
+/**
+ * Reads the members before and after the keys as two objects. If both are valid JSON, the keys are a member of the frame
+ * itself. Returns null, and leaves `bytes` as they were, if the line must be read as a whole.
+ */
+function readAroundKeys(bytes: Uint8Array, { start, end, keys }: FoundKeys): Frame | null {
+  bytes[start] = CLOSE_OBJECT;
+  const found = findMessages(bytes.subarray(0, start + 1));
+  bytes[start] = COMMA;
+  if (found === null || !found.isList || found.ends.length > FRAME_MESSAGES_TAKEN_MAX) return null;
+  // The limit on values applies to the line, not to each part.
+  const otherBytes = bytes.length - (end - start) - (found.ends.at(-1) ?? 0);
+  if (otherBytes > JSON_CONTAINERS_MAX && !isAffordableJson(bytes)) return null;
+  const rest = membersFrom(bytes, end);
+  if (rest === null || Object.hasOwn(found.fields, 'keys')) return null;
+  const isDuplicate = (name: string) =>
+    name === 'keys' || name === 'messages' || Object.hasOwn(found.fields, name);
+  if (Object.keys(rest).some(isDuplicate)) return null;
+  return frameOf({ ...found.fields, ...rest }, found.pack(), keys);
+}
+
+/** The last members of an object, from the comma or the closing brace at `start` on; null if they are not valid. */
+function membersFrom(bytes: Uint8Array, start: number): Fields | null {
+  if (bytes[start] !== COMMA)
+    return bytes[start] === CLOSE_OBJECT && start === bytes.length - 1 ? {} : null;
+  bytes[start] = OPEN_OBJECT;
+  try {
+    const members = parseJson(bytes.subarray(start)) as Fields;
+    return Object.keys(members).length === 0 ? null : members;
+  } catch {
+    return null;
+  } finally {
+    bytes[start] = COMMA;
+  }
+}
+
 /** Checks a parsed frame. Unknown fields are ignored, so that later versions can add some. */
 export function parseFrame(value: unknown): Frame {
   return frameOf(requireObject(value), null);
 }
 
-/** Checks a frame's fields, and its messages unless they are `packed` already. */
-function frameOf(fields: Fields, packed: PackedMessages | null): Frame {
+/** Checks a frame's fields, and its messages unless they are `packed` already. `foundKeys` replace the field `keys`. */
+function frameOf(fields: Fields, packed: PackedMessages | null, foundKeys?: EntryKeys): Frame {
   const { logId, epoch, writer, from, keys, traces, start = 1 } = fields;
   if (!isPeerName(logId)) throw bad("a frame's 'logId' must be a string of 1 to 255 characters");
   if (!isEpoch(epoch)) throw bad(`a frame's 'epoch' must be an integer from 1 to ${EPOCH_MAX}`);
@@ -120,7 +171,7 @@ function frameOf(fields: Fields, packed: PackedMessages | null): Frame {
     writer: writer ?? '',
     from,
     messages,
-    keys: parseKeys(keys, from, count),
+    keys: foundKeys ? requireWithin(foundKeys, from, count) : parseKeys(keys, from, count),
     ...parseEpochs(fields, epoch, count, start),
     ...optional(fields, 'bootId', isPeerName, 'a string of 1 to 255 characters'),
     ...optional(fields, 'completeFrom', isCount, 'an integer from 0'),
@@ -177,10 +228,14 @@ function packFrame(messages: unknown): PackedMessages {
   return packMessages(messages as string[]);
 }
 
+function requireWithin(keys: EntryKeys, from: number, count: number): EntryKeys {
+  if (keys.every(([seq]) => seq >= from && seq < from + count)) return keys;
+  throw bad(KEYS_RULE);
+}
+
 /** Reads the keys, given by seq or by a run of seqs (`6-9`) for the entries of one append. */
 function parseKeys(value: unknown, from: number, count: number): [seq: number, key: string][] {
   if (value === undefined) return [];
-  const rule = "a frame's 'keys' must map seqs of the frame, or runs of them, to idempotency keys";
   const keys: [number, string][] = [];
   const bySeq = requireObject(value);
   // Most often each entry has a key of its own, and then no name has to be read.
@@ -195,13 +250,13 @@ function parseKeys(value: unknown, from: number, count: number): [seq: number, k
     const [, firstText, lastText = firstText] = SEQS.exec(name) ?? [];
     const [first, last] = [Number(firstText), Number(lastText)];
     const isIn = first >= from && first <= last && last < from + count;
-    if (!isIn || typeof key !== 'string' || !isIdempotencyKey(key)) throw bad(rule);
+    if (!isIn || typeof key !== 'string' || !isIdempotencyKey(key)) throw bad(KEYS_RULE);
     return { first, last, key };
   });
   let next = from;
   for (const { first, last, key } of runs.sort((a, b) => a.first - b.first)) {
     // Runs must not overlap, so there are at most as many keys as messages.
-    if (first < next) throw bad(rule);
+    if (first < next) throw bad(KEYS_RULE);
     next = last + 1;
     for (let seq = first; seq <= last; seq += 1) keys.push([seq, key]);
   }

@@ -6,6 +6,7 @@ import { Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { OutgoingFrame } from '../../../src/lib/core/protocol.ts';
 import { FRAME_JOINED_BYTES_MAX } from '../../../src/lib/http/limits.ts';
+import { keyGenerator } from '../../../src/lib/http/new-key.ts';
 import { parseJson } from '../../../src/lib/wire/fields.ts';
 import { encodeFrame, parseFrame } from '../../../src/lib/wire/frame.ts';
 import { Dice, seeds, textOf } from '../support.ts';
@@ -61,6 +62,27 @@ describe('encodeFrame', () => {
     frame.keys.trim(3);
     const line = Buffer.concat(encodeFrame({ ...frame, from: 3, to: 2 }));
     assert.deepEqual(parseFrame(parseJson(line)).keys, []);
+  });
+
+  it('writes keys as JSON.stringify does: ranges of UUIDs, batches, escapes and large seqs', () => {
+    for (const start of [1, 995, 2 ** 32 - 9, 2 ** 53 - 4000]) {
+      const frame = frameOf(['a']);
+      frame.log.restart({ start, epochs: [] });
+      frame.log.append(packMessages(Array(3003).fill('a')), { epoch: 1, writer: '' });
+      const newKey = keyGenerator(8);
+      const members: string[] = [];
+      let seq = start;
+      for (; seq < start + 3000; seq += 1) {
+        const key = seq % 50 === 0 ? `${seq}`.padEnd(255, '"\\') : newKey();
+        frame.keys.record(key, seq);
+        members.push(`"${seq}":${JSON.stringify(key)}`);
+      }
+      const batch = newKey();
+      for (const offset of [0, 1, 2]) frame.keys.record(batch, seq + offset);
+      members.push(`"${seq}-${seq + 2}":"${batch}"`);
+      const line = textOf(Buffer.concat(encodeFrame({ ...frame, from: start + 3, to: seq + 2 })));
+      assert.equal(line.slice(line.indexOf(']')), `],"keys":{${members.slice(3)}}}\n`);
+    }
   });
 
   it('says with the epochs how new the newest of the trimmed messages is', () => {

@@ -48,6 +48,12 @@ const VALUES = [
   ),
 ];
 const NAMES = pieces('message messages w __proto__ logId from \\u006dessages x\\"messages');
+const ODD_SEQS = ['', ...pieces('0 05 4 5 6 9 5-6 6-5 5.0 x 9007199254740993 \\u0035')];
+const ODD_KEYS = [
+  ...pieces('"" "\\"" "\\\\" "\\u0041" "é" "\t" "\u007f" "~" "}" 1 null ["k"]'),
+  `"${'k'.repeat(255)}"`,
+  `"${'k'.repeat(256)}"`,
+];
 const SPLINTERS = [' ', ...pieces('" \\ , : [ ] { } \n \0 \ufeff é 0 {, ,}')];
 
 /** One body: mostly valid, in one of the ways in which people write JSON, and then perhaps damaged. */
@@ -73,6 +79,26 @@ class Bodies {
     if (dice.chance(0.3)) members.push('"epochs":[[1,1],[2,4]]', '"writers":[null,"W"]');
     members.push(this.#list());
     if (dice.chance(0.3)) members.push('"keys":{"5":"k"}');
+    return this.#body(members);
+  }
+
+  /** A frame in the master's form, with keys that are mostly valid. */
+  keyedFrame(): Uint8Array {
+    const dice = this.#dice;
+    const count = dice.integer(1, 3);
+    const keys = Array.from({ length: count }, (_, i) => {
+      const name = dice.chance(0.05) ? dice.pick(ODD_SEQS) : 5 + i;
+      return `"${name}":${dice.chance(0.05) ? dice.pick(ODD_KEYS) : `"key ${i}"`}`;
+    });
+    const list = JSON.stringify(dice.list(count, () => dice.text(3)));
+    const members = ['"logId":"L","epoch":3', '"from":5', `"messages":${list}`, `"keys":{${keys}}`];
+    if (dice.chance(0.5)) members.push('"times":{"5":9}');
+    if (dice.chance(0.1))
+      members.splice(
+        dice.integer(0, 5),
+        dice.integer(0, 1),
+        '"later":{"a":[],"keys":{"5":"inner"}}',
+      );
     return this.#body(members);
   }
 
@@ -142,13 +168,20 @@ const WAYS = [
     quick: readFrame,
     thorough: (bytes: Uint8Array) => parseFrame(parseJson(bytes)),
   },
+  {
+    what: 'frames with keys',
+    cases: 15_000,
+    bodyOf: (seed: number) => new Bodies(seed).keyedFrame(),
+    quick: readFrame,
+    thorough: (bytes: Uint8Array) => parseFrame(parseJson(bytes)),
+  },
 ];
 
 describe('the two ways to read', () => {
-  for (const { what, bodyOf, quick, thorough } of WAYS) {
-    it(`agree on ${CASES} random ${what}`, () => {
+  for (const { what, cases = CASES, bodyOf, quick, thorough } of WAYS) {
+    it(`agree on ${cases} random ${what}`, () => {
       const counts = { found: 0, refused: 0 };
-      for (let seed = 1; seed <= CASES; seed += 1) {
+      for (let seed = 1; seed <= cases; seed += 1) {
         const bytes = bodyOf(seed);
         const expected = outcomeOf(thorough, bytes);
         if (findMessages(bytes) !== null) counts.found += 1;
@@ -158,7 +191,7 @@ describe('the two ways to read', () => {
         const outcome = outcomeOf(quick, bytes);
         if (outcome !== expected) assert.equal(outcome, expected, `seed ${seed}: ${text}`);
       }
-      assert(counts.found > 0.3 * CASES && counts.refused > 0.15 * CASES, JSON.stringify(counts));
+      assert(counts.found > 0.3 * cases && counts.refused > 0.15 * cases, JSON.stringify(counts));
     });
   }
 
@@ -182,6 +215,17 @@ describe('the two ways to read', () => {
       ['as many values as may be', frame('', `${texts(20_000)},${lists(9997)}`)],
       ['messages that begin late', frame(`"later":"${'x'.repeat(100_000)}",`)],
       ['many keys', frame('', `${texts(5000)},"keys":{${keys(5000)}}`)],
+      ['more keys than a frame may have messages', frame('', `["a"],"keys":{${keys(100_001)}}`)],
+      ['keys and one message too many', frame('', `${texts(100_001)},"keys":{${keys(1)}}`)],
+      ['keys and no messages', frame('', `[],"keys":{${keys(1)}}`)],
+      ['a comma after the keys', frame('', `["a"],"keys":{${keys(1)}},`)],
+      [
+        'too many values on both sides of the keys together',
+        frame(
+          '',
+          `${texts(20_000)},"a":[${'[],'.repeat(6000)}1],"keys":{${keys(1)}},${lists(6000)}`,
+        ),
+      ],
     ],
   };
   for (const { what, quick, thorough } of WAYS) {
