@@ -25,12 +25,19 @@ export function resumeAfter(
   return text === '' ? null : parseEventId(text);
 }
 
+/** The first seq of a `last=N` tail. The entries before it need not be on this node yet. */
+export interface NewestStart {
+  readonly first: number;
+  /** The newest epoch known when `first` was chosen. Entries of later epochs were not counted. */
+  readonly epoch: number;
+}
+
 /** Finds the first seq, or says after some seconds why not. */
-type LateStart = () => Promise<number | ReadEnd | 'gone'>;
+export type LateStart = () => Promise<NewestStart | ReadEnd | 'gone'>;
 
 interface TailRequest {
   /** The first seq, or the position of the entry that the reader saw last. */
-  readonly start: number | LogPosition | LateStart;
+  readonly start: number | LogPosition | NewestStart | LateStart;
   /** The largest number of entries. */
   readonly limit: number;
   readonly concern: ReadConcern;
@@ -52,7 +59,12 @@ export async function tail(
   const { core } = port;
   const begin = typeof start === 'function' ? await lateStart(res, start) : start;
   if (begin === null) return;
-  const follower = new Follower(core, () => shownTo(core, concern), begin, ID_DIGESTS, concern);
+  const cursorAt = (position: number | LogPosition) =>
+    new Follower(core, () => shownTo(core, concern), position, ID_DIGESTS, concern);
+  const isNewest = typeof begin === 'object' && 'first' in begin;
+  let follower = cursorAt(isNewest ? begin.first : begin);
+  // The cursor detects the truncation of visible entries only. Until the log reaches the start, this loop does.
+  let unreached = isNewest && begin.first - 1 > shownTo(core, concern) ? begin : null;
   if (isFleeting) {
     // Many readers take each empty line for the end of an entry: this id belongs to the first one, if there is any now.
     const { next, last } = follower;
@@ -63,6 +75,17 @@ export async function tail(
   while (left > 0 && !res.destroyed) {
     const reset = follower.look();
     if (reset !== null) res.write(resetEvent(core, reset));
+    if (unreached !== null) {
+      const from = firstSeqAfterEpoch(core, unreached.epoch);
+      if (from < follower.next && from <= follower.last) {
+        res.write(resetEvent(core, { from, reason: 'cut' }));
+        follower = cursorAt(from);
+      }
+      if (follower.last >= follower.next - 1) {
+        unreached = null;
+        continue;
+      }
+    }
     const { next, last: shown } = follower;
     const from = since === 0 ? next : Math.max(next, core.log.firstSince(since));
     if (next <= shown && from > shown) follower.told(shown);
@@ -72,7 +95,8 @@ export async function tail(
       follower.told(last);
       left -= last - from + 1;
     } else {
-      const end = await awaitShown(port, res, follower.awaited, commentAt, concern);
+      const awaited = unreached === null ? follower.awaited : shown + 1;
+      const end = await awaitShown(port, res, awaited, commentAt, concern);
       if (end === 'stopping') break;
     }
     if (port.now() < commentAt) continue;
@@ -82,11 +106,17 @@ export async function tail(
   if (!res.destroyed) res.end();
 }
 
+/** The first seq written in an epoch after `epoch`; Infinity if there is none. */
+function firstSeqAfterEpoch({ log }: LogView, epoch: number): number {
+  const later = log.epochs.find((start) => start.epoch > epoch);
+  return Math.max(log.start, later?.firstSeq ?? Number.POSITIVE_INFINITY);
+}
+
 /** The first seq, once it is known; null if the answer is over before. */
-async function lateStart(res: ServerResponse, find: LateStart): Promise<number | null> {
+async function lateStart(res: ServerResponse, find: LateStart): Promise<NewestStart | null> {
   for (;;) {
     const found = await find();
-    if (typeof found === 'number') return found;
+    if (typeof found === 'object') return found;
     if (found === 'time-is-up') res.write(':\n\n');
     else {
       if (!res.destroyed) res.end();

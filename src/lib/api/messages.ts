@@ -5,8 +5,8 @@
 
 import { type ReadConcern, shownTo } from '../core/concerns/read-concern.ts';
 import { startAt } from '../core/log/epochs.ts';
+import type { Refusal } from '../core/refusal.ts';
 import { matchesEtag, requireConditions } from '../http/headers.ts';
-import { READ_WAIT_MS } from '../http/limits.ts';
 import { HttpProblem, problemOf } from '../http/problems.ts';
 import {
   countParameter,
@@ -20,7 +20,7 @@ import { JSON_ONLY, type Route, route } from '../http/server.ts';
 import { confirm, type MasterLength, readWait } from './linearizable.ts';
 import { awaitShown, resumeAfter, tail } from './message-events.ts';
 import { listBytes, type Range, writeEntries, writeList } from './message-writers.ts';
-import { newestSeq } from './newest.ts';
+import { newestSeq, startOfNewest } from './newest.ts';
 import { type LogView, type NodePort, requireMaster } from './ports.ts';
 
 const [JSON_LIST, NDJSON, EVENTS] = [
@@ -74,6 +74,11 @@ async function list(
       notCaughtUp(core, seq, concern),
     );
   }
+  const isNewestTail =
+    mediaType === EVENTS && newest !== null && resumed === null && wished !== 'linearizable';
+  if (mediaType === EVENTS) requireConditions(req, []);
+  // A client may append as soon as it has the headers, so the position is taken first.
+  const tailStart = isNewestTail ? await startOfNewest(port, context, concern, newest) : null;
   if (res.destroyed) return;
   // Where the log begins and ends is as it is when the answer begins.
   const end = shownTo(core, concern);
@@ -88,18 +93,14 @@ async function list(
   const position = ['Log-Length', String(core.length), 'Log-Epoch', String(core.logEpoch)];
   const headers = [...position, ...context.logHeaders(), ...(wait ?? passed).applied];
   if (mediaType === EVENTS) {
-    requireConditions(req, []);
     // Who resumes had a place in the log before.
     const isFleeting = resumed === null && (newest !== null || since !== null);
-    const late = async () => {
-      const found = await newestSeq(port, context, concern, port.now() + READ_WAIT_MS);
-      // While there is no master, a node that had the log shows its own end: what comes later goes on from there.
-      const isOwn = found === 'time-is-up' && core.lack === null;
-      const seq = isOwn ? shownTo(core, concern) : found;
-      return typeof seq === 'number' ? Math.max(core.log.start, seq - (newest ?? 0) + 1) : seq;
+    // Entries that are not visible yet may be truncated, and replaced by entries that match `since`.
+    const begin = since === null ? first : Math.max(start, Math.min(first, end + 1));
+    const told = {
+      start: resumed ?? tailStart ?? begin,
+      since: resumed === null ? (since ?? 0) : 0,
     };
-    const begin = newest === null || wished === 'linearizable' ? first : late;
-    const told = { start: resumed ?? begin, since: resumed === null ? (since ?? 0) : 0 };
     await tail(port, context, { ...told, limit, concern, isFleeting }, headers);
   } else {
     const to = Math.min(end, first + limit - 1);
@@ -234,6 +235,8 @@ async function newestIn(
   concern: ReadConcern,
   deadline: number,
 ): Promise<number> {
+  const reason = port.core.activeMaster?.recoveryReason ?? null;
+  if (reason !== null) throw problemOf(port.core.writeRefusal(port.now()) as Refusal);
   const seq = await newestSeq(port, context, concern, deadline);
   if (typeof seq === 'number') return seq;
   if (seq === 'gone') return 0;
