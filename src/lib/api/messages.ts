@@ -5,7 +5,6 @@
 
 import { type ReadConcern, shownTo } from '../core/concerns/read-concern.ts';
 import { startAt } from '../core/log/epochs.ts';
-import type { Refusal } from '../core/refusal.ts';
 import { matchesEtag, requireConditions } from '../http/headers.ts';
 import { HttpProblem, problemOf } from '../http/problems.ts';
 import {
@@ -20,7 +19,7 @@ import { JSON_ONLY, type Route, route } from '../http/server.ts';
 import { confirm, type MasterLength, readWait } from './linearizable.ts';
 import { awaitShown, resumeAfter, tail } from './message-events.ts';
 import { listBytes, type Range, writeEntries, writeList } from './message-writers.ts';
-import { newestSeq, startOfNewest } from './newest.ts';
+import { awaitNewest, startOfNewest } from './newest.ts';
 import { type LogView, type NodePort, requireMaster } from './ports.ts';
 
 const [JSON_LIST, NDJSON, EVENTS] = [
@@ -235,9 +234,7 @@ async function newestIn(
   concern: ReadConcern,
   deadline: number,
 ): Promise<number> {
-  const reason = port.core.activeMaster?.recoveryReason ?? null;
-  if (reason !== null) throw problemOf(port.core.writeRefusal(port.now()) as Refusal);
-  const seq = await newestSeq(port, context, concern, deadline);
+  const seq = await awaitNewest(port, context, concern, deadline);
   if (typeof seq === 'number') return seq;
   if (seq === 'gone') return 0;
   if (seq === 'stopping') throw new HttpProblem('shutting-down', 'this node is stopping');

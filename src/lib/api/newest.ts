@@ -1,9 +1,12 @@
 /**
  * Where `last=N` counts from: the end of the cluster's log, which is not here while this node is still filling, or if it was
- * the master and was replaced.
+ * the master and was replaced. While no master is available, a complete node counts from the end of its own log.
  */
 import type { ReadEnd } from '../core/concerns/read-barrier.ts';
 import { type ReadConcern, shownTo } from '../core/concerns/read-concern.ts';
+import type { ConfirmEnd } from '../core/concerns/read-index.ts';
+import type { Master } from '../core/master.ts';
+import type { Refusal } from '../core/refusal.ts';
 import { NEWEST_POLL_MS, READ_WAIT_MS } from '../http/limits.ts';
 import { problemOf } from '../http/problems.ts';
 import type { RequestContext } from '../http/request-context.ts';
@@ -15,26 +18,33 @@ const HEADERS_WAIT_MS = 3000;
 /** The same at a node without a complete log, whose master may not have been started yet. */
 const INCOMPLETE_HEADERS_WAIT_MS = 1000;
 
+/** After this long without a heartbeat or a frame, a node stops waiting for a master, in ms. */
+const MASTER_SILENCE_MS = 3000;
+
 type Interruption = ReadEnd | 'gone';
 
 /**
- * The seq of the newest entry for readers of this concern, as far as this node knows, whether it is here or not. Waits while
- * it cannot know, until `deadline`; else why the wait has ended.
- * @param confirmDeadline how long a master waits for its leadership check
+ * The seq that a page of the newest entries must reach. Waits until this node shows that seq, or until `deadline`; 0 if
+ * the node's own end counts. Rejects with 503 at a master that is fenced, or recovering without a complete log.
  */
-export function newestSeq(
+export async function awaitNewest(
   port: NodePort,
   context: RequestContext,
   concern: ReadConcern,
   deadline: number,
-  confirmDeadline = Math.max(deadline, port.now() + READ_WAIT_MS),
 ): Promise<number | Interruption> {
   const { core } = port;
-  return poll(port, context, deadline, async () => {
-    const isSure = core.activeMaster === null || (await mayCountAsMaster(port, confirmDeadline));
-    const { toldLength } = core;
-    return isSure && toldLength !== null ? Math.max(toldLength, shownTo(core, concern)) : null;
-  });
+  if (core.activeMaster?.leadership === null && !core.mayReadWithoutMaster) {
+    throw problemOf(core.activeMaster.writeRefusal() as Refusal);
+  }
+  const seq = await newestSeq(port, context, concern, deadline);
+  if (seq === 'no-master') return 0;
+  if (seq === 'time-is-up' && core.mayReadWithoutMaster) return core.announcedLength;
+  if (typeof seq !== 'number') return seq;
+  // The master may fail before it has sent the entries.
+  const probe = () => (shownTo(core, concern) >= seq ? seq : isWithoutMaster(port) ? 0 : null);
+  const reached = await poll(port, context, deadline, probe, { seq, concern });
+  return reached === 'time-is-up' ? seq : reached;
 }
 
 /**
@@ -52,16 +62,23 @@ export async function startOfNewest(
   const requestTime = Date.now();
   const startAt = (end: number) => ({
     first: Math.max(core.log.start, end - count + 1),
-    epoch: core.epoch,
+    epoch: end > core.length ? core.epoch : core.logEpoch,
   });
   const deadline = port.now() + (core.isComplete ? HEADERS_WAIT_MS : INCOMPLETE_HEADERS_WAIT_MS);
   const end = await newestSeq(port, context, concern, deadline, deadline);
   if (typeof end === 'number') return startAt(end);
+  if (core.mayReadWithoutMaster) {
+    // A restarted node does not know what is committed: counting from there would replay its whole log.
+    const ownEnd = core.lack === null ? shownTo(core, concern) : core.length;
+    const needsOwnEntries = end === 'no-master' && count > 0;
+    return startAt(needsOwnEntries ? ownEnd : Math.max(ownEnd, core.announcedLength));
+  }
   return async () => {
     const lateDeadline = port.now() + READ_WAIT_MS;
     const found = await newestSeq(port, context, concern, lateDeadline);
     // While there is no master, a node that had the log shows its own end: what comes later goes on from there.
-    const lateEnd = found === 'time-is-up' && core.lack === null ? shownTo(core, concern) : found;
+    const isOwn = found === 'no-master' || (found === 'time-is-up' && core.lack === null);
+    const lateEnd = isOwn ? shownTo(core, concern) : found;
     if (typeof lateEnd !== 'number') return lateEnd;
     // This end may include entries that were appended after the headers. Only their timestamps identify them.
     const endAtRequest = await poll(port, context, lateDeadline, () => {
@@ -72,31 +89,86 @@ export async function startOfNewest(
   };
 }
 
-/** Whether this master may count from the end of its own log: a majority has confirmed its leadership. */
-function mayCountAsMaster(port: NodePort, deadline: number): boolean | Promise<boolean> {
-  if (port.core.activeMaster?.leadership === null) return false;
+/**
+ * The seq of the newest entry for readers of this concern, as far as this node knows, whether it is here or not. Waits while
+ * it cannot know, until `deadline`; else why the wait has ended.
+ * @param confirmDeadline how long a master waits for its leadership check
+ */
+function newestSeq(
+  port: NodePort,
+  context: RequestContext,
+  concern: ReadConcern,
+  deadline: number,
+  confirmDeadline = Math.max(deadline, port.now() + READ_WAIT_MS),
+): Promise<number | 'no-master' | Interruption> {
+  const { core } = port;
+  return poll<number | 'no-master'>(port, context, deadline, async () => {
+    const { activeMaster: master } = core;
+    const isSure = master === null || (await mayCountAsMaster(port, master, confirmDeadline));
+    if (isWithoutMaster(port)) return 'no-master';
+    const { toldLength } = core;
+    return isSure && toldLength !== null ? Math.max(toldLength, shownTo(core, concern)) : null;
+  });
+}
+
+/** Whether this node has stopped waiting for a master, and may count from the end of its own log. */
+function isWithoutMaster(port: NodePort): boolean {
+  const { core } = port;
+  return core.mayReadWithoutMaster && core.masterSilenceMs(port.now()) >= MASTER_SILENCE_MS;
+}
+
+/**
+ * Whether this master may count from the end of its own log. An elected master needs a majority to confirm its leadership,
+ * unless too many disks are lost for any election. A fixed master is replaced only by an operator, so it just gives
+ * available secondaries the time to fence it. Rejects with 503 once it is fenced.
+ */
+async function mayCountAsMaster(
+  port: NodePort,
+  master: Master,
+  deadline: number,
+): Promise<boolean> {
+  if (master.fencedBy !== null) throw problemOf(master.writeRefusal() as Refusal);
+  if (master.leadership === null) return false;
+  if (port.core.memberList !== null) {
+    return master.isStuck || (await checkLeadership(port, deadline)) === 'confirmed';
+  }
+  const { available, required } = master.quorum();
+  if (available < required) return true;
+  // A heartbeat in flight may have to time out before the next one is sent.
+  const end = await checkLeadership(port, Math.min(deadline, port.now() + 2 * port.answerMs));
+  return end === 'confirmed' || end === 'time-is-up';
+}
+
+function checkLeadership(port: NodePort, deadline: number): Promise<ConfirmEnd> {
   return new Promise((resolve, reject) => {
-    const rejection = port.confirmMaster(deadline, (end) => resolve(end === 'confirmed'));
+    const rejection = port.confirmMaster(deadline, resolve);
     if (rejection !== null) reject(problemOf(rejection));
   });
 }
 
-/** Calls `probe` until it returns a seq, the deadline passes, the client disconnects or the node stops. */
-async function poll(
+/**
+ * Calls `probe` until it returns a value, the deadline passes, the client disconnects or the node stops.
+ * @param wakeAt an entry whose arrival ends the pause between two calls
+ */
+async function poll<Value>(
   port: NodePort,
   { res }: RequestContext,
   deadline: number,
-  probe: () => number | null | Promise<number | null>,
-): Promise<number | Interruption> {
+  probe: () => Value | null | Promise<Value | null>,
+  wakeAt: { seq: number; concern: ReadConcern } = {
+    seq: Number.MAX_SAFE_INTEGER,
+    concern: 'local',
+  },
+): Promise<Value | Interruption> {
   for (;;) {
-    const seq = await probe();
-    if (seq !== null) return seq;
+    const value = await probe();
+    if (value !== null) return value;
     if (res.destroyed) return 'gone';
     if (port.stopping.aborted) return 'stopping';
     const now = port.now();
     if (now >= deadline) return 'time-is-up';
     const nextAt = Math.min(deadline, now + NEWEST_POLL_MS);
-    const end = await awaitShown(port, res, Number.MAX_SAFE_INTEGER, nextAt, 'local');
+    const end = await awaitShown(port, res, wakeAt.seq, nextAt, wakeAt.concern);
     if (end === 'stopping' || end === 'gone') return end;
   }
 }

@@ -23,6 +23,7 @@ import { Master } from './master.ts';
 import type { Member, MemberList } from './member-list.ts';
 import type { Called, MasterFacts, NodeConfig, NodeEffects, ROLES } from './node-ports.ts';
 import type { Frame, HeardMaster, Heartbeat, HeartbeatRequest, Sender } from './protocol.ts';
+import { majorityOf } from './quorum.ts';
 import { MAY_LACK } from './recovery/completeness.ts';
 import type { LogEvent, Refusal } from './refusal.ts';
 import { Role } from './role.ts';
@@ -32,6 +33,8 @@ import { type FrameAnswer, Secondary } from './secondary.ts';
 const LEAVES_AGAIN = 10;
 /** Characters of a name that another node accepts. */
 const NAME_LENGTH_MAX = 255;
+/** In the last error of a peer whose machine is reachable but runs no node; the second form is Bun's. */
+const CONNECTION_REFUSED = /ECONNREFUSED|ConnectionRefused/;
 const STOPPING = 'this node is stopping';
 const READER = 'this node is a reader; ask a member, or start a node under the name of one';
 
@@ -55,6 +58,10 @@ export class Node extends Role {
   #heardAt = Number.NEGATIVE_INFINITY;
   /** When a stream of a master to this node ended last, in ms: it may be the master no more. */
   #streamEndedAt = Number.NEGATIVE_INFINITY;
+  /** When this node started, or last stepped down as the master, in ms; null before it has seen the clock. */
+  #awaitsMasterSince: number | null = null;
+  /** The last epoch in which this node was the master and may have been replaced; null if there is none. */
+  #deposedInEpoch: number | null = null;
   #isStopping = false;
   /** Whether this node can call the master that it has called last: where, or why not. */
   #called: Called | null = null;
@@ -175,6 +182,26 @@ export class Node extends Role {
   get toldLength(): number | null {
     if (this.role !== 'master') return this.#applier.toldLength;
     return this.#master?.leadership === null ? null : this.committed;
+  }
+
+  /** The length that the present master has announced, by heartbeats too; 0 if there is none. */
+  get announcedLength(): number {
+    return this.toldLength ?? this.#applier.needed;
+  }
+
+  /**
+   * Whether the end of this node's log may stand in for the end of the cluster's while no master is available. False for an
+   * incomplete log, for a master in office, and for a deposed master until it has the log of a successor.
+   */
+  get mayReadWithoutMaster(): boolean {
+    if (this.activeMaster?.leadership || this.#deposedInEpoch === this.logEpoch) return false;
+    return this.isComplete || this.replica.isComplete || this.lack === null;
+  }
+
+  /** How long this node has waited for a heartbeat or a frame of a master, in ms. */
+  masterSilenceMs(now: number): number {
+    this.#awaitsMasterSince ??= now;
+    return now - Math.max(this.#heardAt, this.#awaitsMasterSince);
   }
 
   /** Whether a master has sent it something in the last `ms`, and since a stream ended; or this node is the master. */
@@ -433,6 +460,7 @@ export class Node extends Role {
   #over(master: Master, reason: string): void {
     const wasMaster = master.leadership !== null;
     if (wasMaster) this.#shown = { length: this.log.length, cuts: this.log.cuts };
+    if (wasMaster) this.#noteStepDown(master);
     this.#master = null;
     if (wasMaster) this.#handover?.steppedDown();
     const isNews = reason !== this.tally.lastFailure;
@@ -451,6 +479,18 @@ export class Node extends Role {
       fields: { reason, epoch: this.epoch },
     });
     this.#endCampaign(reason);
+  }
+
+  /**
+   * A master that steps down may have been replaced, unless it lost its majority to members that refuse connections.
+   * Members that are merely unreachable may be on the other side of a partition.
+   */
+  #noteStepDown(master: Master): void {
+    const peers = master.secondaries(this.#now);
+    const down = peers.filter(({ lastError }) => CONNECTION_REFUSED.test(String(lastError)));
+    if (master.nodes - down.length >= majorityOf(master.nodes))
+      this.#deposedInEpoch = this.logEpoch;
+    this.#awaitsMasterSince = this.#now;
   }
 
   /** It stands no more; an operator who let it is told how that ended. */
@@ -578,6 +618,7 @@ export class Node extends Role {
   #at(now: number, random: () => number): void {
     this.#now = now;
     this.#random = random;
+    this.#awaitsMasterSince ??= now;
     if (this.#config.master?.retention?.ms) this.replica.noteAge(now);
   }
 }

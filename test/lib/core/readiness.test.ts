@@ -146,6 +146,48 @@ describe('Node: how long the log of the cluster is', () => {
   });
 });
 
+describe('Node: reads of the newest entries without a master', () => {
+  const REFUSED = 'fetch failed: ECONNREFUSED';
+
+  it('are allowed with a complete log, or one that has caught up', () => {
+    assert.equal(new NodeStage({ texts: ['x'] }).node.mayReadWithoutMaster, true);
+    const secondary = new Secondary().hears('1A', { committed: 4 });
+    assert.equal(secondary.node.mayReadWithoutMaster, false);
+    assert.equal(secondary.node.announcedLength, 4);
+    secondary.takes('1A', 1, 'a', { bootId: 's/1', epochs: '1A@1', committed: 4 });
+    assert.equal(secondary.hears('1A', { committed: 6 }).node.announcedLength, 6);
+  });
+
+  it('measure the silence from the start, the last heartbeat or the step-down', () => {
+    assert.equal(new NodeStage().node.masterSilenceMs(700), 0);
+    const stage = new NodeStage().tick(100);
+    assert.equal(stage.node.masterSilenceMs(700), 600);
+    assert.equal(stage.tick(800).hears(2).node.masterSilenceMs(900), 100);
+    const master = new NodeStage().elected().tick(9000).is('secondary');
+    assert.equal(master.node.masterSilenceMs(9050), 50);
+  });
+
+  for (const [a, c, isAllowed] of [
+    [REFUSED, REFUSED, true],
+    ['fetch failed: EHOSTUNREACH', REFUSED, false],
+    ['no answer in time', 'no answer in time', false],
+  ] as const) {
+    it(`are ${isAllowed ? 'allowed' : 'rejected'} after a step-down with '${a}' and '${c}'`, () => {
+      const stage = new NodeStage({ texts: ['x'] }).elected().tick(3000);
+      assert.equal(stage.node.mayReadWithoutMaster, false);
+      stage.miss('a', true, a).miss('c', true, c).tick(9000).is('secondary');
+      assert.equal(stage.node.mayReadWithoutMaster, isAllowed);
+    });
+  }
+
+  it("are rejected by a deposed master until it has its successor's log", () => {
+    const stage = new NodeStage({ texts: ['x'] }).elected().hears(9).is('secondary');
+    assert.equal(stage.node.mayReadWithoutMaster, false);
+    assert.equal(stage.receives(9), 'ack');
+    assert.equal(stage.node.mayReadWithoutMaster, true);
+  });
+});
+
 describe('Node: a member is ready', () => {
   it('when it has been the master, as long as it has its log', () => {
     const stage = new NodeStage({ texts: ['x'] }).elected().hears(9);
