@@ -1,8 +1,11 @@
-/** Conditions of a request (RFC 9110, 13): evaluated where there are entity tags, refused elsewhere, and never ignored. */
+/** Conditions of a request (RFC 9110, 13): entity tags and `*` are evaluated on every route, and dates are ignored. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, put, request } from '../support/client.ts';
+import { append, is, put, request } from '../support/client.ts';
+import { watch } from '../support/events.ts';
 import { startMaster, startSecondary } from '../support/local.ts';
+import { waitFor } from '../support/wait.ts';
+import { startElected } from './elections-support.ts';
 
 const UNMET = '/problems/precondition-failed';
 const PAST = 'Thu, 01 Jan 1970 00:00:00 GMT';
@@ -48,14 +51,56 @@ describe('a condition', () => {
     assert.deepEqual((await request(`${url}/messages`, { headers })).body, []);
   });
 
+  it('If-Match: * is true for every resource that exists', async (t) => {
+    const master = await startMaster(t, []);
+    const secondary = await startSecondary(t, { FAULT_INJECTION: 'true' });
+    await append(master, { message: 'a' });
+    const headers = { 'if-match': '*' };
+    const paths = ['/messages/1', '/messages/1?w=1', '/health', '/readyz', '/members', '/metrics'];
+    for (const path of paths) {
+      assert.equal((await request(master.url + path, { headers })).status, 200, path);
+      await is(
+        '412 precondition-failed',
+        request(master.url + path, { headers: { 'if-match': '"x"' } }),
+      );
+    }
+    await is('404 not-found', request(`${master.url}/messages/2`, { headers }));
+    const tail = await watch(t, `${master.url}/messages?limit=1`, headers).closed();
+    assert.deepEqual(tail.messages, ['a']);
+    await is('200 ok', put(`${secondary.url}/faults`, { delayMs: 1 }, headers));
+    await is('200 ok', put(`${secondary.url}/faults`, { delayMs: 0 }, { 'if-none-match': '"x"' }));
+  });
+
+  it('with * tests whether a node is a member', async (t) => {
+    const [, master, other] = await startElected(t);
+    const change = (method: string, id: string, name: string) =>
+      request(`${master.url}/members/${id}`, { method, headers: { [name]: '*' } });
+    await is('412 precondition-failed', change('PUT', other.id, 'if-none-match'));
+    await is('200 ok', change('DELETE', other.id, 'if-match'));
+    await is('412 precondition-failed', change('DELETE', other.id, 'if-match'));
+    await is('412 precondition-failed', change('PUT', other.id, 'if-match'));
+    await waitFor('the node to be added again', async () => {
+      const { status } = await change('PUT', other.id, 'if-none-match');
+      assert.notEqual(status, 412);
+      return status < 300;
+    });
+  });
+
+  it('If-Unmodified-Since is ignored, because no resource has a modification date', async (t) => {
+    const master = await startMaster(t, []);
+    const secondary = await startSecondary(t, { FAULT_INJECTION: 'true' });
+    const headers = { 'if-unmodified-since': PAST };
+    await is('201 ok', append(master, { messages: ['a', 'b'] }, headers));
+    await is('200 ok', request(`${master.url}/messages?before=2`, { method: 'DELETE', headers }));
+    await is('200 ok', request(`${master.url}/messages/2`, { headers }));
+    await is('200 ok', put(`${secondary.url}/faults`, { delayMs: 1 }, headers));
+    await is('409 fixed-members', request(`${master.url}/members/x`, { method: 'PUT', headers }));
+  });
+
   it('that cannot be evaluated is refused', async (t) => {
     const { url } = await startMaster(t, []);
     const secondary = await startSecondary(t, { FAULT_INJECTION: 'true' });
-    const conditions = [
-      { 'if-match': '"x"' },
-      { 'if-none-match': '*' },
-      { 'if-unmodified-since': PAST },
-    ];
+    const conditions = [{ 'if-match': '"x"' }, { 'if-none-match': '*' }];
     for (const headers of conditions) {
       const answers = [
         append({ url }, { message: 'a' }, headers),

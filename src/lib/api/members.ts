@@ -3,6 +3,7 @@
 import { type Member, type MemberList, memberListOf } from '../core/member-list.ts';
 import type { MasterFacts } from '../core/node-ports.ts';
 import type { Refusal } from '../core/refusal.ts';
+import { requireConditions } from '../http/headers.ts';
 import { SMALL_BODY_BYTES_MAX, TIMER_MS_MAX } from '../http/limits.ts';
 import { isLoopback } from '../http/loopback.ts';
 import {
@@ -34,8 +35,8 @@ export function membersRoutes(port: NodePort, hasClusterToken: boolean): Route[]
       parseQuery(query, []);
       sendJson(res, 200, JSON.stringify(await membersOf(port)));
     }),
-    route('PUT', '/members/{}', 'cluster', JSON_ONLY, change(true)),
-    route('DELETE', '/members/{}', 'cluster', JSON_ONLY, change(false)),
+    { ...route('PUT', '/members/{}', 'cluster', JSON_ONLY, change(true)), isConditional: true },
+    { ...route('DELETE', '/members/{}', 'cluster', JSON_ONLY, change(false)), isConditional: true },
     route('POST', '/readers', 'cluster', JSON_ONLY, (context) => {
       parseQuery(context.query, []);
       readJsonBody(context, SMALL_BODY_BYTES_MAX, "id='r1'; bootId='1'; port=8081", (body) =>
@@ -67,9 +68,13 @@ async function changeMembers(
   const { waitMs, applied } = readWait(port, context);
   // A reader knows that the master is fixed when it has heard one that names no members.
   const isFixed = core.memberList === null || (core.members === null && core.hasHeardMaster);
-  if (isFixed) throw problemOf({ kind: 'refused', problem: 'fixed-members' });
+  if (isFixed) {
+    requireConditions(context.req, []);
+    throw problemOf({ kind: 'refused', problem: 'fixed-members' });
+  }
   if (core.activeMaster !== null) await isStillMaster(port);
   const master = requireMaster(port);
+  requireConditions(context.req, [], core.members?.some((member) => member.id === id) === true);
   const outcome = await new Promise<Refusal | 200 | 202>((resolve) => {
     const onEnd = (end: MemberList | Refusal) => {
       clearTimeout(timer);

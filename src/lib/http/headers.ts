@@ -124,8 +124,11 @@ function namesEtag(header: string, etag: string): boolean {
   return header.trim() === '*' || header.split(',').some((item) => item.trim() === etag);
 }
 
-/** The conditions under which a request is to change something, and `If-Match` of any request. */
-export const CONDITIONS = ['if-match', 'if-none-match', 'if-unmodified-since'] as const;
+/**
+ * The conditions under which a request is to change something, and `If-Match` of any request. `If-Unmodified-Since` is
+ * ignored, because no resource has a modification date (RFC 9110, 13.1.4).
+ */
+export const CONDITIONS = ['if-match', 'if-none-match'] as const;
 
 /** Whether the request depends on any of them. */
 export function hasCondition({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
@@ -133,34 +136,42 @@ export function hasCondition({ headers }: Pick<IncomingMessage, 'headers'>): boo
 }
 
 /**
- * Which condition is not met, or cannot be evaluated: whoever sends one must not believe that it holds (RFC 9110, 13.1). Null
- * if none. Only `If-Match` counts for a read here: a reader gets the present content, or 304, whatever the others say.
+ * The 412 for the first precondition that is false (RFC 9110, 13.1); null if there is none. Only `If-Match` counts for a
+ * read here: `If-None-Match` decides between 200 and 304.
  *
- * @param etags all entity tags that the resource has now, in its several forms
+ * @param etags all entity tags that the resource has now, in its several forms; it may have none
+ * @param exists whether the resource exists, which is all that `*` tests
  */
 export function unmetCondition(
   { headers, method }: Pick<IncomingMessage, 'headers' | 'method'>,
   etags: readonly string[],
+  exists = true,
 ): HttpProblem | null {
   const isRead = method === 'GET' || method === 'HEAD';
-  const name = CONDITIONS.find((one) => {
-    const value = headers[one];
-    if (value === undefined) return false;
-    if (one === 'if-match') return !etags.some((etag) => namesEtag(value, etag));
-    if (isRead || one === 'if-unmodified-since') return !isRead;
-    return etags.length === 0 || etags.some((etag) => matchesEtag(value, etag));
-  });
-  if (name === undefined) return null;
-  const why =
-    etags.length === 0 || name === 'if-unmodified-since'
-      ? 'cannot be evaluated here'
-      : 'is not met: the log, or what there is, has changed';
-  return new HttpProblem('precondition-failed', `'${name}' ${why}; nothing was done`);
+  for (const name of CONDITIONS) {
+    const value = headers[name];
+    if (value === undefined || (isRead && name === 'if-none-match')) continue;
+    const isWildcard = value.trim() === '*';
+    const compare = name === 'if-match' ? namesEtag : matchesEtag;
+    const isMatch = isWildcard ? exists : etags.some((etag) => compare(value, etag));
+    if (isMatch === (name === 'if-match')) continue;
+    const why = isWildcard
+      ? `the resource ${exists ? 'exists' : 'does not exist'}`
+      : etags.length === 0
+        ? 'the resource has no entity tag'
+        : 'the log, or what there is, has changed';
+    return new HttpProblem('precondition-failed', `'${name}' is not met: ${why}; nothing was done`);
+  }
+  return null;
 }
 
 /** Refuses with 412 unless all conditions are met; see `unmetCondition`. */
-export function requireConditions(req: IncomingMessage, etags: readonly string[]): void {
-  const unmet = unmetCondition(req, etags);
+export function requireConditions(
+  req: IncomingMessage,
+  etags: readonly string[],
+  exists = true,
+): void {
+  const unmet = unmetCondition(req, etags, exists);
   if (unmet !== null) throw unmet;
 }
 

@@ -35,7 +35,10 @@ export interface Route {
   readonly handle: (context: RequestContext) => void | Promise<void>;
   /** The detail of a 405 for another method. */
   readonly otherMethods?: string;
-  /** Whether it evaluates the conditions of a request itself; others refuse what depends on one. */
+  /**
+   * Whether it evaluates the conditions of a request itself. Otherwise the router evaluates them for a resource that
+   * exists and has no entity tag, and the handler returns 404 if it does not exist.
+   */
   readonly isConditional?: boolean;
 }
 
