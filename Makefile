@@ -2,8 +2,9 @@
 BUN_VERSION := 1.4.5
 BUN = $(shell command -v bun || npx -y -p bun@$(BUN_VERSION) -c 'command -v bun')
 
-# The names of the variables that were typed behind the target.
-typed = $(strip $(foreach name,$(.VARIABLES),$(if $(findstring command,$(origin $(name))),$(name))))
+# The names of the variables that were typed behind the target. None in a sub-make, which cannot distinguish its own
+# from those that it inherits from the command line of its parent.
+typed = $(if $(filter 0,$(MAKELEVEL)),$(strip $(foreach name,$(.VARIABLES),$(if $(findstring command,$(origin $(name))),$(name)))))
 
 .PHONY: help up down start stop logs ps acceptance failover-check membership-check streams-check test test-all coverage promises simulate worlds mutants fuzz chaos \
 	lint typecheck swarm swarm-down swarm-check bench bench-quick bench-report image package bun print-bun clean

@@ -218,6 +218,17 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     );
   });
 
+  it('ignores unrelated variables that it inherits from a parent make', async (t) => {
+    const cluster = await checkout(t);
+    fs.writeFileSync(join(cluster.path, 'parent.mk'), 'integration:\n\t@$(MAKE) up\n');
+    const ports = NODES.map((node) => `${node.toUpperCase()}_PORT=${cluster.portOf(node)}`);
+    const make = ['-f', 'parent.mk', 'integration', 'PORT=3000', 'NODES=2', 'READER=x', ...ports];
+    const options = { cwd: cluster.path, env: cluster.env };
+    const { stdout } = await promisify(execFile)('make', make, options);
+    assert.match(stdout, /^Ready: /m);
+    assert.equal((await cluster.ask('master', '/health')).body.secondaries.length, 2);
+  });
+
   it('with FAILOVER=1 starts members that elect their master, and elect another when it stops', async (t) => {
     const cluster = await checkout(t, MEMBERS);
     const DATA_DIR = '.cluster/data';
