@@ -20,11 +20,12 @@ ENV PATH=/usr/local/bin NODE_ENV=production HOST=0.0.0.0 PORT=8080
 # Memory in huge pages: batches of messages are appended a third faster, and large logs open faster.
 ENV GLIBC_TUNABLES=glibc.malloc.hugetlb=1
 EXPOSE 8080
-# Healthy is ready, which means that the node has the log; deploy/image/not-ready.ts says why that is not so in a swarm.
+# Healthy is ready, which means that the node has the log; deploy/image/not-ready.ts has the two exceptions: a task of
+# a swarm, and a node that waits 5 s for its first contact, for which the time-out leaves room.
 # Opening and copying a large log takes minutes; the first success ends the start period. deploy/image.sh adds
 # `--start-interval`, with which older versions of Docker would build nothing.
 # The certificate is for the name that other nodes call, and not for the address that is called here.
-HEALTHCHECK --interval=5s --timeout=3s --start-period=30m --retries=3 CMD ["node", "-e", \
+HEALTHCHECK --interval=5s --timeout=10s --start-period=30m --retries=3 CMD ["node", "-e", \
   "const { PORT: port, TLS_CERT_FILE: tls } = process.env; \
   require(tls ? 'https' : 'http').get({ port, path: '/readyz', rejectUnauthorized: false }, \
   (r) => r.statusCode === 200 ? process.exit() : import('/app/deploy/image/not-ready.ts')).on('error', () => process.exit(1))"]

@@ -1,10 +1,11 @@
 /**
  * The second half of the health check in the Dockerfile: is a container healthy whose node answers, but is not ready? In a
  * swarm it is. There a task has no name until it is healthy, so that nobody could send it the log, and one that is not healthy
- * is replaced. Elsewhere healthy means ready.
+ * is replaced. Elsewhere it is healthy only while it is isolated: see isolated.ts.
  */
 import { getServers, promises } from 'node:dns';
 import { networkInterfaces } from 'node:os';
+import { staysIsolated } from './isolated.ts';
 
 /** The name server of Docker's own networks. */
 const NAME_SERVER = '127.0.0.11';
@@ -31,4 +32,4 @@ async function isTaskOfSwarm(): Promise<boolean> {
   return names.length === 0 || names.some((name) => NAME_OF_TASK.test(name));
 }
 
-process.exit((await isTaskOfSwarm()) ? 0 : 1);
+process.exit((await isTaskOfSwarm()) || (await staysIsolated()) ? 0 : 1);
