@@ -23,6 +23,8 @@ export class Segments {
   constructor(directory: Directory, segments: readonly Segment[]) {
     this.#directory = directory;
     this.#segments = [...segments];
+    // A sync closes all files but the last. With `FSYNC=never` there is no sync, and `trim` keeps every open file.
+    if (!directory.isSynced) for (const segment of this.#segments.slice(0, -1)) finish(segment);
   }
 
   /** Bytes in the last file. */
