@@ -44,6 +44,8 @@ export class GroupCommit {
     this.#outcome = outcome;
     this.written = extent;
     this.durable = this.written;
+    // The previous process may have died between writing a trim record and removing the files.
+    segments.trim(extent.start);
   }
 
   /** Notes what was written, and syncs it. */
@@ -76,9 +78,9 @@ export class GroupCommit {
 
   /** The log is durable to this extent, so the files before it are not needed any more. */
   #settled(extent: Extent): void {
-    const isTrimmed = extent.start > this.durable.start;
     this.durable = extent;
-    if (isTrimmed) this.#segments.trim(extent.start);
+    // Also if the start is unchanged: a fully trimmed file can be removed only after a new file follows it.
+    this.#segments.trim(extent.start);
   }
 
   /** As `check`, but once for all appends of a turn of the event loop, whose answers leave together. */

@@ -19,6 +19,8 @@ export class Segments {
   #segments: Segment[];
   /** How often names have changed, and how many of these changes are durable. */
   #names = { changed: 0, synced: 0 };
+  /** The log's start and last file at the last `trim` that left no obsolete file; null before. */
+  #trimmed: { readonly start: number; readonly last: Segment | undefined } | null = null;
 
   constructor(directory: Directory, segments: readonly Segment[]) {
     this.#directory = directory;
@@ -150,14 +152,17 @@ export class Segments {
     for (const segment of present.slice(0, -1)) finish(segment);
   }
 
-  /** Removes the files that a log which begins at `start` does not need. */
+  /** Removes the files that a log which begins at `start` does not need. Cheap if nothing has changed. */
   trim(start: number): void {
+    const last = this.#segments.at(-1);
+    if (this.#trimmed?.start === start && this.#trimmed.last === last) return;
     const needed = this.#segments.findLastIndex(({ firstSeq }) => firstSeq <= start);
     for (const segment of this.#segments.slice(0, Math.max(0, needed))) {
       if (segment.file !== null) return;
       this.#segments.shift();
       this.#directory.removeLater(segmentFile(segment));
     }
+    this.#trimmed = { start, last };
   }
 
   /** Closes the files. */
