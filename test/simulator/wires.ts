@@ -41,6 +41,9 @@ interface Link {
   unanswered: number;
 }
 
+/** The problems that a secondary reports with a 5xx status. */
+const SERVER_ERRORS = new Set(['injected-fault', 'disk-full', 'overloaded']);
+
 type Outcome = Heartbeat | { readonly reason: string; readonly isDown: boolean };
 
 export class Wires implements NodeEffects {
@@ -209,7 +212,7 @@ export class Wires implements NodeEffects {
     link.isBroken = true;
     if (this.#links.get(link.index) === link) this.#links.delete(link.index);
     if (staleBy !== null) this.#world.judge.masters.meetsNewer(link.master);
-    const failure = { reason, staleBy, isRestarted };
+    const failure = { reason, staleBy, isRestarted, isServerError: SERVER_ERRORS.has(reason) };
     const { clock } = this.#machine;
     link.master.streamFailed(link.index, link.stream, failure, clock, this.#world.random());
   }

@@ -371,7 +371,7 @@ export class Master extends Role {
   streamFailed(
     secondary: number,
     stream: number,
-    { reason, staleBy, isRestarted }: StreamFailure,
+    { reason, staleBy, isRestarted, isServerError }: StreamFailure,
     now: number,
     random: number,
   ): void {
@@ -379,6 +379,7 @@ export class Master extends Role {
     if (peer === null) return;
     // A secondary refuses us as stale only for an epoch that is not below ours; else the answer is nonsense.
     if (staleBy === 0 || (staleBy !== null && staleBy >= this.epoch)) this.#fence(staleBy);
+    else if (isServerError) peer.failWithServerError(reason, now, random);
     else peer.fail(reason, now, random, isRestarted);
   }
 

@@ -208,9 +208,16 @@ export class Secondary extends Role {
       const { kind: _, ...fields } = refusal;
       const { from } = frame;
       this.#logEvent({ level: 'warn', event: 'frame-refused', fields: { from, ...fields } });
-    } else if (this.#config.isVerbose)
-      this.#logApplied(frame, this.#applier.duplicates - duplicates);
-    return refusal;
+      return refusal;
+    }
+    const dropped = this.#applier.duplicates - duplicates;
+    if (dropped > 0) {
+      // The duplicates are the first entries of the frame.
+      const fields = { ...placeOf(frame.from, frame.from + dropped - 1), length: this.log.length };
+      this.#logEvent({ level: 'info', event: 'frame-repeated', fields });
+    }
+    if (this.#config.isVerbose) this.#logApplied(frame, dropped);
+    return null;
   }
 
   /** Logs what became of the messages of a frame, of which so many were here already. */
@@ -222,9 +229,7 @@ export class Secondary extends Role {
     if (count === 0) return;
     if (frame.from > length) {
       this.#logEvent(frameEvent(frame, 'frame-held-back', { missing: length + 1, length }));
-    } else if (duplicates === count)
-      this.#logEvent(frameEvent(frame, 'frame-repeated', { length }));
-    else {
+    } else if (duplicates < count) {
       this.#logEvent(frameEvent(frame, 'frame-applied', { length }));
       const fields = { ...placeOf(next, length), length };
       if (next <= length) this.#logEvent({ level: 'debug', event: 'gap-closed', fields });

@@ -20,6 +20,9 @@ interface StreamHandlers {
   readonly onFailed: (failure: StreamFailure) => void;
 }
 
+/** The secondary ended its response, which is how it rejects a frame after the first ack. */
+class StreamEnded extends Error {}
+
 export class ReplicationStream {
   readonly #abort = new AbortController();
   readonly #body: FrameBody;
@@ -34,7 +37,9 @@ export class ReplicationStream {
       this.abort();
       const problem = error instanceof PeerRefusal ? error.problem : null;
       const { staleBy = null, isRestarted = false } = problem ?? {};
-      onFailed({ reason: reasonOf(error), staleBy, isRestarted });
+      const isServerError =
+        error instanceof StreamEnded || (error instanceof PeerRefusal && error.status >= 500);
+      onFailed({ reason: reasonOf(error), staleBy, isRestarted, isServerError });
     });
   }
 
@@ -80,6 +85,6 @@ export class ReplicationStream {
       // Blank lines without an end.
       if (bytesSinceAck > PEER_ANSWER_BYTES_MAX) throw new Error('the answer is not an ack');
     }
-    throw new Error('the peer ended the stream');
+    throw new StreamEnded('the peer ended the stream');
   }
 }

@@ -257,8 +257,27 @@ describe('Secondary: what it notes', () => {
     assert.deepEqual(node.receive(1, 'a').said(aboutFrames), [came, repeated, fault]);
     node.set({ errorAfterApplyRate: 0 }).receive(1, 'abc');
     const whole = 'frame {"from":1,"to":3,"count":3}';
-    assert.deepEqual(node.said(/^frame/), [whole, 'frame-applied {"from":1,"to":3,"length":3}']);
+    assert.deepEqual(node.said(/^frame/), [
+      whole,
+      'frame-repeated {"seq":1,"length":3}',
+      'frame-applied {"from":1,"to":3,"length":3}',
+    ]);
     assert.deepEqual(node.receive(1, '').said(), [], 'there is no message in it');
+  });
+
+  it('includes dropped duplicates at the default level, with their seqs', () => {
+    const node = new Node({ errorAfterApplyRate: 1 }).receive(1, 'a');
+    node.receive(1, 'a').receive(1, 'abc').receive(2, 'bcd').receive(5, 'e').shows('abcde');
+    const event = 'frame-repeated';
+    assert.deepEqual(
+      node.logEvents.filter((logged) => logged.event === event),
+      [
+        { level: 'info', event, fields: { seq: 1, length: 1 } },
+        { level: 'info', event, fields: { seq: 1, length: 3 } },
+        { level: 'info', event, fields: { from: 2, to: 3, length: 4 } },
+      ],
+    );
+    assert.equal(node.secondary.counts.duplicates, 4);
   });
 
   it('is which message is missing, and when the gap is closed', () => {

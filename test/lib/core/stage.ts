@@ -28,6 +28,7 @@ import type {
   OutgoingFrame,
 } from '../../../src/lib/core/protocol.ts';
 import type { LogEvent, Refusal } from '../../../src/lib/core/refusal.ts';
+import type { StreamFailure } from '../../../src/lib/core/replication/cluster.ts';
 import { NO_ANSWER_IN_TIME } from '../../../src/lib/core/replication/peer-ports.ts';
 import type { SecondaryHealth } from '../../../src/lib/core/replication/secondary-health.ts';
 import { Transcript } from './transcript.ts';
@@ -263,8 +264,14 @@ export class Stage extends MasterStage {
     return this.#end(name, { reason: 'HTTP 409 boot-mismatch', staleBy: null, isRestarted: true });
   }
 
-  #end(name: string, failure: Parameters<Master['streamFailed']>[2]): this {
+  /** The secondary rejects the oldest frame of the newest stream with a server error. */
+  serverError(name: string): this {
+    return this.#end(name, { reason: 'HTTP 500', isServerError: true });
+  }
+
+  #end(name: string, details: Partial<StreamFailure> & { reason: string }): this {
     const number = this.streamOf(name);
+    const failure = { staleBy: null, isRestarted: false, isServerError: false, ...details };
     this.master.streamFailed(this.peers.indexOf(name), number, failure, this.now, this.random);
     return this;
   }

@@ -79,7 +79,24 @@ describe('ReplicationStream', () => {
       const fake = await new FakeSecondary({ frame: (_, res) => answer(res) }).listen(t);
       const { told } = open(fake);
       await waitFor('the failure', () => told.failures.length === 1);
-      assert.deepEqual(told.failures, [{ reason, staleBy, isRestarted: false }]);
+      assert.deepEqual(told.failures, [
+        { reason, staleBy, isRestarted: false, isServerError: false },
+      ]);
+    });
+  }
+
+  const endings: [what: string, respond: (res: ServerResponse) => void, isServerError: boolean][] =
+    [
+      ['HTTP 500', (res) => res.writeHead(500).end(), true],
+      ['the end of the response', (res) => res.writeHead(200).end(), true],
+      ['a connection reset', (res) => res.destroy(), false],
+    ];
+  for (const [what, respond, isServerError] of endings) {
+    it(`reports ${what} with isServerError=${isServerError}`, async (t) => {
+      const fake = await new FakeSecondary({ frame: (_, res) => respond(res) }).listen(t);
+      const { told } = open(fake);
+      await waitFor('the failure', () => told.failures.length === 1);
+      assert.equal(told.failures[0]?.isServerError, isServerError);
     });
   }
 });

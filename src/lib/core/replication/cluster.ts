@@ -44,6 +44,11 @@ export interface StreamFailure {
   readonly staleBy: number | null;
   /** Whether it was refused because it was for an incarnation that is over. */
   readonly isRestarted: boolean;
+  /**
+   * Whether the secondary reported an error: a 5xx status, or the end of the response, which replaces the status after the
+   * first ack. False for a network error.
+   */
+  readonly isServerError: boolean;
 }
 
 export class Cluster {

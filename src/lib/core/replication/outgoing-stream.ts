@@ -44,6 +44,8 @@ export interface StreamContext extends PeerContext {
   readonly readers: () => number;
   /** From which length on the secondary is told to be complete; null if it is not told. */
   readonly completeFrom: number | null;
+  /** The first seq of a failed frame that this stream retries, even if it is acknowledged by now; null for none. */
+  readonly retryFrom: number | null;
   readonly sendFrame: (frame: OutgoingFrame) => void;
 }
 
@@ -57,6 +59,8 @@ export class OutgoingStream {
   isProbing = true;
   /** Behind the last entry that was sent. */
   #next: number;
+  /** The context's `retryFrom` until the retry is sent; then null. */
+  #retryFrom: number | null;
   /** The epochs of the log when the stream began: a list that comes in parts must not be trimmed between them. */
   readonly #epochs: readonly EpochStart[];
   /** Where the log began then, for the parts of the list. */
@@ -81,17 +85,23 @@ export class OutgoingStream {
     this.#listed = start === 1 ? {} : { start };
     this.#epochsTold = tellsAllEpochs ? 0 : this.#sharedEpochs();
     this.#next = context.progress.acked + 1;
+    this.#retryFrom = context.retryFrom;
     this.#quietSince = now;
   }
 
   /**
-   * The seq the next frame begins with: also what a heartbeat has shown to be there is not sent. The first frame of a
-   * stream begins where the log does, if the secondary has less than what is trimmed.
+   * The seq the next frame begins with: also what a heartbeat has shown to be there is not sent, except in a retry.
+   * The first frame of a stream begins where the log does, if the secondary has less than what is trimmed.
    */
   get next(): number {
     const { progress, replica } = this.#context;
-    const next = Math.max(this.#next, progress.acked + 1);
+    const next = this.#retryFrom ?? Math.max(this.#next, progress.acked + 1);
     return this.isProbing ? Math.max(next, replica.log.start) : next;
+  }
+
+  /** Whether this stream was opened to retry a failed frame, and the retry has no ack yet. */
+  get isRetrying(): boolean {
+    return this.isProbing && this.#context.retryFrom !== null;
   }
 
   /** Whether what comes next was trimmed: another stream must tell the secondary where the log begins. */
@@ -262,6 +272,7 @@ export class OutgoingStream {
     this.#next = to + 1;
     const isPartial = part.hasMore;
     this.inFlight.push({ from, to, asked: progress.asking(now), isPartial });
+    if (!isPartial) this.#retryFrom = null;
     if (!isPartial) [this.#committedTold, this.#startTold] = [committed, log.start];
     const frame = { logId, epoch, writer, committed, log, keys, from, to, epochs, part };
     const bootId = progress.bootId as string;

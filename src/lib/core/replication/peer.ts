@@ -49,6 +49,8 @@ export class Peer {
   /** When the secondary last said something well-formed; null for never. */
   #lastSeenAt: number | null = null;
   #held: number | null = null;
+  /** The first seq of a frame that failed with a server error and has not been retried yet; null if there is none. */
+  #failedFrom: number | null = null;
 
   constructor(number: number, id: string, url: string, context: PeerContext) {
     const { config, replica } = context;
@@ -179,8 +181,10 @@ export class Peer {
       leadership,
       progress: this.progress,
       completeFrom: this.#completeFrom,
+      retryFrom: this.#retryFrom,
       sendFrame: (frame: OutgoingFrame) => this.#context.effects.sendFrame(this.number, frame),
     };
+    this.#failedFrom = null;
     this.#stream = new OutgoingStream(this.#streams, context, tellsAllEpochs, now);
     this.#context.effects.openStream(this.number, this.#streams);
   }
@@ -238,6 +242,32 @@ export class Peer {
     this.#failed(reason, now, this.#attempts.delayMs(random));
     // The new incarnation must be met first.
     if (isRestarted) this.heartbeats.hasten(now);
+  }
+
+  /**
+   * As `fail`, for an error that the secondary reported. The failed frame is retried even if a heartbeat acknowledges its
+   * entries first: delivery is at least once, and the secondary drops the duplicates. A heartbeat nearly always wins
+   * against the backoff, so `errorAfterApplyRate` would not exercise de-duplication otherwise.
+   */
+  failWithServerError(reason: string, now: number, random: number): void {
+    const stream = this.#stream as OutgoingStream;
+    const frame = stream.inFlight.find(({ from, to }) => from <= to);
+    if (frame !== undefined && stream.isRetrying && frame.to <= this.progress.acked) {
+      // The secondary has stored the whole retry. Another attempt, or a backoff, would only delay later appends.
+      this.#abort();
+      this.#attempts.reset();
+      return;
+    }
+    // Entries that were acknowledged before this frame was sent have had their retry.
+    if (frame !== undefined) this.#failedFrom = Math.max(frame.from, frame.asked.acked + 1);
+    this.fail(reason, now, random);
+  }
+
+  /** Where the next stream starts if it retries a failed frame; null if no retry is pending or the frame is trimmed. */
+  get #retryFrom(): number | null {
+    const from = this.#failedFrom;
+    if (from === null || from < this.#replica.log.start) return null;
+    return Math.min(from, this.progress.acked + 1);
   }
 
   #failed(reason: string, now: number, delayMs: number): void {
@@ -385,7 +415,7 @@ export class Peer {
       status: this.status,
       length: acked,
       complete: this.isComplete,
-      sent: this.#stream === null ? acked : this.#stream.next - 1,
+      sent: this.#stream === null ? acked : Math.max(acked, this.#stream.next - 1),
       held: this.#held,
       lag: this.#replica.log.length - acked,
       lastSeenMsAgo: this.#lastSeenAt === null ? null : Math.round(now - this.#lastSeenAt),
@@ -402,7 +432,7 @@ export class Peer {
   #attemptAt(): number {
     const { progress } = this;
     const isAsking = progress.bootId === null && this.heartbeats.isAsking;
-    const hasWork = this.#isBehind || progress.mustCompare;
+    const hasWork = this.#isBehind || progress.mustCompare || this.#retryFrom !== null;
     if (this.#stream !== null || !hasWork || isAsking) return Number.POSITIVE_INFINITY;
     return this.#attempts.retryAt;
   }

@@ -390,7 +390,7 @@ export class Member implements NodeEffects {
     for (const [index, { name, master, stream }] of [...this.#outgoing]) {
       if (name !== of) continue;
       this.#outgoing.delete(index);
-      const failure = { reason, staleBy, isRestarted };
+      const failure = { reason, staleBy, isRestarted, isServerError: false };
       master.streamFailed(index, stream, failure, this.#now, random());
     }
   }
