@@ -11,7 +11,7 @@ import { ROOT, textOf } from '../docs/pages.ts';
 import { startCluster } from '../support/local.ts';
 import { missing, RELEASES, releasedText } from '../support/old-release.ts';
 import { compile } from './compiler.ts';
-import { assertKept } from './differences.ts';
+import { assertKept } from './guard.ts';
 import { type Described, resolved } from './requests.ts';
 
 const GENERATOR = 'tools/client-generator/node_modules/openapi-typescript/bin/cli.js';
@@ -113,10 +113,10 @@ describe('a client generated from openapi.yaml', () => {
       const imports = `import type * as old from './api.ts'; import type * as now from '../today/api.ts';`;
       writeFileSync(join(OUT, release, 'programs.ts'), [...lines, imports].join('\n'));
       const failures = compile(join(OUT, release), ['programs.ts'], { noEmit: true });
-      const broken = failures.map(({ line, message }) => {
-        return { what: `${release}: ${programs[line - 1]?.[0]}`, how: message };
+      const broken = failures.map(({ line, message, cause }) => {
+        return { what: `${programs[line - 1]?.[0]}`, how: cause, detail: message };
       });
-      assertKept(release, broken);
+      assertKept(release, 'generated clients', broken);
     });
   }
 });

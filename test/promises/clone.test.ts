@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { missing, RELEASES, releasedText } from '../support/old-release.ts';
-import { assertKept, type Broken } from './differences.ts';
+import { assertKept, type Broken } from './guard.ts';
 
 /** The targets of a Makefile, each with the variables that its help names. */
 function targetsIn(makefile: string): Map<string, string[]> {
@@ -65,7 +65,7 @@ describe('the commands of a clone', { skip: missing }, () => {
       for (const name of namesIn(own).filter((one) => !namesIn(manifest).includes(one))) {
         broken.push({ what: `the package, ${name}`, how: 'it has no such name' });
       }
-      assertKept(release, broken);
+      assertKept(release, 'clone', broken);
     });
   }
 });

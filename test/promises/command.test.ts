@@ -7,7 +7,7 @@ import { CommandRun, type Ended } from '../support/command.ts';
 import { startCluster } from '../support/local.ts';
 import { missing, OldRelease, RELEASES } from '../support/old-release.ts';
 import { programOf } from '../support/runtime.ts';
-import { assertKept, type Broken } from './differences.ts';
+import { assertKept, type Broken } from './guard.ts';
 
 /** What scripts call, one after the other. */
 const CALLS = [
@@ -108,7 +108,7 @@ describe('the command', { skip: missing }, () => {
           const how = `without ${gone.join('; ')}`;
           return gone.length > 0 ? [{ what: `replicated-log '${call}'`, how }] : [];
         });
-        assertKept(release, [...(await refused(t, program)), ...changed]);
+        assertKept(release, 'command', [...(await refused(t, program)), ...changed]);
       });
     }
   });

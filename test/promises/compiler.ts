@@ -9,6 +9,8 @@ export interface Failure {
   readonly file: string;
   readonly line: number;
   readonly message: string;
+  /** The last line of the message, which names the innermost mismatch. */
+  readonly cause: string;
 }
 
 /** What it says of these files of a folder. */
@@ -36,6 +38,7 @@ export function compile(folder: string, files: readonly string[], options: objec
     assert(message, text);
     // What lies between the first line and the last one leads from the whole type to its part.
     const [first = '', ...more] = message.trim().split('\n');
-    return { file, line: Number(line), message: [first, ...more.slice(-1)].join('\n') };
+    const cause = (more.at(-1) ?? first).trim();
+    return { file, line: Number(line), message: [first, ...more.slice(-1)].join('\n'), cause };
   });
 }

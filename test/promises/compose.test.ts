@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import { SETTINGS } from '../../src/lib/runtime/settings.ts';
 import { textOf } from '../docs/pages.ts';
 import { missing, RELEASES, releasedText } from '../support/old-release.ts';
-import { assertKept, type Broken } from './differences.ts';
+import { assertKept, type Broken } from './guard.ts';
 import { refusalsOf } from './refusals.ts';
 
 const FILES = ['docker-compose.yml', 'docker-compose.failover.yml'];
@@ -45,9 +45,19 @@ function changedIn(now: Service, old: Service, isKnown: (name: string) => boolea
 
 /** Why a node of today does not start as a service, with what that gives it. */
 function refusedIn({ command, environment = {} }: Service): string[] {
+  // The streams gateway is not a node, and has other settings.
+  if (command[0] === 'streams') return [];
   const given = Object.entries(environment).map(([name, value]) => [name, `${value ?? ''}`]);
   const env = { ...Object.fromEntries(given), CLUSTER_TOKEN: 'a-secret-of-nodes' };
   return refusalsOf(command[0], env).map((problem) => `setting ${problem}`);
+}
+
+/** Today's values at the place of an old value, both in the format of `valuesIn`. */
+function replacementOf(old: string, values: readonly string[]): string {
+  const prefix = `${old.split(' = ')[0]} = `;
+  const found = values.filter((value) => value.startsWith(prefix));
+  if (found.length === 0) return 'missing';
+  return `now ${found.map((value) => `'${value.slice(prefix.length)}'`).join(', ')}`;
 }
 
 describe('the Compose files', { skip: missing }, () => {
@@ -71,12 +81,16 @@ describe('the Compose files', { skip: missing }, () => {
               ...changedIn(now, old, (setting) => known.includes(`\`${setting}\``)),
               ...(old.command && Object.keys(env).length === 0 ? refusedIn(old) : []),
             ];
-            const how = `${name} in ${file}`;
-            broken.push(...gone.map((what) => ({ what: `Compose, ${what}`, how })));
+            for (const value of gone) {
+              broken.push({
+                what: `${file}, ${name}: ${value}`,
+                how: replacementOf(value, values),
+              });
+            }
           }
         }
       }
-      assertKept(release, broken);
+      assertKept(release, 'compose', broken);
     });
   }
 });

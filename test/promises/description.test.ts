@@ -9,7 +9,7 @@ import { type Member, startMembers } from '../support/members.ts';
 import { missing, OldRelease, RELEASES, releasedText } from '../support/old-release.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { type Answer, StrictClient } from './answers.ts';
-import { assertKept, type Broken } from './differences.ts';
+import { assertKept, type Broken } from './guard.ts';
 import { type Asked, type Described, requestsFor } from './requests.ts';
 
 /** So many messages that every position in an example is there. */
@@ -82,24 +82,29 @@ describe('the description of', { skip: missing }, () => {
       const clientOfToday = new StrictClient(TODAY);
       const old = await nodesOf(t, await OldRelease.of(t, release));
       const now = await nodesOf(t, null);
-      const found = new Map<string, Broken>();
+      const broken: Broken[] = [];
       for (const asked of requestsFor(document)) {
         const { node, method, target, headers, body = '', operation } = asked;
         const [before, after] = await ask(old[node] as At, now[node] as At, asked);
-        const isKept = before.status === after.status;
-        const refusals = isKept ? [] : [`${after.status} in place of ${before.status}`];
-        const how = [method, target, JSON.stringify(headers), body, after.body.slice(0, 300)];
-        refusals.push(...client.refusals(asked, after));
+        const detail = [
+          method,
+          target,
+          JSON.stringify(headers),
+          body,
+          after.body.slice(0, 300),
+        ].join(' ');
+        if (before.status !== after.status) {
+          const what = `${node}: ${method} ${target} ${body}`.trim();
+          broken.push({ what, how: `${after.status} in place of ${before.status}`, detail });
+        }
+        const refusals = client.refusals(asked, after);
         const isSame = (one: Described) => one.operationId === operation.operationId;
         const today = OPERATIONS.find(isSame) ?? operation;
         const next = clientOfToday.refusals({ ...asked, operation: today }, later(after));
         refusals.push(...next.map((refusal) => `in the next release: ${refusal}`));
-        for (const refusal of refusals) {
-          const what = `${refusal}, ${operation.operationId}`;
-          found.set(what, { what, how: how.join(' ') });
-        }
+        broken.push(...refusals.map((how) => ({ what: operation.operationId, how, detail })));
       }
-      assertKept(release, [...found.values()]);
+      assertKept(release, 'description', broken);
     });
   }
 });

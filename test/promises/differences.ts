@@ -2,174 +2,331 @@
  * What differs from a release on purpose. A program that was written against a release keeps working, so whatever else
  * its tests, pages, types or descriptions find changed is a defect.
  */
-import assert from 'node:assert/strict';
+import type { RELEASES } from '../support/old-release.ts';
+
+type Release = (typeof RELEASES)[number];
+
+/** A check in this folder, an example in a release's docs, or one of the release's own test files. */
+export type Check =
+  | 'clone'
+  | 'command'
+  | 'compose'
+  | 'description'
+  | 'generated clients'
+  | 'image'
+  | 'metrics and logs'
+  | 'settings'
+  | 'tokens'
+  | 'types'
+  | `${string}.md: ${string}`
+  | `test/${string}.test.ts`;
+
+/** In place of a failure: the release's test never ends, so it is skipped. The other tests of its file still run. */
+export const HANGS = Symbol('hangs');
+
+/** One failure that must occur. A failing check prints `what` and `how` as `failuresOf` takes them. */
+export interface ExpectedFailure {
+  readonly release: Release;
+  readonly check: Check;
+  readonly what: string;
+  /** A pattern must match the whole text. Use one only for parts that vary, such as a port. */
+  readonly how: string | RegExp | typeof HANGS;
+}
 
 export interface Difference {
-  /** Begins what is found, such as `make coverage` or `test/client/answers.test.ts: an append > refuses`. */
-  readonly what: string | readonly string[];
+  readonly failures: readonly ExpectedFailure[];
   /** Why it was not kept. */
   readonly why: string;
   /** A part of the line of CHANGELOG.md that tells of it; null where nobody can notice. */
   readonly told: string | null;
 }
 
+/** @param failures `how` by `what` */
+function failuresOf(
+  release: Release,
+  check: Check,
+  failures: Record<string, ExpectedFailure['how']>,
+): ExpectedFailure[] {
+  return Object.entries(failures).map(([what, how]) => ({ release, check, what, how }));
+}
+
+/** The same changed value in each of these Compose services. */
+function composeFailures(
+  release: Release,
+  services: readonly string[],
+  value: string,
+  how: string,
+): ExpectedFailure[] {
+  return services.map((service) => ({
+    release,
+    check: 'compose',
+    what: `${service}: ${value}`,
+    how,
+  }));
+}
+
+const fixed = (...names: string[]) => names.map((name) => `docker-compose.yml, ${name}`);
+const failover = (...names: string[]) =>
+  names.map((name) => `docker-compose.failover.yml, ${name}`);
+const FIXED_NODES = fixed('master', 's1', 's2');
+const ALL_NODES = [...FIXED_NODES, ...failover('a', 'b', 'c')];
+/** All nodes but the first of each file. */
+const OTHER_NODES = [...fixed('s1', 's2'), ...failover('b', 'c')];
+const READERS = [...fixed('reader'), ...failover('reader')];
+
 export const DIFFERENCES: readonly Difference[] = [
   {
-    what: 'the new field time,',
+    failures: failuresOf('70c6cdc', 'description', {
+      readMessage: 'the new field time',
+      readMessages: 'the new field time',
+    }),
     why: 'Each entry has a time; a description that permits no more fields cannot be kept while there are new ones.',
     told: 'refuses `time`',
   },
   {
-    what: ['80aa89c: Health', '80aa89c: ReplicatedLogClient.health, made'],
+    failures: failuresOf('80aa89c', 'types', {
+      'Health, made': 'Type \'"reader"\' is not assignable to type \'"secondary"\'.',
+      'Health, told by its role':
+        'error TS2678: Type \'"reader"\' is not comparable to type \'"candidate" | "master" | "secondary"\'.',
+      'Health.role, a table':
+        'error TS2353: Object literal may only specify known properties, and \'\'reader\'\' does not exist in type \'Record<NonNullable<"candidate" | "master" | "secondary">, 1>\'.',
+      'Health.role, all cases':
+        'error TS2678: Type \'"reader"\' is not comparable to type \'NonNullable<"candidate" | "master" | "secondary">\'.',
+      'ReplicatedLogClient.health, made':
+        'Type \'"reader"\' is not assignable to type \'"secondary"\'.',
+    }),
     why: 'Programs for 70c6cdc have a case for each of three roles; those that know readers are fewer.',
     told: '`ReaderHealth`',
   },
   {
-    what: '70c6cdc: readHealth, answered',
+    failures: failuresOf('70c6cdc', 'generated clients', {
+      'readHealth, answered': 'Type \'"reader"\' is not assignable to type \'"secondary"\'.',
+    }),
     why: 'A description has to name the role of readers. Only a client that is generated anew meets it.',
     told: '`ReaderHealth`',
   },
   {
-    what: ['70c6cdc: readDescription, answered', '80aa89c: readDescription, answered'],
+    failures: [
+      ...failuresOf('70c6cdc', 'generated clients', {
+        'readDescription, answered': "Type 'string' is not assignable to type '\"3.1.1\"'.",
+      }),
+      ...failuresOf('80aa89c', 'generated clients', {
+        'readDescription, answered': "Type 'string' is not assignable to type '\"3.1.1\"'.",
+      }),
+    ],
     why: 'No program counts on the version of OpenAPI that the description is written in.',
     told: null,
   },
   {
-    what: ['80aa89c: Page.logId, taken', '80aa89c: ReplicatedLogClient.read, taken'],
+    failures: failuresOf('80aa89c', 'types', {
+      'Page.logId, taken':
+        "Property 'logId' is optional in type 'Page' but required in type 'Pick<Page, \"logId\">'.",
+      'ReplicatedLogClient.read, taken':
+        "Property 'logId' is optional in type 'Page' but required in type 'Page'.",
+    }),
     why: 'Programs for 70c6cdc make pages without it.',
     told: '`logId` of a `Page`',
   },
   {
-    what: "replicated-log 'append -'",
+    failures: failuresOf('70c6cdc', 'command', {
+      "replicated-log 'append -'": 'without seq N on master, sN, sN',
+    }),
     why: 'Other commands read stdin then, too.',
     told: '`append -- -`',
   },
   {
-    what: 'Compose, environment LOG_',
+    failures: [
+      ...composeFailures('70c6cdc', ALL_NODES, 'environment LOG_FORMAT', "now 'pretty'"),
+      ...composeFailures('70c6cdc', ALL_NODES, 'environment LOG_LEVEL = info', "now 'debug'"),
+    ],
     why: 'A demonstration is read by people, who follow a message from node to node.',
     told: '`LOG_FORMAT=json LOG_LEVEL=info`',
   },
   {
-    what: '70c6cdc: test/client/masters.test.ts: a client of members > leaves a master that hangs',
+    failures: failuresOf('70c6cdc', 'test/client/masters.test.ts', {
+      'a client of members > leaves a master that hangs when the others have another one':
+        "line 239: deepStrictEqual: expected [ 'one', 'three', 'two' ], got [ 'one', 'three', 'two', 'undefined' ]",
+    }),
     why: 'A node that takes a POST at every path gets one more, and then each append alone.',
     told: 'sends one `POST /appends`',
   },
   {
-    what: '80aa89c: passAppends, asked with its requestBody',
+    failures: failuresOf('80aa89c', 'generated clients', {
+      'passAppends, asked with its requestBody':
+        /Property '"application\/json"' is missing in type '\{ "application\/x-ndjson": string; \}' but required in type '[^']+'\./,
+    }),
     why: 'Only nodes ask in this form. That clients may ask in another one changes a type.',
     told: null,
   },
   {
-    what: 'Compose, environment STARTED_BY',
+    failures: composeFailures('70c6cdc', ALL_NODES, 'environment STARTED_BY = ', "now 'compose'"),
     why: 'Only the page of the nodes reads it.',
     told: null,
   },
   {
-    what: 'Compose, environment DATA_DIR',
+    failures: [
+      ...composeFailures('70c6cdc', FIXED_NODES, 'environment DATA_DIR = ', 'missing'),
+      ...composeFailures('70c6cdc', FIXED_NODES, 'environment DATA_DIR = /data', 'missing'),
+    ],
     why: 'The image sets it where ON_DISK is set, because docker-compose 1.29 cannot.',
     told: null,
   },
   {
-    what: 'Compose, image = replicated-log',
+    failures: [
+      ...composeFailures('70c6cdc', OTHER_NODES, 'image = replicated-log', 'missing'),
+      ...composeFailures(
+        '80aa89c',
+        [...OTHER_NODES, ...READERS],
+        'image = replicated-log',
+        'missing',
+      ),
+    ],
     why: 'With one image for all services each build of one would replace every node.',
     told: 'an image of its own',
   },
   {
-    what: '70c6cdc: test/client/answers.test.ts: an append > refuses what cannot be sent',
+    failures: failuresOf('70c6cdc', 'test/client/answers.test.ts', {
+      'an append > refuses what cannot be sent, before it is sent':
+        'line 130: Missing expected exception (TypeError).',
+    }),
     why: 'A token from a file may have a line end, and a node may be named without http://.',
     told: null,
   },
   {
-    what: '70c6cdc: test/client/cluster.test.ts: a client of real nodes > reads and follows what is committed',
+    failures: failuresOf('70c6cdc', 'test/client/cluster.test.ts', {
+      'a client of real nodes > reads and follows what is committed, where that is asked for':
+        "line 279: deepStrictEqual: expected [ [ 'a', 'b' ], 3, 2 ], got [ [ 'a', 'b' ], 2, 2 ]",
+    }),
     why: 'A program that appends only while the log has the length that it has read needs the length of what it may read.',
     told: 'the `length` of a page',
   },
   {
-    what: '70c6cdc: test/client/elections.test.ts: a client of real members > asks the master who holds an entry',
+    failures: failuresOf('70c6cdc', 'test/client/elections.test.ts', {
+      'a client of real members > asks the master who holds an entry, whoever that is':
+        'line 179: waited 20000 ms for a refusal that names the master',
+    }),
     why: 'Every member passes on what only the master can do, where it refused with 421.',
     told: 'Append at any member',
   },
   {
-    what: '70c6cdc: test/processes/api.test.ts: the client API of a master > wants the token of clients',
+    failures: failuresOf('70c6cdc', 'test/processes/api.test.ts', {
+      'the client API of a master > wants the token of clients when there is one, but not from probes':
+        "line 233: strictEqual: expected 'Bearer', got 'Bearer realm=\"replicated-log\"'",
+    }),
     why: '`WWW-Authenticate` names the realm.',
     told: null,
   },
   {
-    what: '70c6cdc: test/processes/command.test.ts: the command > works on a cluster where a node is away > says whom',
+    failures: failuresOf('70c6cdc', 'test/processes/command.test.ts', {
+      'the command > works on a cluster where a node is away > says whom it tries in vain, and how to repeat an append':
+        /line 135, 131: match: expected \/still trying .*\/, got 'replicated-log: no answer from http:\/\/127\.0\.0\.1:\d+: fetch failed: ECONNREFUSED\\nreplicated-log: nothing was appended\\n'/,
+    }),
     why: 'An append that has no cluster ends, where it waited without limit.',
     told: 'ends after 5 s, with 69',
   },
   {
-    what: [
-      '70c6cdc: test/processes/disk.test.ts: nodes with DATA_DIR > have ',
-      '70c6cdc: test/processes/disk.test.ts: nodes with DATA_DIR > keep what they cut off',
-      '70c6cdc: test/processes/retention.test.ts: RETAIN_MESSAGES > keeps so many on every node',
+    failures: [
+      ...failuresOf('70c6cdc', 'test/processes/disk.test.ts', {
+        'nodes with DATA_DIR > have all that was acknowledged after SIGKILL of all, FSYNC=always':
+          'line 42: strictEqual: expected 1, got 3',
+        'nodes with DATA_DIR > have all that was acknowledged after SIGKILL of all, FSYNC=never':
+          'line 42: strictEqual: expected 1, got 3',
+        'nodes with DATA_DIR > have everything on the disk when SIGTERM has ended them, and let the directory go':
+          "line 72: deepStrictEqual: expected [ 'log-000001-from-1.ndjson' ], got [ 'log-000001-from-1.ndjson', 'reserve' ]",
+        'nodes with DATA_DIR > keep what they cut off in a side file, and say so':
+          /line 109: deepStrictEqual: expected \[ 'discarded-1\.ndjson' \], got \[ 'discarded-1\.ndjson', 'owner-[\da-f]{16}', 'reserve' \]/,
+      }),
+      ...failuresOf('70c6cdc', 'test/processes/retention.test.ts', {
+        'RETAIN_MESSAGES > keeps so many on every node, and a node that comes late begins there':
+          'line 157: ==: expected true, got false',
+      }),
     ],
     why: 'There are more files beside the log: who owns the directory, and room for its last records.',
     told: null,
   },
   {
-    what: '70c6cdc: test/processes/elections-disks.test.ts',
+    failures: failuresOf('70c6cdc', 'test/processes/elections-disks.test.ts', {
+      'a member whose disk was wiped > is refilled and read, counts for no w until it is admitted, and counts then':
+        /line 53: strictEqual: expected '[abc]', got undefined/,
+    }),
     why: 'A lost disk counts again by a new list of members.',
     told: 'which names the new one',
   },
   {
-    what: [
-      '70c6cdc: test/processes/elections-fencing.test.ts: a master that hangs and wakes > takes nothing',
-      '70c6cdc: test/processes/elections-handover.test.ts: POST /handover > lets an append that came',
-      '70c6cdc: test/processes/elections.test.ts: a master that is killed > is named to clients',
+    failures: failuresOf('70c6cdc', 'test/processes/elections-disks.test.ts', {
+      // Waits without a deadline for the node to exit.
+      'another list of members > than the one beside the log ends the start with 78, and both are named':
+        HANGS,
+      'another list of members > is refused: the node counts for nothing, and both sides say so':
+        'line 175: waited 20000 ms for the master to say so',
+    }),
+    why: 'Membership can change, so a node whose `MEMBERS` differs from the stored list is no longer rejected.',
+    told: '`MEMBERS` may differ from the list beside the log',
+  },
+  {
+    failures: [
+      ...failuresOf('70c6cdc', 'test/processes/elections-fencing.test.ts', {
+        'a master that hangs and wakes > takes nothing as the master when it wakes, and follows':
+          'line 91, 89: an append at majority by a master that is replaced',
+      }),
+      ...failuresOf('70c6cdc', 'test/processes/elections-handover.test.ts', {
+        'POST /handover > lets an append that came meanwhile know who is the master now':
+          'line 101: waited 20000 ms for an append that is sent to the new master',
+      }),
+      ...failuresOf('70c6cdc', 'test/processes/elections.test.ts', {
+        'a master that is killed > is named to clients by the others, and never by a redirect':
+          "line 141: deepStrictEqual: expected [ 421, '/problems/not-master' ], got [ 201, undefined ]",
+      }),
     ],
     why: 'Every member passes on appends, also one that was the master.',
     told: 'Append at any member',
   },
   {
-    what: [
-      '70c6cdc: test/processes/elections.test.ts: a master that is killed > leaves a member alone',
-      '70c6cdc: test/processes/elections.test.ts: the first start of members > begins a log',
-    ],
+    failures: failuresOf('70c6cdc', 'test/processes/elections.test.ts', {
+      'the first start of members > begins a log when all have answered, and not before':
+        'line 42: waited 20000 ms for a to say whom it waits for',
+      'a master that is killed > leaves a member alone that knows of no master, and takes no appends':
+        'line 117: waited 20000 ms for 503 no-master',
+    }),
     why: 'An append waits for a master before it is refused.',
     told: 'Append at any member',
   },
   {
-    what: [
-      '70c6cdc: test/processes/replicate.test.ts: POST /replicate on a secondary > is ready once',
-      '80aa89c: test/processes/replicate.test.ts: POST /replicate on a secondary > is ready once',
+    failures: [
+      ...failuresOf('70c6cdc', 'test/processes/replicate.test.ts', {
+        'POST /replicate on a secondary > is ready once it has heard from a master':
+          'line 186: strictEqual: expected 200, got 503',
+      }),
+      ...failuresOf('80aa89c', 'test/processes/replicate.test.ts', {
+        'POST /replicate on a secondary > is ready once it has heard from a master':
+          'line 93: strictEqual: expected 200, got 503',
+      }),
     ],
     why: 'Who went on to the next node when one had heard its master lost the log.',
     told: 'a secondary is ready once it has the log',
   },
   {
-    what: '70c6cdc: test/processes/recovery.test.ts: a master that starts with no memory waits',
+    failures: failuresOf('70c6cdc', 'test/processes/recovery.test.ts', {
+      'a master that starts with no memory waits for those who remember > while the only other holder of an acknowledged entry is paused':
+        "line 359: strictEqual: expected 's1 does not answer and may hold messages that were acknowledged; master has lost its memory, or never had all of it', got 's1 does not answer and may hold messages that were acknowledged; master may lack some of them'",
+    }),
     why: 'A sentence for people is shorter.',
     told: null,
   },
   {
-    what: '80aa89c: test/client/other-log.test.ts: reads what it has written from no node',
+    failures: failuresOf('80aa89c', 'test/client/other-log.test.ts', {
+      'reads what it has written from no node that has another log':
+        'line 31: Missing expected rejection (NoAnswerError).',
+    }),
     why: 'The client tells once of another log, where it failed until its next append.',
     told: 'fails once',
   },
   {
-    what: '400 in place of 200, passAppends',
+    failures: failuresOf('80aa89c', 'description', {
+      'member: post /appends {"at":0,"headers":{"idempotency-key":"\\"k\\""},"body":{"message":"Msg1"}}':
+        '400 in place of 200',
+    }),
     why: 'The lines are those of members, which send each append alone where they are refused.',
     told: '`POST /appends` in lines',
   },
 ];
-
-/** Something that a release had, and today's product has not. */
-export interface Broken {
-  /** What a `Difference` is compared with. */
-  readonly what: string;
-  /** What happens now, for who reads the failure. */
-  readonly how: string;
-}
-
-const MEANT = DIFFERENCES.flatMap(({ what }) => what);
-export const isMeant = (found: string) => MEANT.some((what) => found.startsWith(what));
-
-/** Fails if anything of this is broken that is not in the list. */
-export function assertKept(release: string, found: readonly Broken[]): void {
-  const lines = found
-    .filter(({ what }) => !isMeant(what))
-    .map(({ what, how }) => `${what}\n  ${how}`);
-  assert(lines.length === 0, `${release} promised, and today breaks:\n${lines.join('\n')}`);
-}

@@ -8,7 +8,7 @@ import { ROOT, textOf } from '../docs/pages.ts';
 import { newDirectory } from '../support/directory.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { missing, RELEASES, releasedText } from '../support/old-release.ts';
-import { assertKept } from './differences.ts';
+import { assertKept } from './guard.ts';
 
 /** As most images of Node programs begin. */
 const OWN = `
@@ -76,9 +76,11 @@ describe('an image', () => {
   for (const release of missing ? [] : RELEASES) {
     it(`is made by the Dockerfile of ${release}`, async (t) => {
       const dockerfile = releasedText(release, 'Dockerfile');
-      await tryOut(t, dockerfile, textOf('.dockerignore')).catch(({ message }) => {
-        assertKept(release, [{ what: 'a copy of the Dockerfile', how: message }]);
-      });
+      const broken = await tryOut(t, dockerfile, textOf('.dockerignore')).then(
+        () => [],
+        ({ message }) => [{ what: 'a copy of the Dockerfile', how: message }],
+      );
+      assertKept(release, 'image', broken);
     });
   }
 });

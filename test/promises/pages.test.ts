@@ -4,7 +4,8 @@ import { examplesOf } from '../docs/examples.ts';
 import { PAGES, textOf } from '../docs/pages.ts';
 import { isTyped, typePage } from '../docs/typed-page.ts';
 import { missing, RELEASES, releasedPaths, releasedText } from '../support/old-release.ts';
-import { assertKept } from './differences.ts';
+import type { Check } from './differences.ts';
+import { assertKept } from './guard.ts';
 
 /** What programs do not rely on: ids, which differ in each run, and sentences, which are for people. */
 const LOOSE = /("(?:bootId|requestId|reason|detail)":)"[^"]*"/g;
@@ -31,11 +32,13 @@ describe('the examples of', { concurrency: true, skip: missing }, () => {
       typed.add(text);
       it(`${page} of ${release} work`, async (t) => {
         const attempt = () =>
-          typePage(t, asRead(text), 'sh', (example, type) =>
-            type().catch(({ message }) =>
-              assertKept(release, [{ what: `${page}: ${example.text}`, how: message }]),
-            ),
-          );
+          typePage(t, asRead(text), 'sh', async (example, type) => {
+            const broken = await type().then(
+              () => [],
+              ({ message }) => [{ what: 'the example', how: message }],
+            );
+            assertKept(release, `${page}: ${example.text}` as Check, broken);
+          });
         // Some pages show what is so for five seconds, which a busy machine can miss.
         await attempt().catch(attempt);
       });

@@ -7,7 +7,7 @@ import { nodeHelp } from '../../src/lib/runtime/help/variables.ts';
 import { request } from '../support/client.ts';
 import { startSecondary } from '../support/local.ts';
 import { missing, OldRelease, RELEASES } from '../support/old-release.ts';
-import { assertKept, type Broken } from './differences.ts';
+import { assertKept, type Broken } from './guard.ts';
 import { refusalsOf } from './refusals.ts';
 
 /** What people write behind `=`, in shells and in files that no shell reads. No value suits all settings, so no node starts. */
@@ -67,7 +67,7 @@ describe('the settings of', { skip: missing }, () => {
           }
         }
       }
-      assertKept(commit, broken);
+      assertKept(commit, 'settings', broken);
     });
 
     it(`${commit} let in who has a token`, async (t) => {
@@ -89,7 +89,7 @@ describe('the settings of', { skip: missing }, () => {
           }
         }
       }
-      assertKept(commit, broken);
+      assertKept(commit, 'tokens', broken);
     });
   }
 });

@@ -7,7 +7,7 @@ import { ROOT } from '../docs/pages.ts';
 import { missing, RELEASES, releasedFolder } from '../support/old-release.ts';
 import { compile } from './compiler.ts';
 import { programsFor } from './declarations.ts';
-import { assertKept, type Broken } from './differences.ts';
+import { assertKept, type Broken } from './guard.ts';
 
 /** Programs as people write them. */
 const PROGRAMS = 'test/promises/types';
@@ -23,7 +23,7 @@ function declare(client: string, folder: string): string {
 }
 
 /** What compiles with the types of a release, which is unpacked in this folder, and not with those of today. */
-function brokenSince(release: string, folder: string): Broken[] {
+function brokenSince(folder: string): Broken[] {
   const old = declare(join(folder, 'src/client.ts'), join(folder, 'old'));
   const now = declare(join(ROOT, 'src/client.ts'), join(folder, 'now'));
   const made = programsFor(old, now);
@@ -33,25 +33,25 @@ function brokenSince(release: string, folder: string): Broken[] {
 
   const written = readdirSync(join(ROOT, PROGRAMS)).map((name) => join(PROGRAMS, name));
   const files = ['made.ts', ...written.flatMap((path) => [join('old', path), join('now', path)])];
-  const broken = new Map<string, Broken>();
+  const broken: Broken[] = [];
   for (const exactOptionalPropertyTypes of [false, true]) {
     const options = { noEmit: true, exactOptionalPropertyTypes };
     const failures = compile(folder, files, options);
     // What did not compile then was written for a later release.
     const isOfLater = (path: string) => failures.some(({ file }) => file === join('old', path));
-    for (const { file, line, message } of failures) {
+    for (const { file, line, message, cause } of failures) {
       const [, path = ''] = /^now\/(.*)$/.exec(file) ?? [];
-      const what = file === 'made.ts' ? `${release}: ${made[line - 1]?.[0]}` : path;
-      if (what !== '' && !isOfLater(path)) broken.set(what, { what, how: message });
+      const what = file === 'made.ts' ? `${made[line - 1]?.[0]}` : path;
+      if (what !== '' && !isOfLater(path)) broken.push({ what, how: cause, detail: message });
     }
   }
-  return [...broken.values()];
+  return broken;
 }
 
 describe('programs written against the types of', { skip: missing }, () => {
   for (const release of RELEASES) {
     it(release, (t) => {
-      assertKept(release, brokenSince(release, releasedFolder(t, release, 'src')));
+      assertKept(release, 'types', brokenSince(releasedFolder(t, release, 'src')));
     });
   }
 });

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { ROOT, textOf } from '../docs/pages.ts';
 import type { LogLine } from '../support/node-process.ts';
 import { missing, OldRelease, RELEASES } from '../support/old-release.ts';
-import { assertKept } from './differences.ts';
+import { assertKept } from './guard.ts';
 import { play, type Told } from './story.ts';
 
 const ROUNDS = 3;
@@ -73,6 +73,7 @@ describe('what is watched of nodes', { skip: missing }, () => {
         }
         assertKept(
           release,
+          'metrics and logs',
           gone.map((what) => ({ what: `watched: ${what}`, how: 'nobody tells it' })),
         );
       });

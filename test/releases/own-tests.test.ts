@@ -1,15 +1,20 @@
 /**
  * What the tests of a release expect of nodes, of the command and of the client holds of today's. Those of the client are always
- * played, and of the others as many as there is time for, drawn anew in each run.
+ * played, and of the others as many as there is time for, drawn anew in each run. Files in `test/processes/` that today's suite
+ * has unchanged are left to that suite, unless `ONLY` selects them.
  *
  *     ONLY=test/processes/api npm test -- test/releases/own-tests.test.ts
+ *     ONLY='80aa89c:.*(api|health)' npm test -- test/releases/own-tests.test.ts
  */
 
+import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { describe, it } from 'node:test';
-import { assertKept, isMeant } from '../promises/differences.ts';
-import { missing, RELEASES, releasedPaths } from '../support/old-release.ts';
-import { type Played, play, treeOf } from './release-tree.ts';
+import { ROOT, textOf } from '../docs/pages.ts';
+import { type Check, HANGS } from '../promises/differences.ts';
+import { assertNoMismatches, expectedOf, mismatches } from '../promises/guard.ts';
+import { missing, RELEASES, releasedPaths, releasedText } from '../support/old-release.ts';
+import { type Played, play, skipTest, treeOf } from './release-tree.ts';
 
 const { ONLY = '', SECONDS = ONLY === '' ? 45 : 600 } = process.env;
 /** Enough for all that were run before. */
@@ -22,32 +27,40 @@ function shuffled<Item>(items: readonly Item[]): Item[] {
   return drawn.sort(([a], [b]) => a - b).map(([, item]) => item);
 }
 
+/** Whether today's suite has the same file, and so already runs these tests against today's nodes. */
+function isUnchanged(release: string, file: string): boolean {
+  return existsSync(ROOT + file) && textOf(file) === releasedText(release, file);
+}
+
 describe('the tests of', { skip: missing }, () => {
   for (const release of missing ? [] : RELEASES) {
     it(`${release} pass`, async (t) => {
-      const tree = await treeOf(t, release);
       const tests = releasedPaths(release, '.test.ts');
       const testsIn = (folder: string) => tests.filter((file) => dirname(file) === folder);
-      const nameOf = (file: string) => `${release}: ${file}`;
-      const all = [...testsIn('test/client'), ...shuffled(testsIn('test/processes'))];
-      const files = all.filter((file) => {
-        return file.includes(ONLY) && !OF_LIMITS.test(file) && !isMeant(nameOf(file));
+      const ofNodes = testsIn('test/processes').filter((file) => {
+        return ONLY !== '' || !isUnchanged(release, file);
       });
-      const brokenIn = (played: readonly Played[]) =>
-        played.flatMap(({ file, failures }) =>
-          failures.map(({ name, reason }) => ({
-            file,
-            what: `${nameOf(file)}: ${name}`,
-            how: reason,
-          })),
-        );
+      const all = [...testsIn('test/client'), ...shuffled(ofNodes)];
+      const files = all.filter((file) => {
+        return new RegExp(ONLY).test(`${release}:${file}`) && !OF_LIMITS.test(file);
+      });
+      if (files.length === 0) return;
+      const tree = await treeOf(t, release);
+      for (const { check, what, how } of expectedOf(release)) {
+        if (how === HANGS) skipTest(tree, check, what.split(' > ').at(-1) as string);
+      }
+      const mismatchesIn = ({ file, failures }: Played) => {
+        const broken = failures.map(({ name, reason, stderr }) => {
+          return { what: name, how: reason, detail: stderr };
+        });
+        return mismatches(release, file as Check, broken);
+      };
       const played = await play(tree, files, Number(SECONDS));
       t.diagnostic(`${played.length} of ${files.length} files of ${release}`);
       // A busy machine fails what waits.
-      const doubtful = brokenIn(played).filter(({ what }) => !isMeant(what));
-      const again = new Set(doubtful.map(({ file }) => file));
-      const broken = again.size === 0 ? [] : brokenIn(await play(tree, [...again], AGAIN_SECONDS));
-      assertKept(release, broken);
+      const again = played.filter((one) => mismatchesIn(one).length > 0).map(({ file }) => file);
+      const replayed = again.length === 0 ? [] : await play(tree, again, AGAIN_SECONDS);
+      assertNoMismatches(replayed.flatMap(mismatchesIn));
     });
   }
 });

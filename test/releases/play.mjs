@@ -5,7 +5,9 @@
  *     SECONDS=60 node play.mjs FILE...
  */
 import { availableParallelism } from 'node:os';
+import { basename } from 'node:path';
 import { run } from 'node:test';
+import { inspect } from 'node:util';
 import { endTogether } from '../support/end-together.mjs';
 
 await endTogether();
@@ -14,6 +16,20 @@ await endTogether();
 const FILE_MS_MAX = 100_000;
 /** Of what a process said before it failed, in characters. */
 const SAID_MAX = 1000;
+
+/** The message of an error. Node's own messages for assertions vary by version, so those are rebuilt from the operands. */
+function messageOf(error) {
+  const { generatedMessage, operator, actual, expected, message } = error;
+  if (!generatedMessage || operator === undefined) return message ?? `${error}`;
+  const format = (value) => inspect(value, { depth: 8, compact: true, breakLength: Infinity });
+  return `${operator}: expected ${format(expected)}, got ${format(actual)}`;
+}
+
+/** The lines of the test file's source in the stack of an error, innermost first. */
+function linesOf(error, file) {
+  const frames = `${error?.stack}`.matchAll(/^ +at .*\/([^/]+)\.ts:(\d+):\d+\)?$/gm);
+  return [...frames].filter(([, name]) => name === basename(file, '.js')).map((frame) => frame[2]);
+}
 
 async function play(file) {
   const path = [];
@@ -27,7 +43,9 @@ async function play(file) {
     if (failureType === 'subtestsFailed') continue;
     // The outermost name is the file's, if the process itself has failed.
     const name = [...path.slice(0, data.nesting), data.name].join(' > ').replace(file, '');
-    failures.push({ name, reason: `${cause?.message ?? cause ?? failureType}\n${said}`.trim() });
+    const lines = linesOf(cause, file);
+    const location = lines.length === 0 ? '' : `line ${lines.join(', ')}: `;
+    failures.push({ name, reason: location + messageOf(cause ?? failureType), stderr: said });
   }
   console.log(JSON.stringify({ file, failures }));
 }

@@ -2,6 +2,7 @@
  * The tests of a release over today's product. The tree is the one of the release, but its nodes, command and clients are
  * today's. What its tests use of its sources beside these, such as a frame that they write by hand, stays as it was.
  */
+import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +25,13 @@ const COMPILED = 'node_modules/.cache/compiled';
 /** What became of a file of tests. */
 export interface Played {
   readonly file: string;
-  readonly failures: readonly { readonly name: string; readonly reason: string }[];
+  readonly failures: readonly {
+    /** The suites and the title of the test; empty if the process failed. */
+    readonly name: string;
+    /** The lines in the test file, and the error message. */
+    readonly reason: string;
+    readonly stderr: string;
+  }[];
 }
 
 /** Makes the tree in a folder that is removed after the test; returns its path. */
@@ -52,6 +59,18 @@ export async function treeOf(t: TestContext, commit: string): Promise<string> {
   return path;
 }
 
+/** Skips one test of a release, given by its file and by its title without the enclosing suites. */
+export function skipTest(tree: string, file: string, title: string): void {
+  const call = `(${JSON.stringify(title)},`;
+  replaceOnce(join(tree, COMPILED, file.replace(/ts$/, 'js')), `it${call}`, `it.skip${call}`);
+}
+
+function replaceOnce(path: string, from: string, to: string): void {
+  const parts = fs.readFileSync(path, 'utf8').split(from);
+  assert.equal(parts.length, 2, `${path} must contain ${from} exactly once`);
+  fs.writeFileSync(path, parts.join(to));
+}
+
 /** Runs these files of a tree in this order, some at once; begins none after `seconds`. */
 export async function play(
   tree: string,
@@ -60,7 +79,9 @@ export async function play(
 ): Promise<Played[]> {
   const out = join(tree, COMPILED, '/');
   const compiled = files.map((file) => out + file.replace(/ts$/, 'js'));
-  const { stdout } = await promisify(execFile)(process.execPath, [PLAYER, ...compiled], {
+  // Failures are identified by their lines in the release's sources.
+  const args = ['--enable-source-maps', PLAYER, ...compiled];
+  const { stdout } = await promisify(execFile)(process.execPath, args, {
     cwd: tree,
     env: { ...inherited(), NODE_V8_COVERAGE: '', SECONDS: `${seconds}` },
     maxBuffer: 2 ** 28,
