@@ -53,10 +53,21 @@ export async function treeOf(t: TestContext, commit: string): Promise<string> {
     const lenient = text.replace(/(?<=from ['"])node:assert\/strict/, ASSERT);
     fs.writeFileSync(join(out, 'test', name), lenient);
   }
+  useNodeProcesses(join(out, 'test/support/local.js'));
   const programs = ['master', 'secondary', 'cli'];
   await compileWhole(join(ROOT, 'src'), programs, join(out, 'whole'));
   await compileWhole(join(ROOT, 'src'), [...programs, 'client'], join(out, 'src'));
   return path;
+}
+
+/**
+ * A release's in-process nodes are built from that release's sources, so tests of nodes would never reach today's code. This
+ * makes `test/processes/` start processes instead. `test/client/` keeps them, and so tests today's client with old nodes.
+ */
+function useNodeProcesses(helper: string): void {
+  // 70c6cdc has no in-process nodes.
+  if (!fs.existsSync(helper)) return;
+  replaceOnce(helper, 'isLocal = ', `isLocal = !process.argv[1].includes('/test/processes/') && `);
 }
 
 /** Skips one test of a release, given by its file and by its title without the enclosing suites. */
