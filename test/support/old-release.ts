@@ -8,7 +8,7 @@ import { NodeProcess } from './node-process.ts';
 import { Starters } from './starters.ts';
 
 /** What counts as released, the oldest first: a new release is one more here. `test/promises/` plays each against today's product. */
-export const RELEASES = ['70c6cdc', '80aa89c'] as const;
+export const RELEASES = ['70c6cdc', '80aa89c', '6d1e352'] as const;
 
 /** What every later release works together with, and whose data it opens. */
 export const [RELEASED] = RELEASES;
