@@ -43,6 +43,7 @@ import {
 } from './lib/client/receipt.ts';
 import type { Retry } from './lib/client/retries.ts';
 import { Scope } from './lib/client/scope.ts';
+import { snapshotReadOptions, snapshotTailOptions } from './lib/client/snapshot.ts';
 import { followEntries } from './lib/client/tail.ts';
 import { askMaster } from './lib/client/writing.ts';
 import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/http/limits.ts';
@@ -168,8 +169,9 @@ export class ReplicatedLogClient {
    * @throws NoAnswerError if no node answers
    */
   async read(options: ReadOptions = {}): Promise<Page> {
-    return this.#during(options.signal, (scope) =>
-      readPage(this.#caller, this.#nodes, scope, rangeOf(options, this.#written)),
+    const snapshot = snapshotReadOptions(options);
+    return this.#during(snapshot.signal, (scope) =>
+      readPage(this.#caller, this.#nodes, scope, rangeOf(snapshot, this.#written)),
     );
   }
 
@@ -177,7 +179,12 @@ export class ReplicatedLogClient {
    * The log up to its present end, entry by entry as they arrive. Goes on at the next node if one fails. Throws as
    * `read` does.
    */
-  async *readAll(options: ReadOptions = {}): AsyncGenerator<Entry, void> {
+  readAll(options: ReadOptions = {}): AsyncGenerator<Entry, void> {
+    // The body of a generator would read the options only at the first `next()`.
+    return this.#readAll(snapshotReadOptions(options));
+  }
+
+  async *#readAll(options: ReadOptions): AsyncGenerator<Entry, void> {
     const scope = this.#scopeOf(options.signal);
     try {
       yield* readEntries(this.#caller, this.#nodes, scope, rangeOf(options, this.#written));
@@ -221,7 +228,11 @@ export class ReplicatedLogClient {
    * @throws LogResetError in place of a call of `onReset`, if there is none; the signal's reason when it aborts;
    *   ProblemError if a node refuses (4xx)
    */
-  async *tail(options: TailOptions = {}): AsyncGenerator<TailEntry, void> {
+  tail(options: TailOptions = {}): AsyncGenerator<TailEntry, void> {
+    return this.#tail(snapshotTailOptions(options));
+  }
+
+  async *#tail(options: TailOptions): AsyncGenerator<TailEntry, void> {
     const scope = this.#scopeOf(options.signal);
     try {
       yield* followEntries(this.#caller, this.#nodes, scope, options);

@@ -1,0 +1,23 @@
+/**
+ * Copies the options of a read when the call is made, because the caller may reuse the object before a request is sent.
+ * Fields are read by name: a spread would drop getters and inherited defaults.
+ */
+import type { ReadOptions, TailOptions } from './options.ts';
+
+/** A copy that later changes to `options` or its Date do not affect. */
+export function snapshotReadOptions(options: ReadOptions): ReadOptions {
+  const { from, last, since, limit, minSeq, afterMyWrites, waitMs, readConcern, signal } = options;
+  const range = { from, last, since: copyDate(since), limit };
+  return { ...range, minSeq, afterMyWrites, waitMs, readConcern, signal };
+}
+
+/** A copy that later changes to `options` or its Date do not affect. */
+export function snapshotTailOptions(options: TailOptions): TailOptions {
+  const { from, last, since, after, readConcern, onReset, signal } = options;
+  return { from, last, since: copyDate(since), after, readConcern, onReset, signal };
+}
+
+function copyDate(date: Date | undefined): Date | undefined {
+  // `instanceof` is false for a Date of another realm, as under Jest.
+  return typeof date?.getTime === 'function' ? new Date(date.getTime()) : date;
+}
