@@ -26,10 +26,11 @@ export interface Successor {
 /** Sends one request to the master. It is not repeated, because each one may change the master again. */
 export async function handOver(
   caller: Caller,
-  nodes: Nodes,
+  allNodes: Nodes,
   scope: Scope,
   { to, clusterToken }: HandoverOptions,
 ): Promise<Successor> {
+  const nodes = allNodes.withoutForwarding();
   const request: NodeRequest = {
     method: 'POST',
     path: '/handover',

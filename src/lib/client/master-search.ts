@@ -2,6 +2,9 @@
  * Finds the master among the nodes of a client. Where the master is elected, two nodes may claim to be it for a
  * moment: one that hung or was cut off, and its successor. The newest epoch wins. So a claim counts only if no node
  * names a newer master, once more than half of the nodes have answered, or a moment has passed.
+ *
+ * If members follow a master that does not respond to the client, the result is a member that forwards to it. A probe must
+ * succeed first, because members still name a master for a while after it has died.
  */
 import { ElectionError, NoAnswerError, noneAnswers } from './errors.ts';
 import { type Health, isMember, type KnownMaster, readKnownMaster } from './health.ts';
@@ -11,11 +14,13 @@ import type { Scope } from './scope.ts';
  * How long a claim of an elected master waits for what the other nodes say, in ms; one of them may not answer at all.
  */
 const CLAIM_MS = 200;
+/** How long the master may take to respond after a member has named it, before members are probed for forwarding, in ms. */
+const FORWARD_AFTER_MS = 300;
 
 /** A node to send an append to. */
 export interface AssumedMaster {
   readonly url: string;
-  /** Whether it is known to be the master. */
+  /** Whether it is known to be the master. If not, and there is an epoch, it is a member that forwards to the master. */
   readonly isKnown: boolean;
   /** The epoch of an elected master; null if another one cannot be elected, or it is not known. */
   readonly epoch: number | null;
@@ -31,18 +36,33 @@ interface Claim extends AssumedMaster {
  * Asks all nodes at once, and does not wait for more of them than is needed.
  * @param urls all nodes
  * @param ask the health of a node
+ * @param forwards probes whether a member forwards to the master, and never rejects; without it only the master is accepted
  * @throws NoAnswerError if no master answers now, but one may later
  */
 export function findMaster(
   urls: readonly string[],
   ask: (url: string) => Promise<Health>,
   scope: Scope,
+  forwards?: (url: string) => Promise<boolean>,
 ): Promise<AssumedMaster> {
   const search = new MasterSearch(urls);
   return new Promise((resolve, reject) => {
     const look = (isLate: boolean) => {
       const found = search.found(isLate);
       if (found !== null) resolve(found);
+    };
+    const probes = new Map<string, Promise<void>>();
+    const probeForwarders = () => {
+      if (forwards === undefined) return;
+      for (const member of search.forwarders) {
+        if (probes.has(member.url)) continue;
+        const probe = forwards(member.url).then((isForwarded) => {
+          // The master, or a newer master's follower, may have responded meanwhile.
+          const current = search.forwarders.find(({ url }) => url === member.url);
+          if (isForwarded && current !== undefined) resolve(current);
+        });
+        probes.set(member.url, probe);
+      }
     };
     const answers = urls.map(async (url) => {
       await ask(url).then(
@@ -51,9 +71,15 @@ export function findMaster(
       );
       look(false);
       if (search.isFirstClaim) scope.sleep(CLAIM_MS).then(() => look(true), ignored);
+      if (search.forwarders.length > 0)
+        scope.sleep(FORWARD_AFTER_MS).then(probeForwarders, ignored);
     });
     Promise.all(answers)
-      .then(() => search.result())
+      .then(async () => {
+        probeForwarders();
+        if (search.forwarders.length > 0) await Promise.all(probes.values());
+        return search.result();
+      })
       .then(resolve, reject);
   });
 }
@@ -103,6 +129,17 @@ class MasterSearch {
     return isEnough ? claim : null;
   }
 
+  /** The members that follow the newest master, while that master has not responded and may be at a URL that has not. */
+  get forwarders(): AssumedMaster[] {
+    const [master, healths] = [this.#newest, [...this.#healths]];
+    if (master === null || this.#valid.length > 0) return [];
+    if (healths.some(([, { nodeId }]) => nodeId === master.id)) return [];
+    if (this.#urls.every((url) => this.#healths.has(url))) return [];
+    return healths
+      .filter(([, health]) => health.master?.epoch === master.epoch)
+      .map(([url]) => ({ url, isKnown: false, epoch: master.epoch }));
+  }
+
   /** What to do when all nodes were asked. */
   result(): AssumedMaster {
     // A master that is not writable may be so soon.
@@ -113,9 +150,18 @@ class MasterSearch {
     if (this.#healths.size === 0 && this.#failure instanceof NoAnswerError) {
       throw noneAnswers(this.#urls, this.#failure);
     }
-    if (this.#isElection) throw new ElectionError();
+    if (this.#isElection) throw this.#electionError();
     const { message } = (this.#failure ?? {}) as Partial<Error>;
     throw new NoAnswerError(`no master answers${message === undefined ? '' : `; ${message}`}`);
+  }
+
+  /** Retried quickly also while members still follow a master: if it has died, they are about to notice. */
+  #electionError(): ElectionError {
+    const error = new ElectionError();
+    if (this.forwarders.length > 0) {
+      error.message = `no master answers: the members follow ${this.#newest?.id}, which is unreachable`;
+    }
+    return error;
   }
 
   /** The claims of which no node knows that they are over. */

@@ -76,7 +76,7 @@ export async function changeMembers(
   for (;;) {
     const leftMs = Math.max(0, deadline - performance.now());
     try {
-      return await askMaster(caller, nodes, scope, request, read, leftMs);
+      return await askMaster(caller, nodes.withoutForwarding(), scope, request, read, leftMs);
     } catch (error) {
       const isForNow = error instanceof ProblemError && FOR_NOW.includes(error.problem);
       if (!isForNow || performance.now() >= deadline) throw error;

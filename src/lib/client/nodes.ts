@@ -5,24 +5,17 @@
  */
 import { isRefusedPort, REFUSED_PORT_RULE } from '../http/refused-ports.ts';
 import type { Caller } from './caller.ts';
-import { type Health, type KnownMaster, readHealth, readKnownMaster } from './health.ts';
-import { type AssumedMaster, findMaster } from './master-search.ts';
-import { Scope } from './scope.ts';
-
-/**
- * How often, while an elected master does not answer, the other nodes are asked whether there is a newer one, in ms.
- */
-const SUCCESSOR_CHECK_MS = 1000;
+import type { Health, KnownMaster } from './health.ts';
+import { MasterRouter } from './master-router.ts';
+import type { AssumedMaster } from './master-search.ts';
+import type { Scope } from './scope.ts';
 
 export class Nodes {
   readonly urls: readonly string[];
   readonly #caller: Caller;
-  readonly #signal: AbortSignal | undefined;
-  /** The `nodeId` that was last seen at each URL. */
-  readonly #ids = new Map<string, string>();
-  #master: AssumedMaster | null = null;
-  #search: Promise<AssumedMaster> | null = null;
-  #newest: { readonly asked: Promise<KnownMaster | null>; readonly at: number } | null = null;
+  #router: MasterRouter;
+  /** Whether `master` may return a member that forwards to the master. */
+  #mayForward = true;
   #reader = 0;
 
   /** @throws TypeError if there is no URL, or one cannot be that of a node */
@@ -32,38 +25,34 @@ export class Nodes {
     }
     this.urls = urls.map(urlOfNode);
     this.#caller = caller;
-    this.#signal = signal;
+    this.#router = new MasterRouter(this.urls, caller, signal);
+  }
+
+  /** A view for requests that members do not forward. It shares the cached master with these nodes. */
+  withoutForwarding(): Nodes {
+    const view = new Nodes(this.urls, this.#caller, undefined);
+    view.#router = this.#router;
+    view.#mayForward = false;
+    return view;
   }
 
   /** The health of a node; throws a NoAnswerError or ProblemError. */
-  async health(
-    scope: Scope,
-    url: string,
-    headers: Readonly<Record<string, string>> = {},
-  ): Promise<Health> {
-    const health = await this.#caller.ask(scope, url, { path: '/health', headers }, readHealth);
-    if (this.urls.includes(url)) this.#ids.set(url, health.nodeId);
-    return health;
+  health(scope: Scope, url: string): Promise<Health> {
+    return this.#router.health(scope, url);
   }
 
   /**
-   * The node to send appends to. If none can be the master it is one of them, whose refusal says why.
+   * The node to send appends to: the master, or a member that forwards while the client cannot reach the master. If none
+   * can be the master it is one of them, whose refusal says why.
    * @throws NoAnswerError if no master answers now, but one may later
    */
-  async master(scope: Scope): Promise<AssumedMaster> {
-    if (this.#master !== null) return this.#master;
-    const [only] = this.urls as [string];
-    if (this.urls.length === 1) return { url: only, isKnown: false, epoch: null };
-    // Concurrent calls share one search.
-    this.#search ??= this.#find().finally(() => {
-      this.#search = null;
-    });
-    return scope.within(this.#search);
+  master(scope: Scope): Promise<AssumedMaster> {
+    return this.#router.route(scope, this.#mayForward);
   }
 
   /** Makes the next call look for the master again, if it is this one. */
   forgetMaster(url: string): void {
-    if (this.#master?.url === url) this.#master = null;
+    this.#router.forget(url);
   }
 
   /**
@@ -71,52 +60,22 @@ export class Nodes {
    * tell.
    * @param refused the URL that is not the master's
    */
-  follow({ id, url, epoch }: KnownMaster, refused: string): boolean {
-    this.forgetMaster(refused);
-    // Another call may have found a newer one.
-    if (this.#master !== null && (this.#master.epoch ?? 0) >= epoch) return true;
-    const named = this.urls.find((given) => this.#ids.get(given) === id) ?? this.#sameUrl(url, id);
-    if (named === undefined || named === refused) return false;
-    this.#master = { url: named, isKnown: true, epoch };
-    return true;
-  }
-
-  /** The given URL that is written like this one, unless another node has answered there. */
-  #sameUrl(url: string, id: string): string | undefined {
-    const plain = url.replace(/\/+$/, '');
-    return this.urls.find((given) => given === plain && (this.#ids.get(given) ?? id) === id);
+  follow(named: KnownMaster, refused: string): boolean {
+    return this.#router.follow(named, refused);
   }
 
   /**
-   * Resolves when another node says that there is a newer master than this elected one, which may hang: its
-   * connections then stay open, and nothing is answered.
+   * Resolves when a pending request should be retried at another node: a newer master is elected, or the node is
+   * unresponsive and another route to the master works. A node that hangs keeps its connections open.
    * @throws the reason for which the scope ends
    */
-  async succeeded(scope: Scope, { url, epoch }: AssumedMaster): Promise<void> {
-    do await scope.sleep(SUCCESSOR_CHECK_MS);
-    while (((await scope.within(this.newestMaster(url)))?.epoch ?? 0) <= (epoch ?? 0));
+  succeeded(scope: Scope, asked: AssumedMaster): Promise<void> {
+    return this.#router.untilObsolete(scope, asked, this.#mayForward);
   }
 
   /** The newest master that nodes other than this one name; concurrent calls share the question. */
   newestMaster(master: string): Promise<KnownMaster | null> {
-    const now = performance.now();
-    if (this.#newest === null || now - this.#newest.at >= SUCCESSOR_CHECK_MS / 2) {
-      this.#newest = { asked: this.#askMasters(master), at: now };
-    }
-    return this.#newest.asked;
-  }
-
-  async #askMasters(master: string): Promise<KnownMaster | null> {
-    const scope = new Scope([this.#signal]);
-    scope.expireIn(SUCCESSOR_CHECK_MS);
-    const others = this.urls.filter((url) => url !== master);
-    const asked = others.map((url) => this.health(scope, url).catch(() => null));
-    const healths = await Promise.all(asked).finally(() => scope.close());
-    const named = healths.map((health) => readKnownMaster(health?.master));
-    return named.reduce(
-      (one, other) => ((other?.epoch ?? 0) > (one?.epoch ?? 0) ? other : one),
-      null,
-    );
+    return this.#router.newestMaster(master);
   }
 
   /** All nodes, the one that is read from first. */
@@ -132,19 +91,6 @@ export class Nodes {
   /** Makes reads use the next node, if they still use this one. */
   leaveReader(url: string): void {
     if (this.urls[this.#reader] === url) this.#reader = (this.#reader + 1) % this.urls.length;
-  }
-
-  async #find(): Promise<AssumedMaster> {
-    const scope = new Scope([this.#signal]);
-    try {
-      // A connection may lead to a node that has left this address since. The next search makes a new one.
-      const ask = (url: string) => this.health(scope, url, { connection: 'close' });
-      const found = await findMaster(this.urls, ask, scope);
-      if (found.isKnown) this.#master = found;
-      return found;
-    } finally {
-      scope.close();
-    }
   }
 }
 
