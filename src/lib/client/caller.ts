@@ -22,6 +22,8 @@ export interface NodeRequest {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
+  /** Called by `ask` when the headers of a successful response have arrived, before the body is read. */
+  readonly onHeaders?: () => void;
   /** The log that it is about; null for any. */
   readonly logId?: string | null;
 }
@@ -107,6 +109,7 @@ export class Caller {
   ): Promise<Value> {
     const { response, scope } = await this.open(outer, url, request, waitMs);
     try {
+      request.onHeaders?.();
       scope.expireIn(this.timeoutMs);
       const text = await textOf(response, scope, this.timeoutMs);
       scope.done();
