@@ -263,7 +263,9 @@ export class ReplicatedLogClient {
   async health(node?: string, options: CallOptions = {}): Promise<Health> {
     return this.#during(options.signal, (scope) => {
       if (node !== undefined) return this.#nodes.health(scope, urlOfNode(node));
-      return askAny(this.#nodes, scope, (url) => this.#nodes.health(scope, url));
+      return askAny(this.#nodes, scope, (attempt) =>
+        this.#nodes.health(attempt.scope, attempt.url),
+      );
     });
   }
 

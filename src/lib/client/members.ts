@@ -2,11 +2,12 @@
 import { authorization, type Caller } from './caller.ts';
 import { mayPass, ProblemError } from './errors.ts';
 import type { Member } from './health.ts';
+import { HEDGE_MS } from './hedge.ts';
 import type { Nodes } from './nodes.ts';
 import { type CallOptions, requireWaitMs } from './options.ts';
 import { askAny } from './reading.ts';
 import { type Held, heldBy } from './receipt.ts';
-import type { Scope } from './scope.ts';
+import { Scope } from './scope.ts';
 import { askMaster, type MasterRequest } from './writing.ts';
 
 /** Why a change is refused that may be possible soon: the reader is behind, or another change is not done. */
@@ -41,15 +42,30 @@ export interface ChangeOptions extends CallOptions {
   readonly waitMs?: number | undefined;
 }
 
-/** Asks the master, which knows most; any other node if it does not answer. */
-export async function readMembers(caller: Caller, nodes: Nodes, scope: Scope): Promise<MemberList> {
-  const ask = (url: string) => caller.ask(scope, url, { path: '/members' }, readList);
+/** Reads the list of the master, which is the newest, or that of any other node if the master fails or is slow to respond. */
+export async function readMembers(caller: Caller, nodes: Nodes, outer: Scope): Promise<MemberList> {
+  const scope = new Scope([outer]);
+  const ask = (scope: Scope, url: string) => caller.ask(scope, url, { path: '/members' }, readList);
+  const fromMaster = nodes.masterWithin(scope).then(({ url }) => ask(scope, url));
   try {
-    return await ask((await nodes.master(scope)).url);
-  } catch (error) {
-    if (!mayPass(error)) throw error;
-    return askAny(nodes, scope, ask);
+    // Twice the usual delay, for the search and the request.
+    const list = await Promise.race([fromMaster, scope.sleep(2 * HEDGE_MS)]).catch(ignoreRetryable);
+    if (list !== undefined) return list;
+    const fromAny = askAny(nodes, scope, (attempt) => ask(attempt.scope, attempt.url));
+    const preferred = fromMaster.catch(ignoreRetryable).then((list) => list ?? fromAny);
+    // A secondary of a fixed master has an empty list, which is no reason to stop waiting for the master.
+    const hedged = fromAny.then(
+      (list) => (list.members.length > 0 ? list : preferred),
+      () => preferred,
+    );
+    return await Promise.race([preferred, hedged]);
+  } finally {
+    scope.close();
   }
+}
+
+function ignoreRetryable(error: unknown): undefined {
+  if (!mayPass(error)) throw error;
 }
 
 /** Asks the master until it is so, which does no harm: a repeat changes nothing. */

@@ -50,6 +50,11 @@ export class Nodes {
     return this.#router.route(scope, this.#mayForward);
   }
 
+  /** As `master`, but a search is not shared with other calls, and is cancelled when the scope ends. */
+  async masterWithin(scope: Scope): Promise<AssumedMaster> {
+    return this.#router.cached(this.#mayForward) ?? this.#router.search(scope, this.#mayForward);
+  }
+
   /** Makes the next call look for the master again, if it is this one. */
   forgetMaster(url: string): void {
     this.#router.forget(url);

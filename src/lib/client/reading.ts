@@ -1,4 +1,4 @@
-/** Reads from any node: the next one is asked when one does not answer, or does not show enough yet. */
+/** Reads from any node: the next node is tried when one fails, does not show enough yet, or is slow to respond. */
 import { shownTo } from '../core/concerns/read-concern.ts';
 import type { Caller, NodeRequest, OpenAnswer } from './caller.ts';
 import { entriesIn } from './entries.ts';
@@ -10,6 +10,7 @@ import {
   OtherLogError,
   ProblemError,
 } from './errors.ts';
+import { type Attempt, hedge, type Winner } from './hedge.ts';
 import type { Nodes } from './nodes.ts';
 import type { Range, ReadConcern } from './options.ts';
 import { type Position, positionIn } from './position.ts';
@@ -36,39 +37,60 @@ export interface Page {
 }
 
 /**
- * Asks the nodes in turn until one answers, from which later reads begin.
- * @param isPassedOver whether another node is asked after this failure
+ * Sends a hedged read. Later reads start at the node that has responded.
  * @throws the most informative failure if no node has answered; the reason of an abort
  */
-export async function askAny<Answer>(
+export function askAny<Answer>(
   nodes: Nodes,
   scope: Scope,
-  ask: (url: string) => Promise<Answer>,
-  isPassedOver: (error: unknown) => boolean = mayPass,
+  ask: (attempt: Attempt) => Promise<Answer>,
 ): Promise<Answer> {
-  let failure: unknown;
-  let silent = 0;
-  for (const url of nodes.readers()) {
-    try {
-      const answer = await ask(url);
-      nodes.readFrom(url);
-      return answer;
-    } catch (error) {
-      scope.throwIfOver();
-      if (!isPassedOver(error) && !(error instanceof OtherLogError)) throw error;
-      if (error instanceof NoAnswerError) silent += 1;
-      failure = moreTelling(failure, error);
-    }
+  return resultOf(hedgeRead(nodes, scope, ask));
+}
+
+/**
+ * As `askAny`, but the caller must close the scope of the winner.
+ * @param isPassedOver whether another node is asked after this failure
+ */
+async function hedgeRead<Answer>(
+  nodes: Nodes,
+  scope: Scope,
+  send: (attempt: Attempt) => Promise<Answer>,
+  isPassedOver: (error: unknown) => boolean = mayPass,
+): Promise<Winner<Answer>> {
+  try {
+    return await hedge(scope, {
+      urls: nodes.readers(),
+      send,
+      isRetryable: (error) => isPassedOver(error) || error instanceof OtherLogError,
+      onResponse: (url) => nodes.readFrom(url),
+      errorOf: (errors) => readErrorOf(nodes.urls, errors),
+    });
+  } catch (error) {
+    scope.throwIfOver();
+    throw error;
   }
-  if (!(failure instanceof NoAnswerError) || failure instanceof OtherLogError) throw failure;
-  if (nodes.urls.length === 1 || silent < nodes.urls.length) throw failure;
-  throw noneAnswers(nodes.urls, failure);
+}
+
+/** The error of a read that has failed at every node. */
+function readErrorOf(urls: readonly string[], errors: readonly unknown[]): unknown {
+  const failure = errors.reduce(moreTelling);
+  if (!(failure instanceof NoAnswerError) || failure instanceof OtherLogError) return failure;
+  const isOutage = urls.length > 1 && errors.every((error) => error instanceof NoAnswerError);
+  return isOutage ? noneAnswers(urls, failure) : failure;
+}
+
+/** The result of a read whose response is complete. */
+async function resultOf<Answer>(read: Promise<Winner<Answer>>): Promise<Answer> {
+  const { value, scope } = await read;
+  scope.close();
+  return value;
 }
 
 /**
  * How long nodes may wait for a read. For `minSeq` the first node may wait all the time, the next ones for what is
  * left. For a linearizable read, and one of the newest entries, each node may wait for its part: one that asks in vain for the
- * master, or is still filling, must not use up the time.
+ * master, or is still filling, must not use up the time. A hedge runs beside other requests, so it may wait for all that is left.
  */
 class Patience {
   readonly #partMs: number | null;
@@ -79,9 +101,10 @@ class Patience {
     this.#deadline = performance.now() + waitMs;
   }
 
-  /** How long a node may wait now, in ms. */
-  get ms(): number {
-    return this.#partMs ?? this.leftMs;
+  /** How long the node of an attempt that starts now may wait, in ms. */
+  msFor({ isHedge }: Attempt): number {
+    if (this.#partMs === null) return this.leftMs;
+    return isHedge ? Math.max(this.#partMs, this.leftMs) : this.#partMs;
   }
 
   get leftMs(): number {
@@ -103,7 +126,7 @@ class RangeQuestion {
     this.wait = new Patience(nodes, this.#mayWait ? waitMs : 0, isInParts);
   }
 
-  question(accept: string): NodeRequest {
+  question(accept: string, waitMs: number): NodeRequest {
     const { from, last, since, limit, minSeq, readConcern, logId } = this.#range;
     const query = new URLSearchParams(from === null ? {} : { from: String(from) });
     if (last !== undefined) query.set('last', String(last));
@@ -111,7 +134,7 @@ class RangeQuestion {
     if (limit !== undefined) query.set('limit', String(limit));
     if (minSeq > 0) query.set('minSeq', String(minSeq));
     if (readConcern !== 'local') query.set('readConcern', readConcern);
-    const wait = this.#mayWait ? preferWait(this.wait.ms) : {};
+    const wait = this.#mayWait ? preferWait(waitMs) : {};
     return { path: `/messages?${query}`, headers: { accept, ...wait }, logId };
   }
 }
@@ -125,14 +148,14 @@ async function askFor<Answer>(
   nodes: Nodes,
   scope: Scope,
   { wait, concern }: { readonly wait: Patience; readonly concern: ReadConcern },
-  ask: (url: string) => Promise<Answer>,
-): Promise<Answer> {
-  if (concern !== 'linearizable') return askAny(nodes, scope, ask);
+  ask: (attempt: Attempt) => Promise<Answer>,
+): Promise<Winner<Answer>> {
+  if (concern !== 'linearizable') return hedgeRead(nodes, scope, ask);
   const isPassed = (error: unknown) => mayPass(error) || isUnableToConfirm(error);
   const retries = caller.retries(nodes.urls, scope, null);
   for (;;) {
     try {
-      return await askAny(nodes, scope, ask, isPassed);
+      return await hedgeRead(nodes, scope, ask, isPassed);
     } catch (error) {
       if (!mayPass(error) || wait.leftMs === 0) throw error;
       await retries.pause(scope, error, 0);
@@ -160,15 +183,18 @@ export function readOne(
 ): Promise<Entry> {
   const path = `/messages/${seq}${concern === 'local' ? '' : `?readConcern=${concern}`}`;
   if (concern !== 'linearizable') {
-    const ask = (url: string) => caller.ask(scope, url, { path, logId }, readEntry);
+    const ask = ({ scope, url, onHeaders }: Attempt) =>
+      caller.ask(scope, url, { path, logId, onHeaders }, readEntry);
     // Another node may show it already.
-    return askAny(nodes, scope, ask, (error) => mayPass(error) || isNotFound(error));
+    return resultOf(hedgeRead(nodes, scope, ask, (error) => mayPass(error) || isNotFound(error)));
   }
   const wait = new Patience(nodes, waitMs, true);
-  return askFor(caller, nodes, scope, { wait, concern }, (url) => {
-    const question = { path, headers: preferWait(wait.ms), logId };
-    return caller.ask(scope, url, question, readEntry, wait.ms + 1000);
-  });
+  const ask = (attempt: Attempt) => {
+    const ms = wait.msFor(attempt);
+    const request = { path, headers: preferWait(ms), logId, onHeaders: attempt.onHeaders };
+    return caller.ask(attempt.scope, attempt.url, request, readEntry, ms + 1000);
+  };
+  return resultOf(askFor(caller, nodes, scope, { wait, concern }, ask));
 }
 
 function isNotFound(error: unknown): boolean {
@@ -179,20 +205,18 @@ function isNotFound(error: unknown): boolean {
 export function readPage(caller: Caller, nodes: Nodes, scope: Scope, range: Range): Promise<Page> {
   const asking = new RangeQuestion(nodes, range);
   const { wait } = asking;
-  return askFor(caller, nodes, scope, { wait, concern: range.readConcern }, (url) =>
-    caller.ask(
-      scope,
-      url,
-      asking.question('application/json'),
-      (body, { headers }) => {
-        if (!Array.isArray(body)) throw new TypeError('the answer is not a list');
-        const position = positionIn(headers);
-        const length = lengthShown(position, range.readConcern);
-        return { messages: body as string[], ...position, length };
-      },
-      wait.ms + 1000,
-    ),
-  );
+  const read = (body: unknown, { headers }: Response): Page => {
+    if (!Array.isArray(body)) throw new TypeError('the answer is not a list');
+    const position = positionIn(headers);
+    const length = lengthShown(position, range.readConcern);
+    return { messages: body as string[], ...position, length };
+  };
+  const ask = (attempt: Attempt) => {
+    const ms = wait.msFor(attempt);
+    const request = { ...asking.question('application/json', ms), onHeaders: attempt.onHeaders };
+    return caller.ask(attempt.scope, attempt.url, request, read, ms + 1000);
+  };
+  return resultOf(askFor(caller, nodes, scope, { wait, concern: range.readConcern }, ask));
 }
 
 /**
@@ -218,17 +242,14 @@ export async function* readEntries(
     const asking = new RangeQuestion(nodes, { ...range, ...rest, minSeq, readConcern, logId });
     const { wait } = asking;
     const concern = readConcern;
-    const { url, answer, shown, position } = await askFor(
-      caller,
-      nodes,
-      scope,
-      { wait, concern },
-      async (url) => {
-        const question = asking.question('application/x-ndjson');
-        const answer = await caller.open(scope, url, question, wait.ms + 1000);
-        return { url, answer, ...extentIn(answer, concern) };
-      },
-    );
+    const winner = await askFor(caller, nodes, scope, { wait, concern }, async (attempt) => {
+      const ms = wait.msFor(attempt);
+      const request = asking.question('application/x-ndjson', ms);
+      const answer = await caller.open(attempt.scope, attempt.url, request, ms + 1000);
+      return { answer, ...extentIn(answer, concern) };
+    });
+    const { url } = winner;
+    const { answer, shown, position } = winner.value;
     // Up to this end the first answer has confirmed it.
     if (concern === 'linearizable') readConcern = 'majority';
     logId ??= position.logId;
@@ -254,6 +275,7 @@ export async function* readEntries(
       nodes.leaveReader(url);
     } finally {
       answer.scope.close();
+      winner.scope.close();
     }
   }
 }

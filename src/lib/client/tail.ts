@@ -6,9 +6,10 @@
 import type { ReadConcern } from '../core/concerns/read-concern.ts';
 import { TAIL_COMMENT_MS } from '../http/limits.ts';
 import { nodeAhead } from './ahead.ts';
-import type { Caller, OpenAnswer } from './caller.ts';
+import type { Caller, NodeRequest, OpenAnswer } from './caller.ts';
 import { eventsIn, type LogEvent } from './entries.ts';
 import { LogResetError, mayPass, NoAnswerError } from './errors.ts';
+import { hedge, type Winner } from './hedge.ts';
 import type { Nodes } from './nodes.ts';
 import type { TailOptions } from './options.ts';
 import { positionOrNull } from './position.ts';
@@ -40,11 +41,13 @@ export async function* followEntries(
   const retries = caller.retries(nodes.urls, scope, 'tail');
   let failures = 0;
   for (;;) {
-    const [url] = nodes.readers() as [string];
+    let [url] = nodes.readers() as [string];
     try {
       const resume = place.id === null ? {} : { 'last-event-id': place.id };
       const headers = { accept: 'text/event-stream', ...resume };
-      const answer = await caller.open(scope, url, { path, headers });
+      const winner = await connect(caller, nodes, scope, { path, headers });
+      const answer = winner.value;
+      url = winner.url;
       // Not if a server answers that is no node, of which nothing will come.
       if (positionOrNull(answer.response.headers) !== null) retries.wait?.rests();
       leaveWhenBehind(caller, nodes, answer, url, () => place.last, readConcern);
@@ -64,6 +67,7 @@ export async function* followEntries(
         }
       } finally {
         answer.scope.close();
+        winner.scope.close();
         retries.heard();
       }
       throw new NoAnswerError(`${url} ended its events`);
@@ -75,6 +79,25 @@ export async function* followEntries(
       if (failures % nodes.urls.length === 0) await retries.pause(scope, error);
     }
   }
+}
+
+/** Opens the event stream at the current read node, or by a hedged request at another node if that one is slow to respond. */
+function connect(
+  caller: Caller,
+  nodes: Nodes,
+  scope: Scope,
+  request: NodeRequest,
+): Promise<Winner<OpenAnswer>> {
+  return hedge(scope, {
+    urls: nodes.readers(),
+    send: (attempt) => caller.open(attempt.scope, attempt.url, request),
+    isRetryable: mayPass,
+    failsFast: true,
+    onResponse: (url, overtaken) => {
+      if (overtaken.length > 0) nodes.readFrom(url);
+    },
+    errorOf: (errors) => errors.at(-1),
+  });
 }
 
 function isBefore({ time }: Entry, since: Date | undefined): boolean {
