@@ -4,9 +4,10 @@ import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../src/client.ts';
 import { HEDGE_MS } from '../../src/lib/client/hedge.ts';
+import { FaultyProxy } from '../chaos/proxy.ts';
 import { startRecovered } from '../support/local.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
-import { clientOf, collected, fakeNode, json, refusing, seqsOf } from './support.ts';
+import { clientOf, collected, fakeNode, json, RecordedTail, refusing, seqsOf } from './support.ts';
 
 const POSITION = { 'log-length': '1', 'log-epoch': '1', 'log-committed': '1' };
 const readConcern = 'linearizable';
@@ -106,6 +107,53 @@ describe('when the first node hangs', { concurrency: true }, () => {
     await clientWithoutTimeouts([hanging, next]).read({ readConcern, waitMs: 200_000 });
     assert.equal(hanging.seen[0]?.headers.prefer, 'wait=100');
     assert.match(`${next.seen[0]?.headers.prefer}`, /^wait=(1[4-9]\d|200)$/);
+  });
+});
+
+describe('an open tail', { concurrency: true }, () => {
+  /** A tail that has received a and b through a link, which drops all packets from then on. */
+  async function stalledTail(t: TestContext) {
+    const master = await healthyNode(t);
+    const link = await new FaultyProxy(master.port).listen();
+    t.after(() => link.close());
+    const hanging = { url: `http://127.0.0.1:${link.port}` };
+    const client = clientWithoutTimeouts([hanging, master]);
+    const tail = await new RecordedTail(t, client).until(2);
+    link.disturb('half-open');
+    return { master, hanging, client, tail };
+  }
+
+  it('leaves a node that a read has found unresponsive', async (t) => {
+    const { master, client, tail } = await stalledTail(t);
+    await client.read();
+    await clientOf([master]).append('c');
+    assert.deepEqual((await tail.until(3)).seqs, [1, 2, 3]);
+  });
+
+  it('leaves a hanging node when a read of another client has seen more elsewhere', async (t) => {
+    const { master, hanging, tail } = await stalledTail(t);
+    await clientOf([master]).append('c');
+    await clientWithoutTimeouts([master, hanging]).read({ readConcern, last: 0 });
+    assert.deepEqual((await tail.until(3)).seqs, [1, 2, 3]);
+  });
+
+  it('stays at a node that responds, although a waiting read was served elsewhere', async (t) => {
+    const own = await fakeNode(t, (res, { method, headers }) => {
+      if (method === 'HEAD') res.writeHead(200, POSITION).end();
+      else if (headers.accept === 'text/event-stream') {
+        res.writeHead(200, POSITION).write('id: 1\ndata: {"seq":1,"message":"a"}\n\n');
+      }
+    });
+    const other = await fakeNode(t, (res) =>
+      json(res, 200, ['a', 'b'], { ...POSITION, 'log-length': '2' }),
+    );
+    const client = clientWithoutTimeouts([own, other]);
+    await new RecordedTail(t, client).until(1);
+    await waitFor('two checks of the node', async () => {
+      await client.read({ minSeq: 2 });
+      return own.seen.filter(({ method }) => method === 'HEAD').length >= 2;
+    });
+    assert(other.seen.every(({ headers }) => headers.accept !== 'text/event-stream'));
   });
 });
 

@@ -8,6 +8,7 @@ import { ProblemError } from './errors.ts';
 import { type Health, type KnownMaster, readHealth, readKnownMaster } from './health.ts';
 import { type AssumedMaster, findMaster } from './master-search.ts';
 import { Scope } from './scope.ts';
+import { reportUnresponsive } from './unresponsive.ts';
 
 /** How often the route of a pending request is checked, and the timeout of each health request for that check, in ms. */
 const ROUTE_CHECK_MS = 1000;
@@ -207,6 +208,7 @@ export class MasterRouter {
   async #isReplaced(scope: Scope, url: string): Promise<boolean> {
     try {
       if (await this.#responds(scope, url)) return false;
+      reportUnresponsive(url);
       const found = await this.search(scope, true);
       return found === this.#route && found.url !== url;
     } catch {

@@ -16,6 +16,7 @@ import type { Range, ReadConcern } from './options.ts';
 import { type Position, positionIn } from './position.ts';
 import { type Entry, readEntry } from './receipt.ts';
 import type { Scope } from './scope.ts';
+import { reportLength, reportUnresponsive } from './unresponsive.ts';
 import { preferWait } from './writing.ts';
 
 export interface Page {
@@ -63,7 +64,10 @@ async function hedgeRead<Answer>(
       urls: nodes.readers(),
       send,
       isRetryable: (error) => isPassedOver(error) || error instanceof OtherLogError,
-      onResponse: (url) => nodes.readFrom(url),
+      onResponse: (url, overtaken) => {
+        nodes.readFrom(url);
+        for (const slow of overtaken) reportUnresponsive(slow);
+      },
       errorOf: (errors) => readErrorOf(nodes.urls, errors),
     });
   } catch (error) {
@@ -202,7 +206,12 @@ function isNotFound(error: unknown): boolean {
 }
 
 /** One page, from any node. */
-export function readPage(caller: Caller, nodes: Nodes, scope: Scope, range: Range): Promise<Page> {
+export async function readPage(
+  caller: Caller,
+  nodes: Nodes,
+  scope: Scope,
+  range: Range,
+): Promise<Page> {
   const asking = new RangeQuestion(nodes, range);
   const { wait } = asking;
   const read = (body: unknown, { headers }: Response): Page => {
@@ -216,7 +225,10 @@ export function readPage(caller: Caller, nodes: Nodes, scope: Scope, range: Rang
     const request = { ...asking.question('application/json', ms), onHeaders: attempt.onHeaders };
     return caller.ask(attempt.scope, attempt.url, request, read, ms + 1000);
   };
-  return resultOf(askFor(caller, nodes, scope, { wait, concern: range.readConcern }, ask));
+  const winner = await askFor(caller, nodes, scope, { wait, concern: range.readConcern }, ask);
+  winner.scope.close();
+  reportLength(winner.value.length, winner.url, nodes.urls);
+  return winner.value;
 }
 
 /**

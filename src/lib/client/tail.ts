@@ -9,12 +9,13 @@ import { nodeAhead } from './ahead.ts';
 import type { Caller, NodeRequest, OpenAnswer } from './caller.ts';
 import { eventsIn, type LogEvent } from './entries.ts';
 import { LogResetError, mayPass, NoAnswerError } from './errors.ts';
-import { hedge, type Winner } from './hedge.ts';
+import { HEDGE_MS, hedge, type Winner } from './hedge.ts';
 import type { Nodes } from './nodes.ts';
 import type { TailOptions } from './options.ts';
-import { positionOrNull } from './position.ts';
+import { askPosition, positionOrNull } from './position.ts';
 import type { Entry, TailEntry } from './receipt.ts';
-import type { Scope } from './scope.ts';
+import { Scope } from './scope.ts';
+import { watchTail } from './unresponsive.ts';
 
 /**
  * The entries from the place that the options name. Ends only by an error.
@@ -51,6 +52,7 @@ export async function* followEntries(
       // Not if a server answers that is no node, of which nothing will come.
       if (positionOrNull(answer.response.headers) !== null) retries.wait?.rests();
       leaveWhenBehind(caller, nodes, answer, url, () => place.last, readConcern);
+      leaveWhenUnresponsive(caller, nodes, answer, url, () => place.last);
       try {
         for await (const event of eventsIn(answer, quietMsMax)) {
           const hasBegun = place.id !== null;
@@ -164,4 +166,37 @@ function leaveWhenBehind(
     },
     () => {}, // The connection has ended before.
   );
+}
+
+/** Closes the connection when another call suspects its node, and that node fails a check that another node passes. */
+function leaveWhenUnresponsive(
+  caller: Caller,
+  nodes: Nodes,
+  { scope: connection }: OpenAnswer,
+  url: string,
+  lastSeq: () => number,
+): void {
+  const others = nodes.urls.filter((other) => other !== url);
+  if (others.length === 0) return;
+  const findReplacement = async (): Promise<string | null> => {
+    const scope = new Scope([connection]);
+    const ping = async (node: string) => {
+      if ((await askPosition(caller, scope, node)) === null) throw new NoAnswerError();
+      return node;
+    };
+    try {
+      const own = ping(url);
+      const isAlive = await Promise.race([own, scope.sleep(HEDGE_MS)]).catch(() => undefined);
+      if (isAlive !== undefined || scope.isOver) return null;
+      const first = await Promise.any([own, ...others.map(ping)]).catch(() => url);
+      return first === url ? null : first;
+    } finally {
+      scope.close();
+    }
+  };
+  const moveTo = (replacement: string) => {
+    nodes.readFrom(replacement);
+    connection.close();
+  };
+  watchTail(connection, { url, lastSeq, findReplacement, moveTo });
 }
