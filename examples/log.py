@@ -88,7 +88,7 @@ class Log:
 
     def read(self, query: str = "", *, timeout: float | None = None) -> list[str]:
         """The messages that a node shows: all, or those of a query such as `last=10`."""
-        return self._ask(_Attempts(self, timeout), _path(query), {})[1]
+        return self._ask(_Attempts(self, timeout, first_wait_s=_first_wait_s(query)), _path(query), {})[1]
 
     def follow(self, after: str = "", query: str = "") -> Iterator[dict]:
         """Every entry, and then each new one, also while nodes come and go. `after` is the `id` of the last one seen.
@@ -98,7 +98,7 @@ class Log:
         """
         after = str(after)
         newest = (0, 0)
-        attempts = _Attempts(self)
+        attempts = _Attempts(self, first_wait_s=_first_wait_s(query))
         for node in attempts:
             process = os.getpid()
             headers = {"Accept": "text/event-stream", "Last-Event-ID": after}
@@ -190,8 +190,10 @@ class Log:
 class _Attempts:
     """The attempts of one call: gives the nodes in turn, with pauses, and decides when to warn and when to end."""
 
-    def __init__(self, log: Log, timeout: float | None = None, body_bytes: int = 0) -> None:
+    def __init__(self, log: Log, timeout: float | None = None, body_bytes: int = 0, first_wait_s: int = WAIT_S) -> None:
         self.log = log
+        # A shorter wait in the first round over the nodes moves a read on sooner from a node that hangs.
+        self.max_wait_s = first_wait_s if len(log.nodes) > 1 else WAIT_S
         self.body_bytes = body_bytes
         self.end = float("inf") if timeout is None else time.monotonic() + timeout
         self.silence_s = 0.0
@@ -204,7 +206,7 @@ class _Attempts:
     @property
     def wait_s(self) -> int:
         """How long a node may wait before it answers."""
-        return round(min(WAIT_S, self.left_s))
+        return round(min(self.max_wait_s, self.left_s))
 
     def heard(self) -> None:
         """Something came."""
@@ -242,10 +244,11 @@ class _Attempts:
             for node in self.log.nodes:
                 # At first 1 s more, and 1 s for each MB. After the warning a slow node or link gets ten times as long.
                 slowness_s = (10 if self.has_warned else 1) * (1 + self.body_bytes / 1e6)
-                self.silence_s = min(WAIT_S + slowness_s, self.left_s + 1)
+                self.silence_s = min(self.max_wait_s + slowness_s, self.left_s + 1)
                 self.heard()
                 self.failing_since = self.failing_since or self.heard_at
                 yield node
+            self.max_wait_s = WAIT_S
             if all(map(_is_lasting, self.errors.values())):
                 raise next(iter(self.errors.values()))
             time.sleep(min(self.pause_s, self.left_s))
@@ -343,6 +346,11 @@ def _warn(text: str) -> None:
     while frame.f_back and frame.f_globals is globals():
         frame, level = frame.f_back, level + 1
     warnings.warn(text, RuntimeWarning, stacklevel=level)
+
+
+def _first_wait_s(query: str) -> int:
+    """How long each node may wait for a read in the first round, in seconds. Only some queries ever wait."""
+    return 1 if re.search("minSeq|last|linearizable", query) else 0
 
 
 def _path(query: str) -> str:

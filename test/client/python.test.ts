@@ -356,6 +356,21 @@ for entry in log.follow():
     assert.match(run.errors, new RegExp(`Warning: .*${silent.url}: timed out`));
   });
 
+  it('moves a read and a tail on from a node that hangs after a short timeout', async (t) => {
+    const hanging = await fakeNode(t, () => {});
+    const master = await startRecovered(t, []);
+    await append(master, { message: 'a' });
+    const run = python(
+      t,
+      [hanging, master],
+      'print(Log(*nodes).read(), Log(*nodes).read("last=1"), next(Log(*nodes).follow())["seq"])',
+    );
+    assert.equal(await run.succeeded(), "['a'] ['a'] 1\n");
+    // The timeout of a request is 1 s more than its wait.
+    const waits = hanging.seen.slice(0, 2).map(({ headers }) => headers.prefer);
+    assert.deepEqual(waits, ['wait=0', 'wait=1']);
+  });
+
   it('says for which nodes an append waits', async (t) => {
     const { master, startSecond } = await startDegraded(t);
     const run = python(t, [master], APPEND);
