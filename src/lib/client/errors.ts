@@ -74,8 +74,8 @@ export function noneAnswers(urls: readonly string[], last: NoAnswerError): NoAns
 
 /** Most members answer, and none of them is the master: they are about to elect one. */
 export class ElectionError extends NoAnswerError {
-  constructor() {
-    super('no master answers, but members that elect one');
+  constructor(message = 'no master answers, but members that elect one') {
+    super(message);
   }
 }
 

@@ -157,11 +157,10 @@ class MasterSearch {
 
   /** Retried quickly also while members still follow a master: if it has died, they are about to notice. */
   #electionError(): ElectionError {
-    const error = new ElectionError();
-    if (this.forwarders.length > 0) {
-      error.message = `no master answers: the members follow ${this.#newest?.id}, which is unreachable`;
-    }
-    return error;
+    if (this.forwarders.length === 0) return new ElectionError();
+    return new ElectionError(
+      `no master answers: the members follow ${this.#newest?.id}, which is unreachable`,
+    );
   }
 
   /** The claims of which no node knows that they are over. */

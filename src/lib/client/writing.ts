@@ -4,7 +4,7 @@
  * the same message, also at the next master.
  */
 import type { Caller, NodeRequest } from './caller.ts';
-import { mayPass, type NoAnswerError, ProblemError } from './errors.ts';
+import { mayPass, NoAnswerError, ProblemError } from './errors.ts';
 import { type KnownMaster, readKnownMaster } from './health.ts';
 import type { AssumedMaster } from './master-search.ts';
 import type { Nodes } from './nodes.ts';
@@ -93,6 +93,10 @@ export async function untilSucceeded<Answer>(
   );
   try {
     return await ask(attempt);
+  } catch (error) {
+    if (!attempt.isOver || scope.isOver) throw error;
+    const message = `no response from ${asked.url}, and another node now leads to the master`;
+    throw new NoAnswerError(message, { silent: [asked.url] });
   } finally {
     attempt.close();
   }

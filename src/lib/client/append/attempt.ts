@@ -83,7 +83,7 @@ export class Attempt implements Carrier {
     );
     const appendsMax = this.encoding === 'stream' ? LINE_APPENDS_MAX : Number.POSITIVE_INFINITY;
     const pollMs = pollMsOf(owner.caller, polled === undefined);
-    const runs = runsOf(appends, pollMs, appendsMax);
+    const runs = runsOf(appends, { pollMs, stepMs: waitStepMsOf(sender) }, appendsMax);
     this.#waitMsMax = this.#shortWaitMs(runs) ?? pollMs;
     this.#runs = runs.map((run) => ({ ...run, waitMs: Math.min(run.waitMs, this.#waitMsMax) }));
     this.#stall = plan.isRetry
@@ -105,17 +105,20 @@ export class Attempt implements Carrier {
       onResult: (result: AppendResult) => this.#onResult(result),
       onPlaced: () => this.#owner.onPlaced(this),
     };
+    const waitMs = this.#runs.reduce((most, run) => Math.max(most, run.waitMs), 0);
+    const request = new Scope([this.#scope]);
+    // Older nodes round the wait up to whole seconds.
+    request.expireIn(waitMs + 1000 + this.#owner.caller.timeoutMs);
     try {
-      await untilSucceeded(this.#owner.nodes, this.#scope, master, (scope) => {
-        const waitMs = this.#runs.reduce((most, run) => Math.max(most, run.waitMs), 0);
-        // Older nodes round the wait up to whole seconds.
-        scope.expireIn(waitMs + 1000 + this.#owner.caller.timeoutMs);
-        return sender.send(this.#requestsOf(this.#runs), this.encoding, listener, scope);
-      }).finally(() => this.#scope.rest());
+      await untilSucceeded(this.#owner.nodes, request, master, (scope) =>
+        sender.send(this.#requestsOf(this.#runs), this.encoding, listener, scope),
+      );
       if (this.#deferred.length > 0) await Promise.all(this.#deferred);
       if (!this.#scope.isOver) this.#end(this.#polls());
     } catch (error) {
       this.#fail(error instanceof FallbackError ? error : noAnswerUnlessProblem(master.url, error));
+    } finally {
+      request.close();
     }
   }
 
@@ -137,7 +140,9 @@ export class Attempt implements Carrier {
     };
     const scope = new Scope([this.#scope]);
     scope.expireIn(this.#owner.caller.timeoutMs);
-    const requests = this.#requestsOf(runsOf(appends, 0, Number.POSITIVE_INFINITY));
+    const requests = this.#requestsOf(
+      runsOf(appends, { pollMs: 0, stepMs: 1000 }, Number.POSITIVE_INFINITY),
+    );
     this.#probe = sender
       .send(requests, encoding, { onResult, onPlaced: () => {} }, scope)
       .then(
@@ -168,16 +173,17 @@ export class Attempt implements Carrier {
    * need its response, or if its appends wait for different things. Returns the wait to use instead, or null.
    */
   #shortWaitMs(runs: readonly Run[]): number | null {
-    const { hasSuccessors, afterKey, polled } = this.plan;
+    const { hasSuccessors, afterKey, polled, sender } = this.plan;
+    const shortMs = sender.health.isNode ? SHORT_WAIT_MS : 0;
     if (this.encoding === 'stream' || polled !== undefined) return null;
     const [first] = runs as [Run];
     const isMixed = runs.some(
       (run) => groupOf(run.appends[0], run.waitMs) !== groupOf(first.appends[0], first.waitMs),
     );
-    if (isMixed) return SHORT_WAIT_MS;
+    if (isMixed) return shortMs;
     if (this.encoding === 'bulk' || !hasSuccessors) return null;
     // An unsettled predecessor shows that acknowledgements are slow.
-    return afterKey === null ? SHORT_WAIT_MS : 0;
+    return afterKey === null ? shortMs : 0;
   }
 
   /** Each request names the append before it. A poll names its own, so that it never stores what a failover has lost. */
@@ -267,10 +273,14 @@ export class Attempt implements Carrier {
   /** One poll for each write concern and deadline, so that no append waits for the acknowledgement of another. */
   #polls(): Attempt[] {
     const groups = new Map<string, PendingAppend[]>();
-    const [now, pollMs] = [performance.now(), pollMsOf(this.#owner.caller, false)];
+    const now = performance.now();
+    const limits = {
+      pollMs: pollMsOf(this.#owner.caller, false),
+      stepMs: waitStepMsOf(this.plan.sender),
+    };
     for (const append of this.plan.appends) {
       if (append.isSettled) continue;
-      const name = groupOf(append, waitMsOf(append, now, pollMs));
+      const name = groupOf(append, waitMsOf(append, now, limits));
       const group = groups.get(name) ?? [];
       groups.set(name, group);
       group.push(append);
@@ -299,6 +309,11 @@ export class Attempt implements Carrier {
     this.#scope.close();
     this.#owner.onEnded(this, polls);
   }
+}
+
+/** RFC 7240 has only whole seconds, so only nodes are asked for fractions; a mock may not read them. */
+function waitStepMsOf({ health }: BulkSender): number {
+  return health.isNode ? 100 : 1000;
 }
 
 function groupOf(append: PendingAppend | undefined, waitMs: number): string {

@@ -10,10 +10,20 @@ export interface Run {
   readonly waitMs: number;
 }
 
-/** How long the master is to wait for an append now: until its deadline, in steps of 0.1 s, but at most `pollMs`. */
-export function waitMsOf({ deadline }: PendingAppend, now: number, pollMs: number): number {
-  // Rounding errors must not add a step.
-  return Math.min(pollMs, Math.max(0, Math.ceil((deadline - now) / 100 - 1e-6) * 100));
+/** A wait is rounded up to a multiple of `stepMs`, and lasts at most `pollMs`. */
+export interface WaitLimits {
+  readonly pollMs: number;
+  readonly stepMs: number;
+}
+
+/** How long the master is to wait for an append from now on, in ms. */
+export function waitMsOf(
+  { deadline }: PendingAppend,
+  now: number,
+  { pollMs, stepMs }: WaitLimits,
+): number {
+  // Floating-point errors must not add a step.
+  return Math.min(pollMs, Math.max(0, Math.ceil((deadline - now) / stepMs - 1e-6) * stepMs));
 }
 
 /** Whether two appends can be in the same run if they are consecutive and wait equally long. */
@@ -23,14 +33,14 @@ export function canShareRun(one: PendingAppend, next: PendingAppend): boolean {
 
 export function runsOf(
   appends: readonly PendingAppend[],
-  pollMs: number,
+  limits: WaitLimits,
   appendsMax: number,
 ): Run[] {
   const now = performance.now();
   const runs: Run[] = [];
   let run: Run | undefined;
   for (const append of appends) {
-    const waitMs = waitMsOf(append, now, pollMs);
+    const waitMs = waitMsOf(append, now, limits);
     const fits = run?.waitMs === waitMs && run.appends.length < appendsMax;
     if (fits && canShareRun(run?.appends[0] as PendingAppend, append)) run?.appends.push(append);
     else {

@@ -27,9 +27,13 @@ export class RouteHealth {
     return this.#bulk !== 'suspect' && performance.now() >= this.#avoidBulkUntil;
   }
 
+  /** Whether a node has responded, as opposed to a mock of one. */
+  get isNode(): boolean {
+    return Number.isFinite(this.roundTripMs);
+  }
+
   get mayTryStream(): boolean {
-    const isNode = Number.isFinite(this.roundTripMs);
-    return isNode && this.canBulk && performance.now() >= this.#avoidStreamUntil;
+    return this.isNode && this.canBulk && performance.now() >= this.#avoidStreamUntil;
   }
 
   nodeResponded(afterMs: number): void {
