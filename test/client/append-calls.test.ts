@@ -1,10 +1,12 @@
 /** Each call of `append` keeps its own arguments and callbacks, whatever shares a request with it. */
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, it } from 'node:test';
-import { messages } from '../support/client.ts';
+import { messages, setFaults } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
+import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
-import { accept, clientOf, fakeNode } from './support.ts';
+import { accept, clientOf, fakeNode, inTurn, json, problem, RECEIPT, refusing } from './support.ts';
 
 describe('append() copies its arguments', () => {
   it('uses the write concern of the call when the options object is reused', async (t) => {
@@ -45,6 +47,31 @@ describe('append() copies its arguments', () => {
 });
 
 describe('onSent', () => {
+  it('rejects only its own append when it throws', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    const client = clientOf([master]);
+    const onSent = () => {
+      throw new Error('mine');
+    };
+    const appends = [client.append('a'), client.append('b', { onSent }), client.append('c')];
+    const outcomes = await Promise.allSettled(appends);
+    assert.deepEqual(
+      outcomes.map((one) => (one.status === 'fulfilled' ? one.value.seq : one.reason.message)),
+      [1, 'mine', 3],
+    );
+  });
+
+  it('runs in the async context of its own call', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    const client = clientOf([master]);
+    const context = new AsyncLocalStorage<string>();
+    const seen = new Set<string>();
+    const append = (text: string) =>
+      client.append(text, { onSent: () => seen.add(`${text} in ${context.getStore()}`) });
+    await Promise.all(['a', 'b'].map((text) => context.run(text, append, text)));
+    assert.deepEqual([...seen], ['a in a', 'b in b']);
+  });
+
   it('is called before an aborted append is stored by the request of a later one', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const { fetch } = globalThis;
@@ -70,5 +97,84 @@ describe('onSent', () => {
     abort.abort();
     await first;
     assert.deepEqual([wasSent, await messages(master)], [true, ['a', 'b']]);
+  });
+});
+
+describe('an append that fails', () => {
+  it('does not hold up later ones if its options cannot be encoded', async (t) => {
+    const { client } = await fakeNode(t, accept);
+    await assert.rejects(
+      client.append('a', { expectedLength: 1n as unknown as number }),
+      TypeError,
+    );
+    assert.equal((await client.append('b')).seq, 1);
+  });
+
+  it('by onRetry, which runs in its context, leaves a later call its own retries', async (t) => {
+    const context = new AsyncLocalStorage<string>();
+    const recovering = refusing(503, 'recovering');
+    const contexts: unknown[] = [];
+    let later: Promise<unknown> | undefined;
+    const onRetry = () => {
+      if (contexts.push(context.getStore()) === 2) throw new Error('enough');
+      later = context.run('later', () => client.append('b'));
+    };
+    const { client } = await fakeNode(t, inTurn(recovering, recovering, accept), { onRetry });
+    await assert.rejects(
+      context.run('first', () => client.append('a')),
+      /enough/,
+    );
+    await later;
+    assert.deepEqual(contexts, ['first', 'first']);
+  });
+
+  it('is not reported as rejected if its probe has stored it', async (t) => {
+    let rejectOriginal = () => {};
+    const { client, seen } = await fakeNode(t, (res, _, index) => {
+      if (index === 0) rejectOriginal = () => json(res, 412, problem(412, 'length-differs'));
+      else json(res, index === 1 ? 202 : 200, RECEIPT);
+      if (index === 1) rejectOriginal();
+    });
+    const conditional = client.append('a', { expectedLength: 0 });
+    await waitFor('the first request', () => seen.length === 1);
+    await client.append('b');
+    assert.equal((await conditional).status, 'acknowledged');
+  });
+});
+
+describe('drain()', () => {
+  it('resolves when no more than so many appends are unsettled', async (t) => {
+    const { master, s1 } = await startCluster(t, { count: 1 });
+    const client = clientOf([master]);
+    await client.drain();
+    await setFaults(s1, { errorRate: 1 });
+    const drained: number[] = [];
+    for (const w of [2, 1, 1]) client.append('a', { w });
+    const drains = [0, 2, 1].map((max) => client.drain(max).then(() => drained.push(max)));
+    await drains[2];
+    assert.deepEqual(drained, [2, 1]);
+    await setFaults(s1, { errorRate: 0 });
+    await drains[0];
+    await assert.rejects(client.drain(-1), RangeError);
+  });
+
+  it('bounds the appends of a loop that does not await them', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    const client = clientOf([master]);
+    let [unsettled, most] = [0, 0];
+    const texts = range(1, 5000).map(String);
+    for (const text of texts) {
+      await client.drain(100);
+      unsettled += 1;
+      client.append(text).then(() => {
+        unsettled -= 1;
+      });
+      // The handlers of settled appends run first.
+      await Promise.resolve();
+      most = Math.max(most, unsettled);
+    }
+    await client.drain();
+    assert(most <= 101, `${most} were unsettled`);
+    assert.deepEqual(await messages(master), texts);
   });
 });
