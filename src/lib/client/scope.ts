@@ -121,6 +121,8 @@ export class Scope {
     this.#reason = reason;
     this.#controller?.abort(reason);
     for (const listener of this.#listeners) listener();
+    // A stall warning keeps its scope for a while, which must not keep whole requests from being collected.
+    this.#listeners.clear();
   }
 
   readonly #onOuterEnd = () => {

@@ -2,8 +2,8 @@
 import { canShareRun } from './bulk-builder.ts';
 import { LINE_OVERHEAD_BYTES, type PendingAppend } from './pending-append.ts';
 
-/** Settled appends stay in the lists until they outnumber the others by so many. */
-const SETTLED_SLACK = 1024;
+/** Settled appends stay in the lists until they are half as many as the others, and so many more. */
+const SETTLED_SLACK = 256;
 
 export class Backlog {
   /** The number of unsettled appends. */
@@ -52,6 +52,10 @@ export class Backlog {
       this.#sent.push(append);
       this.#head += 1;
     }
+    if (2 * this.#head >= this.#queued.length) {
+      this.#queued = this.#queued.slice(this.#head);
+      this.#head = 0;
+    }
     return taken;
   }
 
@@ -69,8 +73,10 @@ export class Backlog {
   noteSettled(): void {
     this.size -= 1;
     while (this.size <= (this.#drains.at(-1)?.max ?? -1)) this.#drains.pop()?.resolve();
-    // The slots of `#queued` before `#head` count as well.
-    if (this.size > 0 && this.#sent.length + this.#queued.length < 4 * this.size + SETTLED_SLACK)
+    if (
+      this.#sent.length + this.#queued.length - this.#head < 1.5 * this.size + SETTLED_SLACK &&
+      this.size > 0
+    )
       return;
     this.#sent = this.#sent.filter(isUnsettled);
     this.#queued = this.#queued.slice(this.#head).filter(isUnsettled);
