@@ -1,4 +1,4 @@
-/** Appends that travel together: `POST /appends`, the client that uses it, and members that pass appends on. */
+/** Bulk requests: `POST /appends`, the client that coalesces appends into it, and members that forward them. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { describe, it, type TestContext } from 'node:test';
@@ -6,7 +6,16 @@ import { promisify } from 'node:util';
 import { ProblemError } from '../../src/client.ts';
 import { FORWARDED } from '../../src/lib/api/forward/master-retry.ts';
 import { clientOf } from '../client/support.ts';
-import { append, appended, health, is, messages, post, setFaults } from '../support/client.ts';
+import {
+  append,
+  appended,
+  health,
+  is,
+  messages,
+  post,
+  request,
+  setFaults,
+} from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 import { startMembers } from '../support/members.ts';
 import { freePort } from '../support/port.ts';
@@ -80,6 +89,14 @@ describe('POST /appends', () => {
     await setFaults(s1, { errorRate: 0 });
     assert.deepEqual(statuses(await first), [201, 200, 202]);
     assert.deepEqual(await messages(master), ['a', 'b', 'c']);
+  });
+
+  it('observes the duration of each append that waits beside a duplicate', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    await linesOf(master, { messages: ['a'], keys: ['a'] });
+    await linesOf(master, { messages: ['b', 'c', 'a', 'd'], keys: ['b', 'c', 'a', 'd'] });
+    const { body } = await request(`${master.url}/metrics`);
+    assert.match(body, /^replicated_log_append_duration_seconds_count\{w="2"\} 5$/m);
   });
 
   it('takes the messages for one append if they have one key', async (t) => {
@@ -285,6 +302,30 @@ describe('members that pass appends on', () => {
     // It knows the first key, so it might look at each by itself.
     const body = { messages: ['a', 'b'], keys: ['a', 'b'] };
     await is('421 not-master', post(`${other.url}/appends`, body, { [FORWARDED]: '1' }));
+  });
+
+  it('forward an NDJSON line, even without a final newline', async (t) => {
+    const [, master, other] = await startElected(t);
+    const lines = [
+      { messages: ['a', 'b'], key: 'batch' },
+      { messages: ['c', 'd'], keys: ['c', 'd'], w: 1 },
+    ];
+    for (const [index, line] of lines.entries()) {
+      const headers = { 'content-type': 'application/x-ndjson' };
+      const { body } = await request(`${other.url}/appends`, {
+        method: 'POST',
+        headers,
+        body: JSON.stringify(line),
+      });
+      assert.deepEqual(told([JSON.parse(body)]), [[0, index + 1, 201, 2 * index + 1]]);
+    }
+    assert.deepEqual(await messages(master), ['a', 'b', 'c', 'd']);
+  });
+
+  it('keep the write concern of an append with If-Match: *', async (t) => {
+    const [, , other] = await startElected(t);
+    const { status, body } = await append(other, { message: 'a', w: 1 }, { 'if-match': '*' });
+    assert.deepEqual([status, body.w], [201, 1]);
   });
 
   it('pass those of the same moment on together, and answer each client', async (t) => {

@@ -2,10 +2,13 @@
 import assert from 'node:assert/strict';
 import { createServer, type ServerResponse } from 'node:http';
 import { createInterface } from 'node:readline';
+import { json as readJson } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { FORWARDED } from '../../../src/lib/api/forward/master-retry.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import type { Refusal } from '../../../src/lib/core/refusal.ts';
+import { linesOf } from '../../../src/lib/http/chunks.ts';
+import { DEFERRED_LINES_BYTES_MAX } from '../../../src/lib/http/limits.ts';
 import {
   type Answering,
   fakeNode,
@@ -19,7 +22,8 @@ import { range } from '../../support/range.ts';
 import { openRaw, rawAppend } from '../../support/raw.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { listen } from '../http/listen.ts';
-import { serveRoutes } from './served-routes.ts';
+import { serve } from '../replication/serve.ts';
+import { type Ask, serveRoutes } from './served-routes.ts';
 
 /** A member that knows a master, which answers its requests in turn, the last way for all that follow. */
 const memberOf = (t: TestContext, ...answers: Answering[]) =>
@@ -418,6 +422,67 @@ describe('appends that a member passes on together', () => {
     await assert.rejects(answer);
     await waitFor('the notice', () => seen.left.length === 1);
     assert.deepEqual(seen.left, [1]);
+  });
+});
+
+describe('a forwarded bulk request', () => {
+  const NDJSON = { 'content-type': 'application/x-ndjson' };
+  const bulk = { messages: ['a', 'b', 'c'], keys: ['a', 'b', 'c'] };
+  const postBulk = (
+    ask: Ask,
+    body = JSON.stringify(bulk),
+    headers = { 'content-type': 'application/json' },
+  ) => ask('/appends', { method: 'POST', headers, body });
+  const resultsIn = (body: string) =>
+    body
+      .split('\n')
+      .filter((line) => line !== '')
+      .map((line) => JSON.parse(line));
+
+  it('is retried without the appends that have a final result', async (t) => {
+    const fenced = { count: 1, status: 503, body: problem(503, 'fenced', { appended: true }) };
+    const responses = [
+      [
+        { at: 1, count: 1, status: 413, body: problem(413, 'content-too-large') },
+        { at: 0, ...fenced },
+        { at: 2, ...fenced },
+      ],
+      [{ at: 0, count: 2, status: 201, body: { ...RECEIPT, seq: 7 } }],
+    ];
+    const bodies: unknown[] = [];
+    const url = await serve(t, async (req, res) => {
+      const lines = responses[bodies.push(await readJson(req)) - 1] ?? [];
+      res.writeHead(200, NDJSON).end(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+    });
+    const { body } = await postBulk((await memberUnder(t, url, DEADLINE_MS)).ask);
+    assert.deepEqual(bodies, [bulk, { messages: ['a', 'c'], keys: ['a', 'c'] }]);
+    assert.deepEqual(
+      resultsIn(body).map(({ at, count, status, body }) => [at, count, status, body.seq]),
+      [
+        [1, 1, 413, undefined],
+        [0, 1, 201, 7],
+        [2, 1, 201, 8],
+      ],
+    );
+  });
+
+  it('gets the 404 of a master without that route, so that its client falls back', async (t) => {
+    const { status, body } = await postBulk((await memberOf(t, says(201, RECEIPT))).ask);
+    assert.deepEqual([status, body.type], [404, '/problems/not-found']);
+  });
+
+  it('is rejected with 503 when too many lines of its stream wait for a master', async (t) => {
+    const { ask } = await memberOf(t);
+    const line = `${JSON.stringify({ messages: ['x'.repeat(DEFERRED_LINES_BYTES_MAX / 8)], key: 'k' })}\n`;
+    const abort = new AbortController();
+    t.after(() => abort.abort());
+    const init = { method: 'POST', headers: NDJSON, body: line.repeat(9), signal: abort.signal };
+    for await (const lines of linesOf(await fetch(`${ask.url}/appends`, init), abort.signal)) {
+      const [result] = resultsIn(lines.join('\n'));
+      if (result === undefined) continue;
+      return assert.deepEqual([result.at, result.body.type], [8, '/problems/overloaded']);
+    }
+    assert.fail('no line was rejected');
   });
 });
 

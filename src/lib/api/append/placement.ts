@@ -161,6 +161,10 @@ export class Placement {
     if (!hasPreconditions) return port.append(request, run, origin);
     // A precondition becomes an expected length, so that a retry under its key succeeds whatever has changed since.
     const unmet = unmetCondition(context.req, logEtags(port.core));
+    const { 'if-match': ifMatch, 'if-none-match': ifNoneMatch } = context.req.headers;
+    // `If-Match: *` holds at any length.
+    if (ifMatch?.trim() === '*' && ifNoneMatch === undefined)
+      return port.append(request, run, origin);
     const length = unmet === null ? (expectedLength ?? port.core.length) : IMPOSSIBLE_LENGTH;
     const outcome = port.append({ ...request, expectedLength: length }, run, origin);
     const isLengthWrong = outcome.kind === 'refused' && outcome.problem === 'length-differs';
