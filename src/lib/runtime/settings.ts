@@ -80,7 +80,7 @@ const APPENDS = {
     help: 'the most bytes of one message, in UTF-8',
   }),
   MAX_LOG_BYTES: integer('master', 0, ANY, {
-    help: 'memory for the log: the JSON text of each message and 5 bytes, each key and 28 bytes; beyond it appends get 507',
+    help: 'memory for the log: the JSON text of each message and 5 bytes, each key and 28 bytes (44 in all for a lower-case version 4 UUID); beyond it appends get 507',
     fallbackIs: '0 (no limit)',
   }),
   MAX_WAITING: integer('master', 10_000, [0, 1_000_000], {
