@@ -3,12 +3,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Retry } from '../../src/client.ts';
+import { AppendQueue } from '../../src/lib/client/append/append-queue.ts';
+import { Caller } from '../../src/lib/client/caller.ts';
+import { Nodes } from '../../src/lib/client/nodes.ts';
 import { append, is, messages, post, setFaults } from '../support/client.ts';
 import { startCluster, startRecovered } from '../support/local.ts';
 import { range } from '../support/range.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { type Fault, startLossyProxy } from './lossy-proxy.ts';
-import { clientOf } from './support.ts';
+import { clientOf, QUICK } from './support.ts';
 
 const TEXTS = range(1, 20).map(String);
 
@@ -139,5 +142,56 @@ describe('Log-After-Key', () => {
     await is('201 ok', append(master, { message: 'b' }, after));
     await is('200 ok', post(`${master.url}/appends`, bulk, after));
     assert.deepEqual(await messages(master), ['a', 'b', 'c', 'd']);
+  });
+});
+
+describe('the append queue', () => {
+  it('waits for the bulk stream when the route to the master changes', async (t) => {
+    const { master, s1 } = await startCluster(t, { count: 1 });
+    const [first, second] = [
+      await startLossyProxy(t, { target: () => master.url }),
+      await startLossyProxy(t, { target: () => master.url }),
+    ];
+    const caller = new Caller({
+      ...QUICK,
+      token: undefined,
+      tailCheckMs: DEADLINE_MS,
+      onRetry: () => {},
+    });
+    const nodes = new Nodes([first.url], caller, undefined);
+    let [url, lookups] = [first.url, 0];
+    t.mock.method(nodes, 'master', async () => {
+      lookups += 1;
+      // A queue that spins would block the process; this ends its call instead.
+      assert(url === first.url || lookups < 100, 'the queue spins');
+      return { url, isKnown: true, epoch: null };
+    });
+    const queue = new AppendQueue(caller, nodes, undefined, () => {});
+    await setFaults(s1, { errorRate: 1 });
+    for (let requests = -1; requests !== first.requests.length; ) {
+      requests = first.requests.length;
+      await queue.append('until one needs no request', { w: 1 });
+    }
+    const blocked = queue.append('blocked', { w: 2 });
+    await waitFor('its line', async () => (await messages(master)).includes('blocked'));
+    [url, lookups] = [second.url, 0];
+    await queue.append('later', { w: 1 });
+    await setFaults(s1, { errorRate: 0 });
+    await blocked;
+    assert.deepEqual((await messages(master)).slice(-2), ['blocked', 'later']);
+  });
+
+  it('keeps coalescing after a node has rejected an oversized message of a batch', async (t) => {
+    const { master, s1 } = await startCluster(t, { count: 1, master: { MAX_MESSAGE_BYTES: 10 } });
+    await setFaults(s1, { errorRate: 1 });
+    const proxy = await startLossyProxy(t, { target: () => master.url });
+    const client = clientOf([proxy], { signal: t.signal });
+    // Beside an unsettled append, a batch is sent to POST /appends.
+    client.append('waits', { w: 2 }).catch(() => {});
+    await client.append('placed', { w: 1 });
+    await assert.rejects(client.append(['a', 'x'.repeat(11)], { w: 1 }), { status: 413 });
+    const before = proxy.requests.length;
+    await Promise.all(range(1, 100).map(() => client.append('a', { w: 1 })));
+    assert(proxy.requests.length - before < 10, `${proxy.requests.length - before} requests`);
   });
 });

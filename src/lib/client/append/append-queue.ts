@@ -169,7 +169,7 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
       else {
         try {
           const master = await this.nodes.master(scope);
-          if (this.#failure === null) this.#sendTo(master);
+          if (this.#failure === null && !this.#sendTo(master)) break;
         } catch (error) {
           if (!scope.isOver) this.#failure = { master: NO_MASTER, error };
         }
@@ -178,10 +178,11 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
     this.#isSending = false;
   }
 
-  #sendTo(master: AssumedMaster): void {
+  /** Returns false if there is nothing that may be sent there now. */
+  #sendTo(master: AssumedMaster): boolean {
     const backlog = this.#backlog;
     const sender = this.#senderFor(master.url);
-    if (backlog.next === undefined || !this.#window.admits(backlog.next, sender)) return;
+    if (backlog.next === undefined || !this.#window.admits(backlog.next, sender)) return false;
     const { canBulk, bytesMax } = sender.health;
     const afterKey = backlog.lastSent?.key ?? null;
     const appends = backlog.take(
@@ -200,6 +201,7 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
     });
     this.#window.add(attempt);
     this.#start(attempt);
+    return true;
   }
 
   #start(attempt: Attempt): void {

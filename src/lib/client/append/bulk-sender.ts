@@ -194,7 +194,7 @@ export class BulkSender {
     const { status, body } = rejection;
     const problem = problemNameOf(body);
     const isAboutRoute = problem === null || UNSUPPORTED_PROBLEMS.includes(problem);
-    if (!isAboutRoute && status !== 413) {
+    if (!isAboutRoute) {
       this.health.bulkWorked();
       return;
     }
