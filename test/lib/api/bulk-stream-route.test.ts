@@ -177,6 +177,18 @@ describe('appends that a member passes on', () => {
     await waitFor('the end of the call', () => call.isClosed);
   });
 
+  it('keep their results when a later line is invalid, which ends the stream', async (t) => {
+    const { pass } = await masterOf(t);
+    const { body } = await pass([passed(['a', 'c']), { messages: ['no key'] }, passed(['d'])]);
+    assert.deepEqual(
+      linesOf(body).map(({ at, count, status }) => [at, count, status]),
+      [
+        [0, 2, 201],
+        [2, 1, 400],
+      ],
+    );
+  });
+
   it('are refused as a whole if a line is none, so that older versions send each alone', async (t) => {
     const { pass } = await masterOf(t);
     const older = { at: 0, headers: { 'idempotency-key': '"k"' }, body: { message: 'a', w: 1 } };

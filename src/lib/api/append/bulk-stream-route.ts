@@ -50,7 +50,8 @@ export class BulkStreamRequest {
   #nextIndex = 0;
   /** Written at the end of this turn of the event loop. */
   #output = '';
-  #hasBodyEnded = false;
+  /** False after the end of the body, or an invalid line. */
+  #isReading = true;
   /** How long the current line has been arriving. It uses the memory budget of request bodies, so it has their time limit. */
   #lineMs = 0;
 
@@ -81,27 +82,34 @@ export class BulkStreamRequest {
     req.on('end', () => {
       // The last line need not end with a newline.
       this.#onData(Buffer.from('\n'));
-      this.#hasBodyEnded = true;
+      this.#isReading = false;
       if (this.#open.size === 0) this.#end();
     });
   }
 
   #onData(chunk: Buffer): void {
     const { res, req } = this.#context;
-    if (res.writableEnded || res.destroyed) return;
+    if (res.writableEnded || !this.#isReading) return;
     try {
       for (const line of this.#lines.push(chunk)) this.#onLine(line);
     } catch (error) {
-      const fields = { limit: APPEND_BODY_BYTES_MAX };
-      const isTooLong = error instanceof LineTooLong;
-      // A 4xx would claim that nothing was appended, so after the first line the connection is closed instead.
-      if (this.#nextIndex > 0) this.#flush(true);
-      this.#context.fail(
-        isTooLong ? new HttpProblem('content-too-large', error.message, fields) : error,
-      );
+      this.#onInvalidLine(error);
     }
     // Back-pressure for a sender that does not read its results.
     if (res.writableNeedDrain) req.pause();
+  }
+
+  /** Later lines cannot be numbered, so they are ignored. Earlier ones may be appended, and still get their results. */
+  #onInvalidLine(error: unknown): void {
+    const fields = { limit: APPEND_BODY_BYTES_MAX };
+    const isTooLong = error instanceof LineTooLong;
+    const problem = this.#context.problemOf(
+      isTooLong ? new HttpProblem('content-too-large', error.message, fields) : error,
+    );
+    this.#isReading = false;
+    this.#lines.clear();
+    if (this.#nextIndex === 0) this.#context.sendProblem(problem);
+    else this.#writeResult(this.#nextIndex, rejection(this.#context, 0, 1, problem));
   }
 
   #onLine(line: Uint8Array): void {
@@ -179,19 +187,19 @@ export class BulkStreamRequest {
     this.#output += line;
   }
 
-  #flush(mustSendHeaders = false): void {
+  #flush(): void {
     const { res } = this.#context;
-    if ((this.#output === '' && !mustSendHeaders) || res.writableEnded) return;
+    if (this.#output === '' || res.writableEnded) return;
     if (!res.headersSent) res.writeHead(200, [...RESULT_HEADERS]);
     res.write(this.#output);
     this.#output = '';
-    if (this.#hasBodyEnded && this.#open.size === 0) this.#end();
+    if (!this.#isReading && this.#open.size === 0) this.#end();
   }
 
   #end(): void {
     const { req, res } = this.#context;
     this.#flush();
     // The rest of the body is not read, so the connection ends with the response.
-    if (!res.writableEnded) res.end(() => this.#hasBodyEnded || req.socket.destroySoon());
+    if (!res.writableEnded) res.end(() => req.complete || req.socket.destroySoon());
   }
 }
