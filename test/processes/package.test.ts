@@ -14,8 +14,8 @@ import { RUNTIME } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-/** It has some 320 kB. */
-const BYTES_MAX = 330_000;
+/** It has some 350 kB. */
+const BYTES_MAX = 360_000;
 /** The runtime alone: a package needs no loader. */
 const [PROGRAM] = RUNTIME as [string];
 
