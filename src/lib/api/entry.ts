@@ -1,15 +1,16 @@
 /** `GET /messages/{seq}`: one entry; on a master also which nodes hold it. */
-import type { Accepted } from '../core/appends.ts';
-import type { WaitEnd } from '../core/concerns/write-concern.ts';
-import { parsePrefer } from '../http/headers.ts';
+import type { WaitEnd, WriteConcern } from '../core/concerns/write-concern.ts';
+import type { Master } from '../core/master.ts';
+import { parsePrefer, type WaitPreference } from '../http/headers.ts';
+import { problemOf } from '../http/problems.ts';
 import { parseQuery } from '../http/query.ts';
-import { type HeaderList, type RequestContext, sendJson } from '../http/request-context.ts';
+import { type RequestContext, sendJson } from '../http/request-context.ts';
 import { parseWText } from '../wire/append-body.ts';
-import { deadlineOf, HeldAnswer } from './held-answer.ts';
+import { writeConcernError } from './append/receipt.ts';
 import type { MasterLength } from './linearizable.ts';
 import { entryJson } from './message-writers.ts';
 import { passReadConcern, readConcernIn, requireSeq } from './messages.ts';
-import { type NodePort, requireMaster } from './ports.ts';
+import { deadlineOf, type NodePort, requireMaster } from './ports.ts';
 
 /**
  * Answers with the entry. A master adds which nodes hold it; with `w` it waits until enough do, or the client's wait ends.
@@ -40,17 +41,45 @@ export async function readEntry(
     return;
   }
   const preference = parsePrefer(context.req.headers.prefer);
-  const answer = new AwaitedEntry(port, context, preference);
-  answer.answerTo(port.await(seq, w, deadlineOf(port, preference), answer));
+  awaitEntry(port, context, seq, w, preference);
 }
 
-class AwaitedEntry extends HeldAnswer {
-  protected members({ seq }: Accepted): object {
-    return { epoch: this.epoch, ...this.master.holders(seq) };
+/** Responds when `w` nodes have the entry, or the client's wait ends. Throws a rejection. */
+function awaitEntry(
+  port: NodePort,
+  context: RequestContext,
+  seq: number,
+  w: WriteConcern,
+  preference: WaitPreference | null,
+): void {
+  // This master may have stepped down by the end of the wait, and the entry may be trimmed.
+  const master = port.core.master as Master;
+  const epoch = master.log.epochAt(seq);
+  const holders = () => ({ epoch, ...master.holders(seq) });
+  const respond = (end: WaitEnd, fields: object) => {
+    if (end !== 'holds' && end !== 'time-is-up') {
+      context.sendProblem(writeConcernError(port, master, end, fields));
+      return;
+    }
+    const headers = context.logHeaders();
+    if (preference !== null) headers.push('Preference-Applied', preference.applied);
+    sendJson(
+      context.res,
+      end === 'holds' ? 200 : 202,
+      entryJson(port.core.log, seq, fields),
+      headers,
+    );
+  };
+  const outcome = port.await(seq, w, deadlineOf(port, preference), {
+    over: (end) => respond(end, holders()),
+  });
+  if (outcome.kind === 'refused') throw problemOf(outcome);
+  const { wait } = outcome;
+  if (typeof wait !== 'string') {
+    context.res.on('close', () => master.cancel(wait));
+    return;
   }
-
-  protected send(members: object, { seq }: Accepted, end: WaitEnd, headers: HeaderList): void {
-    const status = end === 'holds' ? 200 : 202;
-    sendJson(this.context.res, status, entryJson(this.port.core.log, seq, members), headers);
-  }
+  // Read now: by the time the response is sent, a node that has the entry may turn out to have restarted.
+  const fields = holders();
+  context.answerSoon(() => respond(wait, fields));
 }

@@ -11,6 +11,7 @@ import type { MasterFacts } from '../core/node-ports.ts';
 import type { Heartbeat } from '../core/protocol.ts';
 import type { Refusal } from '../core/refusal.ts';
 import type { Role } from '../core/role.ts';
+import type { WaitPreference } from '../http/headers.ts';
 import { problemOf } from '../http/problems.ts';
 import type { Origin } from '../http/trace.ts';
 import type { ReplicationPort } from '../replication/stream-route.ts';
@@ -78,4 +79,9 @@ export function requireMaster(port: NodePort): Master {
   const { activeMaster } = port.core;
   if (activeMaster === null) throw problemOf(port.core.notMaster(port.now()));
   return activeMaster;
+}
+
+/** When the wait of a client with this preference ends, in ms on the core's clock; Infinity for never. */
+export function deadlineOf(port: NodePort, preference: WaitPreference | null): number {
+  return preference === null ? Number.POSITIVE_INFINITY : port.now() + preference.waitMs;
 }

@@ -1,6 +1,6 @@
 /**
- * Lets appends that are made at the same time travel together, in programs and in nodes. The first goes at once, with all that
- * come in the same moment; more gather while those are on their way. So nothing waits for company, and the order is kept.
+ * Coalesces the writes that a member forwards, and those of the streams gateway. The first is sent at once, with all that
+ * arrive in the same turn; more are collected while those are in flight. Order is preserved within a lane.
  */
 import { BATCH_MESSAGES_MAX } from './limits.ts';
 
@@ -12,11 +12,8 @@ export interface Gathered {
   readonly bytes: number;
 }
 
-/**
- * Sends these, and returns for how long at most others wait until it has called `onTaken`, in ms.
- * @param isLast whether no others wait yet
- */
-type Send<Item> = (items: Item[], onTaken: () => void, isLast: boolean) => number;
+/** Sends these, and returns for how long at most others wait until it has called `onTaken`, in ms. */
+type Send<Item> = (items: Item[], onTaken: () => void) => number;
 
 /** What waits under one name, in the groups in which it will travel. */
 interface Lane<Item> {
@@ -68,7 +65,7 @@ export class Gatherer<Item extends Gathered> {
       if (!isTaken) this.#soon(() => this.#next(name));
       isTaken = true;
     };
-    const patienceMs = this.#send(items, onTaken, groups.length === 0);
+    const patienceMs = this.#send(items, onTaken);
     if (!isTaken) timer = setTimeout(onTaken, patienceMs);
   }
 }
