@@ -142,6 +142,20 @@ describe('an append that fails', () => {
   });
 });
 
+describe('isDuplicate', () => {
+  it('is true after a retry, even if an earlier response has shown the append as new', async (t) => {
+    const { client } = await fakeNode(
+      t,
+      inTurn(
+        (res) => json(res, 202, RECEIPT),
+        (res) => res.destroy(),
+        (res) => json(res, 200, { ...RECEIPT, duplicate: true }),
+      ),
+    );
+    assert.equal((await client.append('a')).isDuplicate, true);
+  });
+});
+
 describe('drain()', () => {
   it('resolves when no more than so many appends are unsettled', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1 });

@@ -136,7 +136,9 @@ export class Attempt implements Carrier {
     const onResult = (result: AppendResult) => {
       if (result.status >= 300) hasVerdicts &&= !isRetryableAt(master, errorOf(result, 0));
       else
-        this.#eachStored(appends, result, (append, receipt) => this.#waiting.set(append, receipt));
+        this.#eachStored(appends, result, true, (append, receipt) =>
+          this.#waiting.set(append, receipt),
+        );
     };
     const scope = new Scope([this.#scope]);
     scope.expireIn(this.#owner.caller.timeoutMs);
@@ -159,7 +161,10 @@ export class Attempt implements Carrier {
   cancel(mayHaveArrived = true): void {
     if (this.#scope.isOver) return;
     this.#end([]);
-    for (const append of this.plan.appends) append.carrier = null;
+    for (const append of this.plan.appends) {
+      append.carrier = null;
+      append.hidesDuplicate = false;
+    }
     if (mayHaveArrived) for (const append of this.plan.appends) append.notifySent();
   }
 
@@ -199,7 +204,9 @@ export class Attempt implements Carrier {
     if (this.#scope.isOver) return;
     const { appends, master } = this.plan;
     if (result.status < 300)
-      this.#eachStored(appends, result, (append, receipt) => this.#onReceipt(append, receipt));
+      this.#eachStored(appends, result, !this.mayBlock, (append, receipt) =>
+        this.#onReceipt(append, receipt),
+      );
     else if (isRetryableAt(master, errorOf(result, 0))) {
       // The results that arrived in the same chunk are handled first.
       this.#deferred.push(Promise.resolve().then(() => this.#fail(errorOf(result, 0))));
@@ -217,9 +224,11 @@ export class Attempt implements Carrier {
     if (isInLastRun && !this.#hasFailed) this.#owner.onPlaced(this);
   }
 
+  /** @param isForOrder whether the request's wait was cut short to keep the order, so that another copy follows */
   #eachStored(
     appends: readonly PendingAppend[],
     result: AppendResult,
+    isForOrder: boolean,
     onReceipt: (append: PendingAppend, receipt: Receipt) => void,
   ): void {
     const first = readReceipt(result.body, result.status, '');
@@ -233,9 +242,9 @@ export class Attempt implements Carrier {
     );
     for (let offset = 0; offset < result.count; offset += 1) {
       const append = appends[result.at + offset] as PendingAppend;
-      append.isNew ||= !first.isDuplicate;
+      append.hidesDuplicate ||= isForOrder && !first.isDuplicate;
       const seq = first.seq + offset * count;
-      const isDuplicate = !append.isNew;
+      const isDuplicate = first.isDuplicate && !append.hidesDuplicate;
       onReceipt(append, {
         status,
         seq,

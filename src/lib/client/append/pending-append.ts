@@ -48,8 +48,8 @@ export class PendingAppend {
   readonly deadline: number;
   /** The request that carries it now; null while it is queued. */
   carrier: Carrier | null = null;
-  /** Whether this call is known to have stored it, so that a duplicate is only the client's own retry. */
-  isNew = false;
+  /** Whether it is sent twice only to keep the order. `isDuplicate` of its receipt reports retries, and not that. */
+  hidesDuplicate = false;
   isSettled = false;
   readonly #owner: AppendOwner;
   readonly #signal: AbortSignal | undefined;
