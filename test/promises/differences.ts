@@ -329,4 +329,12 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'The lines are those of members, which send each append alone where they are refused.',
     told: '`POST /appends` in lines',
   },
+  {
+    failures: failuresOf('6d1e352', 'test/processes/conditions.test.ts', {
+      'a condition > that cannot be evaluated is refused':
+        'line 68: {"if-unmodified-since":"Thu, 01 Jan 1970 00:00:00 GMT"}\n+ actual - expected\n\n  [\n+   201,\n+   undefined\n-   412,\n-   \'/problems/precondition-failed\'\n  ]',
+    }),
+    why: 'RFC 9110 requires ignoring it for a resource without a date, and programs for 80aa89c rely on that.',
+    told: '`If-Unmodified-Since`',
+  },
 ];
