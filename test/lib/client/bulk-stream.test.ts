@@ -42,7 +42,7 @@ describe('a bulk stream', () => {
     'it is rejected': [(_, res) => res.writeHead(404).end('\n')],
     'the response is not that of a node': [(_, res) => res.end('{"seq":1}\n')],
     'a proxy buffers the request': [() => {}, { proofMs: 200 }],
-    'a proxy delays its lines': [ponging(500, 0)],
+    'a proxy delays its lines': [ponging(500, 0), { proofMs: 2000 }],
     'it occupies the only connection': [ponging(0, 'never'), { proofMs: 200 }],
   };
   for (const [why, [node, times]] of Object.entries(unusable)) {

@@ -10,6 +10,8 @@ import { afterRealMs } from './real-timer.ts';
 
 /** Cancels an append that does not exist, so its only effect is the blank line in response. */
 const PING = encodeCancel(Number.MAX_SAFE_INTEGER);
+/** How many pings on the stream may try to beat the plain request. */
+const PINGS_MAX = 8;
 /** The longest interval between checks for idleness and silence, in ms. */
 const CHECK_MS_MAX = 1000;
 /** How long the response may take to end after the request body has, in ms; then the request is aborted. */
@@ -119,13 +121,15 @@ export class BulkStream {
   async #prove(): Promise<void> {
     // The first ping travels with the request headers, which even a proxy that delays lines sends at once.
     await this.#ping();
-    const streamMs = Math.min(await this.#ping(), await this.#ping());
     if (this.#state !== 'proving') return;
     const startedAt = performance.now();
     const request = encodeLines(PING);
     await (await this.#post(request, request.body, this.#abort.signal)).arrayBuffer();
-    const isFaster = streamMs < performance.now() - startedAt;
-    if (isFaster && this.#state === 'proving') this.#state = 'open';
+    const plainMs = performance.now() - startedAt;
+    // A busy machine delays some pings, but a proxy that holds lines back delays all of them.
+    for (let pings = 0; pings < PINGS_MAX && this.#state === 'proving'; pings += 1) {
+      if ((await this.#ping()) < plainMs && this.#state === 'proving') this.#state = 'open';
+    }
   }
 
   /** Resolves with the round-trip time, in ms. */
