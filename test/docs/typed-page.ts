@@ -20,6 +20,7 @@ const NOT_TYPED: readonly [RegExp, string][] = [
     /^make (?:acceptance|bench|bun|chaos|failover-check|fuzz|membership-check|mutants|promises|simulate|streams-check|worlds)|--test /,
     'a test itself',
   ],
+  [/^replicated-log append -$/, 'a changelog names it; it would wait for the end of stdin'],
   [/^prom/, 'test/deploy/monitoring.test.ts does it where Prometheus is installed'],
   [/\/\/(?!127\.0\.0\.1|localhost)\w|(?<![\d.])(?!127\.)(?:\d+\.){3}\d/, 'it names other machines'],
   [
