@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { ROOT, textOf } from '../docs/pages.ts';
+import { phraseChangesSince } from '../promises/release-wording.ts';
 import { releasedFolder, releasedText } from '../support/old-release.ts';
 import { inherited } from '../support/runtime.ts';
 import { withLaterAnswers } from './later-answers.ts';
@@ -16,7 +17,8 @@ import { withLaterAnswers } from './later-answers.ts';
 const { compileWhole } = await import(new URL('../support/whole.mjs', import.meta.url).href);
 
 const PLAYER = join(ROOT, 'test/releases/play.mjs');
-const ASSERT = join(ROOT, 'test/releases/lenient-assert.mjs');
+/** The file in a tree that lists the reworded phrases, for `lenient-assert.ts`. */
+const PHRASE_CHANGES = 'phrase-changes.json';
 /** What tests check the answers of nodes against. */
 const DESCRIPTION = 'src/lib/api/openapi.json';
 /** Where a release compiles its tests to. */
@@ -47,17 +49,25 @@ export async function treeOf(t: TestContext, commit: string): Promise<string> {
   fs.writeFileSync(join(path, DESCRIPTION), described);
   await promisify(execFile)(process.execPath, ['test/support/compile.mjs'], { cwd: path });
   const out = join(path, COMPILED);
-  for (const name of fs.readdirSync(join(out, 'test'), { recursive: true }) as string[]) {
-    if (!name.endsWith('.test.js')) continue;
-    const text = fs.readFileSync(join(out, 'test', name), 'utf8');
-    const lenient = text.replace(/(?<=from ['"])node:assert\/strict/, ASSERT);
-    fs.writeFileSync(join(out, 'test', name), lenient);
-  }
+  fs.writeFileSync(join(path, PHRASE_CHANGES), JSON.stringify(phraseChangesSince(commit)));
+  await useLenientAssert(out);
   useNodeProcesses(join(out, 'test/support/local.js'));
   const programs = ['master', 'secondary', 'cli'];
   await compileWhole(join(ROOT, 'src'), programs, join(out, 'whole'));
   await compileWhole(join(ROOT, 'src'), [...programs, 'client'], join(out, 'src'));
   return path;
+}
+
+/** Makes the compiled tests of a release import `lenient-assert.ts` in place of `node:assert/strict`. */
+async function useLenientAssert(out: string): Promise<void> {
+  await compileWhole(join(ROOT, 'test/releases'), ['lenient-assert'], out);
+  for (const name of fs.readdirSync(join(out, 'test'), { recursive: true }) as string[]) {
+    if (!name.endsWith('.test.js')) continue;
+    const path = join(out, 'test', name);
+    const text = fs.readFileSync(path, 'utf8');
+    const lenient = join(out, 'lenient-assert.js');
+    fs.writeFileSync(path, text.replace(/(?<=from ['"])node:assert\/strict/, lenient));
+  }
 }
 
 /**
@@ -94,7 +104,12 @@ export async function play(
   const args = ['--enable-source-maps', PLAYER, ...compiled];
   const { stdout } = await promisify(execFile)(process.execPath, args, {
     cwd: tree,
-    env: { ...inherited(), NODE_V8_COVERAGE: '', SECONDS: `${seconds}` },
+    env: {
+      ...inherited(),
+      NODE_V8_COVERAGE: '',
+      SECONDS: `${seconds}`,
+      PHRASE_CHANGES: join(tree, PHRASE_CHANGES),
+    },
     maxBuffer: 2 ** 28,
   });
   const lines = stdout.split('\n').filter((line) => line.startsWith('{"file"'));
