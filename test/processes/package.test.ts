@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { startCluster } from '../support/cluster.ts';
@@ -14,10 +14,14 @@ import { RUNTIME } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-/** It has some 350 kB. */
-const BYTES_MAX = 360_000;
+/** Limits on compressed sizes: of `dist/`, and of the whole package, which is mostly the manual's pictures. */
+const CODE_BYTES_MAX = 360_000;
+const PACKAGE_BYTES_MAX = 1_500_000;
 /** The runtime alone: a package needs no loader. */
 const [PROGRAM] = RUNTIME as [string];
+
+/** The path of a Markdown link or an HTML image, without its anchor. */
+const RELATIVE_LINK = /(?<=\]\(|src(?:set)?=")(?![a-z]+:)[\w./-]+(?=[#)"])/g;
 
 const USER = `import { type Receipt, ReplicatedLogClient } from 'replicated-log';
 const client = new ReplicatedLogClient({ nodes: process.argv.slice(2) });
@@ -79,7 +83,9 @@ describe('the package', () => {
     const [packed] = JSON.parse(
       run(ROOT, 'npm', 'pack', '--json', '--silent', '--pack-destination', folder),
     );
-    assert(packed.size < BYTES_MAX, `${packed.size} bytes`);
+    assert(packed.size < PACKAGE_BYTES_MAX, `the package has ${packed.size} bytes`);
+    const codeBytes = execFileSync('tar', ['-cz', 'dist'], { cwd: ROOT }).length;
+    assert(codeBytes < CODE_BYTES_MAX, `the code has ${codeBytes} bytes`);
     const paths: string[] = packed.files.map(({ path }: { path: string }) => path);
     assert(paths.includes('LICENSE') && paths.every((path) => !/^(src|test)\//.test(path)));
 
@@ -91,6 +97,21 @@ describe('the package', () => {
       fs.readdirSync(join(folder, 'node_modules')).filter((name) => !name.startsWith('.')),
       ['replicated-log'],
     );
+
+    await suite.test('contains every file that its pages link to', () => {
+      const installed = join(folder, 'node_modules/replicated-log');
+      const links = paths
+        .filter((path) => path.endsWith('.md'))
+        .flatMap((page) => {
+          const text = fs.readFileSync(join(installed, page), 'utf8');
+          return [...text.matchAll(RELATIVE_LINK)].map(([link]) => join(dirname(page), link));
+        });
+      assert(links.includes('docs/client.md'));
+      assert.deepEqual(
+        links.filter((link) => !fs.existsSync(join(installed, link))),
+        [],
+      );
+    });
 
     await suite.test('gives programs the client with its types', async (t) => {
       fs.writeFileSync(join(folder, 'user.ts'), USER);
