@@ -1,11 +1,14 @@
-/** Fails if the tests cover too little, by the summary that c8 has written: it takes c8 half a minute to make one. */
+/**
+ * Fails if coverage is too low. Reads c8's JSON summary, because a second c8 report would take half
+ * a minute.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 const { total, ...files } = JSON.parse(readFileSync('coverage/coverage-summary.json', 'utf8'));
 const CORE = '/src/lib/core/';
 
-/** Requires a percentage of the lines and of the branches of these files together. */
+/** Requires a minimum line and branch coverage over these files together. */
 function requireCoverage(what, paths, percentMin) {
   for (const kind of ['lines', 'branches']) {
     const sum = (field) => paths.reduce((all, path) => all + files[path][kind][field], 0);
@@ -20,7 +23,7 @@ function requireCoverage(what, paths, percentMin) {
 
 const paths = Object.keys(files);
 
-/** Whether there is anything to run in a source: of types nothing is left when it is compiled. */
+/** Whether a source file has run-time code. A file with only types compiles to nothing. */
 function isCode(source) {
   const compiled = join('node_modules/.cache/compiled', source.replace(/\.ts$/, '.js'));
   return /^(?!\/\/).+/m.test(readFileSync(compiled, 'utf8'));

@@ -1,6 +1,6 @@
 /**
- * One of the processes in which `run.mjs` runs tests: takes the next file that no other lane has taken, until there is
- * none. So modules are loaded, and compiled by the engine, once for many files.
+ * A worker process of `run.mjs`. It takes test files from a shared queue until the queue is empty,
+ * so that modules are loaded and JIT-compiled once for many files.
  */
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -8,13 +8,13 @@ import { test } from 'node:test';
 import { sayWhen } from './support/at-end.ts';
 import { beginFile } from './support/runtime.ts';
 
-/** The folder of this run: `files` has the path of each source and what it is compiled to. */
+/** The queue directory. `files` lists each source path with its compiled path. */
 const QUEUE = process.env.TEST_QUEUE as string;
 const files: [source: string, compiled: string][] = JSON.parse(
   readFileSync(join(QUEUE, 'files'), 'utf8'),
 );
 
-/** Whether this lane is the first to take the file. */
+/** Claims a file; false if another lane has claimed it. */
 function take(index: number): boolean {
   try {
     closeSync(openSync(join(QUEUE, `${index}`), 'wx'));
@@ -24,11 +24,12 @@ function take(index: number): boolean {
   }
 }
 
-/** The processor time of this process and of all that it has started and that has ended, in s; 0 where Linux does not tell. */
+/** CPU time of this process and its finished children, in seconds; 0 without Linux's /proc. */
 function processorSeconds(): number {
   if (!existsSync('/proc/self/stat')) return 0;
   const stat = readFileSync('/proc/self/stat', 'utf8');
-  // Behind the name, which may have spaces: utime, stime, cutime and cstime are the fields 14 to 17.
+  // utime, stime, cutime and cstime are fields 14 to 17. They follow the name, which may contain
+  // spaces.
   const ticks = stat
     .slice(stat.lastIndexOf(')') + 2)
     .split(' ')
@@ -36,7 +37,9 @@ function processorSeconds(): number {
   return ticks.reduce((sum, one) => sum + Number(one), 0) / 100;
 }
 
-/** Undoes what a file does to globals and to the environment, on which others rely. */
+/**
+ * Snapshots the globals and the environment. The returned function restores them for the next file.
+ */
 function keepGlobals(): () => void {
   const before = Object.getOwnPropertyDescriptors(globalThis);
   const env = { ...process.env };
@@ -63,7 +66,7 @@ for (const [index, [source, compiled]] of files.entries()) {
   const worked = processorSeconds();
   await import(resolve(compiled));
   await new Promise<void>((done) => {
-    // Tests of a process run one after the other, so this one ends when those of the file have ended.
+    // Tests in a process run in order, so this one runs after the last test of the file.
     test('all tests of the file', () => done());
   });
   restoreGlobals();
@@ -72,5 +75,5 @@ for (const [index, [source, compiled]] of files.entries()) {
   await test(`${source} (${seconds} s, ${work} s of a processor)`, () => {});
 }
 await end();
-// A connection that a test has left open is no reason to stay; but all must have been told.
+// Exit even if a test has left a connection open, after time to flush the results.
 setTimeout(() => process.exit(), 2000).unref();

@@ -17,7 +17,7 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** Limits on compressed sizes: of `dist/`, and of the whole package, which is mostly the manual's pictures. */
 const CODE_BYTES_MAX = 360_000;
 const PACKAGE_BYTES_MAX = 1_500_000;
-/** The runtime alone: a package needs no loader. */
+/** The runtime without a loader, which the package does not need. */
 const [PROGRAM] = RUNTIME as [string];
 
 /** The path of a Markdown link or an HTML image, without its anchor. */
@@ -31,7 +31,7 @@ const refused = () => client.append('Hello', { w: 'most' });
 console.log(seq satisfies number, acked.length >= 2, typeof refused);
 `;
 
-/** What people have in their projects. */
+/** Module settings that are common in users' projects. */
 const MODULES = [
   { module: 'nodenext' },
   { module: 'node16' },
@@ -43,7 +43,10 @@ const TYPES = `import { type Receipt, ReplicatedLogClient } from 'replicated-log
 export const append = (client: ReplicatedLogClient): Promise<Receipt> => client.append('Hello');
 `;
 
-/** `import` and `require` give the same classes; what cannot require an ECMAScript module gets a file that it can. */
+/**
+ * Checks that `import` and `require` return the same classes, and that the CommonJS bundle exports
+ * them too.
+ */
 const REQUIRING = `const required = require('replicated-log');
 const { main } = require('replicated-log/package.json');
 const whole = require(require('node:path').resolve('node_modules/replicated-log', main));
@@ -59,7 +62,10 @@ const COMPILER = {
   typeRoots: [join(ROOT, 'node_modules/@types')],
 };
 
-/** Runs a program as from a shell: npm would take what an npm above it has put into the environment for options. */
+/**
+ * Runs a program with a clean environment: a nested npm would read the outer npm's variables as
+ * options.
+ */
 function run(folder: string, program: string, ...args: string[]): string {
   const { HOME, PATH } = process.env;
   return execFileSync(program, args, {

@@ -1,15 +1,18 @@
-/** Judges answers as the strictest clients of a description do: they refuse what it does not name. */
+/**
+ * Validates responses as the strictest generated client would: it rejects whatever the OpenAPI
+ * document does not list.
+ */
 import { Ajv2020, type ErrorObject, type ValidateFunction } from 'ajv/dist/2020.js';
 import { type Asked, type Described, resolved } from './requests.ts';
 
 export interface Answer {
   readonly status: number;
   readonly headers: Headers;
-  /** Of a stream its beginning. */
+  /** For an event stream, only its first events. */
   readonly body: string;
 }
 
-/** The names of all fields that a description has, wherever they are. */
+/** The names of all fields anywhere in this part of an OpenAPI document. */
 function fieldsIn(place: Described): string[] {
   if (typeof place !== 'object' || place === null) return [];
   return [...Object.keys(place.properties ?? {}), ...Object.values(place).flatMap(fieldsIn)];
@@ -29,7 +32,7 @@ export class StrictClient {
     this.#fields = new Set(fieldsIn(document.components.schemas));
   }
 
-  /** What it refuses of an answer: new fields, each by its name, or else the reason. */
+  /** The violations in a response: one per unknown field, and one for any other schema error. */
   refusals({ operation }: Asked, { status, headers, body }: Answer): string[] {
     const { responses } = operation;
     const response = resolved(this.#document, responses[status] ?? responses.default);
@@ -51,7 +54,7 @@ export class StrictClient {
       return body.split(/\n(?=.)/).flatMap((line) => this.#refused(item, line));
     }
     if (type !== 'text/event-stream') return [];
-    // Programs read the data of every event; comments are none.
+    // Clients read the data of every event. SSE comments are not events.
     const events = body.split(/\n\n/).filter((block) => /^(?!:)./.test(block));
     return events.flatMap((event) => this.#refused(schema, /^data: ?(.*)/m.exec(event)?.[1]));
   }

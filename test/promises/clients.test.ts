@@ -1,4 +1,7 @@
-/** Clients that are generated from the descriptions of all releases, and programs that use them. */
+/**
+ * Generates a client from the openapi.yaml of each release, and compiles and runs programs that use
+ * it.
+ */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -15,7 +18,7 @@ import { assertKept } from './guard.ts';
 import { type Described, resolved } from './requests.ts';
 
 const GENERATOR = 'tools/client-generator/node_modules/openapi-typescript/bin/cli.js';
-/** Below `node_modules`, so that programs find their packages. */
+/** Inside `node_modules`, so that the programs can resolve their packages. */
 const OUT = join(ROOT, 'node_modules/.cache/generated-clients');
 
 /** Compiles only while every member has its exact type. */
@@ -46,13 +49,13 @@ export async function useApi(baseUrl: string) {
 }
 `;
 
-/** Programs that use each operation of a description by its name, as generators of clients name it. */
+/** One program for each request and response type of each operation, addressed by `operationId`. */
 function usesOf(document: Described): [does: string, text: string][] {
   const operations = Object.values<Described>(document.paths).flatMap(Object.values<Described>);
   return operations.flatMap(({ operationId: id, requestBody, responses }) => {
     if (id === undefined) return [];
     const asked = ['parameters', ...(requestBody ? ['requestBody'] : [])];
-    // Other problems may come at any time.
+    // Error responses are left out: new ones may be added at any time.
     const good = Object.keys(responses).filter((status) => status < '400');
     const answers = good.flatMap((status) => {
       const types = Object.keys(resolved(document, responses[status]).content ?? {});

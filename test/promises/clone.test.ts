@@ -1,4 +1,7 @@
-/** What people type in a clone and what their pipelines call: `make` targets, npm scripts, and the names of the package. */
+/**
+ * The entry points that users and their pipelines call still exist: `make` targets, npm scripts and
+ * package exports.
+ */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -7,7 +10,7 @@ import { ROOT, textOf } from '../docs/pages.ts';
 import { missing, RELEASES, releasedText } from '../support/old-release.ts';
 import { assertKept, type Broken } from './guard.ts';
 
-/** The targets of a Makefile, each with the variables that its help names. */
+/** The targets of a Makefile, each with the variables that its help text lists. */
 function targetsIn(makefile: string): Map<string, string[]> {
   const lines = makefile.matchAll(/^([a-z-]+):.*?(?:## (.*))?$/gm);
   return new Map(
@@ -15,9 +18,9 @@ function targetsIn(makefile: string): Map<string, string[]> {
   );
 }
 
-/** What of this `make` would call, and is not there. */
+/** The scripts and files that this target would run but that do not exist. */
 function missingFor(target: string, scripts: object): string[] {
-  // Else it may have to fetch Bun to name it.
+  // Without `BUN`, make might download Bun just to print its path.
   const args = ['--dry-run', target, 'BUN=bun'];
   const { status, stdout, stderr } = spawnSync('make', args, { cwd: ROOT, encoding: 'utf8' });
   const called = [...stdout.matchAll(/npm run (?:--silent )?([\w:-]+)/g)].map(
@@ -31,7 +34,7 @@ function missingFor(target: string, scripts: object): string[] {
   ];
 }
 
-/** Where a manifest leads those who install the package, and what it needs. */
+/** The commands, export conditions and engine requirements of a package.json. */
 function namesIn({ bin, exports, engines }: Record<string, object>): string[] {
   const entries = Object.entries(exports ?? {});
   const conditions = entries.flatMap(([path, to]) =>

@@ -1,4 +1,7 @@
-/** The command `replicated-log` obeys what was written for that of a release, and prints what scripts read. */
+/**
+ * The `replicated-log` command accepts the invocations of each release, and keeps the output that
+ * scripts parse.
+ */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { parseCall } from '../../src/lib/cli/command.ts';
@@ -9,7 +12,7 @@ import { missing, OldRelease, RELEASES } from '../support/old-release.ts';
 import { programOf } from '../support/runtime.ts';
 import { assertKept, type Broken } from './guard.ts';
 
-/** What scripts call, one after the other. */
+/** The invocations of a script, in order. */
 const CALLS = [
   'append first second --w 3 --wait 60',
   'append third --key k --json',
@@ -24,7 +27,9 @@ const CALLS = [
 ];
 const INPUT = 'from a pipe\nline by line\n';
 
-/** What a script reads: numbers differ, and JSON may have more fields. */
+/**
+ * Reduces output to what a script depends on: lines with numbers masked, and the fields of JSON.
+ */
 function readIn(output: string): string[] {
   return output.split('\n').flatMap((line) => {
     return line.startsWith('{')
@@ -38,29 +43,29 @@ function fieldsOf(value: unknown, path = ''): string[] {
   return Object.entries(value).flatMap(([name, part]) => fieldsOf(part, `${path}.${name}`));
 }
 
-/** A program runs, with what it would read. */
+/** Runs a program with `INPUT` on stdin. */
 async function run(
   t: TestContext,
   program: readonly string[],
   call: string,
   env: NodeJS.ProcessEnv = {},
 ): Promise<Ended> {
-  // Other tests tell what is covered, and to write it takes longer than a call.
+  // Other tests provide the coverage, and writing it would take longer than the call.
   const own = { NODE_V8_COVERAGE: '', ...env };
   const started = new CommandRun(t, [...program, ...call.split(' ')], own);
   started.child.stdin?.end(INPUT);
   return started.ended;
 }
 
-/** What each call comes to, on a new cluster. */
+/** Runs all calls against a new cluster, and returns the exit code and output of each. */
 async function runAll(t: TestContext, program: readonly string[]): Promise<string[][]> {
-  // On a busy machine a secondary would be missed.
+  // On a busy machine, the default heartbeat timeout could mark a secondary as down.
   const patient = { HEARTBEAT_TIMEOUT_MS: 60_000 };
   const { master, secondaries } = await startCluster(t, { master: patient });
   const REPLICATED_LOG_NODES = [master, ...secondaries].map(({ url }) => url).join();
   const results = [];
   for (const call of CALLS) {
-    // A node of a busy machine may be looked at in vain, but not each time.
+    // On a busy machine a read can time out, but not ten times in a row.
     let tries = call.startsWith('append') ? 1 : 10;
     let ended: Ended;
     do {
@@ -72,7 +77,7 @@ async function runAll(t: TestContext, program: readonly string[]): Promise<strin
   return results;
 }
 
-/** The options in the help of a release that today's command does not take. */
+/** The options in a release's help text that the current command rejects. */
 async function refused(t: TestContext, program: readonly string[]): Promise<Broken[]> {
   const named = async (call: string, name: RegExp) => {
     const { output } = await run(t, program, `${call}--help`);

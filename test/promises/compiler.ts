@@ -1,4 +1,4 @@
-/** The compiler, as it judges programs in other people's projects. */
+/** Runs the TypeScript compiler with the settings of a typical user's project. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ export interface Failure {
   readonly cause: string;
 }
 
-/** What it says of these files of a folder. */
+/** Compiles these files of a folder, and returns the errors. */
 export function compile(folder: string, files: readonly string[], options: object): Failure[] {
   const compilerOptions = {
     strict: true,
@@ -36,7 +36,7 @@ export function compile(folder: string, files: readonly string[], options: objec
   return texts.map((text) => {
     const [, file = '', line = '', message] = /^(.*?)\((\d+),\d+\): (.*)$/s.exec(text) ?? [];
     assert(message, text);
-    // What lies between the first line and the last one leads from the whole type to its part.
+    // The lines in between only trace the path from the outer type to the mismatch.
     const [first = '', ...more] = message.trim().split('\n');
     const cause = (more.at(-1) ?? first).trim();
     return { file, line: Number(line), message: [first, ...more.slice(-1)].join('\n'), cause };

@@ -1,4 +1,7 @@
-/** The Compose files have for every service what those of a release had: people call it, mount it, and set it in `.env`. */
+/**
+ * Every Compose service keeps the values that it had in each release, because users call it, mount
+ * it and set it in `.env`.
+ */
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { SETTINGS } from '../../src/lib/runtime/settings.ts';
@@ -8,13 +11,13 @@ import { assertKept, type Broken } from './guard.ts';
 import { refusalsOf } from './refusals.ts';
 
 const FILES = ['docker-compose.yml', 'docker-compose.failover.yml'];
-/** What Compose puts into a file: `${NAME}`, `${NAME:-otherwise}`, `${NAME:+if set}`, `${NAME:?or an error}`. */
+/** Compose interpolation: `${NAME}`, `${NAME:-default}`, `${NAME:+if set}`, `${NAME:?error}`. */
 const VARIABLE = /\$\{(\w+)(?::?([-+?])([^}]*))?\}/g;
 
-// biome-ignore lint/suspicious/noExplicitAny: a service has members of every shape
+// biome-ignore lint/suspicious/noExplicitAny: a service has fields of many shapes
 type Service = any;
 
-/** The services of a file, and its volumes and networks, where these variables are set. */
+/** The services, volumes and networks of a file, interpolated with these variables. */
 function partsOf(text: string, env: Record<string, string> = {}): Map<string, Service> {
   const read = text.replaceAll(VARIABLE, (_, name, sign, other = '') => {
     const value = env[name] ?? '';
@@ -25,7 +28,7 @@ function partsOf(text: string, env: Record<string, string> = {}): Map<string, Se
   return new Map(Object.entries<Service>({ ...services, volumes, networks }));
 }
 
-/** Each value with its place; those of a list have the same. */
+/** Flattens a value to `path = value` strings. The items of a list share one path. */
 function valuesIn(value: Service, place: string): string[] {
   if (typeof value !== 'object' || value === null) return [`${place} = ${value ?? ''}`];
   const parts = Object.entries(value);
@@ -34,7 +37,7 @@ function valuesIn(value: Service, place: string): string[] {
   });
 }
 
-/** Which settings a service changes that had their defaults, although the release knew them. */
+/** The settings that the release left at their defaults and that the service now overrides. */
 function changedIn(now: Service, old: Service, isKnown: (name: string) => boolean): string[] {
   return Object.entries(SETTINGS).flatMap(([name, { fallback }]) => {
     const isNew = isKnown(name) && old?.environment && !(name in old.environment);
@@ -43,7 +46,9 @@ function changedIn(now: Service, old: Service, isKnown: (name: string) => boolea
   });
 }
 
-/** Why a node of today does not start as a service, with what that gives it. */
+/**
+ * The configuration errors of a current node that is started with the environment of this service.
+ */
 function refusedIn({ command, environment = {} }: Service): string[] {
   // The streams gateway is not a node, and has other settings.
   if (command[0] === 'streams') return [];
@@ -52,7 +57,7 @@ function refusedIn({ command, environment = {} }: Service): string[] {
   return refusalsOf(command[0], env).map((problem) => `setting ${problem}`);
 }
 
-/** Today's values at the place of an old value, both in the format of `valuesIn`. */
+/** The current values at the path of an old value, both in the format of `valuesIn`. */
 function replacementOf(old: string, values: readonly string[]): string {
   const prefix = `${old.split(' = ')[0]} = `;
   const found = values.filter((value) => value.startsWith(prefix));

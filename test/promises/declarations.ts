@@ -1,26 +1,27 @@
 /**
- * Programs that use all that the client of a release exports, made from its declarations for the compiler to judge. One takes a
- * value of today's type where it expects the old one, one makes an old value for today's client, one has a case for each word.
+ * Generates programs that use every export of a release's client, for the compiler to check. There
+ * are three kinds: assigning a current value to the old type, assigning an old value to the current
+ * type, and handling every member of a string union.
  */
 import { writeFileSync } from 'node:fs';
 import { ROOT } from '../docs/pages.ts';
 
-/** The compiler that can be asked about types; later ones can only be run. */
+/** TypeScript 5, because later versions have no compiler API. */
 const ASKED = `${ROOT}tools/client-generator/node_modules/typescript/lib/typescript.js`;
 const { default: ts } = await import(ASKED);
 
-// biome-ignore lint/suspicious/noExplicitAny: what the compiler tells has no types here
+// biome-ignore lint/suspicious/noExplicitAny: the compiler API is imported without types
 type Told = any;
 
-/** With which part of the client a program does what, and its text, in which both clients are imported as `old` and `now`. */
+/** A label and the source of a program. The source refers to the two clients as `old` and `now`. */
 export type Program = readonly [does: string, text: string];
 
-/** How deep programs look into a value; `health.secondaries[0].status` is 3 deep. */
+/** How deep programs reach into a value; `health.secondaries[0].status` has depth 3. */
 const DEPTH_MAX = 5;
 
 /**
- * The programs for what the file `old` declares and `now` should. Both, and the files that they import, are changed so that
- * classes are compared as far as a program can fake them.
+ * Generates the programs that compare the declaration files `old` and `now`. Rewrites both files
+ * and their imports, so that classes are compared structurally, as a user's fake would be.
  */
 export function programsFor(old: string, now: string): Program[] {
   const options = { noEmit: true, strict: true, types: [], lib: ['lib.es2023.d.ts'] };
@@ -31,7 +32,7 @@ export function programsFor(old: string, now: string): Program[] {
     declarations.some((one: Told) => isOwn(one) && !ts.isPrivateIdentifier(one.name));
   const partsOf = (type: Told): Told[] => type.getProperties().filter(isPart);
 
-  /** A case for each word that a value, or a part of it, may be. */
+  /** Exhaustive programs for each string union in a type or its properties. */
   function byWords(type: Told, name: string, text: string, depth = 0): Program[] {
     const value = checker.getNonNullableType(type);
     const isPlain = (value.flags & (ts.TypeFlags.StringLike | ts.TypeFlags.NumberLike)) !== 0;
@@ -48,7 +49,7 @@ export function programsFor(old: string, now: string): Program[] {
     );
   }
 
-  /** A case for each value of a part that tells what else there is. */
+  /** An exhaustive switch over each discriminant of a union. */
   function byKinds(type: Told, name: string): Program[] {
     return partsOf(type).flatMap((part) => {
       const kinds = type.types.map((one: Told) => checker.getTypeOfPropertyOfType(one, part.name));
@@ -105,22 +106,23 @@ const casesFor = (name: string, type: string, words: Told[]): Program[] => [
   ],
 ];
 
-/** The cases of a switch over `it`, of which no other may be left. */
+/** The cases of an exhaustive switch over `it`. */
 function cases(words: Told[], answer: (word: string) => string): string {
   const all = words.map(({ value }) => `case '${value}': return ${answer(`'${value}'`)};`);
   return [...all, 'default: return it satisfies never;'].join(' ');
 }
 
-/** The names of the members of each class, as it was declared first. */
+/** The member names of each class in the old declarations. */
 type Classes = Map<string, ReadonlySet<string>>;
 
 /**
- * Writes a file of declarations anew. Nothing in a class is private, so that others can be compared with it; what came later may
- * be missing in a fake; and methods are properties, for the compiler is lenient about the arguments of methods.
+ * Rewrites a declaration file for structural comparison. Private members are removed, members added
+ * since the release become optional, and methods become properties, because method parameters are
+ * only checked bivariantly.
  */
 function openClasses(file: Told, classes: Classes): void {
   let { text } = file;
-  // From the end, so that places before stay as they are.
+  // Edit from the end, so that earlier offsets stay valid.
   for (const one of file.statements.toReversed()) {
     if (!ts.isClassDeclaration(one) && !ts.isInterfaceDeclaration(one)) continue;
     const named = one.members.filter(({ name }: Told) => name && !ts.isPrivateIdentifier(name));
@@ -139,7 +141,7 @@ function openClasses(file: Told, classes: Classes): void {
   writeFileSync(file.fileName, text);
 }
 
-/** The type of a property, or of a method by all its declarations. */
+/** The type of a property, or of a method with all its overloads. */
 function typeOf(members: Told[]): string {
   const [first] = members;
   if (!ts.isMethodDeclaration(first) && !ts.isMethodSignature(first)) {

@@ -1,4 +1,4 @@
-/** Clients that were made from the description of a release get from today's nodes what it says. */
+/** Current nodes respond as the openapi.yaml of each release describes. */
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { parse } from 'yaml';
@@ -12,13 +12,13 @@ import { type Answer, StrictClient } from './answers.ts';
 import { assertKept, type Broken } from './guard.ts';
 import { type Asked, type Described, requestsFor } from './requests.ts';
 
-/** So many messages that every position in an example is there. */
+/** Enough messages for every position that an example refers to. */
 const MESSAGES = Array.from({ length: 50 }, (_, index) => `${index}`);
 
-/** How long a busy machine may refuse what it takes. */
+/** How long a node on a busy machine may return 503 for a valid request. */
 const MOMENT_MS = 10_000;
 
-/** The answer to a request, of events those that come first. */
+/** Sends a request. Of an event stream, only the first events are read. */
 async function answerTo({ url }: At, { method, target, headers, body }: Asked): Promise<Answer> {
   const end = new AbortController();
   const signal = AbortSignal.any([end.signal, AbortSignal.timeout(DEADLINE_MS)]);
@@ -37,7 +37,10 @@ async function answerTo({ url }: At, { method, target, headers, body }: Asked): 
   return { status, headers: got, body: text.slice(0, text.lastIndexOf('\n\n')) };
 }
 
-/** A node for each kind of request. That for peers knows no other node, so it calls none, whatever it is asked. */
+/**
+ * Starts a node for each kind of request. The `peer` node knows no other node, so no request can
+ * make it call one.
+ */
 async function nodesOf(t: TestContext, release: OldRelease | null): Promise<Record<string, At>> {
   const own = { FAULT_INJECTION: true };
   const start = release?.starters ?? { startCluster, startSecondary };
@@ -52,7 +55,10 @@ async function nodesOf(t: TestContext, release: OldRelease | null): Promise<Reco
   return { master, secondary: s1, peer, member };
 }
 
-/** Asks an old node and a new one the same. If only one of them cannot answer, the machine is busy, and it is asked again. */
+/**
+ * Sends a request to an old and a current node. If only one returns 503, the machine is busy, and
+ * that one is retried.
+ */
 async function ask(old: At, now: At, asked: Asked): Promise<[Answer, Answer]> {
   const deadline = performance.now() + MOMENT_MS;
   let [before, after] = await Promise.all([answerTo(old, asked), answerTo(now, asked)]);
@@ -65,7 +71,7 @@ async function ask(old: At, now: At, asked: Asked): Promise<[Answer, Answer]> {
   return [before, after];
 }
 
-/** An answer as a later version may give it: with one more field wherever there are some. */
+/** Simulates a later version by adding a field to every object in the response. */
 const later = (answer: Answer): Answer => ({
   ...answer,
   body: answer.body.replaceAll('{"', '{"later":1,"'),

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type Check, DIFFERENCES, type ExpectedFailure, HANGS } from './differences.ts';
 
-/** Something that a release had, and today's product has not. */
+/** Something that worked in a release and fails with the current version. */
 export interface Broken {
   /** The subject: a test, a type, a request, a setting. */
   readonly what: string;

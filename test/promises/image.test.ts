@@ -1,4 +1,7 @@
-/** A Dockerfile that people have copied finds what it names, and what it starts runs. */
+/**
+ * A Dockerfile that a user has copied from a release still finds its files, and its command starts
+ * a node.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -10,7 +13,7 @@ import { NodeProcess } from '../support/node-process.ts';
 import { missing, RELEASES, releasedText } from '../support/old-release.ts';
 import { assertKept } from './guard.ts';
 
-/** As most images of Node programs begin. */
+/** A typical Dockerfile of a Node application. */
 const OWN = `
 FROM node:26
 WORKDIR /app
@@ -20,7 +23,7 @@ COPY src src
 CMD ["node", "src/master.ts"]
 `;
 
-/** Whether a `.dockerignore` lets Docker have a file or folder: the last line that names it decides. */
+/** Whether a path is in the build context. The last matching line of `.dockerignore` decides. */
 function isSent(ignored: string, path: string): boolean {
   const line = ignored.split('\n').findLast((one) => {
     const name = one.replace(/^!/, '');
@@ -29,7 +32,9 @@ function isSent(ignored: string, path: string): boolean {
   return line === undefined || line.startsWith('!');
 }
 
-/** Does to a folder what a Dockerfile does to an image, as far as it copies files of the clone and calls npm; starts a node from it. */
+/**
+ * Emulates the COPY and npm steps of a Dockerfile in a folder, and starts a node from the result.
+ */
 async function tryOut(t: TestContext, dockerfile: string, ignored: string): Promise<void> {
   const folder = newDirectory(t);
   const command: string[] = [];
@@ -51,13 +56,14 @@ async function tryOut(t: TestContext, dockerfile: string, ignored: string): Prom
   await node.listening();
 }
 
-/** @param at where a path of the image is */
+/** @param at maps a path in the image to the folder */
 function copy(text: string, ignored: string, at: (path: string) => string): void {
   const paths = text.split(/\s+/).filter((word) => !word.startsWith('--'));
   const to = paths.at(-1) as string;
   for (const path of paths.slice(0, -1)) {
     assert(isSent(ignored, path), `.dockerignore keeps ${path} from Docker`);
-    // A file gets into a folder, and what is in a folder into another.
+    // As in Docker, a file is copied into the target folder, and a folder's contents are merged
+    // into it.
     const isInto = to.endsWith('/') && fs.statSync(join(ROOT, path)).isFile();
     fs.cpSync(join(ROOT, path), at(isInto ? join(to, basename(path)) : to), { recursive: true });
   }

@@ -1,4 +1,4 @@
-/** Every example of the pages of a release works today, and prints what that page says. */
+/** Every example in the docs of a release still works, and prints the documented output. */
 import { describe, it } from 'node:test';
 import { examplesOf } from '../docs/examples.ts';
 import { PAGES, textOf } from '../docs/pages.ts';
@@ -7,21 +7,21 @@ import { missing, RELEASES, releasedPaths, releasedText } from '../support/old-r
 import type { Check } from './differences.ts';
 import { assertKept } from './guard.ts';
 
-/** What programs do not rely on: ids, which differ in each run, and sentences, which are for people. */
+/** Fields that programs cannot rely on: ids, which differ in each run, and free text. */
 const LOOSE = /("(?:bootId|requestId|reason|detail)":)"[^"]*"/g;
-/** An answer, in which later versions may have more fields. */
+/** A JSON response, which may have more fields in later versions. */
 const ANSWER = /^(?: {4})?\{"\w+":.*$/gm;
 
-/** The text of a page, with `...` where its readers know that something else may stand. */
+/** Replaces the parts of a page's output that may differ with the wildcard `...`. */
 const asRead = (text: string) =>
   text.replaceAll(LOOSE, '$1"..."').replaceAll(ANSWER, (answer) =>
     answer
-      // Of two secondaries either may be the first.
+      // Either secondary may acknowledge first.
       .replace(/"s1"\],"pending":\["s2"\]/, '...],"pending":[...]')
       .replaceAll(/(?=,"\w+":|\})/g, '...'),
   );
 
-/** Pages that are typed already, the first of them by `test/docs/commands.test.ts`. */
+/** Pages that have already been run. `test/docs/commands.test.ts` runs the current ones. */
 const typed = new Set(PAGES.map(textOf));
 
 describe('the examples of', { concurrency: true, skip: missing }, () => {
@@ -39,7 +39,7 @@ describe('the examples of', { concurrency: true, skip: missing }, () => {
             );
             assertKept(release, `${page}: ${example.text}` as Check, broken);
           });
-        // Some pages show what is so for five seconds, which a busy machine can miss.
+        // Some examples show a state that lasts five seconds, which a busy machine can miss.
         await attempt().catch(attempt);
       });
     }

@@ -1,4 +1,7 @@
-/** Programs that rely on what both releases said and did, as people write them, with today's nodes and client. */
+/**
+ * Typical user programs that rely on documented behaviour of the releases, run with the current
+ * nodes and client.
+ */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
@@ -8,9 +11,10 @@ import { type Member, startMembers } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
 
 /**
- * "An append that is answered with 4xx, 503 or 507 was not made, unless the problem has `appended: true`", so this program
- * appends again after such an answer, and looks into the log after any other.
- * @param onAnswer called for each answer, and where there was none
+ * The releases document that a 4xx, 503 or 507 response means "not appended", unless the problem
+ * has `appended: true`. So this program retries after a 503, and checks the log after any other
+ * failure.
+ * @param onResponse called after each response or network error
  */
 async function appendOnce(node: Member, message: string, onAnswer: () => void): Promise<void> {
   for (;;) {

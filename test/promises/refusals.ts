@@ -1,7 +1,10 @@
 import { ConfigError } from '../../src/lib/runtime/reader.ts';
 import { describe } from '../../src/lib/runtime/start.ts';
 
-/** Why a node of today does not start with these settings; each reason begins with the name of one. */
+/**
+ * The configuration errors of a current node with these settings. Each starts with the name of a
+ * setting.
+ */
 export function refusalsOf(...node: Parameters<typeof describe>): readonly string[] {
   try {
     describe(...node);

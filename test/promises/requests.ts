@@ -1,20 +1,26 @@
-/** Requests as a description of the API says that they may be: one for each value of each parameter, header and part of a body. */
+/**
+ * Generates valid requests from an OpenAPI document: one for each value of each parameter, header
+ * and body field.
+ */
 
-// biome-ignore lint/suspicious/noExplicitAny: a description has members of every shape
+// biome-ignore lint/suspicious/noExplicitAny: an OpenAPI document has fields of many shapes
 export type Described = any;
 
 export interface Asked {
   readonly method: string;
-  /** With its query. */
+  /** The path and query. */
   readonly target: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string;
   readonly operation: Described;
-  /** The kind of node that has the operation: `master`, `secondary`, `member`, or `peer` if only other nodes call it. */
+  /**
+   * The kind of node that serves the operation: `master`, `secondary`, `member`, or `peer` if only
+   * other nodes call it.
+   */
   readonly node: string;
 }
 
-/** What a reference stands for. */
+/** Follows `$ref`s. */
 export function resolved(document: Described, value: Described): Described {
   if (typeof value?.$ref !== 'string') return value;
   const names = value.$ref.slice(2).split('/');
@@ -24,11 +30,11 @@ export function resolved(document: Described, value: Described): Described {
   );
 }
 
-/** Strings for any pattern that the descriptions have. */
+/** Every pattern in the documents matches one of these strings. */
 const TEXTS = ['x', '1', '1/x'];
 const METHODS = ['get', 'post', 'delete', 'put'];
 
-/** The requests for all operations, those that change most last. */
+/** The requests for all operations, with the most destructive methods last. */
 export function requestsFor(document: Described): Asked[] {
   const all = Object.entries<Described>(document.paths).flatMap(([path, item]) =>
     METHODS.filter((method) => method in item).flatMap((method) => {
@@ -97,11 +103,12 @@ function requestsOf(
   ];
 }
 
-/** The examples of a schema, or of what has one, and others that it permits. */
+/** The examples of a parameter or body, plus other values that its schema permits. */
 function valuesOf(document: Described, place: Described): unknown[] {
   const { example, examples = {}, schema, 'x-item-schema': item } = place;
   const named = Object.values<Described>(examples).map(({ value }) => value);
-  // A wait of 1 ms is permitted, and too short; and lines are more than a text.
+  // Use only the example for numbers (a wait of 1 ms is valid but too short) and for NDJSON (not
+  // any string is valid).
   const isEnough = typeof example === 'number' || item !== undefined;
   const others = isEnough ? [] : permitted(document, schema);
   const all = [...(example === undefined ? [] : [example]), ...named, ...others];

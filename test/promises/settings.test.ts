@@ -1,4 +1,7 @@
-/** A node takes every setting that a release took, with the same default, and clients reach it as they did. */
+/**
+ * A node accepts every setting that a release accepted, with the same default, and the same tokens
+ * work.
+ */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
@@ -10,15 +13,18 @@ import { missing, OldRelease, RELEASES } from '../support/old-release.ts';
 import { assertKept, type Broken } from './guard.ts';
 import { refusalsOf } from './refusals.ts';
 
-/** What people write behind `=`, in shells and in files that no shell reads. No value suits all settings, so no node starts. */
+/**
+ * Values as users write them in shells and env files. No value is valid for all settings, so no
+ * node starts.
+ */
 const VALUES = [
   ...['1', '0.5', '007', ' 20 ', '"20"', 'TRUE', 'http://127.0.0.1:8081/'],
   ...['always', 'never', 'majority', 'all', 'debug', 'info', 'WARN', 'error', 'json', 'pretty'],
 ];
-/** With it a node reads others. */
+/** Left out, because it switches a node to another set of settings. */
 const ELECTED = 'MEMBERS';
 
-/** The defaults in a help, by the names of the variables. */
+/** The defaults in a help text, by variable name. */
 function defaultsIn(help: string): Map<string, string> {
   const rows = help.split(/\n(?= {2}[A-Z])/).flatMap((row) => {
     const [, names = '', text = ''] = /^ {2}([A-Z_]+(?:, [A-Z_]+)*)\s(.*)/s.exec(row) ?? [];
@@ -31,7 +37,7 @@ function defaultsIn(help: string): Map<string, string> {
   return new Map(rows.filter(([name]) => name !== ''));
 }
 
-/** The variables that a program of a release refuses. */
+/** The variables that a release's program rejects. */
 function refusedBy(program: string, env: Record<string, string>): Set<string> {
   const options = { cwd: tmpdir(), env, encoding: 'utf8' } as const;
   const { status, stderr } = spawnSync(process.execPath, [program], options);
@@ -51,7 +57,7 @@ describe('the settings of', { skip: missing }, () => {
       const broken: Broken[] = [];
       for (const [name, fallback] of old) {
         const today = now.get(name) ?? 'there is no such setting';
-        // What came later may add a case.
+        // A later version may append a case to the default.
         if (!today.startsWith(fallback))
           broken.push({ what: `${name}, default ${fallback}`, how: today });
       }

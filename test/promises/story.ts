@@ -1,6 +1,7 @@
 /**
- * A short story of nodes of any release: a cluster starts, appends, loses a secondary and gets it back; another one elects its
- * master, which hands over. Dashboards, alerts and scripts watch what the nodes tell of it.
+ * A short scenario for nodes of any release, which collects their logs and metrics. One cluster
+ * starts, appends, loses a secondary and gets it back. Another elects a master, which transfers
+ * leadership.
  */
 import type { TestContext } from 'node:test';
 import { append, health, request } from '../support/client.ts';
@@ -11,16 +12,16 @@ import type { LogLine, NodeProcess } from '../support/node-process.ts';
 import type { OldRelease } from '../support/old-release.ts';
 import { waitFor } from '../support/wait.ts';
 
-/** What the nodes told. */
+/** The logs and metrics of the nodes. */
 export interface Told {
   readonly logs: readonly LogLine[];
-  /** Their answers to `GET /metrics`. */
+  /** The bodies of `GET /metrics`. */
   readonly metrics: readonly string[];
 }
 
 const SETTINGS = { LOG_LEVEL: 'debug', FAULT_INJECTION: true };
 
-/** @param release of which all nodes are; null: today's */
+/** @param release the version of all nodes; null for the current one */
 export async function play(t: TestContext, release: OldRelease | null): Promise<Told> {
   const [one, other] = await Promise.all([playMaster(t, release), playMembers(t, release)]);
   return { logs: [...one.logs, ...other.logs], metrics: [...one.metrics, ...other.metrics] };
@@ -51,7 +52,7 @@ async function playMembers(t: TestContext, release: OldRelease | null): Promise<
   const [first, next] = members.list as [Member, Member];
   const master = await members.whole();
   await append(master, { message: 'a', w: 3 });
-  // Metrics name the others, so the master is always the same one in the end.
+  // Metric labels name the peers, so every run must end with the same master.
   if (master !== first) await members.changeMaster(first);
   await members.changeMaster(next);
   await members.whole();

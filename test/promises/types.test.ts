@@ -1,4 +1,4 @@
-/** Programs that were written against the types of a release compile with those of today. */
+/** Programs written against the types of a release compile with the current types. */
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,10 +9,13 @@ import { compile } from './compiler.ts';
 import { programsFor } from './declarations.ts';
 import { assertKept, type Broken } from './guard.ts';
 
-/** Programs as people write them. */
+/** Hand-written programs that resemble those of users. */
 const PROGRAMS = 'test/promises/types';
 
-/** Writes the declarations of a client, and beside them the programs that people write; returns the path of the first. */
+/**
+ * Emits the declarations of a client and copies the sample programs beside them. Returns the path
+ * of the declarations.
+ */
 function declare(client: string, folder: string): string {
   const outDir = join(folder, 'src');
   cpSync(join(ROOT, PROGRAMS), join(folder, PROGRAMS), { recursive: true });
@@ -22,7 +25,10 @@ function declare(client: string, folder: string): string {
   return join(outDir, 'client.d.ts');
 }
 
-/** What compiles with the types of a release, which is unpacked in this folder, and not with those of today. */
+/**
+ * Finds code that compiles with the types of the release in this folder, but not with the current
+ * types.
+ */
 function brokenSince(folder: string): Broken[] {
   const old = declare(join(folder, 'src/client.ts'), join(folder, 'old'));
   const now = declare(join(ROOT, 'src/client.ts'), join(folder, 'now'));
@@ -37,7 +43,7 @@ function brokenSince(folder: string): Broken[] {
   for (const exactOptionalPropertyTypes of [false, true]) {
     const options = { noEmit: true, exactOptionalPropertyTypes };
     const failures = compile(folder, files, options);
-    // What did not compile then was written for a later release.
+    // A program that fails with the old types too was written for a later release.
     const isOfLater = (path: string) => failures.some(({ file }) => file === join('old', path));
     for (const { file, line, message, cause } of failures) {
       const [, path = ''] = /^now\/(.*)$/.exec(file) ?? [];

@@ -1,4 +1,7 @@
-/** What people watch of their nodes is still told: the metrics of a release, and the events in its logs. */
+/**
+ * The metrics and log events of each release still exist, because dashboards and alerts depend on
+ * them.
+ */
 import { readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { ROOT, textOf } from '../docs/pages.ts';
@@ -9,14 +12,14 @@ import { play, type Told } from './story.ts';
 
 const ROUNDS = 3;
 
-/** All that a query can name: each metric with its type, and with each of its labels. */
+/** Everything that a query can select: each metric with its type, and with each of its labels. */
 function queriedIn(pages: readonly string[]): string[] {
   const lines = pages.flatMap((page) => page.split('\n'));
   return lines.flatMap((line) => {
     const [, typed] = /^# TYPE (.*)/.exec(line) ?? [];
     const [, name, labels = ''] = /^(\w+)(?:\{(.*)\})? /.exec(line) ?? [];
     const all = labels.match(/\w+="[^"]*"/g) ?? [];
-    // Every release has another version.
+    // The version label differs between releases.
     const told = all
       .filter((label) => !label.startsWith('version='))
       .map((label) => `${name}{${label}}`);
@@ -24,7 +27,9 @@ function queriedIn(pages: readonly string[]): string[] {
   });
 }
 
-/** What a filter can name in a line of a log: the event, its level, and its fields with their types. */
+/**
+ * Everything that a log filter can select: the event, its level, and its fields with their types.
+ */
 function filteredIn({ event, ...line }: LogLine): string[] {
   const fields = Object.entries(line).flatMap(([name, value]) => {
     return name === 'level' ? [`level ${value}`] : [name, `${name}, a ${typeof value}`];
@@ -32,20 +37,20 @@ function filteredIn({ event, ...line }: LogLine): string[] {
   return [event, ...fields.map((field) => `${event} with ${field}`)];
 }
 
-/** What all lines of an event have. */
+/** The properties that all log lines of one event share. */
 function alwaysIn(lines: readonly LogLine[]): string[] {
   const [first = [], ...others] = lines.map(filteredIn);
   return first.filter((fact) => others.every((one) => one.includes(fact)));
 }
 
-/** Whether nodes can log the event: not each comes in every story. */
+/** Whether the sources contain the event. Not every event occurs in every run. */
 function isKnown(event: string): boolean {
   const names = readdirSync(`${ROOT}src/lib`, { recursive: true, encoding: 'utf8' });
   const sources = names.filter((name) => name.endsWith('.ts'));
   return sources.some((name) => textOf(`src/lib/${name}`).includes(`'${event}'`));
 }
 
-/** What the nodes of a release told that can be watched, and that those of today have not told. */
+/** The metrics and log properties of a release that the current nodes did not emit. */
 function goneFrom({ metrics, logs }: Told, told: ReadonlySet<string>): string[] {
   const events = [...new Set(logs.map(({ event }) => event))];
   const judged = events.filter((event) => told.has(event) || !isKnown(event));
@@ -65,7 +70,7 @@ describe('what is watched of nodes', { skip: missing }, () => {
       await t.test(`as by ${release}`, async (t) => {
         const nodes = await OldRelease.of(t, release);
         let gone = goneFrom(await play(t, nodes), told);
-        // On a busy machine more happens than the story says, but not each time.
+        // A busy machine causes extra events, but not in every round.
         for (let round = 1; round < ROUNDS && gone.length > 0; round += 1) {
           await playToday();
           const again = goneFrom(await play(t, nodes), told);

@@ -1,11 +1,14 @@
 /**
- * The tests of a release accept no answer that its description does not name. This adds what came later: routes, statuses,
- * headers and fields that are new break no program.
+ * The tests of a release reject any response that its openapi.yaml does not describe. This adds the
+ * routes, status codes, headers and fields that came later, since additions break no program.
  */
 type Part = Record<string, unknown>;
 const isPart = (value: unknown): value is Part => typeof value === 'object' && value !== null;
 
-/** Reads a description so that an object may have more fields than it names, and an answer be of two kinds at once. */
+/**
+ * Parses an OpenAPI document so that objects may have extra fields, and a response may match
+ * several schemas.
+ */
 function readOpen(text: string): unknown {
   const isClosing = /^(?:additional|unevaluated)Properties$/;
   return JSON.parse(text, (name, value) => {
@@ -14,11 +17,14 @@ function readOpen(text: string): unknown {
   });
 }
 
-/** Some tests run nodes of the release in their own process, so a header may have the values of then and of today. */
+/**
+ * Some tests run the release's nodes in process, so a header may have its old or its current
+ * values.
+ */
 function headersOf(was: Part, is: Part | undefined): Part {
   const both = { ...was, ...is };
   for (const [name, header] of Object.entries(both)) {
-    // Nodes of then do not have what came later.
+    // Old nodes do not send headers that were added later.
     if (!(name in was)) both[name] = { schema: {} };
     const values = [was[name], header].map(valuesOf);
     if (isPart(header) && !values.includes(null)) {
@@ -28,7 +34,7 @@ function headersOf(was: Part, is: Part | undefined): Part {
   return both;
 }
 
-/** The values that a header may have; null if they are not listed. */
+/** The allowed values of a header; null if its schema does not list them. */
 function valuesOf(header: unknown): readonly unknown[] | null {
   const schema = isPart(header) && isPart(header.schema) ? header.schema : {};
   if (Array.isArray(schema.enum)) return schema.enum;
@@ -39,7 +45,7 @@ function merged(was: unknown, is: unknown): unknown {
   if (!isPart(was) || !isPart(is) || Array.isArray(was) || '$ref' in was) return was ?? is;
   const both = { ...is, ...was };
   for (const [name, value] of Object.entries(was)) {
-    // What a schema says of a field is what programs rely on, so it stays. What a header says is checked by the tests.
+    // Programs rely on the old schemas, so those stay. The tests themselves check the headers.
     if (name === 'headers') both[name] = headersOf(value as Part, is[name] as Part);
     else if (name === 'schemas') both[name] = { ...(is[name] as Part), ...(value as Part) };
     else if (name !== 'schema') both[name] = merged(value, is[name]);
@@ -47,7 +53,10 @@ function merged(was: unknown, is: unknown): unknown {
   return both;
 }
 
-/** @param was the description of a release, as JSON; `is`: today's */
+/**
+ * @param was the OpenAPI document of a release, as JSON
+ * @param is the current document
+ */
 export function withLaterAnswers(was: string, is: string): string {
   return JSON.stringify(merged(readOpen(was), readOpen(is)));
 }

@@ -1,7 +1,7 @@
 /**
- * What the tests of a release expect of nodes, of the command and of the client holds of today's. Those of the client are always
- * played, and of the others as many as there is time for, drawn anew in each run. Files in `test/processes/` that today's suite
- * has unchanged are left to that suite, unless `ONLY` selects them.
+ * Runs the tests of each release against the current nodes, command and client. Client tests run
+ * first, then a random sample of the process tests until the time is up. Process tests that are
+ * unchanged in the current suite are skipped, unless `ONLY` selects them.
  *
  *     ONLY=test/processes/api npm test -- test/releases/own-tests.test.ts
  *     ONLY='80aa89c:.*(api|health)' npm test -- test/releases/own-tests.test.ts
@@ -17,9 +17,9 @@ import { missing, RELEASES, releasedPaths, releasedText } from '../support/old-r
 import { type Played, play, skipTest, treeOf } from './release-tree.ts';
 
 const { ONLY = '', SECONDS = ONLY === '' ? 45 : 600 } = process.env;
-/** Enough for all that were run before. */
+/** The time limit for rerunning failed files; long enough for all of them. */
 const AGAIN_SECONDS = 600;
-/** What takes much memory or time, and tells of limits rather than of promises. */
+/** Expensive tests of resource limits, which check no compatibility. */
 const OF_LIMITS = /\/(?:endpoints-bytes|largest|memory|package|slow-link)\.test\.ts$/;
 
 function shuffled<Item>(items: readonly Item[]): Item[] {
@@ -57,7 +57,7 @@ describe('the tests of', { skip: missing }, () => {
       };
       const played = await play(tree, files, Number(SECONDS));
       t.diagnostic(`${played.length} of ${files.length} files of ${release}`);
-      // A busy machine fails what waits.
+      // Rerun failed files once, because timeouts can fail on a busy machine.
       const again = played.filter((one) => mismatchesIn(one).length > 0).map(({ file }) => file);
       const replayed = again.length === 0 ? [] : await play(tree, again, AGAIN_SECONDS);
       assertNoMismatches(replayed.flatMap(mismatchesIn));

@@ -1,8 +1,8 @@
 /**
- * Runs compiled files of tests, each in a process of its own, and prints a line of JSON for each that says what failed. None
- * begins after `SECONDS`.
+ * Runs compiled test files, each in its own process, and prints one JSON line per file with its
+ * failures. No file starts after `SECONDS`.
  *
- *     SECONDS=60 node play.mjs FILE...
+ *     SECONDS=60 node run-files.mjs FILE...
  */
 import { availableParallelism } from 'node:os';
 import { basename } from 'node:path';
@@ -12,9 +12,9 @@ import { endTogether } from '../support/end-together.mjs';
 
 await endTogether();
 
-/** One that hangs must leave time for the others. */
+/** A file that hangs must leave time for the others. */
 const FILE_MS_MAX = 100_000;
-/** Of what a process said before it failed, in characters. */
+/** How many trailing characters of stderr are reported with a failure. */
 const SAID_MAX = 1000;
 
 /** The message of an error. Node's own messages for assertions vary by version, so those are rebuilt from the operands. */

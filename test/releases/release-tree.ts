@@ -1,6 +1,7 @@
 /**
- * The tests of a release over today's product. The tree is the one of the release, but its nodes, command and clients are
- * today's. What its tests use of its sources beside these, such as a frame that they write by hand, stays as it was.
+ * Prepares a checkout of a release in which the nodes, the command and the clients are replaced by
+ * the current ones. Internal modules that its tests import, for example to encode a frame, stay
+ * those of the release.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -19,12 +20,12 @@ const { compileWhole } = await import(new URL('../support/whole.mjs', import.met
 const PLAYER = join(ROOT, 'test/releases/play.mjs');
 /** The file in a tree that lists the reworded phrases, for `lenient-assert.ts`. */
 const PHRASE_CHANGES = 'phrase-changes.json';
-/** What tests check the answers of nodes against. */
+/** The document against which the tests validate responses. */
 const DESCRIPTION = 'src/lib/api/openapi.json';
 /** Where a release compiles its tests to. */
 const COMPILED = 'node_modules/.cache/compiled';
 
-/** What became of a file of tests. */
+/** The result of one test file. */
 export interface Played {
   readonly file: string;
   readonly failures: readonly {
@@ -36,7 +37,7 @@ export interface Played {
   }[];
 }
 
-/** Makes the tree in a folder that is removed after the test; returns its path. */
+/** Creates the checkout in a folder that is removed after the test, and returns its path. */
 export async function treeOf(t: TestContext, commit: string): Promise<string> {
   const path = releasedFolder(t, commit);
   fs.mkdirSync(join(path, 'node_modules'));
@@ -92,7 +93,7 @@ function replaceOnce(path: string, from: string, to: string): void {
   fs.writeFileSync(path, parts.join(to));
 }
 
-/** Runs these files of a tree in this order, some at once; begins none after `seconds`. */
+/** Runs these files of a checkout in order, several at a time. No file starts after `seconds`. */
 export async function play(
   tree: string,
   files: readonly string[],

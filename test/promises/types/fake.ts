@@ -1,4 +1,4 @@
-/** The log in memory, for the tests of a program that uses little of the client. */
+/** An in-memory fake of the client, as a user would write for tests. */
 import type {
   AppendOptions,
   Entry,

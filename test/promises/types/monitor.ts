@@ -1,4 +1,4 @@
-/** Tells every minute how the nodes are, and sounds an alarm: for each role and each status it knows what to do. */
+/** A monitoring script that handles every role and status, and raises alarms. */
 import {
   type Health,
   type MasterHealth,

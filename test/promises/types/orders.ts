@@ -1,4 +1,7 @@
-/** Appends orders under their numbers, and bills what a majority has; its position outlives it. */
+/**
+ * Appends orders with their numbers as idempotency keys, bills committed orders, and stores its
+ * position in a file.
+ */
 import { readFile, writeFile } from 'node:fs/promises';
 import {
   type AppendOptions,
@@ -16,7 +19,7 @@ interface Order {
   readonly cents: number;
 }
 
-/** With defaults of its own. */
+/** A subclass with its own defaults. */
 class Orders extends ReplicatedLogClient {
   constructor(options: Partial<ClientOptions> = {}) {
     const onRetry: ClientOptions['onRetry'] = ({ error, failures, pauseMs }) => {
