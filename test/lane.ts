@@ -72,7 +72,7 @@ for (const [index, [source, compiled]] of files.entries()) {
   restoreGlobals();
   const seconds = ((performance.now() - begin) / 1000).toFixed(1);
   const work = (processorSeconds() - worked).toFixed(1);
-  await test(`${source} (${seconds} s, ${work} s of a processor)`, () => {});
+  await test(`${source} (${seconds} s, ${work} s CPU)`, () => {});
 }
 await end();
 // Exit even if a test has left a connection open, after time to flush the results.

@@ -77,13 +77,13 @@ function run(folder: string, program: string, ...args: string[]): string {
 }
 
 describe('the package', () => {
-  it('is built by the script that had another language', () => {
+  it('can be built with deploy/package/build.sh', () => {
     fs.rmSync(join(ROOT, 'dist'), { recursive: true, force: true });
     run(tmpdir(), 'sh', join(ROOT, 'deploy/package/build.sh'));
     assert.match(run(ROOT, PROGRAM, 'dist/cli.js', '--help'), /^Usage: /);
   });
 
-  it('is small, and needs nothing but itself in an empty project', async (suite) => {
+  it('stays within its size limits and installs without dependencies', async (suite) => {
     const folder = newDirectory(suite);
     const manifest = fs.readFileSync(join(ROOT, 'package.json'), 'utf8');
     const [packed] = JSON.parse(
@@ -95,7 +95,11 @@ describe('the package', () => {
     const paths: string[] = packed.files.map(({ path }: { path: string }) => path);
     assert(paths.includes('LICENSE') && paths.every((path) => !/^(src|test)\//.test(path)));
 
-    assert.equal(fs.readFileSync(join(ROOT, 'package.json'), 'utf8'), manifest, 'it is as before');
+    assert.equal(
+      fs.readFileSync(join(ROOT, 'package.json'), 'utf8'),
+      manifest,
+      'npm pack leaves package.json unchanged',
+    );
 
     fs.writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
     run(folder, 'npm', 'install', '--offline', '--no-audit', '--no-fund', packed.filename);
@@ -119,7 +123,7 @@ describe('the package', () => {
       );
     });
 
-    await suite.test('gives programs the client with its types', async (t) => {
+    await suite.test('exports the client with types for every common module setting', async (t) => {
       fs.writeFileSync(join(folder, 'user.ts'), USER);
       fs.writeFileSync(join(folder, 'types.cts'), TYPES);
       const compile = (options: object, ...files: string[]) => {
@@ -135,12 +139,12 @@ describe('the package', () => {
       assert.equal(run(folder, PROGRAM, 'user.js', master.url), '1 true function\n');
     });
 
-    await suite.test('gives `require` the same classes', () => {
+    await suite.test('returns the same classes from `require` and `import`', () => {
       fs.writeFileSync(join(folder, 'user.cjs'), REQUIRING);
       assert.equal(run(folder, PROGRAM, 'user.cjs'), 'true true\n');
     });
 
-    await suite.test('has the command, from a cluster to a live tail', async (t) => {
+    await suite.test('has a command that starts a cluster, appends and tails', async (t) => {
       const command = join(folder, 'node_modules/.bin/replicated-log');
       const call = (...args: string[]) => new CommandRun(t, [PROGRAM, command, ...args], {});
       const port = await freePorts(3);

@@ -64,11 +64,11 @@ function usesOf(document: Described): [does: string, text: string][] {
     const typed = (when: string, part: string) => `${when}.operations['${id}']['${part}']`;
     return [
       ...asked.map((part): [string, string] => [
-        `${id}, asked with its ${part}`,
+        `${id}, request ${part}`,
         `(it: ${typed('old', part)}): ${typed('now', part)} => it`,
       ]),
       ...answers.map((part): [string, string] => [
-        `${id}, answered`,
+        `${id}, response`,
         `(it: ${typed('now', part)}): ${typed('old', part)} => it`,
       ]),
     ];
@@ -94,7 +94,7 @@ describe('a client generated from openapi.yaml', () => {
   });
 
   for (const release of texts.keys()) {
-    it(`of ${release} compiles, and calls a node`, async (t) => {
+    it(`of ${release} compiles and can call a current node`, async (t) => {
       const folder = join(OUT, release);
       assert.deepEqual(compile(folder, ['program.ts'], {}), []);
       const { master } = await startCluster(t, { count: 1 });
@@ -110,7 +110,7 @@ describe('a client generated from openapi.yaml', () => {
   }
 
   for (const release of releases) {
-    it(`of today suits programs for one of ${release}`, () => {
+    it(`of the current version is type-compatible with programs for ${release}`, () => {
       const programs = usesOf(parse(texts.get(release) as string));
       const lines = programs.map(([, text], index) => `export const program${index} = ${text};`);
       const imports = `import type * as old from './api.ts'; import type * as now from '../today/api.ts';`;

@@ -43,30 +43,30 @@ function namesIn({ bin, exports, engines }: Record<string, object>): string[] {
   return [...Object.keys(bin ?? {}), ...conditions, JSON.stringify(engines)];
 }
 
-describe('the commands of a clone', { skip: missing }, () => {
+describe('make targets, npm scripts and package exports', { skip: missing }, () => {
   const targets = targetsIn(textOf('Makefile'));
   const manifest = JSON.parse(textOf('package.json'));
 
   for (const release of RELEASES) {
-    it(`are those of ${release}`, () => {
+    it(`include all those of ${release}`, () => {
       const broken: Broken[] = [];
       const old = targetsIn(releasedText(release, 'Makefile'));
       assert(old.size > 20);
       for (const [name, variables] of old) {
         const now = targets.get(name);
-        if (now === undefined) broken.push({ what: `make ${name}`, how: 'there is none' });
+        if (now === undefined) broken.push({ what: `make ${name}`, how: 'missing' });
         for (const how of missingFor(name, manifest.scripts))
           broken.push({ what: `make ${name}`, how });
         for (const variable of variables.filter((one) => !now?.includes(one))) {
-          broken.push({ what: `make ${name} ${variable}=`, how: 'its help does not name it' });
+          broken.push({ what: `make ${name} ${variable}=`, how: 'not in the help text' });
         }
       }
       const { scripts, ...own } = JSON.parse(releasedText(release, 'package.json'));
       for (const name of Object.keys(scripts).filter((one) => !(one in manifest.scripts))) {
-        broken.push({ what: `npm run ${name}`, how: 'there is none' });
+        broken.push({ what: `npm run ${name}`, how: 'missing' });
       }
       for (const name of namesIn(own).filter((one) => !namesIn(manifest).includes(one))) {
-        broken.push({ what: `the package, ${name}`, how: 'it has no such name' });
+        broken.push({ what: `the package, ${name}`, how: 'missing' });
       }
       assertKept(release, 'clone', broken);
     });

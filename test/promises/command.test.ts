@@ -90,7 +90,7 @@ async function refused(t: TestContext, program: readonly string[]): Promise<Brok
     const command = COMMANDS.find((one) => one.name === name);
     for (const option of await named(`${name} `, /^ {2}--[a-z-]+( [A-Z]+)?/gm)) {
       try {
-        assert(command, 'there is no such command');
+        assert(command, 'unknown command');
         parseCall(command, option.split(' '));
       } catch (error) {
         const how = (error as Error).message;
@@ -102,10 +102,10 @@ async function refused(t: TestContext, program: readonly string[]): Promise<Brok
 }
 
 describe('the command', { skip: missing }, () => {
-  it('is called as before', async (t) => {
+  it('keeps its options, exit codes and output', async (t) => {
     const after = await runAll(t, programOf('cli').command);
     for (const release of RELEASES) {
-      await t.test(`by scripts of ${release}`, async (t) => {
+      await t.test(`for scripts written for ${release}`, async (t) => {
         const program = [process.execPath, (await OldRelease.of(t, release)).program('cli')];
         const before = await runAll(t, program);
         const changed = CALLS.flatMap((call, index) => {

@@ -31,7 +31,7 @@ export function compile(folder: string, files: readonly string[], options: objec
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
   const args = [join(ROOT, 'node_modules/typescript/bin/tsc'), '-p', folder, '--pretty', 'false'];
   const { status, stdout } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
-  assert(status === 0 || stdout !== '', `the compiler ended with ${status}, and said nothing`);
+  assert(status === 0 || stdout !== '', `the compiler exited with ${status} and printed nothing`);
   const texts = stdout.split(/\n(?=\S)/).filter((text) => text !== '');
   return texts.map((text) => {
     const [, file = '', line = '', message] = /^(.*?)\((\d+),\d+\): (.*)$/s.exec(text) ?? [];

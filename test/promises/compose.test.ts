@@ -67,7 +67,7 @@ function replacementOf(old: string, values: readonly string[]): string {
 
 describe('the Compose files', { skip: missing }, () => {
   for (const release of RELEASES) {
-    it(`are those of ${release}, and a copy of those starts`, () => {
+    it(`keep the values of ${release}, whose services can still start a current node`, () => {
       const known = releasedText(release, 'docs/configuration.md');
       const broken: Broken[] = [];
       for (const file of FILES) {

@@ -57,7 +57,7 @@ export function programsFor(old: string, now: string): Program[] {
       const told = (word: string) =>
         `it satisfies old.${name} & { readonly ${part.name}: ${word} }`;
       const text = `(it: now.${name}) => { switch (it.${part.name}) { ${cases(kinds, told)} } }`;
-      return [[`${name}, told by its ${part.name}`, text]];
+      return [[`${name}, narrowed by ${part.name}`, text]];
     });
   }
 
@@ -84,17 +84,17 @@ const only = (type: string, part?: string) => (part ? `Pick<${type}, '${part}'>`
 const named = (name: string, part?: string) => (part ? `${name}.${part}` : name);
 
 const taken = (name: string, part?: string): Program => [
-  `${named(name, part)}, taken`,
+  `${named(name, part)}, consumed`,
   `(it: now.${name}): ${only(`old.${name}`, part)} => it`,
 ];
 
 const made = (name: string, part?: string): Program => [
-  `${named(name, part)}, made`,
+  `${named(name, part)}, produced`,
   `(it: old.${name}): ${only(`now.${name}`, part)} => it`,
 ];
 
 const created = (name: string): Program => [
-  `${name}, created`,
+  `${name}, constructed`,
   `(it: typeof now.${name}): new (...given: ConstructorParameters<typeof old.${name}>) => unknown => it`,
 ];
 

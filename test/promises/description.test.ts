@@ -80,9 +80,9 @@ const later = (answer: Answer): Answer => ({
 const TODAY = parse(textOf('openapi.yaml'));
 const OPERATIONS: Described[] = Object.values<Described>(TODAY.paths).flatMap(Object.values);
 
-describe('the description of', { skip: missing }, () => {
+describe('openapi.yaml of', { skip: missing }, () => {
   for (const release of RELEASES) {
-    it(`${release} holds for what nodes take, and for what they answer`, async (t) => {
+    it(`${release} matches the status codes and responses of current nodes`, async (t) => {
       const document = parse(releasedText(release, 'openapi.yaml'));
       const client = new StrictClient(document);
       const clientOfToday = new StrictClient(TODAY);
@@ -101,7 +101,7 @@ describe('the description of', { skip: missing }, () => {
         ].join(' ');
         if (before.status !== after.status) {
           const what = `${node}: ${method} ${target} ${body}`.trim();
-          broken.push({ what, how: `${after.status} in place of ${before.status}`, detail });
+          broken.push({ what, how: `${after.status} instead of ${before.status}`, detail });
         }
         const refusals = client.refusals(asked, after);
         const isSame = (one: Described) => one.operationId === operation.operationId;

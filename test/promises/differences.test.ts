@@ -5,8 +5,11 @@ import { missing, RELEASES, releasedPaths } from '../support/old-release.ts';
 import { type Check, DIFFERENCES, type ExpectedFailure, HANGS } from './differences.ts';
 import { type Broken, expectedOf, mismatches } from './guard.ts';
 
-it('CHANGELOG.md tells of every difference that a user can notice', () => {
-  const changes = textOf('CHANGELOG.md').replaceAll(/\s+/g, ' ');
+it('the changelog or the upgrade guide mentions every difference that a user can notice', () => {
+  const changes = ['CHANGELOG.md', 'docs/upgrading.md']
+    .map(textOf)
+    .join('\n')
+    .replaceAll(/\s+/g, ' ');
   const untold = DIFFERENCES.filter(({ told }) => told !== null && !changes.includes(told));
   assert.deepEqual(untold, []);
 });

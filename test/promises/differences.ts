@@ -1,6 +1,6 @@
 /**
- * What differs from a release on purpose. A program that was written against a release keeps working, so whatever else
- * its tests, pages, types or descriptions find changed is a defect.
+ * The intended differences from each release. Programs written against a release must keep working,
+ * so any other failure of its tests, docs, types or openapi.yaml is a defect.
  */
 import type { RELEASES } from '../support/old-release.ts';
 
@@ -35,9 +35,9 @@ export interface ExpectedFailure {
 
 export interface Difference {
   readonly failures: readonly ExpectedFailure[];
-  /** Why it was not kept. */
+  /** Why the old behaviour could not be kept. */
   readonly why: string;
-  /** A part of the line of CHANGELOG.md that tells of it; null where nobody can notice. */
+  /** A quote from CHANGELOG.md or docs/upgrading.md; null if users cannot notice the change. */
   readonly told: string | null;
 }
 
@@ -80,58 +80,58 @@ export const DIFFERENCES: readonly Difference[] = [
       readMessage: 'the new field time',
       readMessages: 'the new field time',
     }),
-    why: 'Each entry has a time; a description that permits no more fields cannot be kept while there are new ones.',
+    why: 'Entries now have a time, and the old schema forbids every additional field.',
     told: 'refuses `time`',
   },
   {
     failures: failuresOf('80aa89c', 'types', {
-      'Health, made': 'Type \'"reader"\' is not assignable to type \'"secondary"\'.',
-      'Health, told by its role':
+      'Health, produced': 'Type \'"reader"\' is not assignable to type \'"secondary"\'.',
+      'Health, narrowed by role':
         'error TS2678: Type \'"reader"\' is not comparable to type \'"candidate" | "master" | "secondary"\'.',
       'Health.role, a table':
         'error TS2353: Object literal may only specify known properties, and \'\'reader\'\' does not exist in type \'Record<NonNullable<"candidate" | "master" | "secondary">, 1>\'.',
       'Health.role, all cases':
         'error TS2678: Type \'"reader"\' is not comparable to type \'NonNullable<"candidate" | "master" | "secondary">\'.',
-      'ReplicatedLogClient.health, made':
+      'ReplicatedLogClient.health, produced':
         'Type \'"reader"\' is not assignable to type \'"secondary"\'.',
     }),
-    why: 'Programs for 70c6cdc have a case for each of three roles; those that know readers are fewer.',
+    why: 'The releases conflict. More programs switch over the three roles of 70c6cdc than use the reader role.',
     told: '`ReaderHealth`',
   },
   {
     failures: failuresOf('70c6cdc', 'generated clients', {
-      'readHealth, answered': 'Type \'"reader"\' is not assignable to type \'"secondary"\'.',
+      'readHealth, response': 'Type \'"reader"\' is not assignable to type \'"secondary"\'.',
     }),
-    why: 'A description has to name the role of readers. Only a client that is generated anew meets it.',
+    why: 'openapi.yaml must list the reader role. Only regenerated clients are affected.',
     told: '`ReaderHealth`',
   },
   {
     failures: [
       ...failuresOf('70c6cdc', 'generated clients', {
-        'readDescription, answered': "Type 'string' is not assignable to type '\"3.1.1\"'.",
+        'readDescription, response': "Type 'string' is not assignable to type '\"3.1.1\"'.",
       }),
       ...failuresOf('80aa89c', 'generated clients', {
-        'readDescription, answered': "Type 'string' is not assignable to type '\"3.1.1\"'.",
+        'readDescription, response': "Type 'string' is not assignable to type '\"3.1.1\"'.",
       }),
     ],
-    why: 'No program counts on the version of OpenAPI that the description is written in.',
+    why: 'No program depends on the OpenAPI version of the document.',
     told: null,
   },
   {
     failures: failuresOf('80aa89c', 'types', {
-      'Page.logId, taken':
+      'Page.logId, consumed':
         "Property 'logId' is optional in type 'Page' but required in type 'Pick<Page, \"logId\">'.",
-      'ReplicatedLogClient.read, taken':
+      'ReplicatedLogClient.read, consumed':
         "Property 'logId' is optional in type 'Page' but required in type 'Page'.",
     }),
-    why: 'Programs for 70c6cdc make pages without it.',
+    why: 'Fakes written for 70c6cdc return pages without `logId`.',
     told: '`logId` of a `Page`',
   },
   {
     failures: failuresOf('70c6cdc', 'command', {
       "replicated-log 'append -'": 'without seq N on master, sN, sN',
     }),
-    why: 'Other commands read stdin then, too.',
+    why: 'By convention, `-` means stdin.',
     told: '`append -- -`',
   },
   {
@@ -139,7 +139,7 @@ export const DIFFERENCES: readonly Difference[] = [
       ...composeFailures('70c6cdc', ALL_NODES, 'environment LOG_FORMAT', "now 'pretty'"),
       ...composeFailures('70c6cdc', ALL_NODES, 'environment LOG_LEVEL = info', "now 'debug'"),
     ],
-    why: 'A demonstration is read by people, who follow a message from node to node.',
+    why: 'The demo logs are read by people who trace a message from node to node.',
     told: '`LOG_FORMAT=json LOG_LEVEL=info`',
   },
   {
@@ -147,20 +147,20 @@ export const DIFFERENCES: readonly Difference[] = [
       'a client of members > leaves a master that hangs when the others have another one':
         "line 239: deepStrictEqual: expected [ 'one', 'three', 'two' ], got [ 'one', 'three', 'two', 'undefined' ]",
     }),
-    why: 'A node that takes a POST at every path gets one more, and then each append alone.',
+    why: 'A fake node that accepts a POST at any path receives one bulk request before the client falls back.',
     told: 'sends one `POST /appends`',
   },
   {
     failures: failuresOf('80aa89c', 'generated clients', {
-      'passAppends, asked with its requestBody':
+      'passAppends, request requestBody':
         /Property '"application\/json"' is missing in type '\{ "application\/x-ndjson": string; \}' but required in type '[^']+'\./,
     }),
-    why: 'Only nodes ask in this form. That clients may ask in another one changes a type.',
+    why: 'Only nodes sent this request. Adding a JSON form for clients changed its generated type.',
     told: null,
   },
   {
     failures: composeFailures('70c6cdc', ALL_NODES, 'environment STARTED_BY = ', "now 'compose'"),
-    why: 'Only the page of the nodes reads it.',
+    why: 'Only the web UI reads this variable.',
     told: null,
   },
   {
@@ -181,7 +181,7 @@ export const DIFFERENCES: readonly Difference[] = [
         'missing',
       ),
     ],
-    why: 'With one image for all services each build of one would replace every node.',
+    why: 'With a shared image, rebuilding one service would recreate every node.',
     told: 'an image of its own',
   },
   {
@@ -189,7 +189,7 @@ export const DIFFERENCES: readonly Difference[] = [
       'an append > refuses what cannot be sent, before it is sent':
         'line 130: Missing expected exception (TypeError).',
     }),
-    why: 'A token from a file may have a line end, and a node may be named without http://.',
+    why: 'The client now accepts a token with a trailing newline, and a node address without http://.',
     told: null,
   },
   {
@@ -197,7 +197,7 @@ export const DIFFERENCES: readonly Difference[] = [
       'a client of real nodes > reads and follows what is committed, where that is asked for':
         "line 279: deepStrictEqual: expected [ [ 'a', 'b' ], 3, 2 ], got [ [ 'a', 'b' ], 2, 2 ]",
     }),
-    why: 'A program that appends only while the log has the length that it has read needs the length of what it may read.',
+    why: 'A conditional append needs the length that is visible at the read concern of its read.',
     told: 'the `length` of a page',
   },
   {
@@ -205,7 +205,7 @@ export const DIFFERENCES: readonly Difference[] = [
       'a client of real members > asks the master who holds an entry, whoever that is':
         'line 179: waited 20000 ms for a refusal that names the master',
     }),
-    why: 'Every member passes on what only the master can do, where it refused with 421.',
+    why: 'Members forward requests to the master instead of returning 421.',
     told: 'Append at any member',
   },
   {
@@ -221,7 +221,7 @@ export const DIFFERENCES: readonly Difference[] = [
       'the command > works on a cluster where a node is away > says whom it tries in vain, and how to repeat an append':
         /line 135, 131: match: expected \/still trying .*\/, got 'replicated-log: no answer from http:\/\/127\.0\.0\.1:\d+: fetch failed: ECONNREFUSED\\nreplicated-log: nothing was appended\\n'/,
     }),
-    why: 'An append that has no cluster ends, where it waited without limit.',
+    why: 'The command gives up when no node is reachable, instead of waiting forever.',
     told: 'ends after 5 s, with 69',
   },
   {
@@ -241,7 +241,7 @@ export const DIFFERENCES: readonly Difference[] = [
           'line 157: ==: expected true, got false',
       }),
     ],
-    why: 'There are more files beside the log: who owns the directory, and room for its last records.',
+    why: 'The data directory has two more files: the owner lock and the reserved space.',
     told: null,
   },
   {
@@ -249,7 +249,7 @@ export const DIFFERENCES: readonly Difference[] = [
       'a member whose disk was wiped > is refilled and read, counts for no w until it is admitted, and counts then':
         /line 53: strictEqual: expected '[abc]', got undefined/,
     }),
-    why: 'A lost disk counts again by a new list of members.',
+    why: 'A member that has lost its disk is readmitted by a membership change.',
     told: 'which names the new one',
   },
   {
@@ -278,7 +278,7 @@ export const DIFFERENCES: readonly Difference[] = [
           "line 141: deepStrictEqual: expected [ 421, '/problems/not-master' ], got [ 201, undefined ]",
       }),
     ],
-    why: 'Every member passes on appends, also one that was the master.',
+    why: 'Every member forwards appends, including a former master.',
     told: 'Append at any member',
   },
   {
@@ -288,7 +288,7 @@ export const DIFFERENCES: readonly Difference[] = [
       'a master that is killed > leaves a member alone that knows of no master, and takes no appends':
         'line 117: waited 20000 ms for 503 no-master',
     }),
-    why: 'An append waits for a master before it is refused.',
+    why: 'An append waits for an election before it is rejected.',
     told: 'Append at any member',
   },
   {
@@ -302,31 +302,23 @@ export const DIFFERENCES: readonly Difference[] = [
           'line 93: strictEqual: expected 200, got 503',
       }),
     ],
-    why: 'Who went on to the next node when one had heard its master lost the log.',
+    why: 'A rolling update that proceeded as soon as a node had contact with its master could lose the log.',
     told: 'a secondary is ready once it has the log',
-  },
-  {
-    failures: failuresOf('70c6cdc', 'test/processes/recovery.test.ts', {
-      'a master that starts with no memory waits for those who remember > while the only other holder of an acknowledged entry is paused':
-        "line 359: strictEqual: expected 's1 does not answer and may hold messages that were acknowledged; master has lost its memory, or never had all of it', got 's1 does not answer and may hold messages that were acknowledged; master may lack some of them'",
-    }),
-    why: 'A sentence for people is shorter.',
-    told: null,
   },
   {
     failures: failuresOf('80aa89c', 'test/client/other-log.test.ts', {
       'reads what it has written from no node that has another log':
         'line 31: Missing expected rejection (NoAnswerError).',
     }),
-    why: 'The client tells once of another log, where it failed until its next append.',
+    why: 'The client reports a different log once, instead of failing until its next append.',
     told: 'fails once',
   },
   {
     failures: failuresOf('80aa89c', 'description', {
       'member: post /appends {"at":0,"headers":{"idempotency-key":"\\"k\\""},"body":{"message":"Msg1"}}':
-        '400 in place of 200',
+        '400 instead of 200',
     }),
-    why: 'The lines are those of members, which send each append alone where they are refused.',
+    why: 'Only members sent this format, and they fall back to single appends when it is rejected.',
     told: '`POST /appends` in lines',
   },
   {

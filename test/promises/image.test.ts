@@ -61,7 +61,7 @@ function copy(text: string, ignored: string, at: (path: string) => string): void
   const paths = text.split(/\s+/).filter((word) => !word.startsWith('--'));
   const to = paths.at(-1) as string;
   for (const path of paths.slice(0, -1)) {
-    assert(isSent(ignored, path), `.dockerignore keeps ${path} from Docker`);
+    assert(isSent(ignored, path), `.dockerignore excludes ${path}`);
     // As in Docker, a file is copied into the target folder, and a folder's contents are merged
     // into it.
     const isInto = to.endsWith('/') && fs.statSync(join(ROOT, path)).isFile();
@@ -75,12 +75,12 @@ function npm(args: readonly string[], cwd: string): void {
 }
 
 describe('an image', () => {
-  it('begins with npm ci, where the package files are alone', async (t) => {
+  it('can run npm ci before the sources are copied', async (t) => {
     await tryOut(t, OWN, '');
   });
 
   for (const release of missing ? [] : RELEASES) {
-    it(`is made by the Dockerfile of ${release}`, async (t) => {
+    it(`can be built with the Dockerfile of ${release}`, async (t) => {
       const dockerfile = releasedText(release, 'Dockerfile');
       const broken = await tryOut(t, dockerfile, textOf('.dockerignore')).then(
         () => [],

@@ -27,7 +27,7 @@ async function appendOnce(node: Member, message: string, onAnswer: () => void): 
   }
 }
 
-it('an append is made once that is repeated after a 503, though the master dies', async (t) => {
+it('retrying an append after a 503 creates no duplicate, even if the master dies', async (t) => {
   const members = await startMembers(t);
   const master = await members.whole();
   const [first, last] = members.others(master) as [Member, Member];
@@ -36,15 +36,15 @@ it('an append is made once that is repeated after a 503, though the master dies'
   const program = appendOnce(first, 'once', () => {
     answers += 1;
   });
-  await waitFor('it to be there', async () => (await messages(first)).length === 1);
+  await waitFor('the message to be replicated', async () => (await messages(first)).length === 1);
   await master.kill();
-  await waitFor('an answer', () => answers > 0);
+  await waitFor('a response', () => answers > 0);
   await Promise.all([master.start(), last.start()]);
   await program;
   assert.deepEqual(await messages(await members.whole()), ['once']);
 });
 
-it('each event of a log is an entry, for who splits the stream at empty lines', async (t) => {
+it('every SSE event is an entry, for clients that split the stream at empty lines', async (t) => {
   const { master } = await startCluster(t, { count: 1 });
   await append(master, { messages: ['a', 'b'], w: 2 });
   for (const query of ['limit=2', 'from=1&limit=2', 'from=1&limit=2&readConcern=majority']) {
@@ -58,12 +58,12 @@ it('each event of a log is an entry, for who splits the stream at empty lines', 
   }
 });
 
-it('an entry is read again after the cluster has begun a new log', async (t) => {
+it('get() recovers after the cluster has started a new log', async (t) => {
   const [before, after] = [await startRecovered(t, []), await startRecovered(t, [])];
   const client = new ReplicatedLogClient({ nodes: [before.url, after.url], backoffBaseMs: 10 });
   await client.append('old');
   await before.stop();
   await append(after, { message: 'new' });
-  const entry = await waitFor('an answer', () => client.get(1).catch(() => null));
+  const entry = await waitFor('a response', () => client.get(1).catch(() => null));
   assert.equal(entry.message, 'new');
 });

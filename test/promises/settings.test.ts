@@ -47,7 +47,7 @@ function refusedBy(program: string, env: Record<string, string>): Set<string> {
 
 describe('the settings of', { skip: missing }, () => {
   for (const commit of RELEASES) {
-    it(`${commit} are taken`, async (t) => {
+    it(`${commit} are accepted and have the same defaults`, async (t) => {
       const release = await OldRelease.of(t, commit);
       const args = [release.program('master'), '--help'];
       const help = spawnSync(process.execPath, args, { env: {}, encoding: 'utf8' }).stdout;
@@ -56,7 +56,7 @@ describe('the settings of', { skip: missing }, () => {
       assert(old.size > 30);
       const broken: Broken[] = [];
       for (const [name, fallback] of old) {
-        const today = now.get(name) ?? 'there is no such setting';
+        const today = now.get(name) ?? 'unknown setting';
         // A later version may append a case to the default.
         if (!today.startsWith(fallback))
           broken.push({ what: `${name}, default ${fallback}`, how: today });
@@ -76,7 +76,7 @@ describe('the settings of', { skip: missing }, () => {
       assertKept(commit, 'settings', broken);
     });
 
-    it(`${commit} let in who has a token`, async (t) => {
+    it(`${commit} accept the same bearer tokens, with or without quotes`, async (t) => {
       const { starters } = await OldRelease.of(t, commit);
       const broken: Broken[] = [];
       for (const quote of ['', '"', "'"]) {
@@ -89,7 +89,7 @@ describe('the settings of', { skip: missing }, () => {
           for (const path of ['/messages', '/heartbeat']) {
             const ask = async ({ url }: typeof now) =>
               (await request(url + path, { headers })).status;
-            const what = `${path} with the token ${sent} where it is ${token}`;
+            const what = `${path} with the token ${sent}, configured as ${token}`;
             const status = await ask(now);
             if (status !== 200 && (await ask(old)) === 200) broken.push({ what, how: `${status}` });
           }

@@ -34,16 +34,16 @@ async function playMaster(t: TestContext, release: OldRelease | null): Promise<T
     exempt(await cluster.secondary(id, release?.under('secondary')));
   const [s1, lost] = [await secondary('s1'), await secondary('s2')];
   const master = exempt(await cluster.master({}, release?.under('master')));
-  await waitFor('all to be well', () => isWhole(master));
+  await waitFor('the cluster to be healthy', () => isWhole(master));
   for (const w of [3, 3, 9]) await append(master, { message: 'a', w }, { 'idempotency-key': 'k' });
   await lost.stop('SIGKILL');
-  await waitFor('it to be missed', async () => {
+  await waitFor('s2 to be Unhealthy', async () => {
     return (await health(master)).secondaries[1].status === 'Unhealthy';
   });
   const waiting = append(master, { message: 'b', w: 3 });
   const s2 = await secondary('s2');
   await waiting;
-  await waitFor('all to be well again', () => isWhole(master));
+  await waitFor('the cluster to be healthy again', () => isWhole(master));
   return end([master, s1, s2]);
 }
 

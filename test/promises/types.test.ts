@@ -54,7 +54,7 @@ function brokenSince(folder: string): Broken[] {
   return broken;
 }
 
-describe('programs written against the types of', { skip: missing }, () => {
+describe('the current types compile programs written for', { skip: missing }, () => {
   for (const release of RELEASES) {
     it(release, (t) => {
       assertKept(release, 'types', brokenSince(releasedFolder(t, release, 'src')));

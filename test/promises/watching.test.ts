@@ -58,8 +58,8 @@ function goneFrom({ metrics, logs }: Told, told: ReadonlySet<string>): string[] 
   return [...new Set([...queriedIn(metrics), ...facts])].filter((one) => !told.has(one));
 }
 
-describe('what is watched of nodes', { skip: missing }, () => {
-  it('is told by those of today', async (t) => {
+describe('metrics and log events', { skip: missing }, () => {
+  it('keep their names, labels, levels and fields', async (t) => {
     const told = new Set<string>();
     const playToday = async () => {
       const { metrics, logs } = await play(t, null);
@@ -67,7 +67,7 @@ describe('what is watched of nodes', { skip: missing }, () => {
     };
     await playToday();
     for (const release of RELEASES) {
-      await t.test(`as by ${release}`, async (t) => {
+      await t.test(`of ${release}`, async (t) => {
         const nodes = await OldRelease.of(t, release);
         let gone = goneFrom(await play(t, nodes), told);
         // A busy machine causes extra events, but not in every round.
@@ -79,7 +79,7 @@ describe('what is watched of nodes', { skip: missing }, () => {
         assertKept(
           release,
           'metrics and logs',
-          gone.map((what) => ({ what: `watched: ${what}`, how: 'nobody tells it' })),
+          gone.map((what) => ({ what: `telemetry: ${what}`, how: 'no longer emitted' })),
         );
       });
     }
