@@ -1,8 +1,9 @@
 #!/bin/sh
-# Runs every test, or those that are given, under c8, and enforces coverage: every line and branch of the core, 95 % elsewhere.
+# Runs all tests, or the given files, under c8. A full run enforces coverage: every line and branch
+# of the core, 95 % elsewhere. SKIP_SIMULATIONS=1 leaves `npm test -- --simulations` to the caller.
 set -eu
 node test/support/require-node.cjs
-# What runs is compiled; c8 reports on the sources of it.
+# The tests run compiled files; c8 maps them back to their sources.
 compiled='node_modules/.cache/compiled/src/**'
 set -f # the pattern is for c8, not for the shell
 npx c8 --exclude-node-modules=false --include "$compiled" --reporter text --reporter html --reporter json-summary \
@@ -10,3 +11,4 @@ npx c8 --exclude-node-modules=false --include "$compiled" --reporter text --repo
 [ $# -eq 0 ] || exit 0
 node test/coverage-check.mjs
 npm test --silent -- --uncounted
+[ -n "${SKIP_SIMULATIONS:-}" ] || npm test --silent -- --simulations

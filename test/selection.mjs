@@ -1,6 +1,6 @@
-/** Which files of tests run when. */
+/** Which test files run in `make test` and in each part of `make test-all`. Entries are path prefixes. */
 
-/** Files that take long start first, so that none of them runs alone at the end. */
+/** Slow files, which start first so that none of them runs alone at the end. */
 export const FIRST = [
   'test/processes/command.test.ts',
   'test/processes/disk.test.ts',
@@ -8,59 +8,49 @@ export const FIRST = [
   'test/simulator/simulator.test.ts',
 ];
 
-/** Files that have a process of their own: a page goes on in its process when its test has ended. */
+/** Files that need their own process, because the web UI's timers keep running after the test. */
 export const ALONE = ['test/lib/page/'];
 
 /**
- * What `make test-all` runs after all others, without coverage: counting slows it down, and other tests cover the same lines.
- * The tests of releases come last, for they take all processors.
+ * Run without coverage, after the tests that measure it: other tests cover the same lines. The
+ * tests of releases come last, because they use all cores.
  */
-export const UNCOUNTED = [
+export const UNCOUNTED = ['test/promises/', 'test/deploy/', 'test/docs/', 'test/releases/'];
+
+/** Long runs on a virtual clock. They have no timeouts, so CI runs them beside its Docker steps. */
+export const SIMULATIONS = [
   'test/simulator/exhaustive.test.ts',
   'test/simulator/elections/small/',
-  'test/promises/',
-  'test/deploy/',
-  'test/docs/',
-  'test/releases/',
+  'test/simulator/seeds.test.ts',
 ];
 
-/**
- * What only `make test-all` runs: what takes long by nature, and what a change seldom breaks. `make test` still has a test of
- * every route, every rule of the core, a kill and a recovery, an election, and the page in a browser.
- */
+/** Left out of `make test`: tests that start many processes, a browser, a shell or an old release. */
 export const ONLY_IN_ALL = [
-  // The page in every state, and for every reader.
-  'test/browser/accessibility.test.ts',
-  'test/browser/appends.test.ts',
-  'test/browser/events.test.ts',
-  'test/browser/members.test.ts',
-  'test/browser/modes.test.ts',
-  'test/browser/other-nodes.test.ts',
-  'test/browser/proxy.test.ts',
-  'test/browser/secondary.test.ts',
-  'test/browser/smooth.test.ts',
-  'test/browser/tabs.test.ts',
-  'test/browser/tour.test.ts',
-  // Installed packages, shells, and checkouts of earlier releases.
-  'test/deploy/cluster.test.ts',
+  ...SIMULATIONS,
+  'test/browser/',
+  'test/client/elections.test.ts',
+  'test/client/examples.test.ts',
+  'test/client/python.test.ts',
+  'test/deploy/',
   'test/docs/commands.test.ts',
-  'test/processes/old-data.test.ts',
-  'test/processes/package.test.ts',
-  'test/processes/update.test.ts',
-  // What was written for earlier releases.
+  'test/docs/three-machines.test.ts',
+  'test/openapi/members.test.ts',
+  'test/processes/',
   'test/promises/',
   'test/releases/',
-  // Exhaustive searches.
-  'test/simulator/exhaustive.test.ts',
-  'test/simulator/elections/small/',
-  // Much memory, many connections, slow links.
-  'test/processes/endpoints-bytes.test.ts',
-  'test/processes/endpoints-connections.test.ts',
-  'test/processes/largest.test.ts',
-  'test/processes/memory.test.ts',
-  'test/processes/passed-address.test.ts',
-  'test/processes/slow-link.test.ts',
-  // Lost disks, and clients of members that are killed, hang and hand over, one after the other.
-  'test/client/elections.test.ts',
-  'test/processes/elections-disks.test.ts',
+  'test/streams/faults.test.ts',
+];
+
+/** Kept in `make test`: the client API, a kill, a recovery, an election, fencing, and the web UI. */
+export const QUICK_EXCEPTIONS = [
+  'test/browser/composer.test.ts',
+  'test/processes/api.test.ts',
+  'test/processes/conditions.test.ts',
+  'test/processes/deduplication.test.ts',
+  'test/processes/disk-kill.test.ts',
+  'test/processes/elections-fencing.test.ts',
+  'test/processes/elections.test.ts',
+  'test/processes/recovery.test.ts',
+  'test/processes/replicate.test.ts',
+  'test/processes/write-concern.test.ts',
 ];
