@@ -1,7 +1,7 @@
 /**
- * What clients append to a master. An append that repeats an earlier one gets the position of that one; a new
- * one is checked against the limits and written. Both are answered at once if `w` nodes hold them, and
- * wait for that otherwise.
+ * The append path of a master. An append with a known idempotency key gets the position of the
+ * original append; a new append is checked against the limits and written. Either completes at once
+ * if `w` nodes have stored its entries, and otherwise waits for their acks.
  */
 
 import type {
@@ -18,26 +18,35 @@ import type { Prepare } from './protocol.ts';
 import type { Refusal } from './refusal.ts';
 
 export interface AppendLimits {
-  /** Bytes of memory the log and its keys may take; 0 for no limit. */
+  /** Memory limit for the log and its keys, in bytes; 0 for no limit. */
   readonly logBytesMax: number;
-  /** Clients that may wait at once. */
+  /** Maximum number of clients that may wait for acks at the same time. */
   readonly waitingMax: number;
 }
 
 export interface AppendRequest {
   readonly messages: PackedMessages;
-  /** How many nodes must hold the messages before the answer. */
+  /** How many nodes must store the messages before the append is acknowledged. */
   readonly w: WriteConcern;
   readonly key: string | null;
-  /** Appends that travel together: each message is one, with a key of its own in place of `key`. None was used before. */
+  /**
+   * For a bulk request: each message is a separate append, with its own key instead of `key`. All
+   * of these keys must be unused.
+   */
   readonly keys?: readonly string[];
-  /** It is made only if the log has so many messages when it gets its position; null or none: in any case. */
+  /**
+   * Conditional append: rejected unless the log has exactly this length. Null or absent for an
+   * unconditional append.
+   */
   readonly expectedLength?: number | null;
-  /** When to stop waiting, on the core's clock; Infinity for never. */
+  /** When to stop waiting for acks, on the core's clock; Infinity for never. */
   readonly deadline: number;
 }
 
-/** An append that was accepted (or repeats one): its position, and the wait if it is not over yet. */
+/**
+ * An accepted append, new or duplicate. `wait` is its waiter, or the outcome if there is nothing to
+ * wait for.
+ */
 export interface Accepted {
   readonly kind: 'accepted';
   readonly seq: number;
@@ -47,7 +56,10 @@ export interface Accepted {
   readonly wait: Waiter | WaitEnd;
 }
 
-/** Entries that have their position, and who must hold them: `concern` as it was asked for, `w` as a number of nodes. */
+/**
+ * The position of appended entries and their write concern: `concern` as requested, `w` as a number
+ * of nodes.
+ */
 interface Place extends Pick<Accepted, 'seq' | 'count' | 'w' | 'isDuplicate'> {
   readonly concern: WriteConcern;
 }
@@ -63,12 +75,15 @@ export class Appends {
     this.#tracker = tracker;
   }
 
-  /** Whether no more may wait. */
+  /** Whether the number of waiting clients has reached `waitingMax`. */
   get isCrowded(): boolean {
     return this.#tracker.waiting >= this.#limits.waitingMax;
   }
 
-  /** Answers an append whose key was used before; null if it was not, or there is no key. */
+  /**
+   * Handles an append whose idempotency key is already in the log. Returns null if the key is new
+   * or absent.
+   */
   repeat(
     { messages, key, deadline, w: concern }: AppendRequest,
     w: number,
@@ -79,7 +94,7 @@ export class Appends {
     if (earlier === undefined) return null;
     const { log } = this.#replica;
     const count = messages.ends.length;
-    // The first messages of a batch may be trimmed, when its last ones are not yet.
+    // Retention may have trimmed the first messages of a batch but not yet the last ones.
     const trimmed = earlier.seq === log.start ? Math.max(0, count - earlier.count) : 0;
     const seq = earlier.seq - trimmed;
     const isSame = earlier.count + trimmed === count && log.differsAt(seq, messages) === null;
@@ -89,7 +104,7 @@ export class Appends {
     return this.accept({ seq, count, w, concern, isDuplicate: true }, deadline, now, onEnd);
   }
 
-  /** Writes at the end of the log, or refuses and changes nothing. */
+  /** Appends to the log, or returns a rejection and changes nothing. */
   write(
     request: AppendRequest,
     w: number,
@@ -110,14 +125,18 @@ export class Appends {
       key === null
         ? own.map((one, i) => [seq + i, one] as const)
         : messages.ends.map((_, i) => [seq + i, key] as const);
-    // A clock that is set back, or that of another master, must not make times fall.
+    // Timestamps must not decrease, even if the clock is set back or the previous master's was
+    // ahead.
     const times = [[0, time && Math.max(time, this.#replica.log.newestTime)]] as const;
     const { bytes, ends } = messages;
     const isWritten = this.#replica.append({ bytes, ends, times }, leadership, keys);
     return isWritten ? null : { kind: 'refused', problem: 'disk-full' };
   }
 
-  /** Answers for entries that have their position: at once, or with a waiter. */
+  /**
+   * Accepts entries that are in the log, and registers a waiter if their write concern is not met
+   * yet.
+   */
   accept(
     { concern, ...place }: Place,
     deadline: number,
@@ -128,10 +147,10 @@ export class Appends {
     const accepted = { kind: 'accepted', ...place } as const;
     const last = seq + count - 1;
     if (this.#tracker.isAckedBy(last, w)) return { ...accepted, wait: 'holds' };
-    // Members may have left since the entry was appended.
+    // `w` exceeds the cluster size if members were removed after the original append.
     if (deadline <= now || w > this.#tracker.nodes) return { ...accepted, wait: 'time-is-up' };
     const refusal = this.#refusalToWait();
-    // A repeat is in the log all the same.
+    // A duplicate is in the log even though its wait is rejected.
     if (refusal !== null) return place.isDuplicate ? { ...refusal, appended: true } : refusal;
     const wait: Waiter = { seq: last, w, concern, deadline, since: now, onEnd };
     this.#tracker.add(wait);

@@ -1,46 +1,48 @@
 /**
- * Artificial faults, which make replication visible. Every frame passes here before a secondary applies it, and may be
- * delayed, overtaken by the next one, or fail before or after it is applied.
+ * Fault injection, for demonstrating replication. Every frame passes through here before a
+ * secondary applies it. A frame can be delayed, overtaken by the next frame, or failed before or
+ * after it is applied.
  */
 import { copyMessages, packMessages } from './log/messages.ts';
 import type { Frame } from './protocol.ts';
 import { frameEvent, type LogEvent, type Refusal } from './refusal.ts';
 
-/** Bytes of frames that may wait for their delay; further frames are refused. */
+/** Limit on the bytes of delayed frames. Further frames are rejected. */
 export const DELAYED_BYTES_MAX = 64 * 1024 * 1024;
-/** Bytes that a delayed frame counts beside its messages, so that empty frames are not free. */
+/** Bytes charged per delayed frame in addition to its messages, so that empty frames count too. */
 export const FRAME_OVERHEAD_BYTES = 512;
 /**
- * How long a frame waits for another one to overtake it, in ms; then it is applied, though none has come. People must
- * be able to append twice meanwhile, and a master must not give up the stream (`REPLICATION_TIMEOUT_MS`).
+ * How long a frame waits to be overtaken before it is applied anyway, in ms. Long enough for a
+ * person to append twice, and short enough that the master does not time out the stream
+ * (`REPLICATION_TIMEOUT_MS`).
  */
 const OVERTAKEN_MS_MAX = 8000;
-/** The arrival of a frame that waits for no delay. */
+/** The arrival time given to a frame that skips the delay. */
 const LONG_AGO = Number.NEGATIVE_INFINITY;
 const NO_MESSAGES = { messages: packMessages([]), keys: [], traces: [] };
 
-/** The artificial faults; see the configuration of the same names. */
+/** The injected faults; see the settings of the same names. */
 export interface Faults {
-  /** Wait before a frame is applied, from its arrival, in ms. */
+  /** Delay from a frame's arrival until it is applied, in ms. */
   readonly delayMs: number;
-  /** Probability, 0..1, to fail before applying a frame. */
+  /** Probability (0..1) of failing before a frame is applied. */
   readonly errorRate: number;
-  /** Probability, 0..1, to apply a frame and fail then. */
+  /** Probability (0..1) of failing after a frame is applied. */
   readonly errorAfterApplyRate: number;
   /**
-   * Whether every other frame with messages is overtaken by the next one; `delayMs` says then how long after that it is
-   * applied. Only there while it is on, because older nodes refuse fields that they do not know.
+   * Whether every second frame with messages is overtaken by the next one, and applied `delayMs`
+   * after it. Omitted when off, because older nodes reject unknown fields.
    */
   readonly reorder?: boolean;
 }
 
-/** Two numbers in [0, 1), one for each rate, drawn when the frame arrived. */
+/** Two random numbers in [0, 1), one for each error rate, generated when the frame arrives. */
 export type FaultDraws = readonly [before: number, after: number];
 
-/** A frame on its way to the secondary; `reply` is what that needs to answer it. */
+/** A queued frame. `reply` is the secondary's handle for responding to it. */
 interface Delayed<Reply> {
   readonly frame: Frame;
-  /** From when its delay counts. */
+  /** When the frame's delay starts. */
   readonly arrivedAt: number;
   readonly draws: FaultDraws;
   readonly reply: Reply;
@@ -51,9 +53,9 @@ export class FaultInjector<Reply> {
   /** In the order in which they will be applied. */
   readonly delayed: Delayed<Reply>[] = [];
   #delayedBytes = 0;
-  /** The last of them, if it waits for the next frame to overtake it. */
+  /** The last queued frame, if it is waiting to be overtaken. */
   #overtaken: Delayed<Reply> | null = null;
-  /** Where the last frame began whose messages were sent back. */
+  /** The first seq of the last frame that was stripped of its messages. */
   #sentBack = 0;
   readonly #logEvent: (event: LogEvent) => void;
 
@@ -69,7 +71,10 @@ export class FaultInjector<Reply> {
     this.#logEvent({ level: 'info', event: 'faults-set', fields: { ...this.faults } });
   }
 
-  /** Queues a frame, or refuses it if too much waits. Its bytes are copied unless it is due at once. */
+  /**
+   * Queues a frame, or rejects it if the queue is full. Copies its bytes unless it is due
+   * immediately.
+   */
   admit(arrived: Frame, draws: FaultDraws, now: number, reply: Reply): Refusal | null {
     const { delayMs, reorder } = this.faults;
     const frame = reorder ? this.#sentBackOnce(arrived) : arrived;
@@ -86,7 +91,7 @@ export class FaultInjector<Reply> {
     return null;
   }
 
-  /** When the next frame is due, in ms; Infinity if none waits. */
+  /** When the next frame is due, in ms; Infinity if the queue is empty. */
   get nextAt(): number {
     const [first] = this.delayed;
     if (first === undefined) return Number.POSITIVE_INFINITY;
@@ -101,7 +106,9 @@ export class FaultInjector<Reply> {
     return next;
   }
 
-  /** The error that the draws inject before a frame is applied, or after; null for none. */
+  /**
+   * The error to inject before the frame is applied, or after if `applied` is true; null for none.
+   */
   errorOf({ frame, draws: [before, after] }: Delayed<Reply>, applied: boolean): Refusal | null {
     const { errorRate, errorAfterApplyRate } = this.faults;
     if (applied ? after >= errorAfterApplyRate : before >= errorRate) return null;
@@ -111,8 +118,9 @@ export class FaultInjector<Reply> {
   }
 
   /**
-   * A master sends nothing behind the first frame of a stream, the one with epochs, before that is answered: nothing can
-   * overtake it. So it is taken without its messages, and they come again in the next one.
+   * The first frame of a stream (the one with epochs) cannot be overtaken, because the master waits
+   * for its ack before sending more. It is therefore applied without its messages, which the master
+   * resends in the next frame.
    */
   #sentBackOnce(frame: Frame): Frame {
     const isFirst = frame.epochs !== null && frame.messages.ends.length > 0;
@@ -122,14 +130,17 @@ export class FaultInjector<Reply> {
     return { ...frame, ...NO_MESSAGES };
   }
 
-  /** Every other frame with messages waits until the next one has come, which is applied at once. */
+  /**
+   * Holds back every second frame with messages until the next frame arrives, and applies that one
+   * first.
+   */
   #mix(delayed: Delayed<Reply>): void {
     const { frame, arrivedAt } = delayed;
     const atOnce = { ...delayed, arrivedAt: LONG_AGO };
     const overtaken = this.#overtaken;
     if (overtaken !== null) {
       this.#overtaken = null;
-      // The gap stays for as long as the delay says, so that it can be seen.
+      // Keep the gap open for the configured delay, so that it can be observed.
       this.delayed.splice(-1, 1, atOnce, { ...overtaken, arrivedAt });
     } else if (frame.epochs !== null || frame.messages.ends.length === 0) {
       this.delayed.push(atOnce);
@@ -141,7 +152,7 @@ export class FaultInjector<Reply> {
   }
 }
 
-/** Bytes of memory that a delayed frame takes, roughly. */
+/** The approximate memory use of a delayed frame, in bytes. */
 function costOf({ messages, keys, epochs }: Frame): number {
   const parts = 1 + keys.length + (epochs?.length ?? 0);
   return messages.bytes.length + parts * FRAME_OVERHEAD_BYTES;

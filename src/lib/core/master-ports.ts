@@ -1,4 +1,4 @@
-/** What a master is told, asks of its environment, and tells when it ends. */
+/** The configuration of a master, its effects, and its callbacks into the node that owns it. */
 import type { AppendLimits } from './appends.ts';
 import type { Membership } from './election/membership.ts';
 import type { MemberList } from './member-list.ts';
@@ -7,32 +7,34 @@ import type { ClusterConfig } from './replication/cluster.ts';
 import type { PeerEffects } from './replication/peer-ports.ts';
 import type { RetentionLimits } from './retention.ts';
 
-/** What a master says of its cluster. */
+/** The cluster statuses that a master reports. */
 export const CLUSTER_STATUSES = ['ok', 'degraded', 'read-only', 'recovering'] as const;
 
 export interface MasterConfig extends RecoveryConfig, ClusterConfig, AppendLimits {
-  /** Whether appends need a quorum; a fixed master takes over without one otherwise. */
+  /** Whether appends require a quorum. If false, a fixed master also takes over without one. */
   readonly quorumAppend: boolean;
-  /** After how long a reader that is away is forgotten, in ms; default a day. */
+  /** How long an unreachable read replica is remembered, in ms; default one day. */
   readonly readerGoneMs?: number;
-  /** How much of the log is kept; default everything. */
+  /** How much of the log is retained; default everything. */
   readonly retention?: RetentionLimits;
 }
 
-/** What the core asks of its environment. */
+/** The I/O that a master requests from its environment. */
 export type MasterEffects = PeerEffects & RecoveryEffects;
 
-/** The member that a candidate or a master is part of, in a cluster that elects its master. */
+/** The node that owns a candidate or master, in a cluster with elections. */
 export interface ElectedMember {
   readonly membership: Membership;
-  /** A master that no majority has answered for so long is the master no more, in ms. */
+  /** The election timeout, in ms. The master steps down if no majority responds for this long. */
   readonly timeoutMs: number;
-  /** Whether an operator lets it take over with those who answer, though messages may be lost. */
+  /** Whether an operator has forced a takeover with the reachable nodes, accepting data loss. */
   readonly acceptsLoss: boolean;
-  /** It is the master from now on. */
+  /** Called when the candidate becomes the master. */
   tookOver(): void;
-  /** An answer has told of this list of members. */
+  /** Called with the member list of a heartbeat response. */
   met(list: MemberList): void;
-  /** Its attempt failed, or it stopped being the master; it does nothing more. */
+  /**
+   * Called when the campaign fails or the master steps down. The `Master` is inactive afterwards.
+   */
   over(reason: string): void;
 }

@@ -1,14 +1,16 @@
 /**
- * The master: it gives every message its position, sends it to the secondaries, counts who holds it, judges
- * their health, and ends the waits of clients. A state machine of (event, now) -> effects: no I/O, no clock and no
- * randomness of its own, so that the same code runs in the process and under a virtual clock.
+ * The master (Raft: leader). It assigns each message its seq, replicates it to the secondaries,
+ * tracks their acks and health, and completes the waits of clients. It is a deterministic state
+ * machine, (event, now) -> effects, with no I/O, clock or randomness of its own, so the same code
+ * runs in production and under a virtual clock.
  *
- *   events    append, await, cancel, flush, acked, advanced, streamFailed, heartbeatAnswered/Missed,
- *             fetched, fetchOver, synced, tick, stop
- *   effects   MasterEffects: open a stream, send on it, close or abort it, ask for a heartbeat, fetch a
- *             log, log an event
+ *   events    append, await, cancel, flush, acked, advanced, streamFailed, heartbeatReceived,
+ *             heartbeatMissed, fetched, fetchEnded, synced, tick, stop
+ *   effects   MasterEffects: open, send on, close or abort a stream; send a heartbeat;
+ *             fetch a log; log an event
  *
- * It begins as a candidate (see `recovery/recovery.ts`), and stops writing for good when it meets a newer master.
+ * It starts as a candidate (see `recovery/recovery.ts`), and is fenced permanently when it learns
+ * of a newer master.
  */
 
 import { type Accepted, type AppendRequest, Appends } from './appends.ts';
@@ -45,9 +47,9 @@ import { KEEP_ALL, Retention } from './retention.ts';
 import { Role } from './role.ts';
 import { FixedVoters } from './voters.ts';
 
-/** A reader that was away for so long is forgotten, in ms. */
+/** How long an unreachable read replica is remembered, in ms. */
 const READER_GONE_MS = 24 * 60 * 60 * 1000;
-/** How long a master that stops goes on for healthy secondaries that lack something, in ms. */
+/** How long a stopping master keeps replicating to healthy secondaries that lag, in ms. */
 export const FLUSH_ON_STOP_MS_MAX = 1000;
 const FIXED_MEMBERS: Refusal = { kind: 'refused', problem: 'fixed-members' };
 
@@ -59,24 +61,25 @@ export class Master extends Role {
   readonly #appends: Appends;
   readonly #longWait = new LongWait();
   readonly #reads = new ReadIndex();
-  /** Who wants to know only whether this is the master still. */
+  /** Pending leadership checks. Unlike reads, they do not wait for a length to be committed. */
   readonly #doubts = new ReadIndex();
   readonly #retention: Retention;
   readonly #recovery: Recovery;
-  /** Both null for a fixed master. */
+  /** This field and `#changes` are null for a fixed master. */
   readonly #member: ElectedMember | null;
   readonly #changes: MemberChanges | null;
   #leadership: Prepare | null = null;
   #fencedBy: number | null = null;
-  /** Whether a majority still answers; null where no master is elected, or before it took over. */
+  /** Null for a fixed master, and before takeover. */
   #quorumCheck: QuorumCheck | null = null;
-  /** Until when it goes on for clients, and for secondaries; null while it does not stop. */
+  /** The shutdown deadlines for waiting clients and for replication; null until `stop`. */
   #stop: { readonly waitsEndAt: number; readonly flushEndsAt: number } | null = null;
   #isFlushOver = false;
 
   /**
-   * @param applier how frames enter this replica
-   * @param member null for a fixed master: a candidate until it is the master, and then the master for good
+   * @param applier applies the frames fetched during recovery
+   * @param member null for a fixed master, which retries recovery until it succeeds and never steps
+   *   down
    */
   constructor(
     config: MasterConfig,
@@ -94,7 +97,7 @@ export class Master extends Role {
     this.#config = config;
     this.#effects = effects;
     this.#tracker = new WriteConcernTracker(config.secondaries.length + 1);
-    // A master that stops lets no entry linger: it waits for all that some secondary lacks.
+    // During shutdown, treat every entry as awaited so that no frame lingers.
     const lastAwaited = () =>
       this.#stop === null ? this.#tracker.lastAwaited : Number.POSITIVE_INFINITY;
     this.#cluster = new Cluster(config, replica, voters, lastAwaited, effects);
@@ -119,38 +122,41 @@ export class Master extends Role {
     return this.log.length;
   }
 
-  /** How many nodes the cluster has, the master included. */
+  /** The number of voting nodes, including the master. */
   get nodes(): number {
     return this.#cluster.nodes;
   }
 
-  /** What it writes, and as who; null until it has recovered. */
+  /** The logId and ballot that this master writes under; null until recovery has finished. */
   get leadership(): Prepare | null {
     return this.#leadership;
   }
 
-  /** The higher epoch it has met, or its own if it has stepped down: it must not write any more. Null until then. */
+  /**
+   * The higher epoch that fenced this master, or its own epoch if it stepped down. Once set, it
+   * must not write again.
+   */
   get fencedBy(): number | null {
     return this.#fencedBy;
   }
 
-  /** Why it has not recovered yet, for people; null once it has. */
+  /** Why recovery has not finished, human-readable; null once it has. */
   get recoveryReason(): string | null {
     if (this.leadership !== null) return null;
     return this.#recovery.failure ?? 'the secondaries are being asked what they hold';
   }
 
-  /** How many clients wait for acks. */
+  /** The number of clients waiting for acks. */
   get waiting(): number {
     return this.#tracker.waiting;
   }
 
-  /** Whether no more may wait. */
+  /** Whether the number of waiting clients has reached `waitingMax`. */
   get isCrowded(): boolean {
     return this.#appends.isCrowded;
   }
 
-  /** How long the client that has waited longest has done so, in ms; 0 if nobody waits. */
+  /** The age of the oldest wait, in ms; 0 if no client is waiting. */
   oldestWaitMs(now: number): number {
     return Math.max(0, now - this.#tracker.oldestSince);
   }
@@ -170,22 +176,25 @@ export class Master extends Role {
     return this.#cluster.members.map((peer) => peer.health(now));
   }
 
-  /** The nodes that have the log and count for nothing. */
+  /** The health of the read replicas, which receive the log but do not vote. */
   readers(now: number): SecondaryHealth[] {
     return this.#cluster.readers.map((peer) => peer.health(now));
   }
 
-  /** Where the secondary of this number is reached; undefined for a reader that has left. */
+  /** The address of the peer with this number; undefined for a read replica that was removed. */
   addressOf(secondary: number): Member | undefined {
     return this.#cluster.peerAt(secondary);
   }
 
-  /** A node at this address wants the log, and has answered there. `tick` must follow. */
+  /**
+   * Adds a read replica or updates a node's address; see `Cluster.join`. The caller must have
+   * verified that the node responds at that address, and must call `tick` next.
+   */
   join(address: Member, now: number, isTold = true): Refusal | null {
     return this.#unready() ?? this.#cluster.join(address, this.leadership as Prepare, now, isTold);
   }
 
-  /** An operator wants a node to be a member, or to be none; see `MemberChanges`. `tick` must follow. */
+  /** Starts adding or removing a member; see `MemberChanges`. The caller must call `tick` next. */
   changeMembers(request: ChangeRequest, now: number): Refusal | null {
     const refusal = this.#unready() ?? (this.#changes ? this.#changes.ask(request) : FIXED_MEMBERS);
     if (refusal !== null) return refusal;
@@ -195,21 +204,23 @@ export class Master extends Role {
   }
 
   /**
-   * Whether too many disks of members are lost: new ones answer in their places, so that this node stays the master, but
-   * nothing is committed, and no seat can be given to them.
+   * Whether too many members have lost their disks. Their replacements respond, so this node stays
+   * the master, but nothing can be committed and the replacements cannot be given voter slots.
    */
   get isStuck(): boolean {
     return this.leadership !== null && this.#changes?.canElect === false;
   }
 
-  /** Whether so many members cannot call this master that those who can are no majority. */
+  /**
+   * Whether the nodes that can connect to this master, including itself, are fewer than a majority.
+   */
   get isOutOfReach(): boolean {
     return (
       this.leadership !== null && this.nodes - this.#uncalledBy.length < majorityOf(this.nodes)
     );
   }
 
-  /** Which members cannot call this master, and why, for people; null if all can, as far as they say. */
+  /** Which members report that they cannot connect to this master, and why; null if none does. */
   get uncalledReason(): string | null {
     const reasons = this.#uncalledBy.map(
       ({ id, progress }) =>
@@ -225,12 +236,12 @@ export class Master extends Role {
     );
   }
 
-  /** The operator waits no more; see `MemberChanges.giveUp`. */
+  /** Cancels a membership change; see `MemberChanges.cancel`. */
   giveUpChange(request: ChangeRequest): Refusal | null {
     return this.#changes ? this.#changes.giveUp(request) : FIXED_MEMBERS;
   }
 
-  /** Which nodes hold the entry at `seq` now. */
+  /** Which nodes have acknowledged the entry at `seq`, and which have not. */
   holders(seq: number): Holders {
     return this.#cluster.holders(seq);
   }
@@ -238,10 +249,11 @@ export class Master extends Role {
   // --- clients ---------------------------------------------------------------------------------
 
   /**
-   * Appends, or refuses and changes nothing. Checks, positions and the wait are one synchronous
-   * step, so no two appends can interleave. `onEnd` is called later only if `wait` is a waiter.
+   * Appends, or returns a rejection and changes nothing. Validation, seq assignment and registering
+   * the wait are one synchronous step, so appends cannot interleave. `onEnd` is called later only
+   * if `wait` is a waiter.
    *
-   * @param time on the clock of this machine, in ms since 1970; without it the entries have none
+   * @param time the wall-clock time in ms since 1970; if omitted, the entries have no timestamp
    */
   append(
     wished: AppendRequest,
@@ -265,21 +277,25 @@ export class Master extends Role {
     return this.#appends.accept(place, request.deadline, now, onEnd);
   }
 
-  /** Whether it may ask for more nodes than there are, since members may have left after it was appended. */
+  /**
+   * Whether an elected master already has this append. A retry may request more nodes than the
+   * cluster has, because members may have been removed since the original append.
+   */
   #isRepeat({ key }: AppendRequest): boolean {
     return this.#member !== null && key !== null && this.keys.find(key) !== undefined;
   }
 
   /**
-   * What rests on the log as it is, its length or an earlier append, may be wrong where a newer master is at work. It is right
-   * if a majority takes the entry, so an elected master waits for that at least.
+   * A conditional or deduplicated append depends on the current log, which may be stale if a newer
+   * master is active. The result is certain only once a majority has acknowledged the entry, so an
+   * elected master raises `w` to a majority.
    */
   #proven(request: AppendRequest): AppendRequest {
     const isEnough = nodesRequired(request.w, this.nodes) >= majorityOf(this.nodes);
     return this.#member === null || isEnough ? request : { ...request, w: 'majority' };
   }
 
-  /** Waits until the entry at `seq` (1..length) is on as many nodes as `w` asks for. */
+  /** Waits until the entry at `seq` (1..length) satisfies write concern `w`. */
   await(
     seq: number,
     w: WriteConcern,
@@ -292,21 +308,21 @@ export class Master extends Role {
     return this.#unready(required) ?? this.#appends.accept(place, deadline, now, onEnd);
   }
 
-  /** A client went away: it stops waiting, its message stays. */
+  /** Removes the waiter of a client that has disconnected. Its message stays in the log. */
   cancel(waiter: Waiter): void {
     this.#tracker.remove(waiter);
   }
 
   /**
-   * A linearizable read has arrived. Calls `onEnd` once, perhaps at once, when all that was acknowledged before is
-   * committed and no newer master was at work, or when that cannot be waited for any longer. Asks the secondaries, so
-   * `tick` must follow.
+   * Starts a linearizable read. Calls `onEnd` once, possibly synchronously: when all previously
+   * acknowledged entries are committed and a majority has confirmed this master, or when the wait
+   * fails. Schedules heartbeats, so the caller must call `tick` next.
    */
   confirmRead(deadline: number, now: number, onEnd: (end: ConfirmEnd) => void): ReadWait | Refusal {
     return this.#confirm(this.#reads, { length: this.length, deadline, onEnd }, now);
   }
 
-  /** The same for who wants to know only that no newer master was at work. */
+  /** Like `confirmRead`, but only confirms that no newer master was active. */
   confirmMaster(
     deadline: number,
     now: number,
@@ -327,17 +343,20 @@ export class Master extends Role {
     return wait;
   }
 
-  /** The reader went away. */
+  /** Removes the pending read of a client that has disconnected. */
   cancelRead(wait: ReadWait): void {
     this.#reads.cancel(wait);
   }
 
-  /** A client wants the messages before `seq` to go; see `Retention.ask`. `tick` must follow. */
+  /**
+   * Requests deletion of the messages before `seq`; see `Retention.requestTrim`. The caller must
+   * call `tick` next.
+   */
   askTrim(seq: number, deadline: number, now: number, onEnd: () => void): number | Refusal {
     return this.#unready() ?? this.#retention.ask(seq, deadline, now, onEnd);
   }
 
-  /** Why no append is accepted now, whatever it contains; null if appends are accepted. */
+  /** The rejection that every append would get now; null if appends are accepted. */
   writeRefusal(): Refusal | null {
     if (this.#stop !== null) return { kind: 'refused', problem: 'shutting-down' };
     return this.#unready() ?? (this.#lacksQuorum() ? this.#cluster.refusalWithoutQuorum() : null);
@@ -345,12 +364,12 @@ export class Master extends Role {
 
   // --- replication -----------------------------------------------------------------------------
 
-  /** Sends what is new to every secondary that can take it. Call it soon after appends and acks. */
+  /** Sends new entries to every peer whose window has room. Call it soon after appends and acks. */
   flush(now: number): void {
     for (const peer of this.#cluster.peers) peer.pump(now);
   }
 
-  /** An ack arrived on a stream. `random` in [0, 1) is for the backoff if the ack is not valid. */
+  /** Handles an ack. `random`, in [0, 1), is the backoff jitter in case the ack is invalid. */
   acked(secondary: number, stream: number, ack: Ack, now: number, random: number): void {
     const peer = this.#cluster.peerOn(secondary, stream);
     const leadership = this.leadership as Prepare;
@@ -362,12 +381,15 @@ export class Master extends Role {
     this.#learned(now);
   }
 
-  /** A stream has taken bytes that waited for it: what is in flight gets further. */
+  /**
+   * Records that a stream's socket has accepted queued bytes, so the frames in flight are making
+   * progress.
+   */
   advanced(secondary: number, stream: number, now: number): void {
     this.#cluster.peerOn(secondary, stream)?.advanced(now);
   }
 
-  /** A stream ended. Whatever the reason, it counts as no answer. */
+  /** Handles the failure of a stream. */
   streamFailed(
     secondary: number,
     stream: number,
@@ -377,13 +399,16 @@ export class Master extends Role {
   ): void {
     const peer = this.#cluster.peerOn(secondary, stream);
     if (peer === null) return;
-    // A secondary refuses us as stale only for an epoch that is not below ours; else the answer is nonsense.
+    // A valid stale-epoch rejection has an epoch at least as high as ours. Treat any other as a
+    // plain failure.
     if (staleBy === 0 || (staleBy !== null && staleBy >= this.epoch)) this.#fence(staleBy);
     else if (isServerError) peer.failWithServerError(reason, now, random);
     else peer.fail(reason, now, random, isRestarted);
   }
 
-  /** A heartbeat was answered with something well-formed. Returns false if another node seems to have done so. */
+  /**
+   * Handles a well-formed heartbeat response. Returns false if it seems to come from another node.
+   */
   heartbeatAnswered(secondary: number, answer: Heartbeat, now: number): boolean {
     if (answer.list !== undefined) this.#member?.met(answer.list);
     const isOutbid = this.leadership !== null && tellsOfNewer(answer, this.leadership);
@@ -398,35 +423,40 @@ export class Master extends Role {
   }
 
   /**
-   * A heartbeat was not answered, or with nonsense. `isDown`: no process is there that could answer, since the
-   * address refuses the connection or cannot be reached, or the name has no address.
+   * Handles a missing or malformed heartbeat response. `isDown` means that no process can be
+   * listening: the connection was refused, the address is unreachable, or the name does not
+   * resolve.
    */
   heartbeatMissed(secondary: number, reason: string, isDown: boolean, now: number): void {
     const peer = this.#cluster.peerAt(secondary);
     if (this.fencedBy === null && peer !== undefined) this.#heard(peer, reason, isDown, now);
   }
 
-  /** A part of a secondary's log has come. Returns whether to go on with this fetch. */
+  /**
+   * Handles a frame fetched from a secondary during recovery. Returns whether to continue the
+   * fetch.
+   */
   fetched(fetch: number, frame: Frame): boolean {
     return this.fencedBy === null && this.#recovery.fetched(fetch, frame);
   }
 
-  /** A fetch is over; `reason` says why it broke, null if it was complete. */
+  /** Handles the end of a fetch. `reason` is the error, or null if the fetch finished. */
   fetchOver(fetch: number, reason: string | null, now: number): void {
     if (this.fencedBy === null) this.#recovery.fetchOver(fetch, reason, now);
   }
 
-  /** More of what was written has become durable: clients that waited for that are answered. */
+  /** Handles a completed fsync, and ends the waits that depended on it. */
   synced(): void {
     this.replica.settleTrim();
-    // A secondary that begins behind the trimmed messages would count as one that holds them.
+    // End these waits first: a secondary whose log restarts after the trimmed entries would count
+    // as storing them.
     this.#tracker.endAll('trimmed', this.log.start - 1);
     this.#recount();
   }
 
   // --- time ------------------------------------------------------------------------------------
 
-  /** Does whatever is due. `random()` gives numbers in [0, 1) for backoffs. */
+  /** Runs the timers that are due. `random()` returns numbers in [0, 1) for backoff jitter. */
   tick(now: number, random: () => number): void {
     this.#tracker.expire(now);
     this.#reads.expire(now);
@@ -469,8 +499,8 @@ export class Master extends Role {
   }
 
   /**
-   * Refuses appends from now on, and sends healthy secondaries at once what they lack. The waits that are
-   * left after `graceMs` end as `stopping`.
+   * Begins a graceful shutdown: rejects new appends and flushes to the secondaries at once. Waits
+   * that remain after `graceMs` end with `stopping`.
    */
   stop(now: number, graceMs: number): void {
     if (this.#stop !== null) return;
@@ -482,8 +512,8 @@ export class Master extends Role {
   }
 
   /**
-   * Lets a member stand at once, if it is complete and has all that is in the log: the one of this name, or the first.
-   * Returns whom; null if nobody may.
+   * Offers leadership to the member `to`, or to the first eligible member if `to` is null. The
+   * successor must be complete and in sync. Returns its id, or null if no member is eligible.
    */
   offerHandover(to: string | null, now: number): string | null {
     if (this.replica.committed < this.length) return null;
@@ -497,35 +527,35 @@ export class Master extends Role {
     return successor.id;
   }
 
-  /** Whether some other member could take over: it is Healthy and complete. */
+  /** Whether another member is Healthy and complete, and so could take over. */
   get hasSuccessor(): boolean {
     return this.#cluster.members.some((peer) => peer.mayTakeOver(0));
   }
 
-  /** The handover is over, and this is still the master: no member may stand by it any more. */
+  /** Withdraws any offer of leadership that has not been sent yet. */
   withdrawHandover(): void {
     for (const peer of this.#cluster.peers) peer.offered = undefined;
   }
 
-  /** Whether a master that stops has nothing left to do: no client waits, and nothing is on its way. */
+  /** Whether shutdown can finish: no client is waiting, and replication is done or out of time. */
   get isDrained(): boolean {
     if (this.waiting > 0) return false;
     return this.#isFlushOver || !this.#cluster.members.some((peer) => peer.isCatchingUp);
   }
 
-  // --- inside ----------------------------------------------------------------------------------
+  // --- internals -------------------------------------------------------------------------------
 
   #takeOver(leadership: Prepare, now: number): void {
     this.#leadership = leadership;
     this.#recount();
     if (this.#member === null) return;
     this.#quorumCheck = new QuorumCheck(this.#member.timeoutMs, now);
-    // All are told at once who the master is.
+    // Announce the new master immediately.
     this.#cluster.wantAnswers(now);
     this.#member.tookOver();
   }
 
-  /** There is a newer master: this one must not write any more, for good. */
+  /** Fences this master permanently, because a newer one exists. */
   #fence(epoch: number): void {
     if (this.#member === null) {
       const fields = { epoch: this.epoch, by: epoch };
@@ -534,7 +564,7 @@ export class Master extends Role {
     this.#end(epoch, 'it has met a newer ballot');
   }
 
-  /** Stops being a candidate or the master, for good: whatever comes for it later changes nothing. */
+  /** Ends the campaign or the leadership permanently. Later events have no effect. */
   stepDown(reason: string): void {
     if (this.fencedBy === null) this.#end(this.epoch, reason);
   }
@@ -553,13 +583,14 @@ export class Master extends Role {
     for (const waits of [this.#tracker, this.#reads, this.#doubts]) waits.endAll(end);
   }
 
-  /** A heartbeat of a secondary is over: with its answer, or with a reason why none counts. */
+  /** `outcome` is the heartbeat response, or the reason why there is no valid one. */
   #heard(peer: Peer, outcome: Heartbeat | string, isDown: boolean, now: number): void {
     const from = peer.status;
     if (this.leadership === null) this.#recovery.pollAnswered(peer.number, outcome, isDown, now);
     else if (typeof outcome === 'string') peer.heartbeatMissed(outcome, now);
     else peer.heartbeatAnswered(outcome, now);
-    // A candidate is new with each attempt, several times a second: that somebody answers it is no change.
+    // Each campaign creates new peers, several times a second, so their first response is not a
+    // real status change.
     const isAttempt = this.#member !== null && this.leadership === null;
     if (peer.status === from || isAttempt) return;
     this.#effects.logEvent({
@@ -569,7 +600,7 @@ export class Master extends Role {
     });
   }
 
-  /** Why no client that asks for `w` nodes can be served, whatever else it asks for; null if it can. */
+  /** The rejection for any request that needs `w` nodes; null if this master can serve it. */
   #unready(w = 1): Refusal | null {
     if (w > this.nodes) return { kind: 'refused', problem: 'w-exceeds-cluster', n: this.nodes };
     const { fencedBy: epoch } = this;
@@ -578,23 +609,25 @@ export class Master extends Role {
     return this.leadership === null ? { kind: 'refused', problem: 'recovering', reason } : null;
   }
 
-  /** Whether no majority, or not its own disk, has answered for the election time-out. */
+  /** Whether a majority, or the local disk, has not responded for an election timeout. */
   #hasLostQuorum(now: number): boolean {
     if (this.#quorumCheck === null) return false;
     const { askedAt } = this.#cluster.answered();
     return this.#quorumCheck.isLost(now, askedAt, this.replica.durableLength, this.length);
   }
 
-  /** Whether appends need a quorum that is not there. */
+  /** Whether appends require a quorum and there is none. */
   #lacksQuorum(): boolean {
     const { required, available } = this.quorum();
     return this.#config.quorumAppend && available < required;
   }
 
-  /** More is known of a secondary: its messages may count now. */
+  /**
+   * Re-evaluates membership changes and the committed length after an ack or a heartbeat response.
+   */
   #learned(now: number): void {
     if (this.leadership !== null && this.#changes?.review(now)) {
-      // The new list counts from now on, and all are told at once.
+      // The new list takes effect immediately, and is sent to all peers at once.
       this.#cluster.setMembers((this.#member as ElectedMember).membership.others);
       this.#tracker.resize(this.nodes);
       this.#cluster.wantAnswers(now);
@@ -602,7 +635,10 @@ export class Master extends Role {
     this.#recount();
   }
 
-  /** Counts again who holds what, and ends the waits that this completes. */
+  /**
+   * Recomputes the committed length from the acked lengths, and ends the waits that are now
+   * satisfied.
+   */
   #recount(): void {
     this.#tracker.update(this.#cluster.countedLengths());
     if (this.leadership === null) return;

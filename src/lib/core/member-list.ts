@@ -1,7 +1,8 @@
 /**
- * The list of members: who counts for elections, write concerns and reads. It names disks, because a disk is what promises
- * and remembers: the one that replaces a lost one is another node. A master alone writes lists, each under its ballot; the
- * newer one replaces an older one wherever the two meet.
+ * The member list: the voters for elections, write concerns and reads. It identifies voters by
+ * disk, because promises and entries live on a disk; a node with a replacement disk is a different
+ * voter. Only a master writes lists, each under its ballot, and a newer list always replaces an
+ * older one.
  */
 import { type Ballot, compareBallots, isEpoch, NO_BALLOT } from './ballot.ts';
 
@@ -11,42 +12,51 @@ export interface Member {
 }
 
 export interface ListedMember extends Member {
-  /** The disk that has this seat; null while it is vacant: it counts, and never answers. */
+  /**
+   * The id of the disk in this voter slot. Null if the slot is vacant: it counts towards the
+   * cluster size but never votes.
+   */
   readonly disk: string | null;
 }
 
 export interface MemberList extends Ballot {
-  /** Whose members these are: what another log says of its own is no news. Null before the log began. */
+  /**
+   * The log that this list belongs to; lists of other logs are ignored. Null before the log is
+   * created.
+   */
   readonly logId: string | null;
-  /** Counts the lists of one master. */
+  /** Orders the lists written under one ballot. */
   readonly version: number;
   readonly members: readonly ListedMember[];
 }
 
-/** What a disk keeps of the members beside its log. */
+/** The membership state that a disk persists beside its log. */
 export interface MemberStore {
-  /** Drawn when the disk was first used. */
+  /** The disk id, generated on first use. */
   readonly disk: string;
-  /** Whether it has its first seat if the log says that it is complete. */
+  /**
+   * Whether this disk uses the id of its initial slot (`firstDisk`) when its log is marked
+   * complete.
+   */
   readonly mayBeFirst: boolean;
-  /** The newest list that was kept; null if there was none. */
+  /** The newest saved list; null if there is none. */
   readonly list: MemberList | null;
-  /** Keeps a list: done for good when it returns true, false if there is no room. */
+  /** Saves a list. Durable when it returns true; returns false if the disk is full. */
   keep(list: MemberList): boolean;
 }
 
-/** The disk of a member that was there when the log began. */
+/** The disk id of a member that was present when the log was created. */
 export function firstDisk(id: string): string {
   return `first:${id}`;
 }
 
-/** The list with which a cluster begins: older than any that a master writes. */
+/** The initial list of a cluster, older than any list that a master writes. */
 export function firstList(members: readonly Member[]): MemberList {
   const listed = members.map(({ id, url }) => ({ id, url, disk: firstDisk(id) }));
   return { logId: null, ...NO_BALLOT, version: 0, members: listed };
 }
 
-/** Whether no disk was replaced in this list since the log began. */
+/** Whether every slot still has its initial disk. */
 export function hasFirstDisks({ members }: MemberList): boolean {
   return members.every(({ id, disk }) => disk === firstDisk(id));
 }
@@ -56,17 +66,17 @@ export function compareLists(a: MemberList, b: MemberList): number {
   return compareBallots(a, b) || a.version - b.version;
 }
 
-/** Whether this disk has the seat of this name. */
+/** Whether `disk` occupies the voter slot of the member `id`. */
 export function names({ members }: MemberList, id: string, disk: string | null): boolean {
   return disk !== null && members.some((member) => member.id === id && member.disk === disk);
 }
 
-/** More members than anybody needs; the list must fit a header. */
+/** A generous limit that lets the list fit in an HTTP header. */
 const MEMBERS_MAX = 100;
-/** What a header may have, without spaces. */
+/** Characters that are valid in a header value, except spaces. */
 const PRINTABLE = /^[\x21-\x7e]{1,255}$/;
 
-/** A list that was read from JSON, checked; null if it is none. */
+/** Validates a member list parsed from JSON. Returns null if it is invalid. */
 export function memberListOf(value: unknown): MemberList | null {
   const { logId, epoch, writer, version, members } = (value ?? {}) as Record<string, unknown>;
   const isFirst = logId === null && epoch === 0;

@@ -1,4 +1,4 @@
-/** What a node is told, asks of its environment, and tells of the master. */
+/** The configuration of a node, its effects, and what it reports about the master. */
 import type { MembersConfig } from './election/membership.ts';
 import type { Faults } from './faults.ts';
 import type { MasterConfig, MasterEffects } from './master-ports.ts';
@@ -9,29 +9,35 @@ export const ROLES = ['master', 'secondary', 'candidate', 'reader'] as const;
 export interface NodeConfig {
   readonly nodeId: string;
   readonly bootId: string;
-  /** The artificial faults of a secondary. */
+  /** The faults to inject as a secondary. */
   readonly faults: Faults;
-  /** What it is configured with as a master; null for a secondary that never becomes one. */
+  /** The configuration to use as a master; null for a secondary that never becomes one. */
   readonly master: Omit<MasterConfig, 'writer' | 'handover' | 'handedOverBy'> | null;
-  /** Draws a name that no other candidacy has. */
+  /** Generates a unique writer id for a campaign. */
   readonly drawWriter: () => string;
-  /** Null: it has its role for good. */
+  /** Null if roles are fixed. */
   readonly election: MembersConfig | null;
 }
 
-/** What a node asks of its environment. What a master asks comes back to `master` as it is when it asks. */
+/**
+ * The I/O that a node requests from its environment. The outcome of a master's effect must be
+ * delivered to the `master` object that requested it.
+ */
 export interface NodeEffects extends MasterEffects {
-  /** Poll the member of this id at its address; one `probed` follows. */
+  /** Polls this member at `url`. Exactly one call of `probed` follows. */
   probe(member: string, url: string): void;
 }
 
-/** How a member has called a run of the master: it was reached at `url`, or `problem` says why not. */
+/**
+ * The result of a member's request to an incarnation of the master at `url`. `problem` is null on
+ * success.
+ */
 export interface Called extends Member {
   readonly bootId: string;
   readonly problem: string | null;
 }
 
-/** What a member says of the master, for clients and people. */
+/** The current master, as reported to clients and operators. */
 export interface MasterFacts extends Member {
   readonly epoch: number;
 }

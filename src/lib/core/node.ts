@@ -1,12 +1,12 @@
 /**
- * A node: one replica, and over it a secondary, a candidate or a master. Without `MEMBERS` its role is for good. A member
- * of a cluster that elects its master changes it: the secondary is there for as long as the node runs, and answers other
- * nodes; a candidate or a master is an object of its own, which is thrown away when that is over. A change of role is
- * one synchronous step; see docs/design.md.
+ * A node: one replica, operated by a secondary, a candidate or a master. Without `MEMBERS` the role
+ * is fixed; in a cluster with elections it changes. The `Secondary` exists for the life of the node
+ * and handles requests from other nodes. Each campaign creates a new `Master`, which is discarded
+ * when it loses or steps down. A role change is one synchronous step; see docs/design.md.
  *
- *   secondary -> candidate   it has heard no master for long enough, or the master is gone, or has handed over
- *   candidate -> master      enough complete members have promised its ballot, and it has the best of their logs
- *   either    -> secondary   a newer ballot was met, too few answered, or no majority has answered for so long
+ *   secondary -> candidate   election timeout, the master is down, or leadership transfer
+ *   candidate -> master      enough complete members promised its ballot, and it has the best log
+ *   either    -> secondary   a newer ballot, too few promises, or loss of quorum
  */
 
 import { type Ballot, compareBallots, isSameBallot } from './ballot.ts';
@@ -29,11 +29,11 @@ import type { LogEvent, Refusal } from './refusal.ts';
 import { Role } from './role.ts';
 import { type FrameAnswer, Secondary } from './secondary.ts';
 
-/** A master that too few members can call leaves its office again after so many election time-outs. */
+/** The minimum interval between two abdications of this node, in election timeouts. */
 const LEAVES_AGAIN = 10;
-/** Characters of a name that another node accepts. */
+/** The longest name that other nodes accept, in characters. */
 const NAME_LENGTH_MAX = 255;
-/** In the last error of a peer whose machine is reachable but runs no node; the second form is Bun's. */
+/** Matches the last error of a peer whose host is up but runs no node. The second form is Bun's. */
 const CONNECTION_REFUSED = /ECONNREFUSED|ConnectionRefused/;
 const STOPPING = 'this node is stopping';
 const READER = 'this node is a reader; ask a member, or start a node under the name of one';
@@ -45,31 +45,37 @@ export class Node extends Role {
   readonly #logEvent: (event: LogEvent) => void;
   readonly #applier: Applier;
   readonly #timer: ElectionTimer | null;
-  /** Null where the master is fixed. */
+  /** Null if the master is fixed. */
   readonly #membership: Membership | null;
   #master: Master | null = null;
   #handover: Handover | null = null;
-  /** Why it stands; null if it does not. */
+  /** The campaign in progress; null if there is none. */
   #campaign: Campaign | null = null;
-  /** The last time and random numbers that were given, for what follows from an event in the same step. */
+  /** The most recent time and random source passed in, for callbacks that run in the same step. */
   #now = 0;
   #random: () => number = () => 0.5;
-  /** When a master sent a heartbeat or a frame last, in ms. */
+  /** When the last heartbeat or frame from a master arrived, in ms. */
   #heardAt = Number.NEGATIVE_INFINITY;
-  /** When a stream of a master to this node ended last, in ms: it may be the master no more. */
+  /**
+   * When a master's stream to this node last ended, in ms. That master may have been replaced
+   * since.
+   */
   #streamEndedAt = Number.NEGATIVE_INFINITY;
-  /** When this node started, or last stepped down as the master, in ms; null before it has seen the clock. */
+  /** When this node started or last stepped down, in ms; null before the first event. */
   #awaitsMasterSince: number | null = null;
-  /** The last epoch in which this node was the master and may have been replaced; null if there is none. */
+  /**
+   * The last epoch in which this node was the master and may have been replaced; null if there is
+   * none.
+   */
   #deposedInEpoch: number | null = null;
   #isStopping = false;
-  /** Whether this node can call the master that it has called last: where, or why not. */
+  /** The result of this node's latest request to a master. */
   #called: Called | null = null;
-  /** When it may leave the office of master next because too few members can call it, in ms. */
+  /** The earliest time for the next `#abdicate`, in ms. */
   #leavesAt = 0;
-  /** What it showed when it was the master last: so many entries, of a log that had been cut so often. */
+  /** The log's length and truncation count when this node last stepped down as the master. */
   #shown = { length: 0, cuts: 0 };
-  /** How often it was elected or not, why not the last time, and how often it handed over, in this run. */
+  /** Election and leadership transfer statistics of this incarnation. */
   readonly tally = new Tally();
 
   constructor(config: NodeConfig, effects: NodeEffects, replica = new Replica()) {
@@ -87,18 +93,18 @@ export class Node extends Role {
       const master = { ...config.master, writer: config.drawWriter() };
       this.#master = new Master(master, effects, replica, this.#applier);
     }
-    // A log is begun as soon as all members answer.
+    // Campaign at once, so that the log is created as soon as all members respond.
     if (this.#beginsLog) this.#timer?.gone(0, 0);
   }
 
-  // --- what it is --------------------------------------------------------------------------------
+  // --- state -----------------------------------------------------------------------------------
 
-  /** Its candidate or master; null while it is a secondary. */
+  /** The candidate or master; null while this node is a secondary. */
   get master(): Master | null {
     return this.#master;
   }
 
-  /** Its master while its role is that; null while it is a candidate or a secondary. */
+  /** The `Master` while the role is `master`; null for a candidate or a secondary. */
   get activeMaster(): Master | null {
     return this.role === 'master' ? this.#master : null;
   }
@@ -109,8 +115,9 @@ export class Node extends Role {
   }
 
   /**
-   * How many messages it shows. A master shows what it has written. A secondary shows what is durable, and goes on showing
-   * what it showed as the master, unless that is cut off.
+   * The number of visible messages. On a master, all written entries are visible. On a secondary,
+   * the durable ones are, and so are those that were visible while it was the master, unless they
+   * have been truncated.
    */
   get length(): number {
     if (this.role === 'master') return this.log.length;
@@ -118,7 +125,7 @@ export class Node extends Role {
     return Math.max(this.secondary.length, Math.min(length, this.log.lowestCutSince(cuts)));
   }
 
-  /** How many messages it has received and does not show. */
+  /** The number of messages received but not yet visible. */
   get held(): number {
     return this.secondary.held - (this.length - this.secondary.length);
   }
@@ -127,31 +134,37 @@ export class Node extends Role {
     return this.#config.bootId;
   }
 
-  /** The list of members, in a cluster that elects its master; null in others. */
+  /** The member list; null if the master is fixed. */
   get memberList(): MemberList | null {
     return this.#membership?.list ?? null;
   }
 
-  /** All members, in a cluster that elects its master; null in others. */
+  /** All members; null if the master is fixed or no list is known yet. */
   get members(): readonly Member[] | null {
     if (this.#membership === null || this.#membership.isUnbound) return null;
     return this.#membership.list.members.map(({ id, url }) => ({ id, url }));
   }
 
-  /** The nodes of a cluster whose master is fixed. It does not know where it is reached itself; others know nobody. */
+  /**
+   * The nodes of a cluster with a fixed master. The master does not know its own URL; on other
+   * nodes the list is empty.
+   */
   get fixedMembers(): readonly (Pick<Member, 'id'> & Partial<Member>)[] {
     const { master, nodeId, election } = this.#config;
     return master === null || election !== null ? [] : [{ id: nodeId }, ...master.secondaries];
   }
 
-  /** Whether it has lost nothing that it could have acknowledged: a member, because the list names its disk. */
+  /**
+   * Whether this node has lost nothing that it may have acknowledged. With elections, that means
+   * its disk is in the member list.
+   */
   override get isComplete(): boolean {
     return this.#membership?.isMember ?? super.isComplete;
   }
 
-  /** Whether a master was heard in this run, or this node was it. */
+  /** Whether this incarnation has had contact with a master, or has been the master. */
   get hasHeardMaster(): boolean {
-    // A master that looks for a new reader does not say yet whether it was elected.
+    // A master's first request to a new read replica does not reveal whether it was elected.
     const isUnbound = this.#membership?.isUnbound ?? true;
     return this.#timer === null || isUnbound
       ? this.#heardAt !== Number.NEGATIVE_INFINITY
@@ -159,8 +172,9 @@ export class Node extends Role {
   }
 
   /**
-   * Why it is not ready: whoever stops another node now may take the last copy of a message, or the majority that elects a
-   * master. Null if it is ready. A master is once it takes appends; see `writeRefusal`.
+   * Why this node is not ready; null if it is. Until then, stopping another node could remove the
+   * last copy of a message, or the majority needed for an election. A master is ready once it
+   * accepts appends; see `writeRejection`.
    */
   get lack(): string | null {
     const { hasCaughtUp, needed } = this.#applier;
@@ -176,64 +190,74 @@ export class Node extends Role {
   }
 
   /**
-   * At least how long the log of the cluster is, however much of it is here; null while this node cannot know, because it has
-   * not heard the present master, or is it and has not recovered.
+   * A lower bound on the length of the cluster's log, regardless of how much is stored here. Null
+   * while unknown: this node has no frame from the current master, or is the master and still
+   * recovering.
    */
   get toldLength(): number | null {
     if (this.role !== 'master') return this.#applier.toldLength;
     return this.#master?.leadership === null ? null : this.committed;
   }
 
-  /** The length that the present master has announced, by heartbeats too; 0 if there is none. */
+  /**
+   * The length that the current master has announced in frames or heartbeats; 0 if there is none.
+   */
   get announcedLength(): number {
     return this.toldLength ?? this.#applier.needed;
   }
 
   /**
-   * Whether the end of this node's log may stand in for the end of the cluster's while no master is available. False for an
-   * incomplete log, for a master in office, and for a deposed master until it has the log of a successor.
+   * Whether the end of this node's log may stand in for the end of the cluster's while no master is
+   * available. False for an incomplete log, for an active master, and for a deposed master until it
+   * has the log of a successor.
    */
   get mayReadWithoutMaster(): boolean {
     if (this.activeMaster?.leadership || this.#deposedInEpoch === this.logEpoch) return false;
     return this.isComplete || this.replica.isComplete || this.lack === null;
   }
 
-  /** How long this node has waited for a heartbeat or a frame of a master, in ms. */
+  /** How long this node has been without a heartbeat or frame from a master, in ms. */
   masterSilenceMs(now: number): number {
     this.#awaitsMasterSince ??= now;
     return now - Math.max(this.#heardAt, this.#awaitsMasterSince);
   }
 
-  /** Whether a master has sent it something in the last `ms`, and since a stream ended; or this node is the master. */
+  /**
+   * Whether a master has made contact in the last `ms` and after the last stream ended. Always true
+   * on a master or candidate.
+   */
   hasHeardWithin(ms: number, now: number): boolean {
     const isHeard = now - this.#heardAt < ms && this.#heardAt > this.#streamEndedAt;
     return this.#master !== null || isHeard;
   }
 
-  /** Whether it is the master of a cluster that elects its master, and another member could take over. */
+  /** Whether this node is an elected master and another member could take over. */
   get mayHandOver(): boolean {
     return this.#timer !== null && this.activeMaster?.hasSuccessor === true;
   }
 
-  /** How long it has known of no master in this run, in ms. */
+  /** The total time for which this incarnation has known no master, in ms. */
   withoutMasterMs(now: number): number {
     const hasMaster = this.#timer === null || this.masterAt(now) !== null;
     return this.tally.withoutMasterMs(now, hasMaster);
   }
 
-  /** The master as far as this node knows; null if it knows of none. */
+  /** The current master as far as this node knows; null if it knows none. */
   masterAt(now: number): MasterFacts | null {
     if (this.role === 'master') return this.#factsOf(this.#config.nodeId, this.epoch);
     const known = this.#timer?.masterAt(now) ?? null;
     return known && this.#factsOf(known.id, known.epoch);
   }
 
-  /** The run of a master that it hears, to which it can pass on what is for the master; null if there is none. */
+  /**
+   * The incarnation of the master that this node follows and can forward requests to; null if there
+   * is none.
+   */
   heardMaster(now: number): KnownMaster | null {
     return this.#master === null ? (this.#timer?.masterAt(now) ?? null) : null;
   }
 
-  /** This node has called the master that it hears. */
+  /** Records the result of a request to the master that this node follows. */
   called(called: Called): void {
     const { id, bootId, url, problem } = called;
     const isNews = this.#called?.bootId !== bootId || this.#called.problem !== problem;
@@ -244,7 +268,9 @@ export class Node extends Role {
     this.#logEvent({ level: 'warn', event: 'master-not-reachable', fields });
   }
 
-  /** Why it cannot call the master that it hears; null if it can, or hears none. */
+  /**
+   * Why this node cannot connect to the master that it follows; null if it can, or follows none.
+   */
   #problemOfCalls(now: number): string | null {
     const called = this.#called;
     if (!called?.problem || this.heardMaster(now)?.bootId !== called.bootId) return null;
@@ -255,12 +281,12 @@ export class Node extends Role {
     return { id, url: this.#membership?.urlOf(id) ?? '', epoch };
   }
 
-  /** Whether appends wait for the end of a handover. */
+  /** Whether a leadership transfer is in progress. Appends wait until it ends. */
   get isHandingOver(): boolean {
     return this.#handover !== null;
   }
 
-  /** Why it takes no append now; null if it does. */
+  /** The rejection that every append would get now; null if appends are accepted. */
   writeRefusal(now: number): Refusal | null {
     const { activeMaster } = this;
     if (activeMaster !== null) return activeMaster.writeRefusal();
@@ -268,7 +294,7 @@ export class Node extends Role {
     return this.notMaster(now);
   }
 
-  /** Why it is not the master, where nobody is; null if it knows of no reason. */
+  /** Why this node has not become the master while there is none; null if no reason is known. */
   noMasterReason(now: number): string | null {
     const problem = this.#problemOfCalls(now);
     if (problem !== null) return problem;
@@ -277,16 +303,19 @@ export class Node extends Role {
     return this.tally.lastFailure ?? (mayStand || this.masterAt(now) ? null : MAY_LACK);
   }
 
-  /** What a client is told that came with an append. */
+  /**
+   * The rejection for a request that needs the master: `not-master` if one is known, otherwise
+   * `no-master`.
+   */
   notMaster(now: number): Refusal {
     const master = this.masterAt(now);
     if (master !== null) return { kind: 'refused', problem: 'not-master', master };
     return { kind: 'refused', problem: 'no-master', reason: this.noMasterReason(now) };
   }
 
-  // --- other nodes ---------------------------------------------------------------------------------
+  // --- requests from other nodes ---------------------------------------------------------------
 
-  /** Answers a heartbeat, a poll or a prepare; null if somebody asks who is no node. */
+  /** Handles a heartbeat, poll or prepare. `request` is null if the caller is not a node. */
   heartbeat(
     request: HeartbeatRequest | null,
     now: number,
@@ -307,7 +336,10 @@ export class Node extends Role {
     return { ...answer, members, list, disk, ...this.#callingOf(request) };
   }
 
-  /** What a master is told of how this node can call it, if that is not as in its list. */
+  /**
+   * Reports to the master that this node cannot reach it, or reaches it at an address other than
+   * the listed one.
+   */
   #callingOf({ sender, list }: HeartbeatRequest): Pick<Heartbeat, 'calledAt' | 'cannotCall'> {
     const called = this.#called;
     if (called === null || called.bootId !== sender?.bootId) return {};
@@ -317,7 +349,9 @@ export class Node extends Role {
     return isListed ? {} : { calledAt: url };
   }
 
-  /** A newer list of members has come: whoever stands or writes by the older one does not go on. */
+  /**
+   * Adopts a newer member list. A candidate or master that relies on the older list must step down.
+   */
   #learn(list: MemberList | undefined): void {
     if (this.#membership?.learn(list)) this.#master?.stepDown('it has met a newer list of members');
   }
@@ -326,7 +360,8 @@ export class Node extends Role {
     const isLook = request.prepare === null && request.sender === undefined;
     const heard = isLook || request.isCandidate ? this.#heardInsteadOf(request) : null;
     const isBehind = request.isCandidate === true && membership.isBehind(request);
-    // At an address that has passed to it this node may ask itself: it is told its name, and is no other master.
+    // A node that has taken over another member's address may send requests to itself. It responds
+    // with its id, and must not treat the sender as another master.
     if (heard !== null || isBehind || request.sender?.id === this.#config.nodeId) {
       const master = heard === null ? {} : { master: { id: heard.id, epoch: heard.epoch } };
       return { ...this.secondary.heartbeat({ ...request, prepare: null }), ...master };
@@ -337,26 +372,31 @@ export class Node extends Role {
     this.#noteMaster(request);
     const isPromised = prepare !== null && compareBallots(prepare, this.replica.ballot) === 0;
     if (isPromised && this.#isFor(request)) {
-      // An older master is not listened to any more, so it is not the master for this node.
+      // The promise revokes the previous master, so this node no longer follows it.
       if (request.isCandidate) this.#timer?.giveWay(this.#now, this.#random());
-      // The master of a cluster that does not elect it names no sender, and is followed all the same.
+      // A fixed master sends no sender, and is followed anyway.
       else if (request.sender !== undefined) this.#hear(request, request.sender, prepare);
     }
     return answer;
   }
 
-  /** A master has sent a heartbeat. One to an earlier run says nothing to this one. */
+  /**
+   * Records contact with a master. A heartbeat addressed to an earlier incarnation does not count.
+   */
   #noteMaster(request: HeartbeatRequest): void {
     const isMaster = request.prepare !== null && !request.isCandidate;
     if (isMaster && this.#isFor(request)) this.#heardAt = this.#now;
   }
 
-  /** What is meant for another incarnation of this node changes nothing. */
+  /** Requests addressed to another incarnation of this node must have no effect. */
   #isFor({ bootId }: HeartbeatRequest | Frame): boolean {
     return (bootId ?? this.bootId) === this.bootId;
   }
 
-  /** The master for whose sake a candidate is not listened to; null if it is. */
+  /**
+   * Leader stickiness: the live master because of which a candidate is ignored; null if the
+   * candidate may be considered.
+   */
   #heardInsteadOf(request: HeartbeatRequest): HeardMaster | null {
     const { activeMaster } = this;
     if (activeMaster === null) return this.#timer?.heardInsteadOf(request, this.#now) ?? null;
@@ -364,15 +404,18 @@ export class Node extends Role {
     return this.#factsOf(this.#config.nodeId, this.epoch);
   }
 
-  /** A master of a newer ballot has come, or a candidate that is listened to: this node is a secondary then. */
+  /** Steps down in favour of a master, or an accepted candidate, with a newer ballot. */
   #yieldTo(ballot: Ballot, logId: string): void {
     if (this.#master === null || compareBallots(ballot, this.replica.ballot) <= 0) return;
-    // A master of another log is refused.
+    // A master of another log is rejected, so there is no need to step down.
     if (this.replica.hasLog && logId !== this.logId) return;
     this.#master.stepDown('it has met a newer ballot');
   }
 
-  /** A heartbeat of a master: if this node listens to it, it is the master that is known. */
+  /**
+   * Handles a heartbeat from the master whose ballot this node has promised, including an offer of
+   * leadership.
+   */
   #hear({ handover }: HeartbeatRequest, { id, bootId }: Sender, prepare: Ballot): void {
     const { epoch, writer } = prepare;
     const before = this.#timer?.masterAt(this.#now);
@@ -388,7 +431,10 @@ export class Node extends Role {
     if (isSuccessor) this.#stand({ why: 'handover', of: prepare, from: id });
   }
 
-  /** Who stands and hears a master before it has prepared stands no more, unless that master hands over to it. */
+  /**
+   * Resets the election timer. A candidate that has not yet sent its prepare abandons the campaign,
+   * unless this master is transferring leadership to it.
+   */
   #hearInTime(master: KnownMaster): void {
     const campaign = this.#campaign;
     const isSuccessor = campaign?.why === 'handover' && isSameBallot(campaign.of, master);
@@ -396,7 +442,7 @@ export class Node extends Role {
     this.#timer?.heard(master, this.#now);
   }
 
-  /** A frame arrived; see `Secondary.receive`. */
+  /** Handles a frame; see `Secondary.receive`. */
   receive(
     frame: Frame,
     draws: FaultDraws,
@@ -415,21 +461,21 @@ export class Node extends Role {
     if (known) this.#hearInTime(known);
   }
 
-  /** A stream of frames to this node has ended. */
+  /** Handles the end of a master's stream to this node. */
   streamEnded(now: number): void {
     this.#streamEndedAt = now;
-    // It could not ask a master that it cannot call.
+    // A probe is pointless if this node cannot connect to the master, so assume that it is down.
     if (this.#problemOfCalls(now) === null) this.#timer?.probeSoon(now);
     else this.#timer?.gone(now, this.#random());
   }
 
-  /** The outcome of a probe. */
+  /** Handles the outcome of a probe of the master. */
   probed(member: string, outcome: ProbeOutcome, now: number, random: number): void {
     if (!this.#timer?.probed(member, outcome, now, random)) return;
     this.#logEvent({ level: 'warn', event: 'master-gone', fields: { master: member } });
   }
 
-  // --- roles ---------------------------------------------------------------------------------------
+  // --- role changes ----------------------------------------------------------------------------
 
   #stand(campaign: Campaign): void {
     if (this.#isStopping) return;
@@ -467,10 +513,12 @@ export class Node extends Role {
     this.tally.lastFailure = reason;
     if (!wasMaster) this.tally.elections.lost += 1;
     if (wasMaster) this.#timer?.giveWay(this.#now, this.#random());
-    // Who was offered a handover that is over has promised nothing, and hears that master still.
+    // A successor whose transfer was cancelled has promised nothing, and still follows the old
+    // master.
     else if (!isSameBallot(this.#timer?.masterAt(this.#now) ?? undefined, this.replica.ballot))
       this.#timer?.lost(this.#now, this.#random(), !this.replica.hasLog);
-    // Whoever stands next stands under a newer one, or a reader that was a member once would depose one after the other.
+    // Promise the fencing epoch, so that the next campaign uses a higher one. Otherwise a read
+    // replica that was once a member would depose one master after another.
     const met = { epoch: master.fencedBy as number, writer: '' };
     if (compareBallots(met, this.replica.ballot) > 0) this.replica.promise(met);
     this.#logEvent({
@@ -482,8 +530,9 @@ export class Node extends Role {
   }
 
   /**
-   * A master that steps down may have been replaced, unless it lost its majority to members that refuse connections.
-   * Members that are merely unreachable may be on the other side of a partition.
+   * A master that steps down may have been replaced, unless it lost its majority to members that
+   * refuse connections. Members that are merely unreachable may be on the other side of a
+   * partition.
    */
   #noteStepDown(master: Master): void {
     const peers = master.secondaries(this.#now);
@@ -493,26 +542,30 @@ export class Node extends Role {
     this.#awaitsMasterSince = this.#now;
   }
 
-  /** It stands no more; an operator who let it is told how that ended. */
+  /** Ends the campaign, and reports the outcome to the operator who forced it, if any. */
   #endCampaign(end: MasterFacts | string): void {
     const campaign = this.#campaign;
     this.#campaign = null;
     if (campaign?.why === 'accept-loss') campaign.onEnd(end);
   }
 
-  /** Whether it has lost nothing of its log. One that has only promised the birth of a log waits for the log. */
+  /**
+   * Whether this node is complete and has a log. A node that has only promised a bootstrap is
+   * complete but must wait for the log.
+   */
   get #hasWholeLog(): boolean {
     return this.isComplete && this.replica.hasLog;
   }
 
-  /** One member alone begins a log where nobody has one, so that no two compete for it. */
+  /** Only one member creates the log of a new cluster, so that there is no race. */
   get #beginsLog(): boolean {
     return !this.replica.hasLog && this.#membership?.isFirst === true;
   }
 
   /**
-   * Takes over with those who answer, though acknowledged messages may be lost ("POST /recovery"). `onEnd` is called
-   * once: with the master that this node is then, or a few words why it is not.
+   * Forces a takeover with the reachable nodes, although acknowledged messages may be lost
+   * (`POST /recovery`). Calls `onEnd` once, with this node as the new master or with the reason for
+   * the failure.
    */
   acceptLoss(now: number, random: () => number, onEnd: (end: MasterFacts | string) => void): void {
     this.#at(now, random);
@@ -529,8 +582,8 @@ export class Node extends Role {
   }
 
   /**
-   * The master hands over to another member; null for the best one. `onEnd` is called once: with the new master, or a
-   * few words why there is none.
+   * Transfers leadership to the member `to`, or to any eligible member if `to` is null. Calls
+   * `onEnd` once, with the new master or with the reason for the failure.
    */
   handOver(to: string | null, now: number, onEnd: (end: HandoverEnd) => void): void {
     this.#now = now;
@@ -553,17 +606,17 @@ export class Node extends Role {
   }
 
   /**
-   * Too few members can call this master to pass on appends, so it leaves its office to another one. None could take over by a
-   * handover, for which it has to call this master.
+   * Steps down because too few members can connect to this master to forward appends. A leadership
+   * transfer would not work, because the successor has to connect to this master.
    */
   #leave(master: Master, now: number): void {
     const { timeoutMs } = this.#config.election as MembersConfig;
-    // It may be that no member can be called: then they do not take turns all the time.
+    // If no member is reachable either, the cooldown keeps leadership from rotating continuously.
     this.#leavesAt = now + LEAVES_AGAIN * timeoutMs;
     master.stepDown(`too few members can call it: ${master.uncalledReason}`);
   }
 
-  // --- time ------------------------------------------------------------------------------------------
+  // --- time ------------------------------------------------------------------------------------
 
   synced(): void {
     this.secondary.synced();
@@ -582,7 +635,7 @@ export class Node extends Role {
     if (this.#master === null && this.#timer !== null) this.#elect(this.#timer);
   }
 
-  /** Stands if it is time, or probes the master. */
+  /** Starts a campaign or probes the master, if either is due. */
   #elect(timer: ElectionTimer): void {
     const now = this.#now;
     if (now >= timer.standAt(now, this.#random)) {
@@ -597,20 +650,23 @@ export class Node extends Role {
 
   nextWakeAt(): number {
     const never = Number.POSITIVE_INFINITY;
-    // A node that stops does not stand.
+    // A stopping node does not campaign.
     const standsAt = this.#isStopping ? never : (this.#timer?.nextWakeAt ?? never);
     const own = this.#master?.nextWakeAt() ?? standsAt;
     return Math.min(own, this.secondary.nextWakeAt(), this.#handover?.nextWakeAt ?? never);
   }
 
-  /** It stands no more, also if it does now, and stops being the master after `graceMs`. */
+  /**
+   * Begins a graceful shutdown. Abandons any campaign and starts no more; a master gets `graceMs`
+   * to drain.
+   */
   stop(now: number, graceMs: number): void {
     this.#isStopping = true;
     if (this.role === 'candidate') this.#master?.stepDown(STOPPING);
     this.#master?.stop(now, graceMs);
   }
 
-  /** Whether nothing is left to do before it stops. */
+  /** Whether shutdown can finish. */
   get isDrained(): boolean {
     return this.activeMaster?.isDrained ?? true;
   }
@@ -623,7 +679,7 @@ export class Node extends Role {
   }
 }
 
-/** A number for people: `1,200`. */
+/** Formats a number with thousands separators: `1,200`. */
 function grouped(count: number): string {
   return count.toLocaleString('en');
 }

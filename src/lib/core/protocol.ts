@@ -1,4 +1,8 @@
-/** What nodes send each other, as the core sees it: frames, acks, prepares and heartbeats. */
+/**
+ * The messages between nodes, as the core sees them. A frame corresponds to Raft's AppendEntries
+ * and an ack to its reply. A heartbeat also serves as a poll (pre-vote) and carries a prepare
+ * (RequestVote), which a node grants with a promise.
+ */
 
 import type { Ballot } from './ballot.ts';
 import type { EpochStart, EpochsPart } from './log/epochs.ts';
@@ -7,7 +11,7 @@ import type { Log } from './log/log.ts';
 import type { PackedMessages } from './log/messages.ts';
 import type { MemberList } from './member-list.ts';
 
-/** A run of consecutive messages, pushed by a master or fetched from a secondary. */
+/** Consecutive messages, pushed by a master or fetched from a secondary. */
 export interface Frame extends Ballot {
   readonly logId: string;
   /** The seq of the first message. */
@@ -15,25 +19,30 @@ export interface Frame extends Ballot {
   readonly messages: PackedMessages;
   /** The idempotency keys of entries in this frame. */
   readonly keys: EntryKeys;
-  /** The traces that entries in this frame belong to; only log lines show them. */
+  /** The trace contexts of entries in this frame; used only for logging. */
   readonly traces?: readonly EntryTrace[];
-  /** In the first frame of a stream: the epochs of the sender's log. Null in all others. */
+  /** The sender's epoch list, in the first frame of a stream; null in all others. */
   readonly epochs: readonly EpochStart[] | null;
-  /** Which part of that list this is; without it, the whole list. */
+  /** Which part of the epoch list `epochs` is; absent for the whole list. */
   readonly part?: EpochsPart;
-  /** The incarnation of the secondary that the stream is for; others refuse it. Without it: for any. */
+  /**
+   * The incarnation of the secondary that the stream is addressed to; others reject it. Absent for
+   * any incarnation.
+   */
   readonly bootId?: string;
-  /** At which length the incarnation that `bootId` names becomes complete. */
+  /** The length at which the incarnation `bootId` becomes complete. */
   readonly completeFrom?: number;
-  /** Up to where the sender knows its log to be committed. */
+  /** The sender's committed length. */
   readonly committed?: number;
-  /** Where the sender's log begins; 1 if it does not say. */
+  /** The first retained seq of the sender's log; default 1. */
   readonly start?: number;
-  /** Beside the epochs: the newest time of what the sender has trimmed. */
+  /** Sent with `epochs`: the newest timestamp among the sender's trimmed entries. */
   readonly trimmedTime?: number;
 }
 
-/** A frame to be sent: all that its line says. Its entries are those at `from..to` of `log`; none if `to` is `from - 1`. */
+/**
+ * A frame to be serialized. Its entries are `from..to` of `log`; it has none if `to` is `from - 1`.
+ */
 export interface OutgoingFrame
   extends Omit<
     Frame,
@@ -42,119 +51,153 @@ export interface OutgoingFrame
   readonly log: Log;
   readonly keys: KeyIndex;
   readonly to: number;
-  /** In the first frame of a stream: under which epochs the log was written, or a part of that list; else null. */
+  /** The epoch list or a part of it, at the start of a stream; otherwise null. */
   readonly epochs: readonly EpochStart[] | null;
   readonly part: EpochsPart;
 }
 
-/** The trace of an entry (W3C Trace Context), and whether somebody records it. */
+/** The W3C Trace Context of an entry, and whether the trace is sampled. */
 export interface EntryTrace {
   readonly seq: number;
   readonly parent: string;
   readonly isSampled: boolean;
 }
 
-/** A statement of fact: what this incarnation of the secondary shows now. */
+/**
+ * Reports the current visible length of this incarnation of a secondary. An ack states a length, so
+ * it is idempotent.
+ */
 export interface Ack {
   readonly bootId: string;
   readonly logId: string;
   readonly epoch: number;
   readonly length: number;
-  /** More parts of the list of epochs follow: the logs are not compared yet, so the length does not count. */
+  /**
+   * False while more parts of the epoch list follow: the logs are not compared yet, so the length
+   * does not count.
+   */
   readonly isLogMatched?: false;
 }
 
-/** Which log a master writes, and under which ballot. After it has promised this, a node refuses older masters. */
+/** A master's logId and ballot. A node that has promised a prepare rejects older masters. */
 export interface Prepare extends Ballot {
   readonly logId: string;
 }
 
 /**
- * What a master asks with a heartbeat. Without a prepare it is a poll, which changes nothing. A prepare is for
- * one incarnation: any other answers it as a poll.
+ * A heartbeat request. Without a prepare it is a poll, which changes nothing. A prepare is
+ * addressed to one incarnation; any other treats it as a poll.
  */
 export interface HeartbeatRequest {
   readonly prepare: Prepare | null;
-  /** The incarnation that the prepare is for; null in one made by hand, which is for any. */
+  /**
+   * The incarnation that the prepare is addressed to; null in a hand-written request, which applies
+   * to any.
+   */
   readonly bootId: string | null;
-  /** At which length that incarnation becomes complete; null while the master does not know. */
+  /**
+   * The length at which that incarnation becomes complete; null while the master does not know it.
+   */
   readonly completeFrom: number | null;
-  /** Up to where the master knows its log to be committed. */
+  /** The master's committed length. */
   readonly committed: number;
-  /** Where the master's log begins; 1 if it does not say. */
+  /** The first retained seq of the master's log; default 1. */
   readonly start?: number;
-  /** Whether the prepare is that of a candidate, which has not taken over. */
+  /** Whether the sender is a candidate that has not taken over yet. */
   readonly isCandidate?: boolean;
   /**
-   * Whether the candidate begins a log with this prepare: all members have told it that they have none. The incarnation
-   * that promises it, and still has none, is complete.
+   * Whether this prepare creates the log, after all members have reported that they have none. An
+   * incarnation that promises it, and still has no log, becomes complete.
    */
   readonly isBirth?: boolean;
-  /** In a cluster that elects its master: who asks, */
+  /** The sender's identity, in a cluster with elections. */
   readonly sender?: Sender;
-  /** and the list of members that it has; versions without lists do not say. */
+  /** The sender's member list; absent in versions without member lists. */
   readonly list?: MemberList;
   /**
-   * The ballot of a master that hands over: it tells its successor so, which tells it those whom it asks. They listen
-   * to the successor though they hear that master.
+   * The ballot of a master that is transferring leadership. The master sends it to the successor,
+   * and the successor includes it in its own requests, so that members accept them although they
+   * have a live master.
    */
   readonly handover?: Ballot;
-  /** The port at which the sender listens: it is looked for there if nobody answers where the list names it. */
+  /** The sender's listening port, tried if the sender does not respond at its listed address. */
   readonly port?: number;
 }
 
-/** One run of a member of a cluster that elects its master. */
+/** An incarnation of a member, in a cluster with elections. */
 export interface Sender {
   readonly id: string;
   readonly bootId: string;
-  /** A digest of its list of members, for versions without lists. */
+  /** A digest of its membership, for versions without member lists. */
   readonly members: string;
 }
 
-/** The master that a member hears. */
+/** The live master that a member follows. */
 export interface HeardMaster {
   readonly id: string;
   readonly epoch: number;
 }
 
-/** The answer to a heartbeat, the same statement as an ack; `logId` null and `epoch` 0 while empty. */
+/**
+ * A heartbeat response, which reports a length as an ack does. An empty node has `logId` null and
+ * `epoch` 0.
+ */
 export interface Heartbeat {
   readonly nodeId: string;
   readonly bootId: string;
   readonly logId: string | null;
-  /** The highest epoch it has seen. */
+  /** The highest epoch that the node has seen. */
   readonly epoch: number;
   readonly length: number;
-  /** What it adds for a master; null if no master asked, or if the node cannot say such things. */
+  /**
+   * Null if the request did not come from a master, or if the node's version does not support
+   * prepares.
+   */
   readonly prepareReply: PrepareReply | null;
-  /** How many messages it has received and does not show yet; the master only reports it. */
+  /** Messages received but not yet visible. The master only displays this number. */
   readonly held?: number;
-  /** How many bytes of unfinished frames have come in this run; the master sees by it that a frame arrives. */
+  /**
+   * The total bytes of partial frames that this incarnation has received. Shows the master that a
+   * large frame is making progress.
+   */
   readonly receivedBytes?: number;
-  /** In a cluster that elects its master: a digest of its list of members, for versions without lists, */
+  /**
+   * In a cluster with elections: a digest of the node's membership, for versions without member
+   * lists.
+   */
   readonly members?: string;
-  /** the list itself, */
+  /** The node's member list, in a cluster with elections. */
   readonly list?: MemberList;
-  /** and the identity of its disk. */
+  /** The id of the node's disk, in a cluster with elections. */
   readonly disk?: string;
-  /** Where its log begins; 1 if it does not say. */
+  /** The first retained seq of the node's log; default 1. */
   readonly start?: number;
-  /** Where it reaches the master that asks, if that is not where the master's own list names it; */
+  /**
+   * The address at which the node reaches the requesting master, if it differs from the one in the
+   * master's list.
+   */
   readonly calledAt?: string;
-  /** or why it cannot call that master. */
+  /** Why the node cannot connect to the requesting master. */
   readonly cannotCall?: string;
-  /** It hears this master, so it has not listened to the candidate that asked, and its answer is no vote. */
+  /**
+   * Set if the node follows this live master and has therefore ignored the candidate. The response
+   * is then not a vote.
+   */
   readonly master?: HeardMaster;
 }
 
 export interface PrepareReply {
-  /** Who wrote under the highest epoch it has seen; empty if nobody said. */
+  /** The writer of the highest epoch that the node has seen; empty if unknown. */
   readonly writer: string;
-  /** The newest epoch whose starting log it has in full, and who wrote it; 0 and empty if there is none. */
+  /**
+   * The ballot of the newest epoch start marker in the node's log; 0 and empty if there is none.
+   */
   readonly lastEpoch: number;
   readonly lastWriter: string;
-  /** Whether its log was compared with the log of this master, so that its length counts. */
+  /**
+   * Whether the node's log has been compared with this master's. Only then does its length count.
+   */
   readonly isLogMatched: boolean;
-  /** Whether it has lost nothing that it could have acknowledged. */
+  /** Whether the node has lost nothing that it may have acknowledged. */
   readonly isComplete: boolean;
 }

@@ -1,6 +1,6 @@
 /**
- * Quorum: a majority of the members, the master included. Two majorities of one cluster always share
- * a node, which is what lets a later master find what an earlier one was trusted with.
+ * A quorum is a majority of the members, including the master. Any two majorities share a node,
+ * which is how a new master finds every entry that an earlier one committed.
  */
 
 /** The smallest number of nodes that is more than half of `nodes`. */

@@ -1,7 +1,13 @@
-/** The refusals of the core, and the events it logs. `http/problems.ts` makes HTTP answers of refusals. */
+/**
+ * The rejections that the core returns and the events that it logs. `http/problems.ts` maps
+ * rejections to HTTP responses.
+ */
 import type { Frame } from './protocol.ts';
 
-/** Why an append, a read or a frame was refused. It has changed nothing, except where `applied` says so. */
+/**
+ * Why an append, a read or a frame was rejected. A rejected request has changed nothing, unless
+ * `applied` is true.
+ */
 export type Refusal = { readonly kind: 'refused' } & (
   | { readonly problem: 'w-exceeds-cluster'; readonly n: number }
   | { readonly problem: 'idempotency-key-reused'; readonly seq: number }
@@ -46,14 +52,17 @@ export type Refusal = { readonly kind: 'refused' } & (
   | { readonly problem: 'injected-fault'; readonly applied: boolean }
 );
 
-/** One event for the log of the process. It never contains the text of a message. */
+/** An event for the process log. It never contains the text of a message. */
 export interface LogEvent {
   readonly level: 'debug' | 'info' | 'warn' | 'error';
   readonly event: string;
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
-/** The entries `from..to` as fields of a log line; a single one as `seq`, so that who looks for a message finds its way. */
+/**
+ * The entries `from..to` as log fields. A single entry is logged as `seq`, so that a search for
+ * that seq finds it.
+ */
 export function placeOf(from: number, to: number): Readonly<Record<string, number>> {
   if (to < from) return {};
   return from === to ? { seq: from } : { from, to };

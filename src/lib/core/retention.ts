@@ -1,11 +1,12 @@
 /**
- * How much of its log a master keeps. THE RETENTION RULE: the log keeps at least so many of the newest messages, bytes or
- * milliseconds as is configured; whichever is reached first lets older ones go. Only what is committed goes, and nothing
- * that an available secondary still needs: it is waited for as long as it gets further.
+ * Retention on the master. The log keeps at least the configured number of messages, bytes or
+ * milliseconds; older messages are trimmed as soon as any one limit is exceeded. Only committed
+ * entries are trimmed, and never those that an available secondary still needs, as long as it makes
+ * progress.
  */
 import { type Replica, TIME_NOTED_EVERY_MS } from './log/replica.ts';
 
-/** What is kept at least; 0 for everything. */
+/** The minimum to retain; 0 disables a limit. */
 export interface RetentionLimits {
   readonly messages: number;
   readonly bytes: number;
@@ -14,19 +15,21 @@ export interface RetentionLimits {
 
 export const KEEP_ALL: RetentionLimits = { messages: 0, bytes: 0, ms: 0 };
 
-/** How long after a change the log is looked at again, in ms. Trimming many messages at once costs less. */
+/**
+ * The minimum interval between retention passes, in ms. Trimming many messages at once is cheaper.
+ */
 export const LOOK_AGAIN_MS = 100;
 
-/** A secondary, as it counts here (`Peer`). */
+/** The part of `Peer` that retention needs. */
 interface Needy {
   readonly isAvailable: boolean;
   readonly progress: { readonly acked: number };
 }
 
-/** How long a secondary that gets no further is waited for, in ms. */
+/** How long a secondary that makes no progress can block trimming, in ms. */
 export const STUCK_MS = 100_000;
 
-/** A client that waits until the log begins at `start`, or its deadline has come. */
+/** A client that waits until the log begins at `start`, or until its deadline. */
 interface TrimWait {
   readonly start: number;
   readonly deadline: number;
@@ -36,17 +39,17 @@ interface TrimWait {
 export class Retention {
   readonly #limits: RetentionLimits;
   readonly #replica: Replica;
-  /** Messages before this seq may go: a client has said so, or an earlier master. */
+  /** The log start requested by a client or decided by an earlier master. */
   #asked = 1;
-  /** When to look again once something has changed. */
+  /** The earliest time for the next pass. */
   #nextAt = Number.NEGATIVE_INFINITY;
-  /** When the first entry is so old that it may go. */
+  /** When the first entry is old enough to be trimmed. */
   #expiresAt = Number.POSITIVE_INFINITY;
-  /** Whether more may go than went when it was looked at last. */
+  /** Whether the last pass trimmed less than the limits allow. */
   #isBlocked = false;
   #seen = { length: -1, committed: -1 };
   #waits: TrimWait[] = [];
-  /** By secondary: what it had acked, and since when. */
+  /** By secondary: its acked length, and when that last changed. */
   readonly #advances: { acked: number; at: number }[] = [];
 
   constructor(limits: RetentionLimits, replica: Replica) {
@@ -55,8 +58,9 @@ export class Retention {
   }
 
   /**
-   * A client wants all messages before `seq` to go. Of them only those go that are committed now. Calls `onEnd` once, later:
-   * when they are gone, or when `deadline` has come; they go all the same then. Returns where the log will begin.
+   * Requests deletion of the messages before `seq`, as far as they are committed now, and returns
+   * the resulting log start. Calls `onEnd` once, asynchronously, when they are trimmed or at
+   * `deadline`. The trim proceeds even after the deadline.
    */
   ask(seq: number, deadline: number, now: number, onEnd: () => void): number {
     const start = Math.min(seq, this.#replica.committed + 1);
@@ -67,14 +71,14 @@ export class Retention {
   }
 
   /**
-   * Another node has forgotten the messages before `start`, as an earlier master has decided, which told only some of the
-   * nodes.
+   * Adopts the log start of another node. An earlier master may have sent its last trim to only
+   * some nodes.
    */
   learn(start: number): void {
     this.#asked = Math.max(this.#asked, Math.min(start, this.#replica.committed + 1));
   }
 
-  /** Nothing is trimmed by this master any more: all clients that wait are answered. */
+  /** Ends all waits, because this master will not trim again. */
   end(): void {
     this.#endWaits(() => true);
   }
@@ -86,7 +90,7 @@ export class Retention {
     for (const { onEnd } of over) onEnd();
   }
 
-  /** When to look again; Infinity if nothing can go. */
+  /** When the next pass is due; Infinity if there is nothing to trim. */
   get nextAt(): number {
     const { messages, bytes, ms } = this.#limits;
     const { log, committed } = this.#replica;
@@ -97,7 +101,7 @@ export class Retention {
     return isNews || this.#isBlocked ? this.#nextAt : this.#expiresAt;
   }
 
-  /** Lets go what may go now. */
+  /** Runs a retention pass if one is due. */
   look(now: number, secondaries: readonly Needy[]): void {
     if (now < this.nextAt) return;
     const { log, committed, ages } = this.#replica;
@@ -109,13 +113,16 @@ export class Retention {
     this.#seen = { length: log.length, committed };
     this.#nextAt = now + LOOK_AGAIN_MS;
     const expiresAt = ms === 0 ? Number.POSITIVE_INFINITY : ages.timeOf(start) + ms;
-    // Where nothing happens the time is noted all the same.
+    // Wake up even when idle, to journal the log's open time.
     const isIdle = Number.isFinite(expiresAt) && expiresAt > now + TIME_NOTED_EVERY_MS;
     this.#expiresAt = Math.max(isIdle ? now + TIME_NOTED_EVERY_MS : expiresAt, this.#nextAt);
     this.#endWaits((wait) => log.start >= wait.start || now >= wait.deadline);
   }
 
-  /** The first seq that an available secondary lacks which gets further, or has done so lately; Infinity for none. */
+  /**
+   * The first seq still needed by an available secondary that has made progress recently; Infinity
+   * if there is none.
+   */
   #neededBy(secondaries: readonly Needy[], now: number): number {
     let needed = Number.POSITIVE_INFINITY;
     for (const [index, { isAvailable, progress }] of secondaries.entries()) {
@@ -131,7 +138,7 @@ export class Retention {
     return needed;
   }
 
-  /** Where the log would begin if the limits alone decided. */
+  /** The log start that the limits alone would allow. */
   #startWanted(now: number): number {
     const { messages, bytes, ms } = this.#limits;
     const { log, ages } = this.#replica;

@@ -1,7 +1,4 @@
-/**
- * What a node is in every role, be it master or secondary: it works on a replica, which outlives the role,
- * and shows what is in it.
- */
+/** The base class of all roles: read access to a replica, which outlives the role. */
 import type { KeyIndex } from './log/idempotency.ts';
 import type { Log } from './log/log.ts';
 import type { Replica } from './log/replica.ts';
@@ -13,7 +10,7 @@ export abstract class Role {
     this.replica = replica;
   }
 
-  /** How many messages it shows. */
+  /** The number of visible messages. */
   abstract get length(): number;
 
   get log(): Log {
@@ -24,40 +21,45 @@ export abstract class Role {
     return this.replica.keys;
   }
 
-  /** Which log this is; null while empty. */
+  /** The id of the log; null until this node joins or creates one. */
   get logId(): string | null {
     return this.replica.logId;
   }
 
   /**
-   * The epoch of the newest master whose whole log is here: while it stays the same, the log only grows. (The
-   * node may have heard of a newer epoch, and not know yet which of its entries that master has.)
+   * The epoch of the newest epoch start marker. While it stays the same, the log only grows. The
+   * node may have promised a newer epoch without knowing yet which of its entries that master has.
    */
   get logEpoch(): number {
     return this.replica.newest.epoch;
   }
 
-  /** The highest epoch it has promised: the one that a master writes under; 0 while empty. */
+  /**
+   * The highest promised epoch, which on a master is the one it writes under; 0 on an empty node.
+   */
   get epoch(): number {
     return this.replica.ballot.epoch;
   }
 
-  /** Whether it has lost nothing that it could have acknowledged. */
+  /** Whether this node has lost nothing that it may have acknowledged. */
   get isComplete(): boolean {
     return this.replica.isComplete;
   }
 
-  /** Up to where it knows that a majority holds what it shows, so that no later master can take it back. */
+  /**
+   * How many visible entries are known to be on a majority, so that no later master can truncate
+   * them.
+   */
   get committed(): number {
     return Math.min(this.replica.committed, this.length);
   }
 
-  /** How many messages were trimmed in this run, and how much memory they took. */
+  /** How many messages this incarnation has trimmed, and the memory they used. */
   get trimmed(): { readonly messages: number; readonly bytes: number } {
     return this.replica.trimmed;
   }
 
-  /** How many entries were cut off in this run, because a better log did not have them. */
+  /** How many entries this incarnation has truncated because a newer master did not have them. */
   get discarded(): number {
     return this.replica.discarded;
   }

@@ -1,7 +1,8 @@
 /**
- * A secondary: it applies frames, and shows the contiguous prefix of the log. It answers frames in the order of arrival,
- * each once its entries are durable (in memory, at once). What a frame does to the log is in `log/apply.ts`; the artificial
- * faults that it passes before are in `faults.ts`.
+ * A secondary (Raft: follower). It applies frames and exposes the contiguous prefix of the log. It
+ * acknowledges frames in arrival order, each once its entries are durable (immediately, without a
+ * disk). See `log/apply.ts` for how a frame changes the log, and `faults.ts` for the fault
+ * injection that comes first.
  */
 
 import { type Ballot, compareBallots } from './ballot.ts';
@@ -18,20 +19,20 @@ export interface SecondaryConfig {
   readonly nodeId: string;
   readonly bootId: string;
   readonly faults: Faults;
-  /** Whether it logs each frame; default false. */
+  /** Whether to log every frame; default false. */
   readonly isVerbose?: boolean;
 }
 
 interface Unanswered {
-  /** Null until the frame is applied, or refused. */
+  /** Null until the frame is applied or rejected. */
   outcome: Outcome | null;
   readonly onAnswer: (answer: FrameAnswer) => void;
 }
 
-/** What is remembered of a frame that was applied, or refused, and has no answer yet. */
+/** The result of applying or rejecting a frame, kept until the response is sent. */
 interface Outcome extends Ballot {
   readonly logId: string;
-  /** Whether more parts of its list of epochs follow, so that no length counts yet. */
+  /** Whether more parts of the epoch list follow, so that the acked length does not count yet. */
   readonly isPartial: boolean;
   /** The length that must be durable before an ack. */
   readonly length: number;
@@ -43,13 +44,16 @@ export class Secondary extends Role {
   readonly #logEvent: (event: LogEvent) => void;
   readonly #applier: Applier;
   readonly #injector: FaultInjector<Unanswered>;
-  /** In order of arrival; the first is not applied, or its entries are not durable yet. */
+  /**
+   * The frames awaiting a response, in arrival order. The first is not yet applied or not yet
+   * durable.
+   */
   readonly #unanswered: Unanswered[] = [];
   #receivedBytes = 0;
   #applied = 0;
   #refused = 0;
 
-  /** @param applier how frames enter this replica */
+  /** @param applier applies frames to `replica` */
   constructor(
     config: SecondaryConfig,
     logEvent: (event: LogEvent) => void,
@@ -63,12 +67,12 @@ export class Secondary extends Role {
     this.#applier = applier;
   }
 
-  /** How many messages it shows: with a disk, only those that would survive a crash. */
+  /** The number of visible messages. With a disk, only durable messages are visible. */
   get length(): number {
     return this.replica.durableLength;
   }
 
-  /** Who wrote under the highest epoch it has seen; empty if nobody said. */
+  /** The writer of the highest epoch seen; empty if unknown. */
   get writer(): string {
     return this.replica.ballot.writer;
   }
@@ -77,7 +81,7 @@ export class Secondary extends Role {
     return this.#config.bootId;
   }
 
-  /** How many messages it has received and does not show yet: delayed, behind a gap, or not durable. */
+  /** The number of messages received but not yet visible: delayed, behind a gap, or not durable. */
   get held(): number {
     const { length, log } = this;
     const { delayed } = this.#injector;
@@ -91,7 +95,9 @@ export class Secondary extends Role {
     return countDistinct(ranges);
   }
 
-  /** Frames applied, and frames refused or failed, in this run; entries that were already in the log. */
+  /**
+   * This incarnation's counts of applied frames, rejected or failed frames, and duplicate entries.
+   */
   get counts(): { applied: number; refused: number; duplicates: number } {
     const { duplicates } = this.#applier;
     return { applied: this.#applied, refused: this.#refused, duplicates };
@@ -101,7 +107,9 @@ export class Secondary extends Role {
     return this.#injector.faults;
   }
 
-  /** Answers a heartbeat, and promises the prepare in it; null if somebody asks who is no master. */
+  /**
+   * Handles a heartbeat, and promises its prepare. `request` is null if the caller is not a master.
+   */
   heartbeat(request: HeartbeatRequest | null = null): Heartbeat {
     if (request !== null) {
       this.#applier.hear(request);
@@ -129,19 +137,26 @@ export class Secondary extends Role {
     return { writer: durableBallot.writer, lastEpoch, lastWriter, isLogMatched, isComplete };
   }
 
-  /** More bytes of an unfinished frame have come. Heartbeats tell the master, so that it waits for the rest. */
+  /**
+   * Counts received bytes of a partial frame. Heartbeat responses report the total, so that the
+   * master does not time out the frame.
+   */
   received(bytes: number): void {
     this.#receivedBytes += bytes;
   }
 
-  /** Changes the faults. A new delay also counts for frames that are waiting. `tick` must follow. */
+  /**
+   * Changes the injected faults. A new delay also applies to queued frames. The caller must call
+   * `tick` next.
+   */
   setFaults(faults: Partial<Faults>): void {
     this.#injector.set(faults);
   }
 
   /**
-   * A frame arrived. `onAnswer` is called once: in order of arrival, after the delay, when the entries are
-   * durable; or at once, if too much is waiting. The caller may reuse the frame's bytes when this returns.
+   * Handles a frame. Calls `onResponse` once: in arrival order, after the injected delay and when
+   * the entries are durable, or immediately if the delay queue is full. The caller may reuse the
+   * frame's bytes when this returns.
    */
   receive(
     frame: Frame,
@@ -173,7 +188,8 @@ export class Secondary extends Role {
         refusal =
           injector.errorOf(next, false) ?? this.#apply(frame) ?? injector.errorOf(next, true);
       } catch (error) {
-        // Without memory it gets no answer, and those of others must not wait for it.
+        // Out of memory: this frame gets no response, and must not block the responses to later
+        // frames.
         this.#unanswered.splice(this.#unanswered.indexOf(unanswered), 1);
         throw error;
       }
@@ -182,7 +198,7 @@ export class Secondary extends Role {
         this.#logTraces(frame);
       } else this.#refused += 1;
       const { logId, part } = frame;
-      // A frame that names no writer counts as one of the master that is listened to.
+      // A frame without a writer is attributed to the master that this node follows.
       const { epoch, writer } = this.replica.ballot;
       const isPartial = part?.hasMore === true;
       const { length } = this.log;
@@ -191,7 +207,7 @@ export class Secondary extends Role {
     }
   }
 
-  /** More of what was written has become durable: answers the frames that waited for it. */
+  /** Handles a completed fsync, and acknowledges the frames that waited for it. */
   synced(): void {
     this.#applier.settle();
     this.#settle();
@@ -220,12 +236,15 @@ export class Secondary extends Role {
     return null;
   }
 
-  /** Logs what became of the messages of a frame, of which so many were here already. */
+  /**
+   * Logs whether a frame was buffered or applied. `duplicates` of its messages were already in the
+   * log.
+   */
   #logApplied(frame: Frame, duplicates: number): void {
     const { length } = this.log;
     const count = frame.messages.ends.length;
     const next = frame.from + count;
-    // A frame without messages compares logs, or tells what is committed.
+    // An empty frame only compares logs or carries the committed length.
     if (count === 0) return;
     if (frame.from > length) {
       this.#logEvent(frameEvent(frame, 'frame-held-back', { missing: length + 1, length }));
@@ -245,7 +264,7 @@ export class Secondary extends Role {
     }
   }
 
-  /** Answers frames in order, up to the first that is not applied or whose entries are not durable. */
+  /** Sends responses in order, stopping at the first frame that is not yet applied or durable. */
   #settle(): void {
     for (let first = this.#unanswered[0]; first !== undefined; first = this.#unanswered[0]) {
       const { outcome } = first;
@@ -256,9 +275,9 @@ export class Secondary extends Role {
     }
   }
 
-  /** The answer to an applied frame; null while its entries are not durable. */
+  /** The response to an applied frame; null while its entries are not durable. */
   #answerTo(frame: Outcome): FrameAnswer | null {
-    // Since it was applied, a newer master may have cut its entries off.
+    // A newer master may have truncated the frame's entries since it was applied.
     const { ballot } = this.replica;
     if (compareBallots(frame, ballot) < 0) {
       return { kind: 'refused', problem: 'stale-epoch', epoch: ballot.epoch };
@@ -270,7 +289,7 @@ export class Secondary extends Role {
   }
 }
 
-/** How many numbers are in at least one of the ranges, both ends included. */
+/** The size of the union of the inclusive ranges. */
 function countDistinct(ranges: (readonly [from: number, to: number])[]): number {
   let count = 0;
   let counted = 0;

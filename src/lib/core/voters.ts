@@ -1,6 +1,7 @@
 /**
- * Who counts, and who may take over. With a fixed master every configured node counts; where the master is elected, the
- * disks that the list of members names (`election/listed-voters.ts`).
+ * Defines which nodes are voters and when a candidate may take over. With a fixed master, every
+ * configured node is a voter. With elections, the voters are the disks in the member list
+ * (`election/listed-voters.ts`).
  */
 
 import type { Replica } from './log/replica.ts';
@@ -8,43 +9,59 @@ import { firstDisk } from './member-list.ts';
 import type { Heartbeat, HeartbeatRequest, Prepare } from './protocol.ts';
 import { mayTakeOver, type PolledMember, type Verdict } from './recovery/completeness.ts';
 
-/** What a node says of its memory. */
+/** What a node reports about its storage. */
 export interface Claim {
-  /** The identity of its disk; null if it does not say. */
+  /** The id of its disk; null if not reported. */
   readonly disk: string | null;
-  /** Null if it does not say. */
+  /** Null if not reported. */
   readonly isComplete: boolean | null;
 }
 
-/** A node of a version without lists has its first seat while it is complete. */
+/**
+ * Extracts the claim from a response. A node of a version without member lists occupies its initial
+ * slot while it is complete.
+ */
 export function claimOf(id: string, { disk, prepareReply }: Heartbeat): Claim {
   const isComplete = prepareReply?.isComplete ?? null;
   return { disk: disk ?? (isComplete ? firstDisk(id) : null), isComplete };
 }
 
 export interface Voters {
-  /** With a fixed master the acks of incomplete nodes count for `w` too, and the master tells them when they are complete. */
+  /**
+   * With a fixed master, acks from incomplete nodes also count towards `w`, and the master sends
+   * each node the length at which it becomes complete.
+   */
   readonly isFixed: boolean;
-  /** Whether a candidate is elected: a round ends as soon as its answers are enough, and there is only one attempt. */
+  /**
+   * Whether this is an election: a round ends as soon as it has enough responses, and there is only
+   * one attempt.
+   */
   readonly isElection: boolean;
-  /** What this node says of its own memory. */
+  /** This node's own claim. */
   readonly own: Claim;
-  /** What every question tells of who asks; nothing where nodes do not know each other. */
+  /** The sender fields of every heartbeat request; empty with a fixed master. */
   readonly told: Pick<HeartbeatRequest, 'sender' | 'list'>;
-  /** WHO COUNTS: whether this node has lost nothing that it has acknowledged or promised. */
+  /**
+   * Whether the node `id` has lost nothing that it has acknowledged or promised. Only such nodes
+   * count in a takeover or a read.
+   */
   isComplete(id: string, claim: Claim): boolean;
-  /** Why this answer is not believed at all; null if it is. */
+  /** Returns why this response must be ignored, or null if it is valid. */
   problemOf(id: string, answer: Heartbeat): string | null;
-  /** Whether the answers of these are enough to go on with this log; null for none. This node is the first of them. */
+  /**
+   * Whether these responses are enough to continue the log `logId` (null if there is no log).
+   * `polled` begins with this node.
+   */
   verdict(polled: readonly PolledMember[], logId: string | null): Verdict;
   /**
-   * The log is here: makes this node one that counts, durably. False if there is no room.
-   * @param isBirth whether the log begins, and all members have promised that
+   * Durably makes this node a complete voter, once it has the best log. Returns false if the disk
+   * is full.
+   * @param isBootstrap whether the log is being created, with the promises of all members
    */
   takeOver(prepare: Prepare, polled: readonly PolledMember[], isBirth: boolean): boolean;
 }
 
-/** The master and the secondaries are configured, and all of them count. */
+/** The voters of a cluster with a fixed master: the master and all configured secondaries. */
 export class FixedVoters implements Voters {
   readonly isElection = false;
   readonly isFixed = true;
@@ -52,7 +69,10 @@ export class FixedVoters implements Voters {
   readonly #replica: Replica;
   readonly #needsQuorum: boolean;
 
-  /** @param needsQuorum false: it takes over with whoever answers (`QUORUM_APPEND=false`) */
+  /**
+   * @param needsQuorum if false, any set of responders is enough to take over
+   *   (`QUORUM_APPEND=false`)
+   */
   constructor(replica: Replica, needsQuorum: boolean) {
     this.#replica = replica;
     this.#needsQuorum = needsQuorum;
@@ -74,7 +94,7 @@ export class FixedVoters implements Voters {
     return mayTakeOver(polled, logId, this.#needsQuorum);
   }
 
-  /** "Whoever takes over is complete." */
+  /** A node that takes over is complete by definition. */
   takeOver(): boolean {
     return this.#replica.becomeComplete();
   }

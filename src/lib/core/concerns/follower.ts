@@ -1,6 +1,7 @@
 /**
- * What a tail is told next, and when it is reset. Nothing is skipped in silence: when entries that the reader was
- * told, here or by another node, are not in the log any more, the tail goes back to the first seq that may differ.
+ * The position of a live tail in the log. Entries are never skipped silently: if entries that the
+ * consumer has received, from this node or another, are no longer in the log, the cursor resets to
+ * the first seq that may differ.
  */
 import { countStarts } from '../log/epochs.ts';
 import type { Log } from '../log/log.ts';
@@ -13,7 +14,7 @@ import {
 } from '../log/log-position.ts';
 import type { ReadConcern } from './read-concern.ts';
 
-/** The log of a node; the object stays the same when the log is cut or replaced. */
+/** A node's log. The object stays valid when the log is truncated or replaced. */
 export interface FollowedLog {
   readonly log: Log;
   readonly logId: string | null;
@@ -25,18 +26,22 @@ export class Follower {
   readonly #digests: NameDigests;
   readonly #concern: ReadConcern;
   #next: number;
-  /** The position that the reader came with, until this log is long enough to compare it. */
+  /**
+   * The position that the consumer resumes from; null once this log was long enough to verify it.
+   */
   #brought: LogPosition | null;
-  /** Up to here the reader had the same as this log at the time when the log had been cut `#cuts` times. */
+  /**
+   * The consumer's entries matched this log up to this seq, as of truncation number `#truncations`.
+   */
   #matched = 0;
   #cuts: number;
   #logId: string | null;
 
   /**
-   * @param shown how many entries it may be told now
-   * @param start the seq to begin with, or the last entry that was told elsewhere
-   * @param concern with `majority` only what is committed is compared with that entry: what a deposed master has
-   *   written behind it takes nothing back
+   * @param visibleLength returns how many entries the consumer may see now
+   * @param start the first seq to send, or the last entry that the consumer has received
+   * @param concern with `majority`, that entry is compared with the committed prefix only, so the
+   *   uncommitted entries of a deposed master cause no reset
    */
   constructor(
     view: FollowedLog,
@@ -55,30 +60,33 @@ export class Follower {
     this.#logId = view.logId;
   }
 
-  /** The seq to be told next. */
+  /** The next seq to send. */
   get next(): number {
     return this.#next;
   }
 
-  /** The last seq that may be told now; none if it is before `next`. */
+  /** The last seq that may be sent now; less than `next` if there is nothing to send. */
   get last(): number {
     return this.#brought === null ? this.#shown() : 0;
   }
 
-  /** The seq to wait for before the next look. */
+  /** The seq to wait for before the next `checkReset`. */
   get awaited(): number {
     if (this.#brought === null) return this.#next;
-    // What is committed next may show that this is another log.
+    // The next committed entry may reveal that the logs have diverged.
     const isCommitted = this.#concern === 'majority';
     return isCommitted ? Math.min(this.#brought.seq, this.#shown() + 1) : this.#brought.seq;
   }
 
-  /** Checks whether the log was cut or replaced; call it before telling entries. Returns the reset to tell first. */
+  /**
+   * Checks whether the log was truncated or replaced, and returns the reset to send. Call it before
+   * sending entries.
+   */
   look(): Reset | null {
     return this.#brought === null ? this.#lookForCuts() : this.#compare(this.#brought);
   }
 
-  /** Everything up to `last` was told. */
+  /** Records that all entries up to `last` were sent. */
   told(last: number): void {
     this.#next = last + 1;
     this.#matched = last;
@@ -106,7 +114,7 @@ export class Follower {
   #lookForCuts(): Reset | null {
     const { log, logId } = this.#view;
     if (log.cuts !== this.#cuts) {
-      // A log that was just emptied is about to get its name and its first entries.
+      // A log that was just emptied is about to get its logId and its first entries.
       if (log.epochs.length === 0) return null;
       const kept = log.lowestCutSince(this.#cuts);
       const isOther = logId !== this.#logId;
@@ -120,7 +128,8 @@ export class Follower {
     }
     this.#logId = logId;
     if (this.#next < log.start) return this.#reset(partedAt(log, this.#next));
-    // A bare seq does not name its log: it is taken for one of this log once this log is as long.
+    // A bare seq does not identify a log. It is assumed to refer to this log once this log is that
+    // long.
     this.#matched = Math.max(this.#matched, Math.min(this.#next - 1, this.#shown()));
     return null;
   }

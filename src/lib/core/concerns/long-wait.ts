@@ -1,23 +1,24 @@
 /**
- * Notices for which nodes clients wait long, so that it can be said once, and not for each client. The entry counts and
- * not the client, since many clients ask again and again for a short time.
+ * Detects which nodes keep clients waiting, so that a stall is logged once instead of once per
+ * client. It tracks the first awaited entry rather than the clients, because many clients poll with
+ * short timeouts.
  */
 
-/** After how long a wait is a long one, in ms. */
+/** How long an entry must be awaited to count as stalled, in ms. */
 const LONG_MS = 3000;
 
 export class LongWait {
-  /** The first entry that anybody waited for last, and since when it is that one. */
+  /** The first awaited seq at the last check, and since when it has been the first. */
   #seq = 0;
   #since = 0;
-  /** Who was told of, of those that still lack the entry `#toldSeq`. */
+  /** The nodes already reported that still have not acknowledged `#reportedSeq`. */
   #told: readonly string[] = [];
   #toldSeq = 0;
 
   /**
-   * The nodes to tell of now; empty if there is no news. To be called every second or so.
-   * @param seq the first entry that anybody waits for; Infinity if nobody does
-   * @param lacking which nodes do not hold an entry
+   * Returns the nodes to report; empty if there is no new stall. Call it about once a second.
+   * @param seq the first seq that a client waits for; Infinity if no client waits
+   * @param pendingNodes returns the nodes that have not acknowledged an entry
    */
   look(now: number, seq: number, lacking: (seq: number) => readonly string[]): readonly string[] {
     if (this.#told.length > 0) {

@@ -1,15 +1,18 @@
 /**
- * Readers that wait for entries this node does not show yet: a read barrier (`minSeq`), or a tail. It counts
- * like a cluster of two: one node holds what is shown, the other what is known to be committed. A reader
- * may be woken too early, so it must look again.
+ * Parks reads until an entry becomes visible on this node: reads with `minSeq`, and tails. It
+ * reuses `WriteConcernTracker` as a cluster of two, with the visible length as one node and the
+ * committed length as the other. Wake-ups can be spurious, so callers must check again.
  */
 import { type ReadConcern, type Shown, shownTo } from './read-concern.ts';
 import { type WaitEnd, type Waiter, WriteConcernTracker } from './write-concern.ts';
 
-/** Why the wait of a reader ended. `time-is-up` is also the end when the log was cut: look again. */
+/** Why a read stopped waiting. A truncation of the log also ends the wait with `time-is-up`. */
 export type ReadEnd = Exclude<WaitEnd, 'fenced'>;
 
-/** The larger of the two lengths is what is shown, so it holds at w = 1; both hold what is committed. */
+/**
+ * The visible length is the larger of the two, so it is reached at w = 1; the committed length at w
+ * = 2.
+ */
 const RANKS = { local: 1, majority: 2 } as const;
 
 export class ReadBarrier {
@@ -19,14 +22,14 @@ export class ReadBarrier {
   #revision = 0;
   #isStopped = false;
 
-  /** When `expire` has something to do next, in ms; Infinity for never. */
+  /** When `expire` is next due, in ms; Infinity for never. */
   get nextDeadline(): number {
     return this.#tracker.nextDeadline;
   }
 
   /**
-   * Waits until the node shows `seq` to readers of this concern, to `deadline` in ms at the latest; `onEnd` is
-   * called once, later. Null, and never a call, once the node stops.
+   * Waits until `seq` is visible at this read concern, or until `deadline` (ms). Calls `onEnd`
+   * once, asynchronously. After `stop`, returns null and never calls `onEnd`.
    */
   await(
     seq: number,
@@ -41,14 +44,14 @@ export class ReadBarrier {
     return waiter;
   }
 
-  /** A reader went away. */
+  /** Removes the waiter of a client that has disconnected. */
   cancel(waiter: Waiter): void {
     this.#tracker.remove(waiter);
   }
 
   /**
-   * Sets what is shown now, of a log of this revision (see `Log`). If it is less than before, or of another
-   * revision, every wait ends, for all readers must look again.
+   * Sets the current lengths and the log's revision (see `Log`). If the log got shorter or the
+   * revision changed, all waits end so that every read checks again.
    */
   shows(shown: Shown, revision: number): void {
     const { length } = shown;
@@ -62,12 +65,12 @@ export class ReadBarrier {
     this.#tracker.update([length, committed]);
   }
 
-  /** Wakes those whose time is up. */
+  /** Ends the waits whose deadline has passed. */
   expire(now: number): void {
     this.#tracker.expire(now);
   }
 
-  /** Ends every wait; nobody can wait from now on. */
+  /** Ends all waits and accepts no new ones. */
   stop(): void {
     this.#isStopped = true;
     this.#tracker.endAll('stopping');

@@ -1,13 +1,16 @@
-/** What a reader is shown: all that this node has, or only what no later master can take back. */
+/**
+ * Which entries a read returns: all that this node has (`local`), or only committed ones, which no
+ * later master can truncate (`majority`).
+ */
 export type ReadConcern = 'local' | 'majority';
 
-/** Up to where a node shows its log to readers of each concern. */
+/** A node's visible length and its committed length. */
 export interface Shown {
   readonly length: number;
   readonly committed: number;
 }
 
-/** How many entries a reader of this concern is shown. */
+/** How many entries are visible at this read concern. */
 export function shownTo({ length, committed }: Shown, concern: ReadConcern): number {
   return concern === 'majority' ? Math.min(committed, length) : length;
 }

@@ -1,29 +1,34 @@
 /**
- * Linearizable reads on a master, without clocks or leases (ReadIndex; Ongaro, "Consensus: Bridging Theory and
- * Practice", 6.4). A read notes the length of the log when it arrives. It may be answered when a majority has answered
- * a question that was asked later, so that no newer master had been at work until the read arrived, and when a majority
- * holds that length, so that nothing that is shown can be taken back. Reads that wait share the questions.
+ * Linearizable reads on a master, without clocks or leases (ReadIndex; Ongaro, "Consensus: Bridging
+ * Theory and Practice", 6.4). A read records the log length on arrival, and may be served once both
+ * of these are true:
+ *
+ * - A majority has responded to a heartbeat sent after the read arrived, so no newer master was
+ *   active at that time.
+ * - The recorded length is committed, so the result cannot be rolled back.
+ *
+ * Concurrent reads share heartbeats.
  */
 
-/** Why such a wait ended; only `confirmed` lets the read be answered. */
+/** Why the wait ended. The read may be served only after `confirmed`. */
 export type ConfirmEnd = 'confirmed' | 'time-is-up' | 'stopping' | 'fenced';
 
 export interface ReadWait {
-  /** The question that was asked last when the read arrived. */
+  /** The id of the last heartbeat sent before the read arrived. */
   readonly question: number;
-  /** The length of the log then. */
+  /** The log length when the read arrived. */
   readonly length: number;
   /** In ms on the core's clock; Infinity for never. */
   readonly deadline: number;
-  /** Called exactly once, later, unless the wait was cancelled. */
+  /** Called exactly once, unless the wait is cancelled. */
   readonly onEnd: (end: ConfirmEnd) => void;
 }
 
 export class ReadIndex {
-  /** In the order of arrival, in which neither questions nor lengths ever fall. */
+  /** In arrival order, so heartbeat ids and lengths never decrease. */
   #waits: ReadWait[] = [];
 
-  /** How many reads wait. */
+  /** The number of pending reads. */
   get waiting(): number {
     return this.#waits.length;
   }
@@ -40,15 +45,15 @@ export class ReadIndex {
     this.#waits.push(wait);
   }
 
-  /** The reader went away. */
+  /** Removes the wait of a client that has disconnected. */
   cancel(wait: ReadWait): void {
     this.#waits = this.#waits.filter((one) => one !== wait);
   }
 
   /**
-   * Ends the waits that are confirmed.
-   * @param answered the last question that a majority has answered
-   * @param committed the length that a majority holds
+   * Ends the waits that are now confirmed.
+   * @param confirmedId the id of the last heartbeat that a majority has responded to
+   * @param committed the committed length
    */
   settle(answered: number, committed: number): void {
     const isOpen = ({ question, length }: ReadWait) => question >= answered || length > committed;
@@ -57,7 +62,7 @@ export class ReadIndex {
     for (const wait of confirmed) wait.onEnd('confirmed');
   }
 
-  /** Ends the waits whose deadline has come. */
+  /** Ends the waits whose deadline has passed. */
   expire(now: number): void {
     const expired = this.#waits.filter(({ deadline }) => deadline <= now);
     if (expired.length === 0) return;
@@ -65,7 +70,7 @@ export class ReadIndex {
     for (const wait of expired) wait.onEnd('time-is-up');
   }
 
-  /** Ends every wait, for this reason. */
+  /** Ends all waits with this outcome. */
   endAll(end: ConfirmEnd): void {
     for (const wait of this.#waits.splice(0)) wait.onEnd(end);
   }

@@ -1,6 +1,7 @@
 /**
- * Waiters in ascending order of their seq or their deadline; equal ones in order of arrival. A waiter whose wait is over
- * keeps its place until half of the places are such, so that clients that leave do not move all others each time.
+ * A queue of waiters sorted by seq or deadline, with ties in arrival order. Deletion is lazy: a
+ * finished waiter keeps its slot until more than half of the slots are finished, so a disconnecting
+ * client does not shift all the others.
  */
 
 interface Waiting {
@@ -8,9 +9,9 @@ interface Waiting {
 }
 
 export class WaitQueue<Waiter extends Waiting> {
-  /** How many wait. */
+  /** The number of active waiters. */
   size = 0;
-  /** Unless nobody waits, the one at `#start` and the last one do. */
+  /** Invariant: unless the queue is empty, the waiter at `#start` and the last one are active. */
   #places: Waiter[] = [];
   #start = 0;
   readonly #orderOf: (waiter: Waiter) => number;
@@ -34,12 +35,12 @@ export class WaitQueue<Waiter extends Waiting> {
     this.size += 1;
   }
 
-  /** Those who wait and whose number is at most `limit`, in order. */
+  /** The active waiters whose sort key is at most `limit`, in order. */
   upTo(limit = Number.POSITIVE_INFINITY): Waiter[] {
     return this.#places.slice(this.#start, this.#behind(limit)).filter(isWaiting);
   }
 
-  /** The wait of one of them is over. */
+  /** Call after setting `isOver` on a waiter in this queue. */
   oneLeft(): void {
     this.size -= 1;
     if (this.#places.length > 2 * this.size) {
@@ -50,7 +51,10 @@ export class WaitQueue<Waiter extends Waiting> {
     while (this.last?.isOver) this.#places.pop();
   }
 
-  /** Binary search for the first place whose number is above `limit`. It begins at the end, where most waiters belong. */
+  /**
+   * Binary search for the first slot whose sort key exceeds `limit`. Tries the end first, where
+   * most waiters belong.
+   */
   #behind(limit: number): number {
     let low = this.#start;
     let high = this.#places.length;

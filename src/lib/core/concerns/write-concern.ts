@@ -1,49 +1,52 @@
 /**
- * When a client may be answered. THE ACK RULE: an entry holds at write concern w when the w-th largest acked
- * length has reached its seq, the master's own length counting as one of them. Lengths decide, not
- * counts of acks, so a repeated ack or a node that comes back empty can never be counted wrongly.
- * The model is hashicorp/raft's `commitment.go`.
+ * Decides when an append may be acknowledged. An entry satisfies write concern w when the w-th
+ * largest acked length, the master's own included, has reached its seq. The tracker compares
+ * lengths instead of counting acks, so a duplicate ack or a node that restarts empty cannot be
+ * miscounted. Modelled on `commitment.go` in hashicorp/raft.
  */
 import { majorityOf } from '../quorum.ts';
 import { WaitQueue } from './wait-queue.ts';
 
-/** How many nodes must hold a message, the master included. */
+/** How many nodes must store a message, including the master. */
 export type WriteConcern = number | 'majority' | 'all';
 
-/** The number of nodes that `w` asks for in a cluster of `nodes`. */
+/** The number of nodes that `w` requires in a cluster of `nodes`. */
 export function nodesRequired(w: WriteConcern, nodes: number): number {
   if (w === 'all') return nodes;
   return w === 'majority' ? majorityOf(nodes) : w;
 }
 
 /**
- * Why a wait ended: w nodes hold the entry, its deadline has passed, the node stops, there is a newer master, or the entry
- * was trimmed before w nodes held it.
+ * Why a wait ended: w nodes acknowledged the entry, the deadline passed, the node is stopping, a
+ * newer master exists, or the entry was trimmed before w nodes acknowledged it. All values except
+ * `acked` appear in log lines, as `reason`.
  */
 export type WaitEnd = 'holds' | 'time-is-up' | 'stopping' | 'fenced' | 'trimmed';
 
 /** A client that waits until the entry at `seq` is on `w` nodes. */
 export interface Waiter {
   readonly seq: number;
-  /** How many nodes that is now: a majority, or all, follow the size of the cluster. */
+  /** `concern` as a number of nodes. For `majority` and `all` it follows the cluster size. */
   w: number;
   readonly concern: WriteConcern;
   /** When to stop waiting, on the core's clock in ms; Infinity for never. */
   readonly deadline: number;
-  /** When it began to wait, on the same clock. */
+  /** When the wait began, on the same clock. */
   readonly since: number;
-  /** Set by the tracker when the wait has ended, or the waiter was removed. */
+  /** Set by the tracker when the wait ends or the waiter is removed. */
   isOver?: true;
   /** Called exactly once, unless the waiter was removed. */
   readonly onEnd: (end: WaitEnd) => void;
 }
 
 export class WriteConcernTracker {
-  /** Acked lengths, largest first; [w - 1] is the length that holds at write concern w. */
+  /**
+   * Acked lengths in descending order: index w - 1 is the length that satisfies write concern w.
+   */
   readonly #lengths: number[] = [];
-  /** [w - 1]: who waits for w nodes, by seq. */
+  /** Index w - 1 has the waiters for w nodes, sorted by seq. */
   readonly #bySeq: WaitQueue<Waiter>[] = [];
-  /** The waiters that have a deadline, by deadline. */
+  /** The waiters that have a deadline, sorted by deadline. */
   readonly #byDeadline = new WaitQueue<Waiter>(({ deadline }) => deadline);
 
   constructor(nodes: number) {
@@ -54,14 +57,14 @@ export class WriteConcernTracker {
     return this.#lengths.length;
   }
 
-  /** How many clients wait. */
+  /** The number of waiting clients. */
   get waiting(): number {
     let count = 0;
     for (const waiters of this.#bySeq) count += waiters.size;
     return count;
   }
 
-  /** When the oldest wait began; Infinity if nobody waits. */
+  /** When the oldest wait began; Infinity if there are no waiters. */
   get oldestSince(): number {
     let since = Number.POSITIVE_INFINITY;
     for (const waiters of this.#bySeq) {
@@ -75,21 +78,21 @@ export class WriteConcernTracker {
     return this.#byDeadline.first?.deadline ?? Number.POSITIVE_INFINITY;
   }
 
-  /** The smallest seq that anybody waits for; Infinity if nobody does. */
+  /** The smallest awaited seq; Infinity if there are no waiters. */
   get firstAwaited(): number {
     let seq = Number.POSITIVE_INFINITY;
     for (const waiters of this.#bySeq) seq = Math.min(seq, waiters.first?.seq ?? seq);
     return seq;
   }
 
-  /** The largest seq that anybody waits for; 0 if nobody does. */
+  /** The largest awaited seq; 0 if there are no waiters. */
   get lastAwaited(): number {
     let seq = 0;
     for (const waiters of this.#bySeq) seq = Math.max(seq, waiters.last?.seq ?? 0);
     return seq;
   }
 
-  /** Up to where the log is on at least `w` nodes, 1 to all of them. */
+  /** The length that at least `w` nodes have acknowledged, for `w` from 1 to `nodes`. */
   lengthOn(w: number): number {
     return this.#lengths[w - 1] as number;
   }
@@ -104,7 +107,7 @@ export class WriteConcernTracker {
     if (waiter.deadline !== Number.POSITIVE_INFINITY) this.#byDeadline.insert(waiter);
   }
 
-  /** Forgets a waiter that went away; its `onEnd` is not called. Does nothing if its wait is over. */
+  /** Removes a waiter without calling its `onEnd`. Does nothing if the wait has already ended. */
   remove(waiter: Waiter): void {
     if (waiter.isOver) return;
     waiter.isOver = true;
@@ -113,8 +116,8 @@ export class WriteConcernTracker {
   }
 
   /**
-   * The cluster has so many nodes from now on. Who waits for a majority or all waits for those of the new size; who waits
-   * for more nodes than there are waits no more.
+   * Changes the cluster size. Waiters for `majority` or `all` adapt to it; waiters for more nodes
+   * than remain end with `time-is-up`.
    */
   resize(nodes: number): void {
     if (nodes === this.#lengths.length) return;
@@ -136,7 +139,9 @@ export class WriteConcernTracker {
     }
   }
 
-  /** Sets what every node holds now, and ends the waits whose write concern holds. */
+  /**
+   * Sets the acked length of every node, and ends the waits whose write concern is now satisfied.
+   */
   update(lengths: readonly number[]): void {
     this.#sort(lengths);
     for (let index = 0; index < this.#bySeq.length; index += 1) {
@@ -147,7 +152,9 @@ export class WriteConcernTracker {
     }
   }
 
-  /** Sorts the lengths, largest first: by insertion and in place, because every append does it. */
+  /**
+   * Insertion sort into `#lengths`, descending. It runs on every append, so it must not allocate.
+   */
   #sort(lengths: readonly number[]): void {
     for (let count = 0; count < lengths.length; count += 1) {
       const length = lengths[count] as number;
@@ -159,12 +166,12 @@ export class WriteConcernTracker {
     }
   }
 
-  /** Ends the wait of all whose deadline has come. */
+  /** Ends the waits whose deadline has passed. */
   expire(now: number): void {
     this.#end(this.#byDeadline.upTo(now), 'time-is-up');
   }
 
-  /** Ends every wait for an entry up to `seq`, for this reason; all waits without `seq`. */
+  /** Ends the waits for entries up to `seq` (default: all waits) with this outcome. */
   endAll(end: WaitEnd, seq = Number.POSITIVE_INFINITY): void {
     for (const waiters of this.#bySeq) this.#end(waiters.upTo(seq), end);
   }

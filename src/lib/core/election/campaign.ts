@@ -1,4 +1,7 @@
-/** Why a member stands for election (a campaign, as in etcd's raft), and how its candidate is configured for that. */
+/**
+ * The cause of a campaign (a run for election, as in etcd's raft), and the candidate's
+ * configuration for it.
+ */
 
 import type { Ballot } from '../ballot.ts';
 import type { MasterConfig } from '../master-ports.ts';
@@ -6,13 +9,14 @@ import type { Member } from '../member-list.ts';
 import type { MasterFacts, NodeConfig } from '../node-ports.ts';
 
 export type Campaign =
-  /** Nobody is the master. */
+  /** No master is known. */
   | { readonly why: 'no-master' }
-  /** The member `from` is the master of this ballot, and hands over to it. */
+  /** Leadership transfer from the member `from`, which is the master under `ballot`. */
   | { readonly why: 'handover'; readonly of: Ballot; readonly from: string }
   /**
-   * An operator lets it take over with those who answer, though messages may be lost, and is told the outcome. `of` is the
-   * ballot under which it was the master itself, if it was: others hear that one still.
+   * An operator forces a takeover with the reachable nodes and accepts that messages may be lost.
+   * `onEnd` receives the outcome. `ballot` is set if this node was the master: the other members
+   * still follow that ballot.
    */
   | {
       readonly why: 'accept-loss';
@@ -20,7 +24,10 @@ export type Campaign =
       readonly onEnd: (end: MasterFacts | string) => void;
     };
 
-/** The configuration of a candidate, with a name that no other candidacy has. A log that it begins has the same name. */
+/**
+ * A candidate's configuration, with a writer id unique to this campaign. A log that it creates uses
+ * that id as its logId.
+ */
 export function candidateConfig(
   config: NodeConfig,
   campaign: Campaign,

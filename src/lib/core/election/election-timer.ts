@@ -1,32 +1,43 @@
 /**
- * Who the master is, as far as a node knows that is not it, and when the node stands for election. A node that has not
- * heard the master for the election time-out stands, at a moment that is drawn so that two rarely stand at once (Raft,
- * 5.2). A master whose address refuses the connection, or where another run answers, is gone: nobody waits for the
- * time-out then. So a node asks (probes) the master when its stream ends, or when it is not heard in time.
+ * Tracks the current master on a node that is not the master, and decides when the node campaigns.
+ * It campaigns after an election timeout without contact, randomized so that two nodes rarely
+ * campaign at once (Raft, 5.2).
+ *
+ * A crashed master is detected sooner. When its stream ends or a heartbeat is late, the node probes
+ * it. If the connection is refused or another incarnation responds, the master is down and the node
+ * does not wait for the timeout.
  */
 
 import { type Ballot, isSameBallot } from '../ballot.ts';
 import type { HeartbeatRequest } from '../protocol.ts';
 
 export interface ElectionConfig {
-  /** Without hearing a master for so long a node stands, in ms; drawn between this and 1.5 times as long. */
+  /**
+   * The election timeout, in ms. The effective timeout is randomized between 1 and 1.5 times this
+   * value.
+   */
   readonly timeoutMs: number;
   /** How often a master sends heartbeats, in ms. */
   readonly heartbeatIntervalMs: number;
 }
 
-/** One run of a member that is the master. */
+/** The incarnation of a member that is the master. */
 export interface KnownMaster extends Ballot {
   readonly id: string;
   readonly bootId: string;
 }
 
-/** Which run of a member answers, or whether nobody is there. */
+/**
+ * The incarnation that responded to a probe or, without a response, whether the member is known to
+ * be down.
+ */
 export type ProbeOutcome = { readonly bootId: string } | { readonly isDown: boolean };
 
-/** The master is gone: stand within this part of the time-out, so that two rarely stand at once. */
+/**
+ * When the master is down, the node campaigns at a random time within this fraction of the timeout.
+ */
 const GONE_PART = 0.1;
-/** Where no log was begun yet, a node stands again after this part of the usual time. */
+/** Scales the delay between campaigns while the cluster has no log yet. */
 const FIRST_START_PART = 0.1;
 
 export class ElectionTimer {
@@ -34,9 +45,9 @@ export class ElectionTimer {
   #master: KnownMaster | null = null;
   #hasHeard = false;
   #heardAt = Number.NEGATIVE_INFINITY;
-  /** When to stand, in ms, whatever was heard; null: by the time-out. */
+  /** When to campaign, in ms, overriding the election timeout; null if the timeout applies. */
   #standAt: number | null = null;
-  /** How many time-outs to wait, 1 to 1.5; null until it was drawn. */
+  /** The random multiplier of the timeout, 1 to 1.5; null until it is generated. */
   #patience: number | null = null;
   /** When to probe the master next, in ms. */
   #probeAt = Number.POSITIVE_INFINITY;
@@ -45,32 +56,42 @@ export class ElectionTimer {
     this.#config = config;
   }
 
-  /** Whether a master was heard in this run, or this node was it. */
+  /** Whether this incarnation has had contact with a master, or has been the master. */
   get hasHeardMaster(): boolean {
     return this.#hasHeard;
   }
 
-  /** The master that was heard within the time-out, and is not known to be gone; null if there is none. */
+  /**
+   * The current master: in contact within the timeout and not known to be down. Null if there is
+   * none.
+   */
   masterAt(now: number): KnownMaster | null {
     return now < this.#heardAt + this.#config.timeoutMs ? this.#master : null;
   }
 
-  /** The master that was heard last, if it writes under this ballot; null if not, or if it is known to be gone. */
+  /**
+   * The last known master if it has this ballot; null if it has another ballot or is known to be
+   * down.
+   */
   masterOf(ballot: Ballot): KnownMaster | null {
     return isSameBallot(this.#master ?? undefined, ballot) ? this.#master : null;
   }
 
-  /** The master for whose sake this candidate is not listened to; null if it is. */
+  /**
+   * Leader stickiness: returns the live master because of which this candidate is ignored, or null
+   * if the candidate may be considered.
+   */
   heardInsteadOf({ sender, handover }: HeartbeatRequest, now: number): KnownMaster | null {
     const known = this.masterAt(now);
     if (known === null || isSameBallot(handover, known)) return null;
-    // Another run of the master asks: it may have been started anew, or this has come late from a run before.
+    // The candidate is another incarnation of the master. Either the master has restarted, or this
+    // is a delayed request from an earlier incarnation.
     const isAnotherRun = sender?.id === known.id && sender.bootId !== known.bootId;
     if (isAnotherRun) this.probeSoon(now);
     return known;
   }
 
-  /** A heartbeat or a frame of a master has come, and is listened to. */
+  /** Records an accepted heartbeat or frame from a master. */
   heard(master: KnownMaster, now: number): void {
     this.#master = master;
     this.#hasHeard = true;
@@ -79,19 +100,19 @@ export class ElectionTimer {
     this.#probeAt = now + 1.5 * this.#config.heartbeatIntervalMs;
   }
 
-  /** The master may be gone: ask it at once. */
+  /** Schedules an immediate probe, because the master may be down. */
   probeSoon(now: number): void {
     if (this.#master !== null) this.#probeAt = Math.min(this.#probeAt, now);
   }
 
-  /** Whether it is time to probe the master; the next time is one interval later. */
+  /** Returns the master if a probe is due, and schedules the next probe one interval later. */
   takeProbe(now: number): KnownMaster | null {
     if (now < this.#probeAt || this.#master === null) return null;
     this.#probeAt = now + this.#config.heartbeatIntervalMs;
     return this.#master;
   }
 
-  /** The outcome of a probe. Returns whether it says that the master is gone. `random` in [0, 1). */
+  /** Handles the outcome of a probe. Returns whether the master is down. `random` is in [0, 1). */
   probed(member: string, outcome: ProbeOutcome, now: number, random: number): boolean {
     const known = this.masterAt(now);
     if (known === null || known.id !== member) return false;
@@ -100,15 +121,19 @@ export class ElectionTimer {
     return isGone;
   }
 
-  /** The master is gone, or is not the master any more. `random` in [0, 1). */
+  /**
+   * Schedules an early campaign because the master is down or has stepped down. `random` is in [0,
+   * 1).
+   */
   gone(now: number, random: number): void {
     this.#forget();
     this.#standAt = now + random * GONE_PART * this.#config.timeoutMs;
   }
 
   /**
-   * This node has stood and is not the master. It stands again soon, for its polls change nothing.
-   * @param isFirstStart whether nobody has a log yet, so that there is no master whom it could disturb
+   * Schedules the next campaign after a lost one. The delay is short, because a poll (pre-vote)
+   * disrupts nothing.
+   * @param isBootstrap whether there is no log yet, and therefore no master to disturb
    */
   lost(now: number, random: number, isFirstStart: boolean): void {
     this.#forget();
@@ -118,15 +143,16 @@ export class ElectionTimer {
   }
 
   /**
-   * This node has stepped down, or promised the ballot of a candidate: it gives another one the time to take over (Raft,
-   * 5.2). To stand soon would take the promise back from a candidate that is slow.
+   * Waits a full timeout after this node has stepped down or promised a candidate's ballot, so that
+   * another node has time to win (Raft, 5.2). An early campaign would revoke the promise to a slow
+   * candidate.
    */
   giveWay(now: number, random: number): void {
     this.#forget();
     this.#standAt = now + (1 + random / 2) * this.#config.timeoutMs;
   }
 
-  /** This node is the master now. */
+  /** Stops the timer because this node has become the master. */
   won(): void {
     this.#forget();
     this.#hasHeard = true;
@@ -140,7 +166,10 @@ export class ElectionTimer {
     this.#probeAt = Number.POSITIVE_INFINITY;
   }
 
-  /** When to stand if no master is heard before, in ms. Draws it if that is to be done. */
+  /**
+   * When to campaign unless a master makes contact first, in ms. Starts and randomizes the timeout
+   * if necessary.
+   */
   standAt(now: number, random: () => number): number {
     if (!Number.isFinite(this.#heardAt) && this.#standAt === null) this.#heardAt = now;
     this.#patience ??= 1 + random() / 2;
@@ -152,7 +181,7 @@ export class ElectionTimer {
     return this.#standAt ?? this.#heardAt + (this.#patience ?? 1) * timeoutMs;
   }
 
-  /** When there is something to do next, in ms. */
+  /** When the next campaign or probe is due, in ms. */
   get nextWakeAt(): number {
     return Math.min(this.#standingAt, this.#probeAt);
   }

@@ -1,6 +1,7 @@
 /**
- * A master hands over to another member: it takes no appends, waits until that one has all, and lets it stand at once.
- * The successor's prepare says by whose handover it comes, so that members listen to it though they hear the master.
+ * Leadership transfer. The master pauses appends, waits until the successor is in sync, and then
+ * lets it campaign at once. The successor's prepare carries the old master's ballot, so that
+ * members accept it although they still have a live master.
  */
 
 import { type Ballot, isSameBallot } from '../ballot.ts';
@@ -9,12 +10,12 @@ import type { MasterFacts } from '../node-ports.ts';
 import type { HeartbeatRequest } from '../protocol.ts';
 import type { LogEvent } from '../refusal.ts';
 
-/** The new master, or a few words why there is none. */
+/** The new master, or the reason why the transfer failed. */
 export type HandoverEnd = MasterFacts | string;
 
-/** How often it looks whether the successor has all, in ms. */
+/** How often to check whether the successor is in sync, in ms. */
 const CHECK_MS = 5;
-/** After so long the handover is offered again, in ms: the question that told it may have been lost. */
+/** How often the offer is repeated, in ms, in case the heartbeat that carried it was lost. */
 const OFFER_AGAIN_MS = 250;
 
 export class Handover {
@@ -23,15 +24,15 @@ export class Handover {
   readonly #deadline: number;
   readonly #logEvent: (event: LogEvent) => void;
   readonly #onEnd: (end: HandoverEnd) => void;
-  /** To whom it was offered; null while nobody has all. */
+  /** The member that received the offer; null while no member is in sync. */
   #offeredTo: string | null = null;
   #isSteppedDown = false;
   #nextAt = 0;
 
   /**
-   * @param to the name of the successor; null for the best one
-   * @param deadline when it is given up, in ms
-   * @param onEnd is called once; nothing may be told to the handover after that
+   * @param to the id of the successor; null for any eligible member
+   * @param deadline when the transfer times out, in ms
+   * @param onEnd called once; no method may be called afterwards
    */
   constructor(
     master: Master,
@@ -48,24 +49,30 @@ export class Handover {
     logEvent({ level: 'info', event: 'handing-over', fields: { to } });
   }
 
-  /** Whether this candidate comes by this handover. */
+  /** Whether the request comes from the successor of this transfer. */
   isOfferedTo({ sender, handover }: HeartbeatRequest): boolean {
     const isSuccessor = sender !== undefined && sender.id === this.#offeredTo;
     return isSuccessor && isSameBallot(handover, this.#master.leadership as Ballot);
   }
 
-  /** This node is not the master any more: it waits for the heartbeat of the new one. */
+  /**
+   * Called when this node steps down. If an offer was made, the transfer now waits for the new
+   * master's heartbeat.
+   */
   steppedDown(): void {
     if (this.#offeredTo === null) this.#end('it is not the master any more');
     this.#isSteppedDown = true;
   }
 
-  /** A new master was heard. */
+  /**
+   * Called on a heartbeat from a master, which completes the transfer if this node has stepped
+   * down.
+   */
   heard(master: MasterFacts): void {
     if (this.#isSteppedDown) this.#end(master);
   }
 
-  /** When there is something to do next, in ms. */
+  /** When `tick` is next due, in ms. */
   get nextWakeAt(): number {
     return this.#isSteppedDown ? this.#deadline : Math.min(this.#deadline, this.#nextAt);
   }

@@ -1,6 +1,7 @@
 /**
- * Who counts in a cluster that elects its master: the disks that the list of members names. A disk that has replaced a
- * lost one has forgotten what that one had promised, so it counts only once a list names it (`member-changes.ts`).
+ * The voters of a cluster with elections: the disks in the member list. A replacement disk does not
+ * have the promises made by the lost one, so it counts only after it is added to the list
+ * (`member-changes.ts`).
  */
 
 import { names } from '../member-list.ts';
@@ -19,7 +20,10 @@ export class ListedVoters implements Voters {
   readonly isFixed = false;
   readonly #membership: Membership;
 
-  /** @param acceptsLoss an operator lets it take over with those who answer, though messages may be lost */
+  /**
+   * @param acceptsLoss whether an operator has forced a takeover with the reachable nodes,
+   *   accepting data loss
+   */
   constructor(membership: Membership, acceptsLoss: boolean) {
     this.#membership = membership;
     this.isElection = !acceptsLoss;
@@ -48,8 +52,9 @@ export class ListedVoters implements Voters {
   }
 
   /**
-   * Whoever takes over writes the list again, as its own: a list that an earlier master still writes is older then. When a
-   * log begins, or a loss was accepted, it has the disks that have promised; the other seats are vacant.
+   * A new master rewrites the member list under its own ballot, which supersedes any list that an
+   * earlier master may still write. At bootstrap or after a forced takeover, the list contains the
+   * disks that promised; the other voter slots are vacant.
    */
   takeOver(
     { logId, epoch, writer }: Prepare,

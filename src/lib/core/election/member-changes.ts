@@ -1,13 +1,17 @@
 /**
- * How a master changes the list of members: one seat at a time, so that any majority of the old list shares a disk with any
- * of the new one. Before the next change, a majority of the present list must
+ * Membership changes. The master changes one voter slot at a time, so every majority of the old
+ * list shares a disk with every majority of the new list. Before the next change, a majority of the
+ * current list must:
  *
- * - have it, and have said so while it listened to this master, so that no older list can elect anybody;
- * - hold the log that this master took over, and all that is committed, so that whoever they elect has it.
+ * - have reported that list while following this master, so that no older list can elect a master;
+ * - store the log that this master took over and all committed entries, so that any master they
+ *   elect has them.
  *
- * What a disk has said stays true when it is lost. And a majority of the new list must answer, so that it can elect, and
- * each disk that it names anew: to a question that was asked since the change is wanted, for a disk may have been lost since
- * it was heard last.
+ * A disk's report remains valid after the disk is lost.
+ *
+ * The new list must also be able to elect a master. A majority of it, and every disk that it adds,
+ * must respond to a heartbeat sent after the change was proposed, because a disk may have been lost
+ * since its last response.
  */
 
 import { compareLists, type ListedMember, type MemberList, names } from '../member-list.ts';
@@ -19,20 +23,26 @@ import type { Membership } from './membership.ts';
 
 type ListedMembers = readonly ListedMember[];
 
-/** What an operator wants: that this node is a member, or that it is none. */
+/** An operator's request to add a node to the members or to remove it. */
 export interface ChangeRequest {
   readonly id: string;
   readonly isMember: boolean;
-  /** Called once: with the list when a majority of it has it, or with why there is none. */
+  /**
+   * Called once: with the new list when a majority of its members has stored it, or with a
+   * rejection.
+   */
   readonly onEnd: (end: MemberList | Refusal) => void;
 }
 
 export class MemberChanges {
   readonly #membership: Membership;
   readonly #cluster: Cluster;
-  /** Who waits for the change that is under way: all want the same. */
+  /** The requests that wait for the change in progress. They all request the same change. */
   #requests: readonly ChangeRequest[] = [];
-  /** The next members, in JSON, and the last question that was asked when they, or a change, were wanted first. */
+  /**
+   * The proposed members as JSON, and the id of the last heartbeat sent before they were proposed
+   * or a change was requested.
+   */
   #wanted = '';
   #wantedAfter = 0;
 
@@ -41,7 +51,10 @@ export class MemberChanges {
     this.#membership = membership;
   }
 
-  /** Changes the list if that is due and possible; returns whether it did. Tells who has requested a change of its end. */
+  /**
+   * Completes the requests that are fulfilled, and writes the next list if a change is needed and
+   * safe. Returns whether the list changed.
+   */
   review(now: number): boolean {
     const { list } = this.#membership;
     const isSettled = this.#isSaidByMajority(
@@ -61,7 +74,10 @@ export class MemberChanges {
     return this.#membership.write({ ...list, version: list.version + 1, members });
   }
 
-  /** Whether who is to elect by this list has answered since it is wanted. Asks them when it is wanted first. */
+  /**
+   * Whether enough of the proposed members have responded since the proposal. A new proposal
+   * triggers heartbeats.
+   */
   #isProven(members: ListedMembers, now: number): boolean {
     const wanted = JSON.stringify(members);
     if (wanted !== this.#wanted) {
@@ -75,7 +91,10 @@ export class MemberChanges {
     return areThere && this.#lackOf(members, this.#wantedAfter) === null;
   }
 
-  /** Whether the disk of this seat answers: to a question that was asked after this one. */
+  /**
+   * Whether the disk in this slot is available and has responded to a heartbeat with an id above
+   * `after`.
+   */
   #isThere({ id, disk }: ListedMember, after = this.#wantedAfter): boolean {
     if (id === this.#membership.id) return true;
     const peer = this.#cluster.peerOf(id);
@@ -83,18 +102,24 @@ export class MemberChanges {
     return peer.heartbeats.confirmed.question > after;
   }
 
-  /** Whether the list is as requested also for a disk: who is to be a member may have come back with another one. */
+  /**
+   * Whether an added member responds with the listed disk; it may have restarted with another one.
+   * True for a removal.
+   */
   #isSeated(request: ChangeRequest): boolean {
     const seat = this.#membership.list.members.find(({ id }) => id === request.id);
     return seat === undefined || this.#isThere(seat);
   }
 
-  /** Whether the members can elect a master, with those of their disks that answer now. */
+  /** Whether the listed disks that respond now are enough to elect a master. */
   get canElect(): boolean {
     return this.#lackOf(this.#membership.list.members) === null;
   }
 
-  /** An operator wants a change. `review` must follow. Null if it is under way, else why it cannot be. */
+  /**
+   * Starts an operator's change. Returns null if it is in progress, or a rejection. The caller must
+   * call `advance` next.
+   */
   ask(request: ChangeRequest): Refusal | null {
     const problem = this.#problemOf(request);
     if (problem !== null) return problem;
@@ -105,8 +130,8 @@ export class MemberChanges {
   }
 
   /**
-   * Who has requested a change waits no more: what is not written yet will not be, if nobody else waits. Returns why it is
-   * not done; null if it is written.
+   * Cancels a request. A change that is not written yet is dropped, unless another request waits
+   * for it. Returns the reason why it was not written, or null if it was.
    */
   giveUp(request: ChangeRequest): Refusal | null {
     const [first] = this.#requests;
@@ -116,7 +141,7 @@ export class MemberChanges {
     const members = this.#requested(request);
     const seat = members.find(({ id }) => id === request.id);
     if (reader !== null && seat !== undefined) {
-      // What an earlier run had, the present one may lack.
+      // The current incarnation may not have the entries that an earlier one acknowledged.
       const isThere = this.#isThere(seat);
       const length = isThere ? reader.progress.acked : 0;
       const needed = this.#cluster.neededLength;
@@ -127,7 +152,7 @@ export class MemberChanges {
     return lack ?? refused('change-under-way');
   }
 
-  /** This node is not the master any more. */
+  /** Rejects the pending requests, because this node is no longer the master. */
   over(): void {
     this.#end({ kind: 'refused', problem: 'fenced', epoch: this.#membership.list.epoch });
   }
@@ -152,12 +177,12 @@ export class MemberChanges {
     if (hasOldMember(this.#cluster)) return refused('old-member');
     const reader = this.#cluster.peerOf(id);
     if (isMember && reader === null) return { kind: 'refused', problem: 'no-such-reader', id };
-    // Before it was heard nobody knows.
+    // Whether the node has a disk is unknown until its first response.
     if (isMember && reader?.progress.disk && !reader.hasDisk) return refused('no-disk');
     return this.#lackOf(this.#requested(request));
   }
 
-  /** The next lists that are wanted, each if there is a reason for it. */
+  /** The possible next lists in order of priority; null where a kind of change is not needed. */
   #wantedMembers(): readonly (ListedMembers | null)[] {
     const { members } = this.#membership.list;
     const others = [withNewDisk(members, this.#cluster), this.#withNewAddress()];
@@ -169,7 +194,10 @@ export class MemberChanges {
     return [this.#requested(request), ...others];
   }
 
-  /** The list in which members are where they are reached now, this master too; null if none has moved. */
+  /**
+   * The list with the current address of each member, including this master; null if no address has
+   * changed.
+   */
   #withNewAddress(): ListedMembers | null {
     const { id: own, list } = this.#membership;
     const isCalledAt = addressOfMaster(this.#cluster);
@@ -187,8 +215,8 @@ export class MemberChanges {
   }
 
   /**
-   * Why these members could not elect a master now: too few of their disks answer, or have answered a question that was
-   * asked after this one. Null if they could.
+   * Returns a rejection if these members could not elect a master now, because too few of their
+   * disks have responded to a heartbeat with an id above `after`. Otherwise null.
    */
   #lackOf(members: ListedMembers, after = -1): Refusal | null {
     const answering = members.filter((seat) => this.#isThere(seat, after));
@@ -203,7 +231,10 @@ export class MemberChanges {
     return said.filter(isSo).length >= majorityOf(members.length);
   }
 
-  /** What the disk of this seat has said, if it has one and was heard. */
+  /**
+   * The last report of the disk in this slot; null or undefined if the slot is vacant or has no
+   * peer.
+   */
   #saidBy({ id, disk }: ListedMember): Said | null | undefined {
     if (disk === null) return null;
     const { id: own, list } = this.#membership;
@@ -216,15 +247,15 @@ function refused(problem: 'change-under-way' | 'is-master' | 'old-member' | 'no-
   return { kind: 'refused', problem };
 }
 
-/** Whether a member answers that knows no lists: it would go on with the old one. */
+/** Whether a member runs a version without member lists. It would keep using the old membership. */
 function hasOldMember({ members }: Cluster): boolean {
   return members.some(({ progress }) => progress.isOld === true);
 }
 
 /**
- * The list in which the seat of a lost disk has gone to the one that answers in its place, and has all that is committed;
- * null if there is none. In a list of odd length the seat is vacant in between: {a,b,c} and {a,b,d} have majorities that
- * share no disk.
+ * The list in which the slot of a lost disk goes to its replacement, once the replacement has all
+ * committed entries; null if there is no such slot. In a list of odd size the slot is vacated
+ * first, because {a,b,c} and {a,b,d} have disjoint majorities.
  */
 function withNewDisk(members: ListedMembers, cluster: Cluster): ListedMembers | null {
   for (const [index, seat] of members.entries()) {
@@ -238,7 +269,10 @@ function withNewDisk(members: ListedMembers, cluster: Cluster): ListedMembers | 
   return null;
 }
 
-/** Where all members that answer reach the master, though the list names another address; null if they do not agree. */
+/**
+ * The address at which all responsive members reach the master, if it is not the listed one; null
+ * if they disagree.
+ */
 function addressOfMaster({ members }: Cluster): string | null {
   const answering = members.filter(({ isAvailable, progress }) => isAvailable && progress.disk);
   const [first, ...others] = answering.map(({ progress }) => progress.calling.calledAt);

@@ -1,6 +1,7 @@
 /**
- * What a member knows of the members: its own disk, and the newest list that it has met, which is on the disk before it
- * counts. Lists travel with polls, prepares, heartbeats and their answers.
+ * A member's view of the membership: its own disk id and the newest member list it has seen. A list
+ * is persisted before it takes effect. Lists are piggybacked on polls, prepares, heartbeats and
+ * their responses.
  */
 import type { Replica } from '../log/replica.ts';
 import {
@@ -18,13 +19,19 @@ import type { LogEvent, Refusal } from '../refusal.ts';
 import type { ElectionConfig } from './election-timer.ts';
 
 export interface MembersConfig extends ElectionConfig {
-  /** The first members, this one included. Later only their addresses count, for those that are members still. */
+  /**
+   * The initial members, including this node. Later, only the addresses of those that are still
+   * members are used.
+   */
   readonly members: readonly Member[];
-  /** A digest of that list, by which two are compared before any was written by a master. */
+  /** A digest of `members`, used to compare configurations until a master has written a list. */
   readonly membersDigest: string;
 }
 
-/** So many nodes with other lists are remembered; then all are news again. */
+/**
+ * How many mismatched senders are remembered. At this limit all are forgotten, and will be logged
+ * again.
+ */
 const STRANGERS_MAX = 100;
 
 export class Membership {
@@ -34,10 +41,10 @@ export class Membership {
   readonly #store: MemberStore | null;
   readonly #logEvent: (event: LogEvent) => void;
   #list: MemberList;
-  /** The strangers that have asked: their names and lists. */
+  /** The id and digest of each sender whose mismatch was already logged. */
   readonly #strangers = new Set<string>();
 
-  /** @param own the name of this run of a node */
+  /** @param self the node id and bootId of this incarnation */
   constructor(
     config: MembersConfig,
     own: Omit<Sender, 'members'>,
@@ -52,14 +59,14 @@ export class Membership {
     this.#list = this.#withAddresses(this.#store?.list ?? firstList(config.members));
   }
 
-  /** The configuration names addresses that may be newer than those of the list. */
+  /** Applies the configured addresses, which may be newer than those in the list. */
   #withAddresses(list: MemberList): MemberList {
     const addresses = new Map(this.#config.members.map(({ id, url }) => [id, url]));
     const members = list.members.map((one) => ({ ...one, url: addresses.get(one.id) ?? one.url }));
     return { ...list, members };
   }
 
-  /** The name of this node. */
+  /** The id of this node. */
   get id(): string {
     return this.#own.id;
   }
@@ -69,8 +76,8 @@ export class Membership {
   }
 
   /**
-   * The identity of this disk. One that was complete when the log began, or was made so by a master of a version without
-   * lists, has the name of its first seat.
+   * The id of this node's disk. A disk that was complete at bootstrap, or became complete under a
+   * master of a version without member lists, has the id of its initial slot (`firstDisk`).
    */
   get disk(): string {
     const { id, bootId } = this.#own;
@@ -79,14 +86,15 @@ export class Membership {
     return this.#store?.disk ?? bootId;
   }
 
-  /** Whether this node counts, for the list names its disk. */
+  /** Whether this node is a voter, which requires that the list contains its disk. */
   get isMember(): boolean {
     return names(this.#list, this.#own.id, this.disk);
   }
 
   /**
-   * Whether this one alone begins a log where nobody has one, so that no two compete for it: the first by name of those that
-   * were configured. It must ask them all, so none does once a list without one of them was met: a log had begun then.
+   * Whether this node is the one that creates the log of a new cluster. Only the configured member
+   * with the smallest id does, so that there is no race. Bootstrap needs all configured members, so
+   * no node qualifies after it has seen a list without one of them: a log existed by then.
    */
   get isFirst(): boolean {
     const [first, ...others] = this.#config.members.map(({ id }) => id).sort();
@@ -94,43 +102,49 @@ export class Membership {
     return this.isListed && areListed && this.#own.id === first;
   }
 
-  /** All members but this node. */
+  /** All members except this node. */
   get others(): readonly Member[] {
     return this.#list.members.filter(({ id }) => id !== this.#own.id);
   }
 
-  /** Whether a list has the name of this node, be it with its disk or with another one. */
+  /** Whether the list contains this node's id, with its current disk or another one. */
   get isListed(): boolean {
     return this.urlOf(this.#own.id) !== undefined;
   }
 
-  /** Whether it has met no list of members yet: it follows any master, also one that was not elected. */
+  /** Whether this node has no member list yet. It then follows any master, elected or not. */
   get isUnbound(): boolean {
     return this.#list.members.length === 0;
   }
 
-  /** Where the member of this id is reached by the others; undefined for a stranger. */
+  /** The URL at which other nodes reach this member; undefined if `id` is not a member. */
   urlOf(id: string): string | undefined {
     return this.#list.members.find((member) => member.id === id)?.url;
   }
 
-  /** This member was reached at another address than the list names: it is looked for there until a newer list comes. */
+  /**
+   * Records that a member was reached at an address other than the listed one. The address applies
+   * until a newer list arrives.
+   */
   moved(id: string, url: string): void {
     const members = this.#list.members.map((one) => (one.id === id ? { ...one, url } : one));
     this.write({ ...this.#list, members });
   }
 
-  /** What this node says of itself and of the members with every question. */
+  /** The sender identity and member list that go with every heartbeat request. */
   get told(): Required<Pick<HeartbeatRequest, 'sender' | 'list'>> {
     return { sender: { ...this.#own, members: this.digest }, list: this.#list };
   }
 
-  /** By which members of a version without lists compare them. */
+  /** The digest by which versions without member lists compare their membership. */
   get digest(): string {
     return hasFirstDisks(this.#list) ? this.#config.membersDigest : 'changed';
   }
 
-  /** A list was met. Returns whether it is newer than the one before, and kept. */
+  /**
+   * Adopts a received list if it is newer than the current one. Returns whether it was adopted and
+   * persisted.
+   */
   learn(list: MemberList | undefined): boolean {
     return list !== undefined && this.#isNewer(list) && this.write(list);
   }
@@ -141,7 +155,7 @@ export class Membership {
     return list.logId !== this.#list.logId || compareLists(list, this.#list) > 0;
   }
 
-  /** Keeps this list from now on. False if there is no room. */
+  /** Persists the list and makes it current. Returns false if the disk is full. */
   write(list: MemberList): boolean {
     if (this.#store?.keep(list) === false) return false;
     const before = describe(this.#list);
@@ -156,14 +170,18 @@ export class Membership {
     return true;
   }
 
-  /** Whether the list of who asks is older, so that a promise to it would not count for the members of today. */
+  /**
+   * Whether the sender's list is older than this node's. A promise to that sender would be counted
+   * against an outdated membership.
+   */
   isBehind({ list }: HeartbeatRequest): boolean {
     return list !== undefined && this.#replica.hasLog && compareLists(list, this.#list) < 0;
   }
 
   /**
-   * Why a heartbeat, a poll or a prepare is refused: its sender was configured with other members, and no master has
-   * written a list yet that would decide; or it knows no lists, and they have changed. Null if it is not.
+   * Returns a `members-mismatch` rejection for a heartbeat, poll or prepare, or null to accept it.
+   * A sender is rejected if it was configured with other members and no master has written an
+   * authoritative list yet, or if it does not support member lists and the membership has changed.
    */
   refusalOf({ sender, prepare, list }: HeartbeatRequest): Refusal | null {
     const ours = this.digest;
@@ -172,7 +190,7 @@ export class Membership {
     if (isDecided || isMember || (sender === undefined && prepare === null)) return null;
     if (this.isUnbound) return null;
     const fields = { sender: sender?.id ?? null, theirs: sender?.members ?? null, ours };
-    // It asks with every heartbeat, and is news once.
+    // The mismatch recurs with every heartbeat, so log it only once.
     const stranger = `${fields.sender} ${fields.theirs}`;
     const isKnown = this.#strangers.has(stranger);
     if (this.#strangers.size >= STRANGERS_MAX) this.#strangers.clear();
@@ -183,7 +201,7 @@ export class Membership {
   }
 }
 
-/** For people: `a=http://a:8080 b=http://b:8080 (vacant)`. */
+/** Formats a list for the log: `a=http://a:8080 (first:a), b=http://b:8080 (vacant)`. */
 function describe({ members }: MemberList): string {
   return members
     .map(({ id, url, disk }) => `${id}=${url}${disk === null ? ' (vacant)' : ` (${disk})`}`)

@@ -1,17 +1,18 @@
 /**
- * Whether an elected master still has a majority (check-quorum, as in etcd's raft). A master that no majority has
- * answered for the election time-out stops being one, for the others may have elected another by then. Its own disk
- * counts as well: a sync that hangs is no answer. What counts is when a question was asked, not when it was answered, so
- * that answers that a paused master finds when it wakes confirm nothing.
+ * Check-quorum, as in etcd's raft. An elected master steps down if no majority has responded for an
+ * election timeout, because the other members may have elected a new master by then. A hung fsync
+ * on its own disk has the same effect. Time is measured from when a heartbeat was sent, not from
+ * when its response arrived, so the stale responses that a paused master reads on resuming confirm
+ * nothing.
  */
 
-/** How often the master looks, in ms. */
+/** The interval between checks, in ms. */
 const CHECK_MS = 250;
 
 export class QuorumCheck {
   readonly #timeoutMs: number;
   readonly #tookOverAt: number;
-  /** When all that was written was durable last, or more of it had become so, in ms. */
+  /** When the log was last fully durable, or its durable length last advanced, in ms. */
   #syncedAt: number;
   #durableLength = 0;
   #checkedAt: number;
@@ -23,17 +24,18 @@ export class QuorumCheck {
     this.#checkedAt = now;
   }
 
-  /** When to look next, in ms. */
+  /** When the next check is due, in ms. */
   get nextAt(): number {
     return this.#checkedAt + CHECK_MS;
   }
 
   /**
-   * Whether the majority is lost.
-   * @param askedAt when the last question was asked that a majority has answered, in ms
+   * Whether the master has lost its quorum.
+   * @param sentAt the send time of the last heartbeat that a majority has responded to, in ms
    */
   isLost(now: number, askedAt: number, durableLength: number, length: number): boolean {
-    // More has become durable at some time since the last look, which a pause may have made a long time.
+    // Assume the earliest time at which the sync can have finished: after a pause, the last check
+    // may be long ago.
     if (durableLength >= length) this.#syncedAt = now;
     else if (durableLength > this.#durableLength) this.#syncedAt = this.#checkedAt;
     this.#checkedAt = now;

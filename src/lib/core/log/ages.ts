@@ -1,40 +1,43 @@
 /**
- * How old the entries of a log are, roughly: from time to time it is noted how long the log is. When there are too many
- * notes, those that are close together become one, the younger one. So entries may count as younger than they are, by a
- * small part of the time that the log covers, and never as older. Time counts only while a node has the log open: no clock
- * that somebody sets has a say in what is deleted.
+ * The approximate age of log entries, from periodic samples of the log length. When there are too
+ * many samples, close neighbours are merged into the later one. An entry may therefore appear
+ * younger than it is, by a small fraction of the time that the log covers, but never older. Time
+ * advances only while a node has the log open, so changing the wall clock cannot cause deletions.
  */
 
-/** The log had this length at this time, on the core's clock in ms. */
+/** The log length at a point in time, in ms on the core's clock. */
 export interface LengthAt {
   readonly length: number;
   readonly at: number;
 }
 
-/** So many notes are kept. */
+/** The maximum number of samples. */
 export const NOTES_MAX = 1024;
 
 export class Ages {
   #notes: LengthAt[] = [];
-  /** How long the log had been open when its node started, in ms. */
+  /** How long earlier incarnations had the log open, in ms. */
   readonly #openBeforeMs: number;
-  /** When this run began, on the core's clock; null before the first note. */
+  /** When this incarnation took its first sample, on the core's clock; null before that. */
   #startedAt: number | null = null;
-  /** Of three notes in a row, the first and the last are at least so far apart, in ms. */
+  /** The minimum time between the first and the last of any three consecutive samples, in ms. */
   #gapMs = 0;
 
-  /** @param before what earlier runs have noted, at times for which the log had been open by then, in ms */
+  /**
+   * @param before the samples of earlier incarnations, timed by how long the log had been open, in
+   *   ms
+   */
   constructor(before: readonly LengthAt[] = []) {
     this.#openBeforeMs = before.at(-1)?.at ?? 0;
     this.#notes = [...before];
   }
 
-  /** All that is still known, oldest first. */
+  /** The retained samples, oldest first. */
   get notes(): readonly LengthAt[] {
     return this.#notes;
   }
 
-  /** Notes that the log has this length now. */
+  /** Records the current length of the log. */
   note(length: number, now: number): void {
     if (this.#startedAt === null) this.#start(now);
     if (length <= (this.#notes.at(-1)?.length ?? 0)) return;
@@ -46,7 +49,10 @@ export class Ages {
     for (const note of notes) this.#add(note);
   }
 
-  /** From now on the times of earlier runs are on the core's clock, as if it had stood still between the runs. */
+  /**
+   * Rebases the samples of earlier incarnations onto the core's clock, as if no time had passed
+   * between incarnations.
+   */
   #start(now: number): void {
     this.#startedAt = now;
     const before = this.#notes;
@@ -54,7 +60,10 @@ export class Ages {
     for (const { length, at } of before) this.note(length, at + now - this.#openBeforeMs);
   }
 
-  /** For how long the log has been open, in all runs, in ms. There must be a note of this run. */
+  /**
+   * How long the log has been open across all incarnations, in ms. Requires an earlier call of
+   * `record`.
+   */
   openMs(now: number): number {
     return this.#openBeforeMs + now - (this.#startedAt as number);
   }
@@ -65,7 +74,9 @@ export class Ages {
     this.#notes.push(note);
   }
 
-  /** The length that the log had at `time`, as far as is known: all entries up to there are older. */
+  /**
+   * A lower bound on the log length at `time`: all entries up to that seq are at least that old.
+   */
   lengthAt(time: number): number {
     let length = 0;
     for (const note of this.#notes) {
@@ -75,17 +86,19 @@ export class Ages {
     return length;
   }
 
-  /** When the entry at `seq` was there, at the latest; Infinity if that is not noted yet. */
+  /**
+   * An upper bound on when the entry at `seq` was appended; Infinity if no sample covers it yet.
+   */
   timeOf(seq: number): number {
     return this.#notes.find(({ length }) => length >= seq)?.at ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Forgets what was noted of entries behind `length`: others will take their places. */
+  /** Drops the samples beyond `length`, because other entries will take those seqs. */
   truncate(length: number): void {
     while ((this.#notes.at(-1)?.length ?? 0) > length) this.#notes.pop();
   }
 
-  /** Forgets the notes of entries before `start`. */
+  /** Drops the samples of entries before `start`. */
   trim(start: number): void {
     const first = this.#notes.findIndex(({ length }) => length >= start);
     this.#notes.splice(0, first < 0 ? this.#notes.length : first);

@@ -1,9 +1,13 @@
 /**
- * How frames enter a replica: the entries of one whole or not at all, in order, once. What is there
- * already is stored once; what is ahead of its turn is held back, and becomes visible in one step with
- * the frame that closes the gap; what an older master wrote and the present one does
- * not have is cut off, at the entry where their lists of epochs part and nowhere else. Where that cannot be told,
- * because the master's log is trimmed beyond it, this log is dropped and begins where the master's does.
+ * Applies frames (Raft: AppendEntries) to a replica: atomically, in order and exactly once.
+ *
+ * - Entries that are already in the log are dropped as duplicates.
+ * - Entries that arrive early are buffered. They become visible in the same step as the frame that
+ *   closes the gap.
+ * - Entries of an older master that the current master does not have are truncated, exactly where
+ *   the two epoch lists diverge.
+ * - If the master has trimmed its log beyond the point of comparison, the local log is dropped and
+ *   restarts at the master's start.
  */
 
 import { type Ballot, compareBallots, goesWith } from '../ballot.ts';
@@ -33,10 +37,10 @@ import type { Replica } from './replica.ts';
 
 const DISK_FULL: Refusal = { kind: 'refused', problem: 'disk-full' };
 
-/** The part of a list that has arrived; the `offset` starts before it were left out. */
+/** The parts of an epoch list received so far. The master omitted the first `offset` items. */
 interface ToldEpochs {
   readonly offset: number;
-  /** Where the master's log began when it took the list. */
+  /** The start of the master's log when it captured the list. */
   readonly start: number;
   readonly starts: EpochStart[];
 }
@@ -48,32 +52,40 @@ export class Applier {
   readonly #held = new HoldBack();
   #duplicates = 0;
   /**
-   * The epochs of the present master's log, from those on that ours goes on with; null until its list
-   * was compared with ours.
+   * The current master's epochs, from the one in which the local log continues; null until the two
+   * epoch lists have been compared.
    */
   #starts: readonly EpochStart[] | null = null;
-  /** The beginning of the present master's list, while it comes in several frames. */
+  /** The master's epoch list so far, while it arrives in several frames. */
   #told: ToldEpochs | null = null;
-  /** From which length on the present master says that this incarnation is complete; null before. */
+  /**
+   * The length at which this incarnation becomes complete; null until the current master sends it.
+   */
   #completeFrom: number | null = null;
-  /** Up to where the present master says that its log is committed. */
+  /** The committed length reported by the current master. */
   #committed = 0;
-  /** Where the present master says that its log begins. */
+  /** The log start reported by the current master. */
   #start = 1;
-  /** How much is all that the present master had committed when it met this node; null before its first frame. */
+  /**
+   * The length that counts as caught up: the current master's committed length at first contact.
+   * Null before its first frame.
+   */
   #needed: number | null = null;
   #hasCaughtUp = false;
-  /** Whether this node was the master last, or wanted to be: nobody has told it anything since. */
+  /**
+   * Whether this node was last a master or candidate itself, and has not followed another master
+   * since.
+   */
   #hasLed = false;
 
-  /** @param bootId which incarnation of a node this is: what is for another one is refused */
+  /** @param bootId this incarnation; frames addressed to another one are rejected */
   constructor(replica: Replica, bootId: string, logEvent: (event: LogEvent) => void) {
     this.#replica = replica;
     this.#bootId = bootId;
     this.#logEvent = logEvent;
   }
 
-  /** The seqs that are held back, in no order. */
+  /** The seqs in the hold-back buffer, unordered. */
   heldSeqs(): Iterable<number> {
     return this.#held.seqs();
   }
@@ -83,38 +95,38 @@ export class Applier {
   }
 
   /**
-   * Whether this node has had, in this run, all that a master had committed when they met. What is appended later, and a
-   * new master, do not end that; the loss of the log does.
+   * Whether this incarnation has had everything that a master had committed at first contact. It
+   * stays true across later appends and master changes, and is reset only if the log is lost.
    */
   get hasCaughtUp(): boolean {
     return this.#hasCaughtUp;
   }
 
-  /** How long its log must be for that, as far as it was told. */
+  /** The length required for `hasCaughtUp`, as far as it is known. */
   get needed(): number {
     return this.#needed ?? this.#committed;
   }
 
-  /** At least how long the log of the present master is, as it says; null while none has said so. */
+  /** A lower bound on the length of the current master's log; null before its first frame. */
   get toldLength(): number | null {
     if (this.#hasLed || this.#needed === null) return null;
     const takenOver = (this.#starts?.at(-1)?.firstSeq ?? 1) - 1;
     return Math.max(this.#needed, this.#committed, takenOver);
   }
 
-  /** How many entries arrived that were here already. */
+  /** How many received entries were already in the log. */
   get duplicates(): number {
     return this.#duplicates;
   }
 
-  /** Whether this log was compared with that of the master who writes under this ballot. */
+  /** Whether the local log has been compared with the log of the master that has this ballot. */
   isLogMatchedBy(ballot: Ballot): boolean {
     return this.#starts !== null && compareBallots(ballot, this.#replica.ballot) === 0;
   }
 
   /**
-   * A master says which log it writes, and under which ballot; from then on this node refuses older ones. What is
-   * meant for another incarnation changes nothing: its sender may be dead.
+   * Handles the prepare in a heartbeat, after which this node rejects older ballots. A request
+   * addressed to another incarnation is ignored, because its sender may be dead by now.
    */
   hear(request: HeartbeatRequest): void {
     const { prepare, bootId, completeFrom, committed, isBirth, start } = request;
@@ -125,8 +137,8 @@ export class Applier {
   }
 
   /**
-   * "Who promises the birth of a log, asked by a candidate that all members have told that they have none, is complete."
-   * The promise is on disk first.
+   * A node that promises a bootstrap prepare is complete: all members have reported that they have
+   * no log, so nothing was ever acknowledged. The promise must be durable first.
    */
   #beCompleteFromBirth(prepare: Prepare): void {
     const { hasLog, isComplete, durableBallot } = this.#replica;
@@ -136,9 +148,9 @@ export class Applier {
     this.#logEvent({ level: 'info', event: 'became-complete', fields });
   }
 
-  /** Records what the present master says about this node and about its own log. */
+  /** Records what the current master reports about this node and about its own log. */
   #believe(bootId: string | null, completeFrom: number | null, committed: number, start = 1): void {
-    // A request written by hand names no incarnation, so it makes none complete.
+    // A hand-written request has no bootId, and cannot make a node complete.
     if (bootId !== null) this.#completeFrom = completeFrom ?? this.#completeFrom;
     this.#committed = Math.max(this.#committed, committed);
     this.#start = Math.max(this.#start, start);
@@ -146,15 +158,15 @@ export class Applier {
   }
 
   /**
-   * Updates what is committed and trimmed, and whether this node is complete and has caught up, after something was
-   * applied, told or synced.
+   * Updates the committed length, the log start, completeness and `hasCaughtUp`. Call it after a
+   * frame, a heartbeat or an fsync.
    */
   settle(): void {
     this.#hasCaughtUp ||= this.#hasReached(this.#needed);
-    // What the master says about its log is true of ours only once the two were compared.
+    // The master's figures apply to the local log only after the two logs have been compared.
     if (this.#starts === null) return;
     this.#replica.commit(this.#committed);
-    // Without room on the disk the log stays longer; the next frame or heartbeat tries again.
+    // If the disk is full the trim fails, and the next frame or heartbeat retries it.
     this.#replica.trim(this.#start);
     if (this.#replica.isComplete) return;
     const completeFrom = this.#completeFrom;
@@ -168,23 +180,29 @@ export class Applier {
     return hasCaughtUp({ promised, newestMark, durableLength, completeFrom });
   }
 
-  /** Joins the log of a prepare if there is none here. Returns whether the prepare is listened to. */
+  /**
+   * Promises the prepare, and joins its log if this node has none. Returns whether the prepare was
+   * accepted.
+   */
   #listenTo(prepare: Prepare): boolean {
     const { logId, ballot, hasLog } = this.#replica;
     if (compareBallots(prepare, ballot) < 0) {
-      // A promise made while the disk was full is told once it is kept, or an older master would never learn of it.
+      // Retry persisting a promise made while the disk was full. Only durable promises are
+      // reported, so the older master would otherwise never learn of it.
       this.#replica.promise(ballot);
       return false;
     }
-    // A node that has taken no frame has no log, so it follows the newer of two masters that begin one.
+    // A node that has applied no frame has no log, so it follows the newer of two masters that each
+    // create one.
     if (logId !== prepare.logId && (hasLog || !this.#join(prepare.logId))) return false;
     this.#promise(prepare);
     return true;
   }
 
   /**
-   * The list of epochs that this frame completes; null if it has none, or more parts follow. The list begins with the
-   * first entry of the log, or with an entry up to which both logs are the same.
+   * The epoch list that this frame completes; null if the frame has no epochs or more parts follow.
+   * The list begins at the first entry of the log, or at an entry up to which both logs are
+   * identical.
    */
   epochsIn(frame: Frame): readonly EpochStart[] | null {
     const { epochs, part } = frame;
@@ -193,7 +211,7 @@ export class Applier {
     return told === null ? epochs : told.starts.concat(epochs);
   }
 
-  /** Applies a frame whole, or refuses it and changes nothing. */
+  /** Applies the whole frame, or rejects it and changes nothing. */
   take(frame: Frame): Refusal | null {
     const epochs = this.epochsIn(frame);
     const problem = this.#refusalOf(frame, epochs);
@@ -220,36 +238,36 @@ export class Applier {
       if (refusal !== null) return refusal;
     }
     if (!this.#beginEpoch()) {
-      // Without its mark this log does not count as compared.
+      // Without the epoch start marker, the log does not count as compared.
       this.#starts = null;
       return DISK_FULL;
     }
     const { bootId = null, completeFrom = null, committed = 0, start } = frame;
-    // Whoever has caught up is complete as well, where the master says from when on.
+    // Include `completeFrom`, so that a node that has caught up is also complete.
     this.#needed ??= Math.max(committed, completeFrom ?? 0);
     this.#believe(bootId, completeFrom, committed, start);
     return null;
   }
 
   /**
-   * Begins the master's epoch once everything is here that it had when it took over, though it may have written
-   * nothing yet (the empty entry of a Raft leader).
+   * Writes the epoch start marker once the log has everything that the master had at takeover, even
+   * if the master has appended nothing yet. This is the equivalent of a Raft leader's no-op entry.
    */
   #beginEpoch(): boolean {
     const start = this.#starts && startAt(this.#starts, this.#replica.log.length + 1);
     return !start || this.#replica.beginEpoch(start);
   }
 
-  /** The part of the list that goes before the one in this frame; null if this is the first. */
+  /** The buffered parts of the epoch list that this frame continues; null if there are none. */
   #toldBefore(frame: Frame): ToldEpochs | null {
     const told = this.#told;
     if (told === null || !goesWith(frame, this.#replica.ballot)) return null;
-    // A late part of an older stream may be from before the list was trimmed.
+    // A delayed part from an older stream may predate a trim of the list.
     const { offset, start = 1 } = frame.part ?? WHOLE;
     return offset === told.offset + told.starts.length && start === told.start ? told : null;
   }
 
-  /** Stores a part of a list until the other parts have arrived. */
+  /** Buffers a part of an epoch list until the remaining parts arrive. */
   #tell(frame: Frame): void {
     const { epochs, part } = frame as Frame & { epochs: readonly EpochStart[]; part: EpochsPart };
     const before = this.#toldBefore(frame);
@@ -259,8 +277,9 @@ export class Applier {
   }
 
   /**
-   * Whether this node knows what a part of a list leaves out: the part continues the one before, or begins with an
-   * entry that this log has under the same ballot, so both logs are the same before it.
+   * Whether this node knows everything that precedes a part of an epoch list. Either the part
+   * continues the buffered parts, or it begins at an entry that the local log has under the same
+   * ballot, which implies identical prefixes.
    */
   #goesOn(frame: Frame): boolean {
     const { epochs, part } = frame;
@@ -281,8 +300,8 @@ export class Applier {
     if (frame.bootId !== undefined && frame.bootId !== this.#bootId) {
       return { kind: 'refused', problem: 'boot-mismatch', bootId: this.#bootId };
     }
-    // A node without a log joins the log of a master that names its incarnation. A frame by hand names none, and
-    // must not exchange one log for another.
+    // A node without a log joins the log of a master that addresses its incarnation. A hand-written
+    // frame has no bootId, and must not replace one log with another.
     const isBound = this.#replica.hasLog || frame.bootId === undefined;
     if (logId !== null && frame.logId !== logId && isBound) {
       return { kind: 'refused', problem: 'log-mismatch', logId };
@@ -291,18 +310,20 @@ export class Applier {
     if (!isKnown && compareBallots(frame, ballot) < 0) {
       return { kind: 'refused', problem: 'stale-epoch', epoch: ballot.epoch };
     }
-    // A master's log may differ from ours in any place until the two lists were compared.
+    // The master's log may differ from the local one anywhere until the epoch lists have been
+    // compared.
     const isCompared = frame.epochs !== null || (this.#starts !== null && isKnown);
     if ((frame.writer !== '' && !isCompared) || !this.#goesOn(frame)) {
       return { kind: 'refused', problem: 'epochs-missing' };
     }
     const { start = 1 } = frame;
     const shared = epochs === null ? log.length : this.#replica.sharedWith(epochs, start);
-    // Where nothing can be compared, this log will begin anew, and later be compared by the whole list.
+    // If the logs cannot be compared, the local log restarts, and later comparisons need the whole
+    // list.
     const { offset } = this.#toldBefore(frame) ?? frame.part ?? WHOLE;
     if (shared === null && offset > 0) return { kind: 'refused', problem: 'epochs-missing' };
     const length = shared ?? start - 1;
-    // Messages buffered under another ballot, or behind a cut, are dropped.
+    // Messages buffered under another ballot, or beyond a truncation, will be dropped.
     const isOther = shared === null || shared < log.length;
     const held = !isKnown || isOther ? new HoldBack() : this.#held;
     const differsAt = shared === null ? null : log.differsAt(frame.from, frame.messages, length);
@@ -319,7 +340,7 @@ export class Applier {
     return true;
   }
 
-  /** Begins the log anew; false if there is no room. */
+  /** Restarts the log. Returns false if the disk is full. */
   #begin(logId: string, base?: LogBase): boolean {
     if (!this.#replica.begin(logId, base)) return false;
     this.#hasCaughtUp = false;
@@ -334,16 +355,22 @@ export class Applier {
     this.#logEvent({ level: 'info', event: 'epoch-seen', fields });
   }
 
-  /** This node promises its own ballot: it listens to no other master's frames until a newer one comes. */
+  /**
+   * Promises this node's own ballot. Frames from other masters are rejected unless their ballot is
+   * newer.
+   */
   lead(ballot: Ballot): void {
     this.#replica.promise(ballot);
     this.#forgetMaster();
-    // It has all once it takes over.
+    // A master has the whole log once it takes over.
     this.#needed = 0;
     this.#hasLed = true;
   }
 
-  /** Forgets what an earlier master has sent ahead or said: the present one may not have it. */
+  /**
+   * Drops the buffered messages and the state received from the previous master, which the new
+   * master may not share.
+   */
   #forgetMaster(): void {
     this.#held.clear();
     this.#starts = null;
@@ -355,7 +382,7 @@ export class Applier {
     this.#hasLed = false;
   }
 
-  /** Cuts off what the present master does not have; logged at warn. */
+  /** Truncates the entries that the current master does not have, and logs a warning. */
   #cutTo(shared: number, { epoch, writer }: Frame): boolean {
     const { length } = this.#replica.log;
     if (shared >= length) return true;
@@ -369,8 +396,9 @@ export class Applier {
   }
 
   /**
-   * Drops this log, of which nothing can be compared with the master's any more, and begins it anew where the master's
-   * begins; logged at warn. No cut: what was trimmed is committed, and nobody can tell whether it was the same here.
+   * Drops a log that can no longer be compared with the master's, and restarts it at the master's
+   * start. This does not count as a truncation: the master's trimmed entries were committed, and
+   * whether the local ones matched them is unknown.
    */
   #restart(frame: Frame, epochs: readonly EpochStart[]): boolean {
     const { start = 1, trimmedTime = 0, logId, epoch, writer } = frame;
@@ -396,8 +424,9 @@ export class Applier {
   }
 
   /**
-   * Appends the frame's messages from index `known` on and the buffered ones that follow them, and begins an epoch
-   * that starts right behind. All in one step, or nothing if there is no room.
+   * Appends the frame's messages from index `known` on, together with the buffered messages that
+   * follow them, and begins an epoch that starts directly after. Atomic: if the disk is full,
+   * nothing changes.
    */
   #show(frame: Frame, known: number): Refusal | null {
     const first = frame.from + known;
@@ -414,7 +443,7 @@ export class Applier {
     return null;
   }
 
-  /** The buffered messages at `from` and directly behind it. */
+  /** The consecutive buffered messages that start at `from`. */
   #heldFrom(from: number): Held[] {
     const run: Held[] = [];
     let message = this.#held.get(from);
@@ -433,7 +462,7 @@ interface Held {
   readonly packed: PackedMessages;
 }
 
-/** The keys of a frame from the seq `first` on, and those of the buffered messages behind it. */
+/** The frame's keys from seq `first` on, followed by the keys of the buffered messages. */
 function keysFrom(keys: EntryKeys, first: number, held: readonly Held[]): EntryKeys {
   const own = keys.filter(([seq]) => seq >= first);
   const more = held.flatMap(({ seq, key }) => (key === undefined ? [] : [[seq, key] as const]));
@@ -451,7 +480,7 @@ function differsFromHeld(frame: Frame, held: HoldBack): number | null {
   return null;
 }
 
-/** Whether there is room to buffer those messages of the frame that are not buffered yet. */
+/** Whether the hold-back buffer has room for the frame's messages that it does not have yet. */
 function fits(frame: Frame, held: HoldBack, length: number): boolean {
   const count = frame.messages.ends.length;
   let bytes = 0;

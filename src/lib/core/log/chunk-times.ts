@@ -1,19 +1,20 @@
 /**
- * When the messages of a chunk got their positions: runs that have the same time, in ms since 1970. A message without a time
- * has that of the message before, negated: so the times never fall but for their signs, and one is found by halving.
+ * The timestamps of a chunk's messages, run-length encoded, in ms since 1970. A message without a
+ * timestamp stores the previous message's timestamp, negated. Absolute values never decrease, so a
+ * lookup by time is a binary search.
  */
 
-/** Room for more runs grows by this part, so that each takes at most 15 bytes. */
+/** Capacity grows by this fraction, which keeps a run at 15 bytes or less. */
 const GROWTH = 0.25;
 const ROOM_MIN = 4;
 
 export class ChunkTimes {
-  /** Where each run begins. */
+  /** The index of the first message of each run. */
   #from = new Uint32Array(ROOM_MIN);
   #times = new Float64Array(ROOM_MIN);
   #count = 0;
 
-  /** From the message `index` on they have this time; forgets what was said of those from there on. */
+  /** Sets the timestamp of the messages from `index` on, replacing earlier values. */
   set(index: number, time: number): void {
     while (this.#count > 0 && (this.#from[this.#count - 1] as number) >= index) this.#count -= 1;
     if (this.#count > 0 && this.#times[this.#count - 1] === time) return;
@@ -31,12 +32,15 @@ export class ChunkTimes {
     [this.#from, this.#times] = [from, times];
   }
 
-  /** The time of the message at `index`, for which there must be one, negated if it is that of one before. */
+  /**
+   * The stored timestamp of the message at `index`, which must exist; negated if it is inherited
+   * from an earlier message.
+   */
   at(index: number): number {
     return this.#times[this.#runOf(index)] as number;
   }
 
-  /** The last message up to `last` that has the same time as that at `index`. */
+  /** The last index, at most `last`, that has the same timestamp as `index`. */
   endOf(index: number, last: number): number {
     const next = this.#runOf(index) + 1;
     return next < this.#count ? Math.min(last, (this.#from[next] as number) - 1) : last;
@@ -46,7 +50,7 @@ export class ChunkTimes {
   #runOf(index: number): number {
     let low = -1;
     let high = this.#count - 1;
-    // Most often the newest one is asked for.
+    // Most lookups are for the newest run.
     if ((this.#from[high] as number) <= index) return high;
     while (low < high) {
       const middle = Math.ceil((low + high) / 2);
@@ -56,7 +60,7 @@ export class ChunkTimes {
     return low;
   }
 
-  /** The same for the first `count` messages, in memory of its own. */
+  /** A copy that covers only the first `count` messages. */
   shortened(count: number): ChunkTimes {
     const copy = new ChunkTimes();
     for (let run = 0; run < this.#count && (this.#from[run] as number) < count; run += 1) {

@@ -1,34 +1,40 @@
-/** The large pieces of memory, off the JavaScript heap, in which a log keeps its messages. */
+/** Chunks: the large off-heap buffers in which a log stores its messages. */
 import { ChunkTimes } from './chunk-times.ts';
 import type { PackedMessages, TimeRun } from './messages.ts';
 
 /**
- * Bytes of one chunk; a larger message gets a chunk of its own size. With what the allocator adds to it, a chunk is one
- * huge page of Linux on x86 and ARM. Where huge pages are on, the first use of its memory is one page fault, not 512.
+ * The size of a full chunk, in bytes; a larger message gets a chunk of its own size. With the
+ * allocator's overhead, a chunk is exactly one Linux huge page on x86 and ARM. With huge pages
+ * enabled, first use costs one page fault instead of 512.
  */
 export const CHUNK_BYTES = 2 * 1024 * 1024 - 32;
 
-/** The first chunk is small and each further one twice as large, so that a short log takes little memory. */
+/** Chunks start small and double in size, so that a short log uses little memory. */
 export const FIRST_CHUNK_BYTES = 16 * 1024;
 
-/** For so many messages a chunk has room at first. */
+/** The initial capacity of a chunk's `ends`. */
 const ENDS_MIN = 64;
 
-/** Consecutive messages, end to end. */
+/** Consecutive messages, stored contiguously. */
 export interface Chunk {
   readonly firstSeq: number;
   readonly bytes: Uint8Array;
-  /** For each message the offset just behind its comma. Grows by doubling; `count` are in use. */
+  /**
+   * For each message, the offset just after its comma. Grows by doubling; the first `count` are in
+   * use.
+   */
   ends: Uint32Array;
   readonly times: ChunkTimes;
   count: number;
 }
 
 /**
- * A chunk for messages from `firstSeq` on, the first of which has so many bytes; `before` is the chunk before it.
+ * Allocates the chunk that follows `before`, for messages from `firstSeq` on. `bytes` is the size
+ * of its first message.
  *
- * @param isKept whether the log has kept all it had so far. V8 collects garbage whenever there is much new memory that
- *   could be garbage; shared memory does not count for that, and a log that only grows leaves none.
+ * @param isAppendOnly whether the log was never trimmed or truncated. V8 starts a garbage
+ *   collection whenever much external memory was allocated. Shared memory does not count towards
+ *   that, and an append-only log produces no garbage.
  */
 export function newChunk(
   firstSeq: number,
@@ -42,7 +48,7 @@ export function newChunk(
   return {
     firstSeq,
     bytes: new Uint8Array(new Memory(size)),
-    // Most often as many messages come again, so that nothing is copied.
+    // The new chunk will probably get as many messages as the previous one, so this avoids growing.
     ends: new Uint32Array(Math.max(ENDS_MIN, before?.count ?? 0)),
     times: new ChunkTimes(),
     count: 0,
@@ -50,10 +56,10 @@ export function newChunk(
 }
 
 /**
- * Copies as many messages from `index` on as there is room for behind the chunk's own; returns how
- * many. They are not counted yet.
+ * Copies as many messages as fit, starting at `index`, to the end of the chunk, and returns how
+ * many. Does not update `chunk.count`.
  *
- * @param before the newest time of the messages before
+ * @param before the newest timestamp of the preceding messages
  */
 export function fill(
   chunk: Chunk,
@@ -90,15 +96,16 @@ function noteTimes(
   if ((runs[0]?.[0] ?? Number.POSITIVE_INFINITY) > index) times.set(count, -newest);
   for (const [from, time] of runs) {
     if (from >= index + taken) break;
-    // As its master gave it: entries that are trimmed here may be later, and unknown to a new master.
+    // Keep the master's timestamp as it is: entries trimmed here may have later ones that a new
+    // master never saw.
     newest = time || newest;
     times.set(count + Math.max(0, from - index), time || -newest);
   }
 }
 
 /**
- * The chunk with its first `count` messages only, in bytes of its own: readers may still be
- * sending slices of the old ones, which must not change under them.
+ * A copy of the chunk with only its first `count` messages. The bytes are copied because responses
+ * in flight may still refer to slices of the old chunk, which must not be overwritten.
  */
 export function shortened(chunk: Chunk, count: number): Chunk {
   const used = chunk.ends[count - 1] as number;
@@ -108,12 +115,12 @@ export function shortened(chunk: Chunk, count: number): Chunk {
   return { firstSeq, bytes, ends: ends.slice(), times: times.shortened(count), count };
 }
 
-/** The newest time of the first `count` messages; 0 if none has one. */
+/** The newest timestamp among the first `count` messages; 0 if none has one. */
 export function newestIn({ times }: Chunk, count: number): number {
   return Math.abs(times.at(count - 1));
 }
 
-/** Makes room for the ends of so many more. */
+/** Grows `ends` to fit `more` additional messages. */
 function makeRoom(chunk: Chunk, more: number): void {
   const needed = chunk.count + more;
   if (needed <= chunk.ends.length) return;

@@ -1,21 +1,22 @@
 /**
- * Under which epochs a log was written: where each one begins. Two logs that agree on the epoch and
- * the writer of an entry agree on all before it, so two such lists tell where two logs part without
- * looking at a single message (KIP-101 of Kafka; the log matching property of Raft).
+ * A log's epoch list: the seq at which each epoch starts. Two logs that agree on the epoch and
+ * writer of an entry agree on all earlier entries, so comparing two lists finds the point of
+ * divergence without reading any message (Kafka's KIP-101; Raft's log matching property).
  *
- * A log may have as many epochs as entries, so nothing here walks a list for each entry: a place is
- * found by halving, and two lists are compared in one pass.
+ * A log can have as many epochs as entries, so nothing here scans the list per entry: lookups are
+ * binary searches, and two lists are compared in one pass.
  */
 import { type Ballot, compareBallots, goTogether } from '../ballot.ts';
 
-/** From `firstSeq` on, entries were written under this epoch, by this incarnation of a master. */
+/** An epoch start marker: the entries from `firstSeq` on were written under this ballot. */
 export interface EpochStart extends Ballot {
   readonly firstSeq: number;
 }
 
 /**
- * Which part of a list this is: `offset` starts go before it, and `hasMore` says whether more follow in the next frame.
- * `start` is where the log began when the list was taken, if not at 1: a trimmed log has another list.
+ * Locates a part of an epoch list: `offset` items precede it, and `hasMore` is true if the next
+ * frame continues it. `start` is the log start when the list was captured (omitted if 1), because
+ * trimming changes the list.
  */
 export interface EpochsPart {
   readonly offset: number;
@@ -23,14 +24,14 @@ export interface EpochsPart {
   readonly start?: number;
 }
 
-/** The part that is the whole list. */
+/** The `EpochsPart` of a list that is sent in one piece. */
 export const WHOLE: EpochsPart = { offset: 0, hasMore: false };
 
-/** How many of the starts are at `seq` or before it. */
+/** How many epochs start at or before `seq`. */
 export function countStarts(starts: readonly EpochStart[], seq: number): number {
   let low = 0;
   let high = starts.length;
-  // Most often the newest is asked for.
+  // Most lookups are for the newest epoch.
   if (high > 0 && (starts[high - 1] as EpochStart).firstSeq <= seq) return high;
   while (low < high) {
     const middle = (low + high) >>> 1;
@@ -46,20 +47,23 @@ export function startAt(starts: readonly EpochStart[], seq: number): EpochStart 
 }
 
 /**
- * What a log needs of the list once it begins at `start`: the epoch of the entry at `start - 1`, by which two logs are
- * compared (`lastIncludedTerm` of Raft), the one before it, which readers are told as well (`log-position.ts`), and all
- * later ones.
+ * The part of the list that a log trimmed to `start` still needs: the epoch of the entry at
+ * `start - 1`, which is used to compare logs (Raft's `lastIncludedTerm`); the epoch before that,
+ * which is part of a consumer's position (`log-position.ts`); and all later epochs.
  */
 export function startsKept(starts: readonly EpochStart[], start: number): EpochStart[] {
   return starts.slice(Math.max(0, countStarts(starts, start - 1) - 2));
 }
 
-/** The last seq up to which the start that covers `seq` reaches; Infinity for the newest. */
+/** The last seq of the epoch that covers `seq`; Infinity for the newest epoch. */
 export function endOfStart(starts: readonly EpochStart[], seq: number): number {
   return firstSeqOf(starts, countStarts(starts, seq)) - 1;
 }
 
-/** All starts of an epoch: more than one if masters that raced wrote one after the other. */
+/**
+ * All starts with this epoch number. There are several if racing masters took the same epoch and
+ * wrote in turn.
+ */
 export function startsOfEpoch(starts: readonly EpochStart[], epoch: number): readonly EpochStart[] {
   let low = 0;
   for (let high = starts.length; low < high; ) {
@@ -72,7 +76,10 @@ export function startsOfEpoch(starts: readonly EpochStart[], epoch: number): rea
   return starts.slice(low, end);
 }
 
-/** The start that covers the entry at `from`, if there is one, and all that begin up to `to`. */
+/**
+ * The start that covers the entry at `from`, if any, and all later ones that begin at or before
+ * `to`.
+ */
 export function startsWithin(
   starts: readonly EpochStart[],
   from: number,
@@ -82,7 +89,7 @@ export function startsWithin(
   return starts.slice(first, countStarts(starts, to));
 }
 
-/** Where in the list the epoch of this ballot is; -1 if it is not there. */
+/** The index of this ballot in the list; -1 if it is absent. */
 export function indexOfEpoch(starts: readonly EpochStart[], ballot: Ballot): number {
   let low = 0;
   let high = starts.length - 1;
@@ -97,8 +104,8 @@ export function indexOfEpoch(starts: readonly EpochStart[], ballot: Ballot): num
 }
 
 /**
- * How many of the first `length` entries, written as `ours` says, `theirs` has as well, where both are
- * known to be the same before the entry at `from`.
+ * The length of the common prefix of two logs, at most `length`, given their epoch lists. The
+ * entries before `from` are known to be identical.
  */
 export function sharedLength(
   ours: readonly EpochStart[],
@@ -118,7 +125,7 @@ export function sharedLength(
   return Math.min(seq - 1, length);
 }
 
-/** Whether both lists cover the entry at `seq`, and it may be of one writer in both. */
+/** Whether both lists cover the entry at `seq`, with compatible ballots. */
 export function isSameAt(
   ours: readonly EpochStart[],
   theirs: readonly EpochStart[],
@@ -127,7 +134,7 @@ export function isSameAt(
   return isSame(startAt(ours, seq), startAt(theirs, seq), seq);
 }
 
-/** The index of the start that covers `seq`, which is not before `index`. */
+/** The index of the start that covers `seq`, scanning forward from `index`. */
 function indexAt(starts: readonly EpochStart[], index: number, seq: number): number {
   let at = index;
   while (firstSeqOf(starts, at + 1) <= seq) at += 1;
@@ -138,7 +145,7 @@ function firstSeqOf(starts: readonly EpochStart[], index: number): number {
   return starts[index]?.firstSeq ?? Number.POSITIVE_INFINITY;
 }
 
-/** Whether both are there, cover `seq`, and may be of one writer. */
+/** Whether both starts exist, cover `seq` and have compatible ballots. */
 function isSame(a: EpochStart | undefined, b: EpochStart | undefined, seq: number): boolean {
   if (a === undefined || b === undefined) return false;
   return a.firstSeq <= seq && b.firstSeq <= seq && goTogether(a, b);

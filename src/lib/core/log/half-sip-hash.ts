@@ -1,9 +1,9 @@
 /**
- * HalfSipHash-2-4 (Aumasson and Bernstein): a hash of 32 bits that nobody can find collisions for who does
- * not know its key. Clients choose what is hashed here, and must not be able to fill one bucket.
+ * HalfSipHash-2-4 (Aumasson and Bernstein): a keyed 32-bit hash for which collisions cannot be
+ * found without the key. Clients choose the hashed values, and must not be able to flood a bucket.
  */
 
-/** The secret: two numbers of 32 bits. */
+/** The secret key: two 32-bit integers. */
 export type HashKey = readonly [number, number];
 
 /** The hash, from 0 to 2^32 - 1, of the bytes at `start..end - 1`. */
@@ -18,7 +18,7 @@ export function halfSipHash(
   let v2 = k0 ^ 0x6c796765;
   let v3 = k1 ^ 0x74656462;
   const words = (end - start) >> 2;
-  // Two rounds for each whole word, two for what is left and the length, and four to end with.
+  // Two rounds per whole word, two for the remaining bytes and the length, and four to finalize.
   for (let index = 0; index <= words + 1; index += 1) {
     const isEnd = index > words;
     const word = isEnd ? 0 : wordAt(bytes, start + 4 * index, end, end - start);
@@ -41,7 +41,10 @@ export function halfSipHash(
   return (v1 ^ v3) >>> 0;
 }
 
-/** Four bytes, the lowest first; of fewer the ones there are, below the number of all bytes. */
+/**
+ * The little-endian word at `at`. The last word has the remaining bytes, with the total length in
+ * its top byte.
+ */
 function wordAt(bytes: Uint8Array, at: number, end: number, count: number): number {
   const hasFour = at + 4 <= end;
   let word = hasFour ? (bytes[at + 3] as number) << 24 : count << 24;

@@ -1,11 +1,15 @@
 /**
- * The buffer for messages that arrived ahead of their turn: they stay here until the gap before them closes. It is
- * bounded like a TCP receive window, by seqs (`HELD_MESSAGES_MAX` ahead of the log) and by bytes.
+ * The hold-back buffer: messages that arrived out of order wait here until the gap before them
+ * closes. Like a TCP receive window, it is bounded both by distance from the end of the log and by
+ * bytes.
  */
 
-/** How far ahead of the log, in messages, one may be held; a frame further ahead is refused as a `gap`. */
+/**
+ * How far beyond the end of the log a message may be buffered. A frame further ahead is rejected
+ * with `gap`.
+ */
 export const HELD_MESSAGES_MAX = 10_000;
-/** Bytes of held messages; the same beyond it. */
+/** Limit on the buffered bytes. A frame that exceeds it is also rejected with `gap`. */
 export const HELD_BYTES_MAX = 16 * 1024 * 1024;
 
 export interface HeldMessage {
@@ -19,17 +23,20 @@ export class HoldBack {
   readonly #bySeq = new Map<number, HeldMessage>();
   #bytes = 0;
 
-  /** How many messages are held. */
+  /** The number of buffered messages. */
   get size(): number {
     return this.#bySeq.size;
   }
 
-  /** Whether messages up to `to`, `bytes` in all, may be held beside a log of `length`. */
+  /**
+   * Whether `bytes` more bytes, for messages up to seq `to`, may be buffered ahead of a log of
+   * `length`.
+   */
   hasRoom(to: number, bytes: number, length: number): boolean {
     return to <= length + HELD_MESSAGES_MAX && this.#bytes + bytes <= HELD_BYTES_MAX;
   }
 
-  /** The seqs of held messages, in no order. */
+  /** The buffered seqs, unordered. */
   seqs(): Iterable<number> {
     return this.#bySeq.keys();
   }
@@ -39,8 +46,8 @@ export class HoldBack {
   }
 
   /**
-   * Buffers copies of the messages whose seqs are not here already. It makes all copies before it adds the first one,
-   * so that an allocation that fails never leaves a part of an append.
+   * Buffers copies of the messages that are not buffered yet. All copies are made before the first
+   * is added, so a failed allocation never leaves a partial append.
    */
   put(messages: readonly (readonly [seq: number, message: HeldMessage])[]): void {
     const copies = messages.flatMap(([seq, message]) =>
@@ -54,7 +61,7 @@ export class HoldBack {
     }
   }
 
-  /** Takes the message at `seq` out. */
+  /** Removes and returns the message at `seq`. */
   take(seq: number): HeldMessage | undefined {
     const message = this.#bySeq.get(seq);
     if (message !== undefined) {

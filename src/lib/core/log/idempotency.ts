@@ -1,16 +1,19 @@
 /**
- * Which append used which idempotency key. A key travels with every entry of its append, so any node can rebuild this
- * index from the entries alone, and a key is remembered as long as its entry is kept.
+ * The index from idempotency keys to appends. A key is replicated with every entry of its append,
+ * so any node can rebuild the index from the entries alone. A key is remembered for as long as its
+ * entry is retained.
  *
- * The index is a list of runs: the consecutive seqs of one append, and their key. Most logs have a key for each entry, so
- * the list is off the JavaScript heap, in blocks that go when all their entries are trimmed. Hash tables lead from a key
- * to its run. Only a small one grows: when a large one is full, a larger one begins. So no append waits while many others
- * are hashed again.
+ * The index is a list of runs. A run is the consecutive seqs of one append, with their key. Most
+ * logs have a key per entry, so the list is stored off-heap, in blocks that are freed when all
+ * their entries are trimmed. Hash tables map a key to its run. Only a small table is rehashed; when
+ * a large one is full, a larger one is added beside it. No append therefore stalls on a large
+ * rehash.
  *
- * A run can also be a range: up to 16 single appends at consecutive seqs whose keys are UUIDs that count up in their last
- * digit, as the typed client's do. A range stores only its first key. A UUID is hashed without its last digit, so one lookup
- * finds every run that could contain it, and covers a whole range of new keys. There is no state per client: keys in any
- * order are exact, and cost one run each at worst.
+ * A run can also be a range: up to 16 single appends at consecutive seqs whose keys are UUIDs that
+ * count up in their last digit, as the typed client's do. A range stores only its first key. A UUID
+ * is hashed without its last digit, so one lookup finds every run that could contain it, and covers
+ * a whole range of new keys. There is no state per client: keys in any order are exact, and cost
+ * one run each at worst.
  */
 import { type HashKey, halfSipHash } from './half-sip-hash.ts';
 import { BLOCK_RUNS, type Block, doubled, growKeys, newBlock } from './key-block.ts';
@@ -28,13 +31,16 @@ import {
 import { KeyTable } from './key-table.ts';
 import { KeyTail } from './key-tail.ts';
 
-/** A key has at most so many characters, all of them printable ASCII. */
+/** The maximum length of a key. Keys are printable ASCII. */
 export const KEY_LENGTH_MAX = 255;
 
-/** Bytes that a run takes beside its key: 16 in its block, 5 to 11 in the tables, and a little that is not used yet. */
+/**
+ * The overhead of a run beyond its key, in bytes: 16 in its block, 5 to 11 in the tables, and some
+ * spare capacity.
+ */
 export const RUN_BYTES = 28;
 
-/** The first keys are taken to be that long, later ones as long as those before. */
+/** The key length assumed for the first block. Later blocks use the average so far. */
 const USUAL_KEY_LENGTH = 16;
 
 const ascii = new TextDecoder();
@@ -45,7 +51,7 @@ export function isIdempotencyKey(key: string): boolean {
   return key.length <= KEY_LENGTH_MAX && /^[\x20-\x7e]+$/.test(key);
 }
 
-/** Bytes of memory that a key takes at most: it takes none if it extends a range. */
+/** An upper bound on the memory that a key uses, in bytes. A key that extends a range uses none. */
 export function bytesOfKey(key: string): number {
   return encodedLength(key) + RUN_BYTES;
 }
@@ -53,7 +59,7 @@ export function bytesOfKey(key: string): number {
 /** The idempotency keys of some entries, as (seq, key), ascending. */
 export type EntryKeys = readonly (readonly [seq: number, key: string])[];
 
-/** The consecutive positions one keyed append was given. */
+/** The consecutive seqs assigned to one keyed append. */
 export interface KeyedRun {
   readonly key: string;
   readonly seq: number;
@@ -72,7 +78,7 @@ export type KeyVisitor = (
 export class KeyIndex {
   readonly #hashKey: HashKey;
   readonly #hashOf: typeof halfSipHash;
-  /** Runs are numbered from the first block on that is left. */
+  /** Runs are numbered from the first remaining block. */
   #blocks: Block[] = [];
   #runs = 0;
   #keyBytes = 0;
@@ -81,27 +87,27 @@ export class KeyIndex {
   #start = 1;
   #firstKept = 0;
   #tail = new KeyTail();
-  /** The key that was looked for last, for it is often recorded next. */
+  /** The key of the last lookup, cached because it is often recorded next. */
   #wanted: string | null = null;
   readonly #wantedBytes = new Uint8Array(KEY_LENGTH_MAX);
   #wantedLength = 0;
   #wantedDigit = NOT_UUID;
   #wantedHash: number | null = null;
 
-  /** @param hashKey what clients must not know, or they could choose keys that all hash to the same */
+  /** @param hashKey must be secret, or clients could choose colliding keys */
   constructor(hashKey: HashKey = [0, 0], hash = halfSipHash) {
     this.#hashKey = hashKey;
     this.#hashOf = hash;
   }
 
-  /** Bytes of memory that the keys and the index take. */
+  /** The memory used by the keys and the index, in bytes. */
   get bytes(): number {
     return this.#keyBytes + this.#runs * RUN_BYTES;
   }
 
   /**
-   * Makes room for the keys of the next append, or of several whole ones; false if there is none. Recording them cannot
-   * fail then.
+   * Allocates space for the keys of one or more whole appends, so that `record` cannot fail for
+   * them. Returns false if memory is exhausted.
    */
   reserve(keys: EntryKeys): boolean {
     if (keys.length === 0) return true;
@@ -112,7 +118,7 @@ export class KeyIndex {
       for (const [seq, key] of keys) {
         const link = tail.linkOf(key, seq);
         if (tail.needsRun(link)) {
-          // A UUID takes less, but to find out would mean parsing it.
+          // A UUID needs less space, but detecting one would mean parsing the key.
           end = key.length + (run % BLOCK_RUNS === 0 ? 0 : end);
           this.#makeRoom(run, end);
           run += 1;
@@ -127,8 +133,8 @@ export class KeyIndex {
   }
 
   /**
-   * Notes that the entry at `seq` carries `key`. Seqs come in ascending order. Throws a `RangeError`, and
-   * notes nothing, if there is no memory for it.
+   * Records that the entry at `seq` has `key`. Seqs must be ascending. Throws a `RangeError`, and
+   * changes nothing, if memory is exhausted.
    */
   record(key: string, seq: number): void {
     const tail = this.#tail;
@@ -147,7 +153,7 @@ export class KeyIndex {
     tail.advance(key, seq, link);
   }
 
-  /** Forgets the entries before `start`. */
+  /** Drops the entries before `start`. */
   trim(start: number): void {
     this.#start = start;
     this.#firstKept = this.#firstRunEndingAt(start);
@@ -165,7 +171,7 @@ export class KeyIndex {
     this.#tables.splice(0, oldest);
   }
 
-  /** Forgets all entries; the next ones begin at `start` or later. */
+  /** Drops all entries. The next seq is `start` or later. */
   restart(start: number): void {
     [this.#blocks, this.#tables] = [[], []];
     [this.#runs, this.#keyBytes, this.#firstKept] = [0, 0, 0];
@@ -173,7 +179,7 @@ export class KeyIndex {
     this.#tail = new KeyTail();
   }
 
-  /** Forgets the entries behind `length`. */
+  /** Drops the entries after `length`. */
   truncate(length: number): void {
     const left = this.#countBeginningUpTo(length);
     if (length < this.#start || left === this.#firstKept) {
@@ -190,8 +196,8 @@ export class KeyIndex {
   }
 
   /**
-   * The positions the first append with this key was given, if there was one. Of an append that was trimmed in part they
-   * are those that are left.
+   * The seqs of the first append with this key, if any. For a partly trimmed append, only the
+   * remaining seqs.
    */
   find(key: string): KeyedRun | undefined {
     if (key.length > KEY_LENGTH_MAX) return undefined;
@@ -205,11 +211,11 @@ export class KeyIndex {
     return { key, seq, count: this.#lastOf(run) - seq + 1 };
   }
 
-  /** Whether none of these keys was used, and none is among them twice. */
+  /** Whether all these keys are unused and distinct. */
   areNew(keys: readonly string[]): boolean {
-    // A `Set` would hash each once more.
+    // A `Set` would hash every key a second time.
     const seen = new KeyTable(0, keys.length);
-    // At the first key of each range: its last digits, as bits.
+    // At the index of each range's first key: a bit set of the range's last digits.
     const digits = new Array<number>(keys.length);
     const tail = new KeyTail();
     for (let first = 0, end = 1; first < keys.length; first = end, end += 1) {
@@ -256,7 +262,7 @@ export class KeyIndex {
     return keys;
   }
 
-  /** The same, with one (first seq, last seq, key) for entries of one append. */
+  /** Like `within`, but with one (first seq, last seq, key) per append. */
   runsWithin(from: number, to: number): [first: number, last: number, key: string][] {
     const runs: [number, number, string][] = [];
     this.forEachWithin(from, to, (first, last, bytes, start, end) => {
@@ -268,7 +274,7 @@ export class KeyIndex {
   /** Visits the keyed appends at `from..to` in ascending order, without creating strings. */
   forEachWithin(from: number, to: number, visit: KeyVisitor): void {
     const start = Math.max(from, this.#start);
-    // Between two entries of one append there may be none, too.
+    // An empty interval can fall inside a run, and must not visit that run.
     const end = to < start ? 0 : this.#countBeginningUpTo(to);
     for (let run = this.#firstRunEndingAt(start); run < end; run += 1) {
       const first = Math.max(start, this.#firstOf(run));
@@ -297,7 +303,7 @@ export class KeyIndex {
     this.#block(run).counts[run % BLOCK_RUNS] = last - this.#firstOf(run) + 1;
   }
 
-  /** Where the key of a run begins in its block. */
+  /** The offset of a run's key in its block. */
   #keyStart(run: number): number {
     const slot = run % BLOCK_RUNS;
     return slot === 0 ? 0 : (this.#block(run).ends[slot - 1] as number);
@@ -338,7 +344,7 @@ export class KeyIndex {
     }
   }
 
-  /** The last entry of a run, as it was when it was recorded. */
+  /** Reconstructs the `KeyTail` for the last entry of a run. */
   #tailOf(run: number): KeyTail {
     const seq = this.#lastOf(run);
     const [[, , key]] = this.runsWithin(seq, seq) as [[number, number, string]];
@@ -346,7 +352,7 @@ export class KeyIndex {
     return new KeyTail(key, seq, this.#isRange(run) ? 'range' : 'batch');
   }
 
-  /** Appends a run. Throws a `RangeError`, and changes nothing, if there is no memory for it. */
+  /** Appends a run. Throws a `RangeError`, and changes nothing, if memory is exhausted. */
   #addRun(key: string, first: number, last: number): void {
     this.#want(key);
     const length = this.#wantedLength;
@@ -383,11 +389,11 @@ export class KeyIndex {
     return run < this.#runs && this.#firstOf(run) <= seq ? run + 1 : run;
   }
 
-  /** Makes room for a run whose key ends there in its block. */
+  /** Allocates space for a run whose key ends at offset `keyEnd` of its block. */
   #makeRoom(run: number, keyEnd: number): void {
     const index = Math.floor(run / BLOCK_RUNS);
     if (this.#blocks[index] === undefined) {
-      // A little more than usual, or half of the blocks would have to grow.
+      // Slightly above the average, or half of the blocks would have to grow.
       const keyLength = 1.03 * (this.#keyBytes / this.#runs || USUAL_KEY_LENGTH);
       this.#blocks.push(newBlock(index === 0, keyLength));
     }
@@ -398,7 +404,10 @@ export class KeyIndex {
 
   // --- hash tables -----------------------------------------------------------------------------
 
-  /** The newest table, or a larger new one if that has no room for the runs before `end`. A small one is replaced. */
+  /**
+   * Returns a table with room for the runs before `end`: the newest one, or a new, larger one. A
+   * full small table is replaced.
+   */
   #tableFor(end: number): KeyTable {
     const newest = this.#tables.at(-1);
     if (newest?.hasRoom(end)) return newest;
@@ -437,7 +446,10 @@ export class KeyIndex {
     this.#wanted = key;
   }
 
-  /** The first run with an untrimmed entry that has the wanted key, or any of the `count` UUIDs that begin with it. */
+  /**
+   * The first run with an untrimmed entry that has the lookup key, or any of the `count`
+   * consecutive UUIDs that start with it.
+   */
   #findRun(count: number): number | undefined {
     const hash = this.#hashOfWanted();
     const isWanted = (run: number) => run >= this.#firstKept && this.#hasWanted(run, count);

@@ -1,6 +1,7 @@
 /**
- * Where a node stores its entries beside its memory: on a disk, or nowhere. Writing is synchronous, so an append
- * is one step that happens or does not. What was written survives a crash only later: up to `durableLength`.
+ * A node's write-ahead log: on disk, or a no-op for a node that runs in memory. Writes are
+ * synchronous, so an append either happens completely or not at all. Durability follows later, and
+ * is reported by `durableLength`.
  */
 
 import type { Ballot } from '../ballot.ts';
@@ -11,22 +12,29 @@ import type { Log, LogBase } from './log.ts';
 import type { PackedMessages } from './messages.ts';
 
 export interface Journal {
-  /** Whether a write is as durable at once as it will ever be. */
+  /** Whether writes need no fsync: they are immediately as durable as they will ever be. */
   readonly isDurableAtOnce: boolean;
-  /** Entries up to here survive a crash, if this journal survives at all. */
+  /** The entries up to this seq survive a crash, if the journal itself does. */
   readonly durableLength: number;
-  /** The largest start of the log that survives a crash. */
+  /** The largest log start that survives a crash. */
   readonly durableStart: number;
-  /** What is kept of the members beside the log; null if nothing is. */
+  /** The persistent store for membership; null if there is none. */
   readonly members?: MemberStore | null;
-  /** Begins an empty log of this name and with this base, under a promise that was made before. False if there is no room. */
+  /**
+   * Starts an empty log with this logId and base, preserving the promised `ballot`. Returns false
+   * if the disk is full.
+   */
   begin(logId: string, ballot: Ballot, base: LogBase): boolean;
-  /** What is appended from now on is written under this ballot. Done for good when it returns true. */
+  /**
+   * Writes an epoch start marker: later entries belong to this ballot. Durable when it returns
+   * true.
+   */
   beginEpoch(ballot: Ballot): boolean;
   /**
-   * Writes entries that `log` does not have yet behind its last one, the first of them under `ballot`; `later` are the
-   * epochs that begin behind it, of which one may begin right behind the last entry: then all is done for good when
-   * it returns true. False if there is no room: then nothing was written.
+   * Writes entries that follow the last entry of `log` and are not in it yet. The first is written
+   * under `ballot`, and `later` lists the epochs that start after it. If one of those starts
+   * directly after the last entry, the write is durable when it returns true. Returns false, with
+   * nothing written, if the disk is full.
    */
   append(
     log: Log,
@@ -36,30 +44,33 @@ export interface Journal {
     later: readonly EpochStart[],
   ): boolean;
   /**
-   * Forgets the entries behind `length`, of which `log` and `keys` still know; sets them aside for
-   * people. Done for good when it returns true; false if there is no room.
+   * Removes the entries after `length`, which `log` and `keys` still contain, and saves a copy for
+   * operators. Durable when it returns true; returns false if the disk is full.
    */
   cut(length: number, log: Log, keys: KeyIndex): boolean;
   /**
-   * Notes that the log begins at `start` from now on. What was before may go once that is durable. False if there is no
-   * room: then nothing was written.
+   * Records that the log begins at `start`. Earlier entries may be deleted once that record is
+   * durable. Returns false, with nothing written, if the disk is full.
    */
   trim(start: number): boolean;
   /**
-   * Notes for how long the log has been open up to now, in ms, so that its messages do not count as new after a restart.
-   * Nothing is lost without it, so it may fail.
+   * Records how long the log has been open, in ms, so that a restart does not reset the age of its
+   * messages. Best effort: a failure loses no data.
    */
   noteTime(openMs: number): void;
-  /** Keeps the newest ballot this node has seen. Done for good, or false if there is no room. */
+  /**
+   * Persists the newest ballot this node has seen. Durable when it returns true; returns false if
+   * the disk is full.
+   */
   promise(ballot: Ballot): boolean;
   /**
-   * Keeps that this node is complete, once the entries and the mark that make it so are durable. Done for
-   * good, or false if there is no room.
+   * Persists that this node is complete, after the entries and the epoch start marker that make it
+   * so are durable. Durable when it returns true; returns false if the disk is full.
    */
   complete(): boolean;
 }
 
-/** Memory alone: what is held is as safe as it will ever be. */
+/** The journal of an in-memory node: every write succeeds and counts as durable immediately. */
 export const MEMORY: Journal = {
   isDurableAtOnce: true,
   durableLength: Number.POSITIVE_INFINITY,

@@ -1,17 +1,17 @@
-/** The memory of some idempotency keys: numbers and bytes off the JavaScript heap. */
+/** A block of the idempotency index: the off-heap arrays for a fixed number of runs. */
 
-/** Runs of one block. */
+/** Runs per block. */
 export const BLOCK_RUNS = 2 ** 12;
-/** The first block begins with room for so many: most logs have few keys, or a key for each entry. */
+/** The initial capacity of the first block. Most logs have either few keys or one per entry. */
 const FIRST_RUNS = 16;
 
 export interface Block {
-  /** Of each run: its first seq, and how many it has. */
+  /** Per run: its first seq and its number of entries. */
   readonly seqs: Float64Array;
   readonly counts: Uint32Array;
-  /** Of each run: where its key ends in `keys`. */
+  /** Per run: the end offset of its key in `keys`. */
   readonly ends: Uint32Array;
-  /** The keys, end to end. */
+  /** The keys, stored contiguously. */
   keys: Uint8Array;
 }
 
@@ -25,7 +25,7 @@ export function newBlock(isFirst: boolean, keyLength: number): Block {
   };
 }
 
-/** The block with room for twice as many runs. */
+/** A copy of the block with capacity for twice as many runs. */
 export function doubled({ seqs, counts, ends, keys }: Block): Block {
   const more = {
     seqs: new Float64Array(2 * seqs.length),
@@ -39,7 +39,7 @@ export function doubled({ seqs, counts, ends, keys }: Block): Block {
   return more;
 }
 
-/** Makes room for so many bytes of keys, and for some more. */
+/** Grows `keys` to at least `keyBytes`, and by at least a quarter. */
 export function growKeys(block: Block, keyBytes: number): void {
   const keys = new Uint8Array(Math.max(keyBytes, Math.ceil(1.25 * block.keys.length)));
   keys.set(block.keys);

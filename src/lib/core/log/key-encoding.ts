@@ -8,7 +8,7 @@ export const UUID_LENGTH = 36;
 const UUID_BYTES = 16;
 /** Set in the first byte of a stored UUID that is the first of a range. */
 const RANGE_FLAG = 0x10;
-/** In place of the last digit of a key that is not a UUID. */
+/** Returned instead of a last digit for a key that is not a UUID. */
 export const NOT_UUID = -1;
 
 const ascii = new TextEncoder();
@@ -19,7 +19,7 @@ const LAST = UUID_LENGTH - 1;
 const STEM_POSITIONS = Uint8Array.from(
   [...'xxxxxxxx-xxxx-4xxx-xxxx-xxxxxxxxxxx'].flatMap((char, at) => (char === 'x' ? [at] : [])),
 );
-/** The value of each ASCII character as a hex digit; -1 if it is none. */
+/** The value of each ASCII character as a hex digit; -1 for other characters. */
 const DIGIT_VALUES = Int8Array.from({ length: 128 }, (_, code) => HEX_DIGITS.indexOf(code));
 
 const scratch = new Uint8Array(UUID_BYTES);
@@ -73,7 +73,7 @@ export function haveSameStem(a: string, b: string): boolean {
 export class UuidText {
   readonly bytes = ascii.encode('00000000-0000-4000-0000-000000000000');
 
-  /** Takes the stem of the stored UUID at `start`. */
+  /** Copies the stem from the stored UUID at `start`. */
   setStem(stored: Uint8Array, start: number): void {
     for (let i = 1; i < UUID_BYTES; i += 1) {
       const byte = stored[start + i] as number;
@@ -91,7 +91,7 @@ export class UuidText {
 function packUuid(key: string, bytes: Uint8Array): boolean {
   if (key.length !== UUID_LENGTH || key.charCodeAt(14) !== FOUR) return false;
   for (let at = 8; at <= 23; at += 5) if (key.charCodeAt(at) !== DASH) return false;
-  // A single -1 makes all of this negative.
+  // Any invalid digit (-1) makes `all` negative.
   let all = digitAt(key, LAST);
   bytes[0] = all;
   for (let i = 1; i < UUID_BYTES; i += 1) {

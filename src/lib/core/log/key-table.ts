@@ -1,35 +1,39 @@
-/** A hash table of a fixed size: it leads from the hash of a key to the runs that may have that key. */
+/**
+ * A fixed-size open-addressing hash table that maps the hash of a key to the runs that may have
+ * that key.
+ */
 
-/** A table has at least so many slots, and one with fewer than the second number is replaced when it is full. */
+/** The minimum table size, and the size from which a full table is kept instead of rehashed. */
 const [SLOTS_MIN, SLOTS_KEPT] = [2 ** 5, 2 ** 13];
-/** A table is full when this share of its slots is taken. */
+/** A table is full at this load factor. */
 const SHARE_TAKEN = 3 / 4;
 
 export class KeyTable {
-  /** The number of the first run here. */
+  /** The number of the first run in this table. */
   first: number;
   /**
-   * The low bits of a hash name the slot of its run, or the one from which on the first free one was taken. The low bits
-   * of a slot, as many, count the runs from 1 on; the others are those of the hash. A free slot is 0.
+   * The low bits of a hash select the slot where probing starts. A slot stores the run number (from
+   * 1, relative to `first`) in the same low bits, and the high bits of the hash in the rest. A free
+   * slot is 0.
    *
-   * Probing is quadratic (steps of 1, 2, 3, ..., which visit every slot): up to 16 UUIDs share a hash, and with linear
-   * probing they would form long clusters that slow down all lookups.
+   * Probing is quadratic (steps of 1, 2, 3, ..., which visit every slot): up to 16 UUIDs share a
+   * hash, and with linear probing they would form long clusters that slow down all lookups.
    */
   readonly #slots: Uint32Array;
 
-  /** A table with room for so many runs at least. */
+  /** Creates a table with capacity for at least `runs` runs. */
   constructor(first: number, runs: number) {
     this.first = first;
     const slots = 2 ** Math.ceil(Math.log2(runs / SHARE_TAKEN));
     this.#slots = new Uint32Array(Math.max(SLOTS_MIN, slots));
   }
 
-  /** Whether all its runs are hashed again in no time. */
+  /** Whether the table is small enough to rehash without a noticeable pause. */
   get isSmall(): boolean {
     return this.#slots.length < SLOTS_KEPT;
   }
 
-  /** Whether there is room for the runs up to the one before `end`. */
+  /** Whether the table has capacity for all runs before `end`. */
   hasRoom(end: number): boolean {
     return end - this.first <= this.#slots.length * SHARE_TAKEN;
   }
@@ -42,7 +46,10 @@ export class KeyTable {
     slots[at] = (hash & ~low) | (run - this.first + 1);
   }
 
-  /** The first run that `isWanted`, of those with this hash and a few others. */
+  /**
+   * The first run with this hash that satisfies `isMatch`. The predicate may also be called for
+   * runs with other hashes.
+   */
   find(hash: number, isWanted: (run: number) => boolean): number | undefined {
     const slots = this.#slots;
     const low = slots.length - 1;
@@ -54,7 +61,10 @@ export class KeyTable {
     return undefined;
   }
 
-  /** Forgets the runs from `end` on. They came last, so no run that stays had to give way to one of them. */
+  /**
+   * Removes the runs from `end` on. They were inserted last, so no remaining run's probe sequence
+   * passes through their slots.
+   */
   truncate(end: number): void {
     const slots = this.#slots;
     const low = slots.length - 1;

@@ -1,43 +1,48 @@
 /**
- * Whether a reader, who was told a log up to some entry by one node, can go on at another one: is that entry in
- * this node's log, is the node behind, or do the two logs part? Two logs that agree on the ballot of an entry
- * agree on all before it (`epochs.ts`), so the reader brings the ballot of its last entry, and the one before.
+ * Decides whether a consumer can resume on another node: its last entry is in this node's log, this
+ * node is behind, or the logs have diverged. Two logs that agree on the ballot of an entry agree on
+ * all earlier entries (`epochs.ts`), so a position carries the ballot of the consumer's last entry
+ * and the ballot before that.
  */
 import { type Ballot, goTogether } from '../ballot.ts';
 import { type EpochStart, endOfStart, startAt, startsOfEpoch } from './epochs.ts';
 
-/** The last entry that a reader was told, and what it was written under; writers are named by a short digest. */
+/**
+ * The last entry that a consumer received, with its ballot. Writers are identified by a short
+ * digest.
+ */
 export interface LogPosition extends Ballot {
   readonly seq: number;
   /** A digest of the logId. */
   readonly log: string;
   /** The first entry under this ballot. */
   readonly firstSeq: number;
-  /** Under which ballot the entry before that was written; epoch 0 if there is none. */
+  /** The ballot of the entry before `firstSeq`; epoch 0 if there is none. */
   readonly previous: Ballot;
 }
 
-/** The digests of names, as `LogPosition` has them. */
+/** Computes the digests used in a `LogPosition`. */
 export interface NameDigests {
   log(logId: string): string;
   /** Empty for an unnamed writer. */
   writer(name: string): string;
 }
 
-/** What a node has to compare with. */
+/** The state of the local log that a position is compared with. */
 export interface ComparedLog {
   readonly logId: string | null;
-  /** Where it begins. */
+  /** The first retained seq. */
   readonly start: number;
   readonly starts: readonly EpochStart[];
   readonly length: number;
-  /** How many of its entries the reader may be shown. */
+  /** How many entries the consumer may see. */
   readonly shown: number;
 }
 
 /**
- * From which seq on the log is, or may be, another one than the reader has. `trimmed`: what is before that is not kept, so
- * the reader may lack some of it, or have other entries there.
+ * The first seq at which the log may differ from the consumer's copy. With `trimmed`, earlier
+ * entries are no longer retained, so the consumer may have missed some of them or have different
+ * ones.
  */
 export interface Reset {
   readonly from: number;
@@ -45,8 +50,8 @@ export interface Reset {
 }
 
 /**
- * `same`: the entry is here. `behind`: this node cannot tell yet, since it lacks what would come next. Else the
- * first seq that may differ, which is never too large.
+ * Returns `same` if the entry is in this log, and `behind` if this node needs more entries to
+ * decide. Otherwise returns a reset whose `from` is never after the first real difference.
  */
 export function comparePosition(
   log: ComparedLog,
@@ -54,14 +59,14 @@ export function comparePosition(
   digests: NameDigests,
 ): 'same' | 'behind' | Reset {
   const newest = log.starts.at(-1);
-  // A node that knows a log's name only may still join another log.
+  // A node that knows only a logId may still join another log.
   if (log.logId === null || newest === undefined) return 'behind';
   if (digests.log(log.logId) !== told.log) return { from: log.start, reason: 'other-log' };
   if (told.seq < log.start - 1) return partedAt(log, told.seq + 1);
   const start = startOf(log, told, digests);
   const end = start === undefined ? 0 : endOf(log, start);
   if (end >= told.seq) return 'same';
-  // While this node knows no newer ballot, the entries that the reader was told may still arrive.
+  // Unless this node knows a newer ballot, the consumer's entries may still arrive.
   if (start !== undefined) return start === newest ? 'behind' : partedAt(log, end + 1);
   const before = startOf(log, told.previous, digests);
   const matched = before === undefined ? 0 : Math.min(endOf(log, before), told.firstSeq - 1);
@@ -70,14 +75,15 @@ export function comparePosition(
   return partedAt(log, matched + 1);
 }
 
-/** The reset of a reader who has the same log before `from`. */
+/** The reset for a consumer whose entries match this log before `from`. */
 export function partedAt({ start }: { readonly start: number }, from: number): Reset {
   return from < start ? { from: start, reason: 'trimmed' } : { from, reason: 'cut' };
 }
 
 /**
- * Whether this log has entries that cannot be in any log in which the told entry follows the ballot `before`. Then
- * this node is not behind: its log has diverged, though perhaps under older ballots.
+ * Whether this log has entries that cannot be in any log in which the consumer's entry follows the
+ * ballot `before`. This node is then not behind: its log has diverged, possibly under older
+ * ballots.
  */
 function goesOnOtherwise(
   log: ComparedLog,
@@ -88,7 +94,7 @@ function goesOnOtherwise(
   return (startAt(log.starts, log.length)?.epoch ?? 0) > previous.epoch;
 }
 
-/** Where a ballot begins in this log; undefined if it is not known here. */
+/** Where a ballot starts in this log; undefined if the log does not contain it. */
 function startOf(
   { starts }: ComparedLog,
   told: Ballot,
@@ -99,7 +105,7 @@ function startOf(
   );
 }
 
-/** The last entry that the log has of what begins there. */
+/** The last seq that this log has in the given epoch. */
 function endOf({ starts, length }: ComparedLog, { firstSeq }: EpochStart): number {
   return Math.min(endOfStart(starts, firstSeq), length);
 }

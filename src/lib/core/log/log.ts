@@ -1,11 +1,12 @@
 /**
- * The log: messages at seq start..length without a gap, in one total order, under the epochs they were
- * written in. THE ORDER RULE: a message's seq is its place in this log, given once by `append`, and
- * a node shows exactly the contiguous prefix it has appended, without what retention has trimmed.
+ * The in-memory log: the messages at seq `start..length`, gapless and totally ordered, with the
+ * epochs they were written in. A message's seq is its position in this log and is assigned once, by
+ * `append`. A node exposes exactly the contiguous prefix that it has appended, minus what retention
+ * has trimmed.
  *
- * Each message is kept once, as its JSON text and a comma, in large chunks off the JavaScript
- * heap. What a reader or a peer gets is a list of slices of those bytes; a message never spans two
- * chunks, so a slice always begins and ends at a message.
+ * Each message is stored once, as its JSON text followed by a comma, in large off-heap chunks.
+ * Consumers and peers get slices of those bytes without copying. A message never spans two chunks,
+ * so slices always begin and end at message boundaries.
  */
 import { type Ballot, goesWith } from '../ballot.ts';
 import { type Chunk, fill, lastWithin, newChunk, newestIn, shortened } from './chunk.ts';
@@ -13,36 +14,39 @@ import { countStarts, type EpochStart, startAt, startsKept } from './epochs.ts';
 import { messageText, type PackedMessages, sameBytes } from './messages.ts';
 
 /**
- * Bytes that count for a message beside its JSON text and the comma: where it ends. Its time does not count, so that the
- * limits that people have set mean what they did.
+ * The overhead charged per message beyond its JSON text and comma: its end offset. Timestamps are
+ * not charged, so that existing size limits keep their meaning.
  */
 const END_BYTES = 4;
 
-/** Bytes of memory that messages take in a log. */
+/** The memory that these messages use in a log, in bytes. */
 export function bytesOf({ bytes, ends }: PackedMessages): number {
   return bytes.length + END_BYTES * ends.length;
 }
 
-/** Messages that were copied into chunks and are not in the log yet. */
+/** Messages that were copied into chunks but are not part of the log yet. */
 export interface PreparedMessages {
   readonly count: number;
   readonly bytes: number;
-  /** How many of them are in the room behind the last chunk's messages. */
+  /** How many of them were copied into the free space of the log's last chunk. */
   readonly inLast: number;
-  /** The chunks of all others. */
+  /** New chunks with the remaining messages. */
   readonly chunks: readonly Chunk[];
 }
 
 const NO_STARTS: readonly EpochStart[] = [];
 
-/** Where a log begins: the seq of its first entry, and of those before it the epochs that are still known and the newest time. */
+/**
+ * Where a log begins: its first seq, plus the known epochs and the newest timestamp of the trimmed
+ * entries.
+ */
 export interface LogBase {
   readonly start: number;
   readonly epochs: readonly EpochStart[];
   readonly trimmedTime?: number;
 }
 
-/** Where a log begins that was never trimmed. */
+/** The base of a log that was never trimmed. */
 export const LOG_BEGIN: LogBase = { start: 1, epochs: [] };
 
 export class Log {
@@ -51,41 +55,47 @@ export class Log {
   #start = 1;
   #length = 0;
   #textBytes = 0;
-  /** To which lengths the log was truncated, in order. */
+  /** The length after each truncation, oldest first. */
   #cuts: readonly number[] = [];
   #revision = 0;
-  /** The newest time of what was trimmed, in ms since 1970; 0 if nothing had one. */
+  /** The newest timestamp among the trimmed messages, in ms since 1970; 0 if none had one. */
   trimmedTime = 0;
 
-  /** The seq of the last message: how many there were, the trimmed ones included. */
+  /** The seq of the last message, which is the number of messages including trimmed ones. */
   get length(): number {
     return this.#length;
   }
 
-  /** The seq of the first message that is kept; `length + 1` if none is. */
+  /** The seq of the first retained message; `length + 1` if there is none. */
   get start(): number {
     return this.#start;
   }
 
-  /** Bytes of memory that the messages take: what `bytesOf` says of them together. */
+  /** The memory used by the retained messages, in bytes, as counted by `bytesOf`. */
   get bytes(): number {
     return this.#textBytes + END_BYTES * (this.#length + 1 - this.#start);
   }
 
   /**
-   * Under which epochs the log was written, each with its first seq; both ascending. Of a trimmed log those that
-   * `startsKept` says.
+   * The epoch list, ascending by ballot and by first seq. A trimmed log keeps only the part that
+   * `startsAfterTrim` selects.
    */
   get epochs(): readonly EpochStart[] {
     return this.#epochs;
   }
 
-  /** How often the log was truncated. A reader that continues after a pause must begin again if it has changed. */
+  /**
+   * The number of truncations. A read that resumes after a pause must start over if this has
+   * changed.
+   */
   get cuts(): number {
     return this.#cuts.length;
   }
 
-  /** The shortest length since truncation number `cuts`; Infinity if there was none since. */
+  /**
+   * The shortest length that the log was truncated to after its first `truncations` truncations;
+   * Infinity if there were no more.
+   */
   lowestCutSince(cuts: number): number {
     let lowest = Number.POSITIVE_INFINITY;
     for (let i = cuts; i < this.#cuts.length; i += 1) {
@@ -94,12 +104,15 @@ export class Log {
     return lowest;
   }
 
-  /** Changes with every cut and every new ballot, but not with new entries. */
+  /** Changes on every truncation and every new ballot, but not on appends. */
   get revision(): number {
     return this.#revision;
   }
 
-  /** What is appended from now on is written under this ballot; one that wrote nothing is forgotten. */
+  /**
+   * Starts an epoch for the entries appended from now on. A previous epoch without entries is
+   * dropped.
+   */
   beginEpoch(ballot: Ballot): void {
     this.#begin(ballot, this.#length + 1);
   }
@@ -108,7 +121,7 @@ export class Log {
     const newest = this.#epochs.at(-1);
     if (newest !== undefined && goesWith({ epoch, writer }, newest)) return;
     if (newest?.firstSeq === firstSeq) this.#epochs.pop();
-    // Without the one that wrote nothing, this may be the epoch before it that goes on.
+    // With the empty epoch dropped, this ballot may continue the epoch before it.
     const before = this.#epochs.at(-1);
     const goesOn = before !== undefined && goesWith({ epoch, writer }, before);
     if (!goesOn) this.#epochs.push({ epoch, firstSeq, writer });
@@ -123,8 +136,9 @@ export class Log {
   }
 
   /**
-   * Copies messages to where `commit` will show them. Only this can fail, for want of memory, and it
-   * changes nothing that anybody sees; what is not committed is written over by the next messages.
+   * The first phase of an append: copies the messages into chunks, for `commit` to make visible.
+   * Only this phase can fail (out of memory), and it has no visible effect. Uncommitted messages
+   * are overwritten by the next ones.
    */
   prepare(messages: PackedMessages): PreparedMessages {
     const count = messages.ends.length;
@@ -148,8 +162,9 @@ export class Log {
   }
 
   /**
-   * Appends what was prepared last; the first message is written under `ballot`, and `later` are the
-   * epochs that begin behind it, one of them perhaps right behind the last message.
+   * The second phase: makes the most recently prepared messages visible. The first is written under
+   * `ballot`, and `later` lists the epochs that start after it, possibly including one directly
+   * after the last message.
    */
   commit(prepared: PreparedMessages, ballot: Ballot, later = NO_STARTS): void {
     const { count, bytes, inLast, chunks } = prepared;
@@ -162,20 +177,23 @@ export class Log {
   }
 
   /**
-   * Forgets the messages before `start`, which is at most `length + 1`. Their memory is given back by whole chunks;
-   * slices that were handed out stay as they are.
+   * Drops the messages before `start`, which must be at most `length + 1`. Memory is freed in whole
+   * chunks. Slices returned earlier remain valid.
    */
   trim(start: number): void {
     if (start <= this.#start) return;
     this.#textBytes -= this.#textBytesOf(this.#start, start - 1);
     this.trimmedTime = this.newestTimeAt(start - 1);
-    // The last chunk stays: the next messages go there.
+    // The last chunk is always kept, for the next messages.
     this.#chunks.splice(0, this.#indexOf(start));
     this.#epochs = startsKept(this.#epochs, start);
     this.#start = start;
   }
 
-  /** The largest start with which at least `bytes` bytes are kept; the present one if there are no more than that. */
+  /**
+   * The largest start that retains at least `bytes` bytes; the current start if the log is no
+   * larger than that.
+   */
   startKeeping(bytes: number): number {
     let seq = this.#start;
     for (let excess = this.bytes - bytes; excess > 0 && seq <= this.#length; ) {
@@ -189,13 +207,16 @@ export class Log {
     return seq;
   }
 
-  /** Bytes that the messages at `from..to`, which are in one chunk, take. */
+  /** The memory used by the messages at `from..to`, which must be in one chunk. */
   #bytesTo(chunk: Chunk, from: number, to: number): number {
     const end = chunk.ends[to - chunk.firstSeq] as number;
     return end - this.#startIn(chunk, from) + END_BYTES * (to - from + 1);
   }
 
-  /** The first seq in a chunk with which the messages from `from` on take more than `bytes`; there is one. */
+  /**
+   * The first seq in the chunk at which the messages from `from` on exceed `bytes`. Such a seq must
+   * exist.
+   */
   #firstBeyond(chunk: Chunk, from: number, bytes: number): number {
     let low = from;
     let high = chunk.firstSeq + chunk.count - 1;
@@ -207,12 +228,15 @@ export class Log {
     return low;
   }
 
-  /** Forgets all messages behind `length`. Slices that were handed out stay as they are. */
+  /** Drops all messages after `length`. Slices returned earlier remain valid. */
   truncate(length: number): void {
     this.prepareTruncation(length)();
   }
 
-  /** Allocates what a truncation needs and changes nothing. The function that it returns truncates, and cannot fail. */
+  /**
+   * Allocates what a truncation needs, without changing the log. The returned function performs the
+   * truncation and cannot fail.
+   */
   prepareTruncation(length: number): () => void {
     if (length >= this.#length) return () => {};
     const isEmpty = length < this.#start;
@@ -232,9 +256,10 @@ export class Log {
     };
   }
 
-  /** Forgets all messages and epochs: from now on this is another log, or the same from a later start on. */
+  /** Drops all messages and epochs, to hold another log or the same log from a later start. */
   restart({ start, epochs, trimmedTime = 0 }: LogBase = LOG_BEGIN): void {
-    // Nothing that a reader was told is in the log any more, not even what was trimmed.
+    // Counts as a truncation to 0: it invalidates every entry that consumers have received, even
+    // trimmed ones.
     if (this.#length > 0) this.#cuts = [...this.#cuts, 0];
     this.#revision += 1;
     this.#chunks = [];
@@ -252,25 +277,28 @@ export class Log {
     return chunk.bytes.subarray(start, (chunk.ends[seq - chunk.firstSeq] as number) - 1);
   }
 
-  /** The newest time that a message got, in ms since 1970, also if it is trimmed; 0 if none has one. */
+  /**
+   * The newest timestamp of any message, including trimmed ones, in ms since 1970; 0 if none has
+   * one.
+   */
   get newestTime(): number {
     return this.newestTimeAt(this.#length);
   }
 
-  /** The same for the messages up to `seq`, which is at least `start - 1`. */
+  /** Like `newestTime`, for the messages up to `seq`, which must be at least `start - 1`. */
   newestTimeAt(seq: number): number {
     if (seq < this.#start) return this.trimmedTime;
     const chunk = this.#chunkOf(seq);
     return newestIn(chunk, seq - chunk.firstSeq + 1);
   }
 
-  /** The time of the message at `seq` (1..length), in ms since 1970; 0 if it has none. */
+  /** The timestamp of the message at `seq` (1..length), in ms since 1970; 0 if it has none. */
   timeAt(seq: number): number {
     const chunk = this.#chunkOf(seq);
     return Math.max(0, chunk.times.at(seq - chunk.firstSeq));
   }
 
-  /** The first seq with this time or a later one; `length + 1` if there is none. */
+  /** The first seq with a timestamp at or after `time`; `length + 1` if there is none. */
   firstSince(time: number): number {
     let low = this.#start;
     let high = this.#length + 1;
@@ -283,7 +311,10 @@ export class Log {
     return low;
   }
 
-  /** A seq up to `to` to which the messages from `from` on have the same time; the next one may have it as well. */
+  /**
+   * A seq, at most `to`, up to which the messages from `from` on share a timestamp. The next
+   * message may have it too.
+   */
   sameTimeEnd(from: number, to: number): number {
     const { firstSeq, times, count } = this.#chunkOf(from);
     return firstSeq + times.endOf(from - firstSeq, Math.min(to - firstSeq, count - 1));
@@ -297,8 +328,8 @@ export class Log {
   }
 
   /**
-   * The first seq, up to `to`, at which the log holds another message than `messages` from `from` on;
-   * null if there is none. What is trimmed does not count.
+   * The first seq, at most `to`, at which the log differs from `messages` placed at `from`; null if
+   * there is none. Trimmed entries are ignored.
    */
   differsAt(from: number, messages: PackedMessages, to = this.#length): number | null {
     const overlap = Math.min(messages.ends.length, to - from + 1);
@@ -309,8 +340,8 @@ export class Log {
   }
 
   /**
-   * The last seq of the page that starts at `from` and has at most `bytesMax` bytes; at least
-   * `from` itself, however long, and at most `to`.
+   * The last seq of a page that starts at `from` and has at most `bytesMax` bytes. The page always
+   * includes `from`, however large, and ends at `to` at the latest.
    */
   pageEnd(from: number, to: number, bytesMax: number): number {
     let seq = from;
@@ -332,12 +363,12 @@ export class Log {
     return to;
   }
 
-  /** Bytes of the texts and commas at `from..to`, which are not none. */
+  /** The bytes of the texts and commas at `from..to`, which must not be empty. */
   #textBytesOf(from: number, to: number): number {
     return this.sliceBytes(from, to) + 1;
   }
 
-  /** How many bytes `slices(from, to)` has. */
+  /** The total size of `slices(from, to)`, in bytes. */
   sliceBytes(from: number, to: number): number {
     return this.slices(from, to).reduce((sum, slice) => sum + slice.length, 0);
   }

@@ -1,25 +1,28 @@
 /**
- * Messages in the form they travel and rest in: each one's JSON text followed by a comma, end to
- * end in one run of bytes. A page of `GET /messages`, a frame's `messages` and the log itself are
- * slices of such bytes, so a message is encoded once, when it arrives, and never again.
+ * The wire and storage format of messages: each message's JSON text followed by a comma, contiguous
+ * in one buffer. A page of `GET /messages`, a frame's `messages` and the log itself all use this
+ * format, so a message is encoded only once, on arrival.
  */
 
 export interface PackedMessages {
   /** Every message's JSON text, each followed by a comma. */
   readonly bytes: Uint8Array;
-  /** For each message the offset just behind its comma; ascending. */
+  /** For each message, the offset just after its comma; ascending. */
   readonly ends: readonly number[];
-  /** When they got their positions. Messages before the first run have no time, nor has any without this. */
+  /**
+   * Run-length encoded append times. Messages before the first run, or all if this is absent, have
+   * no timestamp.
+   */
   readonly times?: readonly TimeRun[];
 }
 
-/** From this index on messages have this time, in ms since 1970; 0: none. */
+/** The messages from `index` on have this timestamp, in ms since 1970; 0 for none. */
 export type TimeRun = readonly [index: number, time: number];
 
-/** The last ms of the year 9999: texts of later times have another form. */
+/** The last ms of the year 9999. Later dates have a different ISO 8601 format. */
 const TIME_MAX = 253_402_300_799_999;
 
-/** Whether it is a time of a message, or 0. */
+/** Whether `value` is a valid message timestamp, or 0. */
 export function isTime(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0 && (value as number) <= TIME_MAX;
 }
@@ -35,7 +38,7 @@ function runsWithin(times: readonly TimeRun[], start: number, end: number): Time
   return runs;
 }
 
-/** The time of each message; 0 for none. */
+/** The timestamp of each message; 0 for none. */
 export function timesOf({ ends, times = [] }: PackedMessages): number[] {
   let [run, time] = [0, 0];
   return ends.map((_, index) => {
@@ -77,12 +80,12 @@ export function sliceMessages(
     : { ...part, times: runsWithin(packed.times, start, end) };
 }
 
-/** The same messages, in bytes that nobody else uses. */
+/** A copy that shares no bytes with the original. */
 export function copyMessages(packed: PackedMessages): PackedMessages {
   return { ...packed, bytes: new Uint8Array(packed.bytes) };
 }
 
-/** The messages of all parts, end to end. */
+/** Concatenates the parts into a new buffer. */
 export function joinMessages(parts: readonly PackedMessages[]): PackedMessages {
   const bytes = new Uint8Array(parts.reduce((sum, part) => sum + part.bytes.length, 0));
   const ends: number[] = [];
@@ -109,7 +112,7 @@ export function messageText(packed: PackedMessages, index: number): Uint8Array {
   return packed.bytes.subarray(start, (packed.ends[index] as number) - 1);
 }
 
-/** Whether two runs of bytes are the same. */
+/** Whether two byte arrays are equal. */
 export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
   for (let i = 0; i < a.length; i += 1) if (a[i] !== b[i]) return false;

@@ -1,7 +1,7 @@
 /**
- * What one node holds, be it master or secondary: a log, its keys, the newest ballot it has seen,
- * and a journal that may keep it all for longer than the process lives. Every change goes to the
- * journal first: what has no room there did not happen.
+ * The replicated state of a node in any role: the log, its idempotency keys, the newest promised
+ * ballot, and a journal that may persist them. Every change goes to the journal first, and does not
+ * happen if the journal has no space for it.
  */
 
 import { type Ballot, compareBallots, goesWith, NO_BALLOT, newerBallot } from '../ballot.ts';
@@ -16,44 +16,52 @@ import type { PackedMessages } from './messages.ts';
 
 const NO_STARTS: readonly EpochStart[] = [];
 
-/** What the journal had when the node started. */
+/** The state recovered from the journal at startup. */
 export interface Restored {
   readonly logId: string | null;
   readonly ballot: Ballot;
   readonly log: Log;
   readonly keys: KeyIndex;
   readonly isComplete: boolean;
-  /** Whether entries were ever cut off: then the node had a log, though it may be empty now. */
+  /** Whether the log was ever truncated. If so, the node has had a log even if it is empty now. */
   readonly wasCut?: boolean;
-  /** How long the log was when it had been open for how long, in ms. */
+  /** Samples of the log length, timed by how long the log had been open, in ms. */
   readonly times?: readonly LengthAt[];
 }
 
-/** How often the journal notes the time, in ms: a restart makes messages younger by that at most. */
+/**
+ * How often the open time is journaled, in ms. A restart makes messages appear younger by at most
+ * this much.
+ */
 export const TIME_NOTED_EVERY_MS = 60_000;
 
 export class Replica {
   readonly log: Log;
   readonly keys: KeyIndex;
-  /** Noted in every role: who takes over must know how old its messages are. */
+  /** Maintained in every role, because a node that takes over must know the age of its messages. */
   readonly ages: Ages;
   readonly #journal: Journal;
   #logId: string | null;
   #ballot: Ballot;
-  /** The newest ballot that the journal has kept. */
+  /** The newest ballot that the journal has persisted. */
   #durableBallot: Ballot;
   #isComplete: boolean;
-  /** How often `log` had been cut when it was begun; -1 if that was in an earlier run, and it was cut since. */
+  /**
+   * `log.truncations` when this log began; -1 if an earlier incarnation began it and it has been
+   * truncated since.
+   */
   #cutsBefore: number;
   #committed: number;
   #discarded = 0;
   readonly #trimmed = { messages: 0, bytes: 0 };
-  /** Where the log is to begin once that is durable. */
+  /** The log start that takes effect once the trim is durable. */
   #trimTo: number;
-  /** When the journal notes the time next. */
+  /** When to journal the open time next. */
   #nextTimeAt = Number.NEGATIVE_INFINITY;
 
-  /** @param hashKey hides from clients how their keys are found; what was kept has its own */
+  /**
+   * @param hashKey the secret for hashing idempotency keys; a restored index already has its own
+   */
   constructor(journal: Journal = MEMORY, restored: Restored | null = null, hashKey?: HashKey) {
     this.#journal = journal;
     this.log = restored?.log ?? new Log();
@@ -65,41 +73,47 @@ export class Replica {
     this.#isComplete = restored?.isComplete ?? false;
     this.#cutsBefore = restored?.wasCut ? -1 : this.log.cuts;
     this.#trimTo = this.log.start;
-    // Only what is committed is trimmed.
+    // Only committed entries are ever trimmed.
     this.#committed = this.log.start - 1;
   }
 
-  /** Bytes of memory that the entries take, with their keys and what finds them. */
+  /** The memory used by the entries, their keys and the key index, in bytes. */
   get bytes(): number {
     return this.log.bytes + this.keys.bytes;
   }
 
-  /** What is kept of the members beside the log; null if nothing is. */
+  /** The persistent store for membership; null if there is none. */
   get members(): MemberStore | null {
     return this.#journal.members ?? null;
   }
 
-  /** Which log this is; null while empty. */
+  /** The id of the log; null until this node joins or creates one. */
   get logId(): string | null {
     return this.#logId;
   }
 
-  /** Whether there is a log. A node that has only heard of one, and taken no frame of it, has none. */
+  /**
+   * Whether this node has a log. Knowing a logId is not enough: it needs an entry or an epoch start
+   * marker.
+   */
   get hasLog(): boolean {
     return this.log.length > 0 || this.log.epochs.length > 0;
   }
 
-  /** Whether this node has lost nothing that it could have acknowledged. */
+  /**
+   * Whether this node is complete: it has lost nothing that it may have acknowledged
+   * (`recovery/completeness.ts`).
+   */
   get isComplete(): boolean {
     return this.#isComplete;
   }
 
-  /** Up to where the log is known to be committed: no later master can take that back. */
+  /** The length known to be committed. No later master can truncate these entries. */
   get committed(): number {
     return this.#committed;
   }
 
-  /** The newest ballot seen; older ones are refused. */
+  /** The newest ballot seen. Older ballots are rejected. */
   get ballot(): Ballot {
     return this.#ballot;
   }
@@ -109,47 +123,56 @@ export class Replica {
     return this.#durableBallot;
   }
 
-  /** How many entries a crash of the process would leave; all of them where nothing outlives it. */
+  /** How many entries would survive a crash. Without a disk, all entries count as durable. */
   get durableLength(): number {
     return Math.min(this.log.length, this.#journal.durableLength);
   }
 
-  /** How many entries were cut off in this run. */
+  /** How many entries this incarnation has truncated. */
   get discarded(): number {
     return this.#discarded;
   }
 
-  /** How many messages were trimmed in this run, and how much memory they took. */
+  /** How many messages this incarnation has trimmed, and the memory they used. */
   get trimmed(): { readonly messages: number; readonly bytes: number } {
     return this.#trimmed;
   }
 
-  /** The newest epoch whose starting log it has in full, and who wrote it: the log is written on under this ballot. */
+  /**
+   * The newest epoch start marker. This log has everything that the master of that ballot had at
+   * takeover.
+   */
   get newest(): EpochStart {
     return this.log.epochs.at(-1) ?? { ...NO_BALLOT, firstSeq: 1 };
   }
 
-  /** How many durable entries count: none before all is durable that there was when the epoch began. */
+  /**
+   * The durable length that counts towards write concerns: 0 until all entries before the current
+   * epoch are durable.
+   */
   get countedLength(): number {
     const { durableLength } = this;
     return durableLength >= this.newest.firstSeq - 1 ? durableLength : 0;
   }
 
-  /** Whether appended entries are durable at once, so that nobody has to wait for it. */
+  /** Whether appended entries are durable immediately, without waiting for an fsync. */
   get isDurableAtOnce(): boolean {
     return this.#journal.isDurableAtOnce;
   }
 
   /**
-   * Begins an empty log of this name; one of another name is set aside. The promise that was made
-   * outlives it: a master that was too old for this node stays so. A complete node stays complete if
-   * it never had a log, for it has acknowledged nothing, or if its own one begins anew: what it had acknowledged of that is
-   * trimmed. False if there is no room.
+   * Starts an empty log with this logId. An existing log with another logId is set aside. The
+   * promised ballot is preserved, so stale masters are still rejected. Returns false if the disk is
+   * full.
    *
-   * @param base where it begins, if the log of the others is trimmed
+   * A complete node stays complete in two cases: it never had a log, and so has acknowledged
+   * nothing; or the same log restarts at a later seq, and so everything it acknowledged has been
+   * trimmed.
+   *
+   * @param base where the log begins, if the other nodes have trimmed it
    */
   begin(logId: string, base: LogBase = LOG_BEGIN): boolean {
-    // A cut may have emptied a log of which this node has acknowledged entries.
+    // A truncation may have emptied a log in which this node had acknowledged entries.
     const neverHadLog = !this.hasLog && this.log.cuts === this.#cutsBefore;
     const staysComplete = this.#isComplete && (neverHadLog || logId === this.#logId);
     if (!this.#journal.begin(logId, this.#ballot, base)) return false;
@@ -167,8 +190,9 @@ export class Replica {
   }
 
   /**
-   * Forgets the entries before `start`, once that is durable. All of them are committed. Does nothing if the log ends
-   * before that: it has to begin anew then. False if there is no room.
+   * Drops the entries before `start`, which must be committed, once the trim is durable. Does
+   * nothing if the log ends before `start`; it must be restarted instead. Returns false if the disk
+   * is full.
    */
   trim(start: number): boolean {
     if (start > this.#trimTo && start <= this.log.length + 1) {
@@ -180,7 +204,7 @@ export class Replica {
     return true;
   }
 
-  /** Forgets what may go now that more is durable. */
+  /** Applies a pending trim to memory, as far as it has become durable. */
   settleTrim(): void {
     const start = Math.min(this.#trimTo, this.#journal.durableStart);
     if (start <= this.log.start) return;
@@ -192,29 +216,29 @@ export class Replica {
     this.ages.trim(start);
   }
 
-  /** Notes how long the log is now; who lets messages go by their age calls it at every event. */
+  /** Samples the log length. With retention by age, this must be called on every event. */
   noteAge(now: number): void {
     this.ages.note(this.log.length, now);
-    // Where nothing is kept, nothing grows old.
+    // An empty log has no messages to age.
     if (now < this.#nextTimeAt || this.log.length < this.log.start) return;
     this.#nextTimeAt = now + TIME_NOTED_EVERY_MS;
     this.#journal.noteTime(Math.floor(this.ages.openMs(now)));
   }
 
-  /** Records that this node is complete. False if there is no room to store that. */
+  /** Persists that this node is complete. Returns false if the disk is full. */
   becomeComplete(): boolean {
     if (!this.#isComplete) this.#isComplete = this.#journal.complete();
     return this.#isComplete;
   }
 
-  /** The log is committed up to `length`, or to its own end if that comes before. */
+  /** Raises the committed length to `length`, capped at the length of the log. */
   commit(length: number): void {
     this.#committed = Math.max(this.#committed, Math.min(length, this.log.length));
   }
 
   /**
-   * Begins an epoch: everything is here that the master of this ballot had when it began to write, and what is appended
-   * from now on is its own. False if there is no room.
+   * Writes an epoch start marker: this log has everything that the master of `ballot` had at
+   * takeover, and later entries are that master's. Returns false if the disk is full.
    */
   beginEpoch(ballot: Ballot): boolean {
     if (goesWith(ballot, this.newest)) return true;
@@ -223,12 +247,12 @@ export class Replica {
     return true;
   }
 
-  /** Promises a ballot; returns whether it is newer than all before. */
+  /** Promises a ballot. Returns whether it is newer than all earlier ones. */
   promise({ epoch, writer }: Ballot): boolean {
     const ballot = { epoch, writer };
     const isNewer = compareBallots(ballot, this.#ballot) > 0;
     this.#ballot = newerBallot(this.#ballot, ballot);
-    // While the disk is full the promise is only in memory: it ends with this incarnation.
+    // While the disk is full, the promise exists only in memory and is lost on restart.
     if (this.#durableBallot !== this.#ballot && this.#journal.promise(this.#ballot)) {
       this.#durableBallot = this.#ballot;
     }
@@ -236,8 +260,9 @@ export class Replica {
   }
 
   /**
-   * Appends entries, the first of them under `ballot`; `later` are the epochs that begin behind it, one
-   * of them perhaps right behind the last entry. False if there is no room: nothing was appended.
+   * Appends entries. The first is written under `ballot`, and `later` lists the epochs that start
+   * after it, possibly including one directly after the last entry. Returns false, with nothing
+   * appended, if there is no space.
    */
   append(
     messages: PackedMessages,
@@ -245,7 +270,7 @@ export class Replica {
     keys: EntryKeys,
     later: readonly EpochStart[] = NO_STARTS,
   ): boolean {
-    // What takes memory comes first: once it is in the journal it must not fail here.
+    // Allocate memory first: nothing may fail after the entries are in the journal.
     if (!this.keys.reserve(keys)) return false;
     const prepared = this.log.prepare(messages);
     if (!this.#journal.append(this.log, messages, ballot, keys, later)) return false;
@@ -254,7 +279,9 @@ export class Replica {
     return true;
   }
 
-  /** Forgets all entries behind `length`. False if there is no room to set them aside. */
+  /**
+   * Drops all entries after `length`. Returns false if the disk has no space for the saved copy.
+   */
   cut(length: number): boolean {
     const truncate = this.log.prepareTruncation(length);
     if (!this.#journal.cut(length, this.log, this.keys)) return false;
@@ -267,20 +294,21 @@ export class Replica {
   }
 
   /**
-   * Up to where a log written as `starts` says is the same as this one. Before the first of them, which
-   * is not the first of that log if the list is only its end, they are the same.
+   * The length of the common prefix of this log and a log with the epoch list `starts`. If `starts`
+   * is only a suffix of that list, the logs are known to be identical before it.
    *
-   * @param start where that log begins
-   * @returns null if that cannot be told, because one log ends before the other begins, or because they part before
-   *   one of them begins
+   * @param start the first retained seq of the other log
+   * @returns null if the logs cannot be compared: one ends before the other begins, or they diverge
+   *   in a trimmed range
    */
   sharedWith(starts: readonly EpochStart[], start = 1): number | null {
     const { epochs, length } = this.log;
-    // What the journal has trimmed cannot be cut any more, also while it is still in memory.
+    // Entries trimmed in the journal can no longer be truncated, even while they are still in
+    // memory.
     const from = Math.max(this.#trimTo, start);
     if (length < from - 1) return null;
     const listed = starts[0]?.firstSeq ?? from;
-    // The last trimmed entry is the first that both lists tell of.
+    // The last trimmed entry is the first one that both lists cover.
     if (from > 1 && listed < from && !isSameAt(epochs, starts, from - 1)) return null;
     return sharedLength(epochs, length, starts, Math.max(from, listed));
   }

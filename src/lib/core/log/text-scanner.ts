@@ -1,27 +1,30 @@
 /**
- * Recognizes a message's JSON text by its bytes, without building the string: the one text that
- * `JSON.stringify` writes for it, so that the bytes can go into a log as they are. Looks at four
- * bytes at a time as long as nothing among them is special, which most often is the whole text.
+ * Recognizes a message's JSON text in a buffer without decoding it. Only the exact form that
+ * `JSON.stringify` produces is accepted, so the bytes can go into the log unchanged. Scans four
+ * bytes at a time (SWAR) until it meets a special character; most texts have none.
  */
 
 const [QUOTE, BACKSLASH, SMALL_U, ZERO] = [0x22, 0x5c, 0x75, 0x30];
-/** For each byte whether it may follow a backslash: all but `u` of those that `JSON.stringify` writes. */
+/** Marks the bytes that may follow a backslash in the output of `JSON.stringify`, except `u`. */
 const IS_SHORT_ESCAPE = new Uint8Array(256);
 for (const letter of '"\\bfnrt') IS_SHORT_ESCAPE[letter.charCodeAt(0)] = 1;
-/** The last hexadecimal digits of control characters that have such a short escape: 8 9 a c d. */
+/** The last hex digit of each control character that has a short escape: 8, 9, a, c, d. */
 const SHORT_ESCAPED: readonly number[] = [0x38, 0x39, 0x61, 0x63, 0x64];
-/** The result of `endOf` if there is no such text. */
+/** Returned by `endOf` if the bytes are not a canonical JSON string. */
 export const NO_TEXT = -1;
 
 export class TextScanner {
   readonly #bytes: Uint8Array;
-  /** The same memory, four bytes at a time; the first word may begin before the first byte. */
+  /** The same memory as 32-bit words. The first word may begin before the first byte. */
   readonly #words: Int32Array;
   readonly #ahead: number;
-  /** All bytes that were looked at since `restart`, one upon the other. */
+  /** The bitwise OR of all bytes scanned since `restart`. */
   #seen = 0;
 
-  /** @param bytes UTF-8, or what was scanned counts for nothing: whole characters are not looked at */
+  /**
+   * @param bytes the caller must validate them as UTF-8; the scanner does not check multi-byte
+   *   sequences
+   */
   constructor(bytes: Uint8Array) {
     const { buffer, byteOffset, length } = bytes;
     this.#bytes = bytes;
@@ -29,7 +32,7 @@ export class TextScanner {
     this.#words = new Int32Array(buffer, byteOffset - this.#ahead, (length + this.#ahead) >> 2);
   }
 
-  /** Whether all texts since `restart` are ASCII, and so need no check for UTF-8. */
+  /** Whether all texts scanned since `restart` are ASCII, and so need no UTF-8 validation. */
   get isAscii(): boolean {
     return (this.#seen & 0x80808080) === 0;
   }
@@ -38,7 +41,7 @@ export class TextScanner {
     this.#seen = 0;
   }
 
-  /** Where the text that begins at `start` ends: just behind its closing quote. Else `NO_TEXT`. */
+  /** The offset just after the closing quote of the text that begins at `start`, or `NO_TEXT`. */
   endOf(start: number): number {
     const bytes = this.#bytes;
     if (bytes[start] !== QUOTE) return NO_TEXT;
@@ -51,7 +54,10 @@ export class TextScanner {
     return bytes[at] === QUOTE ? at + 1 : NO_TEXT;
   }
 
-  /** Where the first quote, backslash or control character stands from `start` on; or the end. */
+  /**
+   * The offset of the first quote, backslash or control character at or after `start`; the length
+   * if there is none.
+   */
   #specialFrom(start: number): number {
     const ahead = this.#ahead;
     let at = start;
@@ -61,15 +67,18 @@ export class TextScanner {
     return at;
   }
 
-  /** The first word from `start` on that has a quote, backslash or control character in it. */
+  /**
+   * The index of the first word at or after `start` that contains a quote, backslash or control
+   * character.
+   */
   #specialWordFrom(start: number): number {
     const words = this.#words;
     let seen = 0;
     let index = start;
     for (; index < words.length; index += 1) {
       const word = words[index] as number;
-      // Subtracting sets the highest bit of a byte that was too small for it. Turning one bit makes the
-      // quote a neighbour of the controls, so that one comparison finds both.
+      // The subtraction sets the high bit of each byte that underflows. Flipping one bit moves the
+      // quote next to the control characters, so one comparison finds both.
       const low = word ^ 0x02020202;
       const slash = word ^ 0x5c5c5c5c;
       const found = ((low - 0x21212121) & ~low) | ((slash - 0x01010101) & ~slash);
@@ -88,7 +97,10 @@ export class TextScanner {
   }
 }
 
-/** How long the escape at `at` is; 0 if `JSON.stringify` writes no such one in a well-formed string. */
+/**
+ * The length of the escape sequence at `at`; 0 if `JSON.stringify` never produces it for a
+ * well-formed string.
+ */
 function escapeLength(bytes: Uint8Array, at: number): number {
   const kind = bytes[at + 1] as number;
   if (kind !== SMALL_U) return IS_SHORT_ESCAPE[kind] === 1 ? 2 : 0;

@@ -1,28 +1,29 @@
 /**
- * Which log a starting master goes on with. THE RULE: the one that is written on under the newest ballot, and of
- * those the longest (the rule of Raft and of Viewstamped Replication). But one that enough complete nodes have goes
- * before all others: it may have begun, with epoch 1, while all who had another were away. And what an answer says of a
- * node's log.
+ * Selects the log that a new master continues: the one with the newest epoch start marker and,
+ * among those, the longest (the rule of Raft and Viewstamped Replication). A log that enough
+ * complete nodes have takes precedence over all others, because it may have been created, with
+ * epoch 1, while all nodes with another log were down. Also contains helpers for interpreting
+ * heartbeat responses.
  */
 
 import { type Ballot, compareBallots, goTogether } from '../ballot.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Heartbeat, Prepare } from '../protocol.ts';
 
-/** A log that a master could go on with; `secondary` is null for its own. */
+/** A log that a master could continue. `secondary` is null for the master's own log. */
 export interface OfferedLog {
   readonly secondary: number | null;
   readonly logId: string;
-  /** The newest epoch whose starting log it has in full, and who wrote it. */
+  /** The ballot of its newest epoch start marker. */
   readonly newest: Ballot;
   readonly length: number;
 }
 
 /**
- * The best of this node's log and all that answered; of equal ones its own, so that nothing must be fetched. Null if
- * there is none.
+ * The best of the local log and the logs in `responses`; null if there is no log. Ties go to the
+ * local log, which needs no fetch.
  *
- * @param isVouchedFor whether enough complete nodes have answered for the log of this name
+ * @param hasCompleteQuorum whether enough complete nodes with this logId have responded
  */
 export function bestLog(
   { logId, log, newest, hasLog }: Replica,
@@ -52,24 +53,30 @@ export function bestLog(
   return logs.find((one) => isVouchedFor(one.logId)) ?? logs[0] ?? null;
 }
 
-/** Which log the secondary has, if it has taken a frame of one; null if not. */
+/** The secondary's logId if it has applied a frame of that log; otherwise null. */
 export function logOf({ logId, length, prepareReply }: Heartbeat): string | null {
   return length > 0 || (prepareReply?.lastEpoch ?? 0) > 0 ? logId : null;
 }
 
-/** Whether it has a log of another name: it has answered, and cannot promise anything for this one. */
+/**
+ * Whether the secondary has a different log. It then counts as having responded, but cannot promise
+ * this prepare.
+ */
 export function isForeign(answer: Heartbeat, { logId }: Prepare): boolean {
   const other = logOf(answer);
   return other !== null && other !== logId;
 }
 
-/** Whether the secondary has heard the prepare and still listens to older masters. */
+/**
+ * Whether the secondary received the prepare without promising it, and so still accepts older
+ * masters.
+ */
 export function isDeaf(answer: Heartbeat, prepare: Prepare): boolean {
   if (answer.prepareReply === null || isForeign(answer, prepare)) return false;
   return answer.logId !== prepare.logId || compareBallots(ballotOf(answer), prepare) < 0;
 }
 
-/** The newest ballot that a secondary has seen, as far as it says. */
+/** The newest ballot that the secondary reports having seen. */
 export function ballotOf({ epoch, prepareReply }: Heartbeat): Ballot {
   return { epoch, writer: prepareReply?.writer ?? '' };
 }

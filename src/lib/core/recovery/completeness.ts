@@ -1,31 +1,37 @@
 /**
- * A node is *complete* when it has lost nothing that it could have acknowledged. A node that begins without a log (its
- * first start, or its memory or disk was lost) is incomplete until it has caught up: it cannot vouch for what was
- * acknowledged before.
+ * A node is *complete* if it has lost nothing that it may have acknowledged (compare Kafka's
+ * eligible leader replicas). A node that starts without a log, for the first time or after losing
+ * its memory or disk, is incomplete until it has caught up, because it cannot vouch for earlier
+ * acknowledgements.
  *
- * A cluster that elects its master begins a log when all members have said that they have none. Nothing was acknowledged
- * then, so whoever promises that prepare is complete at once, before it has taken a frame (docs/design.md).
+ * A cluster with elections creates its log only after all members have reported that they have
+ * none. Nothing was acknowledged at that point, so a node that promises this bootstrap prepare is
+ * complete at once, before it has applied any frame (docs/design.md).
  *
- * Two rules, each below the sentence of the contract: when a node becomes complete, and who may take over.
+ * This file defines when a node becomes complete, and when a candidate may take over.
  */
 
 import { type Ballot, compareBallots } from '../ballot.ts';
 import { majorityOf } from '../quorum.ts';
 
-/** What a node knows of itself and of the master it listens to. */
+/** A node's own state, and what its master has sent it. */
 interface OwnState {
-  /** The newest ballot it has promised: the master it listens to. */
+  /** The newest promised ballot, which identifies the master that the node follows. */
   readonly promised: Ballot;
-  /** The newest begin mark of its log: everything is here that this master had when it took over. */
+  /**
+   * The ballot of the newest epoch start marker: the log has everything that this master had at
+   * takeover.
+   */
   readonly newestMark: Ballot;
   readonly durableLength: number;
-  /** L, as that master told this incarnation; null if it did not. */
+  /** The length that the master requires of this incarnation; null if it has sent none. */
   readonly completeFrom: number | null;
 }
 
 /**
- * "A node becomes complete when it listens to this master, has the begin mark of its epoch, and its
- * length has reached L." What has not reached the disk is not counted: entries and mark come first.
+ * A node has caught up when it has the epoch start marker of the master that it follows, and its
+ * length has reached `completeFrom`. Only durable entries count, so entries and marker reach the
+ * disk before the node is marked complete.
  */
 export function hasCaughtUp(node: OwnState): boolean {
   const { promised, newestMark, durableLength, completeFrom } = node;
@@ -33,38 +39,49 @@ export function hasCaughtUp(node: OwnState): boolean {
   return compareBallots(newestMark, promised) === 0 && durableLength >= completeFrom;
 }
 
-/** What a candidate knows of one member, itself included. */
+/** What a candidate knows about a member, or about itself. */
 export interface PolledMember {
   readonly id: string;
   /**
-   * `down`: its address refuses the connection or cannot be reached, or its name has no address.
-   * `silent`: there is an address that neither refuses nor answers properly; it may be paused, and hold the log.
+   * `down`: the connection was refused, the address is unreachable, or the name does not resolve.
+   * `unresponsive`: the address neither refuses the connection nor gives a valid response. The node
+   * may be paused, and may have the log.
    */
   readonly state: 'answered' | 'down' | 'silent';
-  /** Which log it holds, if it has taken a frame of one; null if none, or if it did not answer. */
+  /**
+   * The member's logId if it has applied a frame of that log; null if it has not, or did not
+   * respond.
+   */
   readonly logId: string | null;
-  /** The identity of its disk; null if it has none, or did not answer. */
+  /** The id of the member's disk; null if it has none or did not respond. */
   readonly disk?: string | null;
   readonly isComplete: boolean;
 }
 
-/** Which rule lets a candidate take over, or why none does. */
+/**
+ * The rule that allows a candidate to take over, or the reason why none does. Rule names appear in
+ * log lines.
+ */
 export type Verdict =
   | { readonly rule: 'complete-quorum' | 'all-answered' | 'new-log' | 'whoever-answers' }
   | { readonly rule: null; readonly reason: string };
 
 /**
- * "Takes over the best log of all answers if (a) at least n-m+1 complete nodes answered for that log,
- * itself included if it is complete; or (b) all n members answered (one that holds a foreign log has
- * answered); or (c) nobody who answered has a log, at least m answered, itself included, and nobody is
- * silent: a new log is born." With m-1 incomplete nodes at most, the n-m+1 complete ones of (a) share a
- * node with every majority that acknowledged something.
+ * Decides whether a fixed master may take over the best log. With n nodes and a majority of m, both
+ * counting the master, one of these must be true:
  *
- * For (a) m must answer as well. Half of four nodes could write nothing, but would know an epoch that a master may
- * forget with its disk, and that the other half never heard of. Of two nodes no third could know it.
+ * - `complete-quorum`: at least n-m+1 complete nodes with that log have responded. They intersect
+ *   every majority that has acknowledged an entry.
+ * - `all-answered`: all n nodes have responded, including any with a different log.
+ * - `new-log`: at least m nodes have responded, none of them has a log, and all others are down
+ *   rather than unresponsive.
  *
- * @param logId the best log of all answers; null if nobody who answered has one
- * @param needsQuorum false: takes over with whoever answers (`QUORUM_APPEND=false`)
+ * `complete-quorum` also requires m responses in total. Two of four nodes could not write, but
+ * would promise an epoch that the other two never see and that the master may lose with its disk. A
+ * cluster of two is exempt, because it has no third node that could learn the epoch.
+ *
+ * @param logId the best log among the responses; null if no responder has a log
+ * @param needsQuorum if false, any set of responders is enough (`QUORUM_APPEND=false`)
  */
 export function mayTakeOver(
   members: readonly PolledMember[],
@@ -88,23 +105,26 @@ export function mayTakeOver(
   return { rule: null, reason: reasonOf(members, logId) };
 }
 
-/** Whether it lacks nothing of this log. Who is complete and has no log has acknowledged nothing, so it counts for all. */
+/**
+ * Whether the member is complete for this log. A complete member without a log has acknowledged
+ * nothing, so it is complete for every log.
+ */
 export function isCompleteFor(one: PolledMember, logId: string | null): boolean {
   return one.isComplete && (one.logId ?? logId) === logId;
 }
 
 /**
- * Why a node is not elected that has lost its disk, never had all of the log, or has a log from before it was noted
- * which nodes are complete.
+ * Why a node cannot be elected if it has lost its disk, has never had the whole log, or has a log
+ * from a version that did not record completeness.
  */
 export const MAY_LACK = 'this node may lack acknowledged messages';
 
 /**
- * A master is elected by a majority of the members, itself included. A log is born when all of them have answered and
- * nobody has one.
+ * Decides an election. A candidate needs a majority of complete members, and must be one of them.
+ * Creating a log requires that all members have responded and none has one.
  *
  * @param members the candidate first
- * @param logId the best log of all answers; null if nobody who answered has one
+ * @param logId the best log among the responses; null if no responder has a log
  */
 export function mayBeElected(members: readonly PolledMember[], logId: string | null): Verdict {
   if (logId === null) {
@@ -129,8 +149,8 @@ export function mayBeElected(members: readonly PolledMember[], logId: string | n
 }
 
 /**
- * An operator has accepted that messages may be lost: whoever answers becomes a member, so a majority must, or nobody could
- * be elected afterwards.
+ * Decides a forced takeover, in which an operator accepts data loss. The responders become the
+ * voters, so they must be a majority, or no master could be elected later.
  */
 export function whoeverAnswers(members: readonly PolledMember[]): Verdict {
   const away = awayOf(members);
@@ -140,12 +160,12 @@ export function whoeverAnswers(members: readonly PolledMember[]): Verdict {
   return { rule: null, reason: `${answered} of ${required} required members answer; ${advice}` };
 }
 
-/** The names of those that have not answered. */
+/** The ids of the members that have not responded. */
 export function awayOf(members: readonly PolledMember[]): string[] {
   return members.filter(({ state }) => state !== 'answered').map(({ id }) => id);
 }
 
-/** Fewer than a majority have answered, which is all that is missing; for people. */
+/** The human-readable reason if the only obstacle is that fewer than a majority have responded. */
 function tooFew(members: readonly PolledMember[], majority: number): string {
   const away = awayOf(members);
   const who = `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not answer`;
@@ -153,10 +173,12 @@ function tooFew(members: readonly PolledMember[], majority: number): string {
   return `${who}; ${answered} of ${majority} required nodes have answered, the master included`;
 }
 
-/** Which nodes are missing, and why the master waits for them; for people. */
+/**
+ * The human-readable reason that lists the missing nodes and explains why recovery waits for them.
+ */
 function reasonOf(members: readonly PolledMember[], logId: string | null): string {
   const silent = members.filter(({ state }) => state === 'silent').map(({ id }) => id);
-  // A node that is down and has no disk has lost all it had, but nobody can tell that from outside.
+  // A node that is down and has no disk has lost its log, but that cannot be detected from outside.
   const missing = logId === null ? silent : awayOf(members);
   const forgetful = members
     .filter((one) => one.state === 'answered' && !(one.isComplete && one.logId === logId))
@@ -166,7 +188,7 @@ function reasonOf(members: readonly PolledMember[], logId: string | null): strin
   return `${may}; ${listed(forgetful)} may lack some of them`;
 }
 
-/** `a`, `a and b`, `a, b and c`. */
+/** Formats `a`, `a and b`, or `a, b and c`. */
 function listed(names: readonly string[]): string {
   if (names.length < 2) return names.join('');
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;

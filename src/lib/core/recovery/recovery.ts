@@ -1,13 +1,15 @@
 /**
- * How a starting master finds the log it goes on with, in three steps:
+ * How a starting master or a candidate obtains the log that it continues, in three phases:
  *
- *   poll       ask every secondary what it holds; this changes nothing
- *   prepare    if the answers are enough to take over: promise the next epoch itself, then ask those who answered
- *              to promise it as well. After prepare, no older master can append
- *   take over  if the answers are enough again: fetch what is missing of the best log, and write on
+ *   poll       Request the log state of every secondary. This changes nothing (pre-vote).
+ *   prepare    If the responses would allow a takeover, promise the next epoch locally and then
+ *              request the same promise from the responders. No older master can append after that.
+ *   take over  If the promises are enough too, fetch the missing entries of the best log and
+ *              start writing.
  *
- * An attempt that fails is made again after a backoff; in an election there is only one.
- * Whose answers are enough is in `completeness.ts`, which log is the best in `best-log.ts`.
+ * A fixed master retries a failed attempt after a backoff; a candidate in an election makes only
+ * one. See `completeness.ts` for which responses are enough, and `best-log.ts` for which log is
+ * chosen.
  */
 
 import { type Ballot, compareBallots, NO_BALLOT, newerBallot, nextBallot } from '../ballot.ts';
@@ -24,34 +26,40 @@ import { awayOf, isCompleteFor, type PolledMember, type Verdict } from './comple
 
 export interface RecoveryConfig extends PeerConfig {
   readonly nodeId: string;
-  /** The name of a log that is begun where nobody has one. */
+  /** The logId to use if no node has a log. */
   readonly newLogId: string;
-  /** The name of this incarnation of the master. */
+  /** The writer id of this incarnation of the master. */
   readonly writer: string;
-  /** How long a secondary may take to say what it holds, in ms. */
+  /** The timeout for a poll or a prepare, in ms. */
   readonly recoveryTimeoutMs: number;
-  /** In an election: the ballot of the master that has handed over to this node, */
+  /** In a leadership transfer: the ballot of the old master. */
   readonly handover?: Ballot;
-  /** and its name. It may have taken the offer back, so it is asked. */
+  /**
+   * In a leadership transfer: the id of the old master. It is polled, because it may have withdrawn
+   * the offer.
+   */
   readonly handedOverBy?: string;
 }
 
-/** What a recovery asks of its environment besides what its peers ask. */
+/** The I/O that recovery requests from its environment, in addition to `PeerEffects`. */
 export interface RecoveryEffects {
-  /** Fetch the log of this peer from the entry `from` on; frames and one outcome come back with the number `fetch`. */
+  /**
+   * Fetches this peer's log from seq `from` on. The frames and one final outcome are delivered with
+   * the number `fetch`.
+   */
   fetchLog(secondary: number, fetch: number, from: number): void;
   logEvent(event: LogEvent): void;
 }
 
-/** The master that recovers. */
+/** The recovering master. */
 export interface Candidate {
   readonly replica: Replica;
   readonly applier: Applier;
   readonly voters: Voters;
-  /** The other members, each at the index of its number. */
+  /** The other members, indexed by peer number. */
   readonly peers: readonly Pick<Peer, 'id' | 'ask' | 'pollAnswered' | 'begin'>[];
   readonly effects: RecoveryEffects;
-  /** The log is here and may be written. */
+  /** Called when the best log is local and may be appended to. */
   tookOver(leadership: Prepare, now: number): void;
   failed(reason: string): void;
 }
@@ -66,37 +74,46 @@ export class Recovery {
   readonly #replica: Replica;
   readonly #voters: Voters;
   readonly #candidate: Candidate;
-  /** Why the last attempt failed, for people; null if there was none. */
+  /** Why the last attempt failed, human-readable; null if none has failed. */
   failure: string | null = null;
-  /** When the next attempt begins, in ms; Infinity while one is under way. */
+  /** When the next attempt starts, in ms; Infinity while one is in progress. */
   attemptAt = 0;
   #attempts = 0;
-  /** How long to wait if the attempt under way fails, in ms. */
+  /** The backoff to apply if the current attempt fails, in ms. */
   #retryDelayMs = 0;
   #now = 0;
-  /** By secondary: what went wrong when it was polled last, if that is more than silence. */
+  /** By secondary: the error of its last poll, unless it was merely down or timed out. */
   readonly #problems = new Map<number, string>();
   #stage: Stage = 'waiting';
-  /** By secondary: its answer in this round. */
+  /** By secondary: its response in the current round. */
   readonly #answers = new Map<number, Heartbeat>();
-  /** Who has not answered yet in this round. */
+  /** The secondaries that have not responded yet in the current round. */
   readonly #asked = new Set<number>();
-  /** Who was found to be down in this attempt. */
+  /** The secondaries found to be down in the current attempt. */
   readonly #down = new Set<number>();
-  /** By secondary: its answer to the poll. Only the incarnation that gave it is asked for a promise. */
+  /**
+   * By secondary: its response to the poll. The prepare is addressed to the incarnation that sent
+   * it.
+   */
   readonly #polled = new Map<number, Heartbeat>();
   #prepare: Prepare | null = null;
-  /** Whether the prepare begins a log where all members have told that they have none. */
+  /** Whether the prepare creates the log, after all members have reported that they have none. */
   #isBirth = false;
-  /** The newest ballot that was prepared or met. A node that heard it may have forgotten it; this one has not. */
+  /**
+   * The newest ballot prepared or seen in any attempt. The node that reported it may have lost it
+   * since.
+   */
   #met: Ballot = NO_BALLOT;
   #best: OfferedLog | null = null;
-  /** Which log was adopted, by which rule, and who answered; for the log line. */
+  /**
+   * Fields for the `recovered` event: which log was adopted, by which rule, and which nodes
+   * responded.
+   */
   #adopted: LogEvent['fields'] = {};
-  /** Whether our log was compared with the one that is being fetched. */
+  /** Whether the local log has been compared with the log being fetched. */
   #isCompared = false;
   #fetch = 0;
-  /** The first seq of the running fetch. */
+  /** The first seq of the current fetch. */
   #from = 1;
 
   constructor(config: RecoveryConfig, candidate: Candidate) {
@@ -106,7 +123,7 @@ export class Recovery {
     this.#candidate = candidate;
   }
 
-  /** Begins an attempt when it is time. `random()` gives a number in [0, 1) for the backoff. */
+  /** Starts an attempt if one is due. `random()` returns a number in [0, 1) for backoff jitter. */
   tick(now: number, random: () => number): void {
     if (now < this.attemptAt) return;
     const { backoffBaseMs, backoffMaxMs, heartbeat } = this.#config;
@@ -123,8 +140,8 @@ export class Recovery {
   }
 
   /**
-   * A secondary has said what it holds, or has not (a few words why).
-   * @param isDown no process is there that could answer
+   * Handles the outcome of a poll or prepare: the response, or the reason why there is none.
+   * @param isDown whether no process can be listening at the secondary's address
    */
   pollAnswered(secondary: number, outcome: Heartbeat | string, isDown: boolean, now: number): void {
     this.#now = now;
@@ -133,19 +150,19 @@ export class Recovery {
     if (isProblem) this.#problems.set(secondary, outcome);
     else this.#problems.delete(secondary);
     const master = typeof outcome === 'string' ? undefined : outcome.master;
-    // Without an election, the log that this member follows would be left behind.
+    // A takeover without an election would abandon the log of the master that this member follows.
     if (master !== undefined && !this.#voters.isElection) {
       this.#planRetry(`${this.#nameOf(secondary)} hears a master: ${master.id}`);
       return;
     }
     if (!this.#asked.delete(secondary)) return;
-    // A member that hears a master has promised nothing.
+    // A member that follows a live master has promised nothing.
     if (typeof outcome !== 'string' && master === undefined) this.#answers.set(secondary, outcome);
     else if (isDown) this.#down.add(secondary);
     this.#concludeRound();
   }
 
-  /** A part of the log that is being fetched. Returns whether to go on. */
+  /** Applies a fetched frame. Returns whether to continue the fetch. */
   fetched(fetch: number, frame: Frame): boolean {
     if (fetch !== this.#fetch || this.#stage !== 'fetching') return false;
     const { from, messages } = frame;
@@ -157,10 +174,10 @@ export class Recovery {
     const epochs = this.#candidate.applier.epochsIn(frame);
     const { start = 1 } = frame;
     const isFirst = epochs !== null && from === this.#from;
-    // Where nothing can be compared, the source's whole log is needed.
+    // If the logs cannot be compared, the source's whole log is needed.
     const shared = isFirst ? (this.#replica.sharedWith(epochs, start) ?? start - 1) : from;
     if (shared < from - 1) {
-      // The two logs part before the place where the fetch began: begin it there.
+      // The logs diverge before the start of this fetch, so restart it at the point of divergence.
       this.#startFetch(shared + 1);
       return false;
     }
@@ -170,14 +187,14 @@ export class Recovery {
       return false;
     }
     this.#isCompared = !frame.part?.hasMore;
-    // Until the logs are compared, ours may end before the other begins.
+    // Until the logs are compared, the local one may end before the fetched one begins.
     const isThere = this.#replica.log.length >= from + messages.ends.length - 1;
     if (!this.#isCompared || isThere) return true;
     this.#retryLater('the secondary has left out a part of its log');
     return false;
   }
 
-  /** The fetch is over; `reason` says why it broke, null if it was complete. */
+  /** Handles the end of a fetch. `reason` is the error, or null if the fetch finished. */
   fetchOver(fetch: number, reason: string | null, now: number): void {
     this.#now = now;
     if (fetch !== this.#fetch || this.#stage !== 'fetching') return;
@@ -186,7 +203,10 @@ export class Recovery {
     else this.#retryLater(reason ?? 'the secondary has sent less than it holds');
   }
 
-  /** A fetch ends when its source promises a newer ballot, or is another incarnation than the one that promised. */
+  /**
+   * A fetch must be abandoned if its source has promised a newer ballot, or has restarted since its
+   * promise.
+   */
   #problemOfSource(frame: Frame): string | null {
     const { secondary } = this.#best as OfferedLog & { secondary: number };
     const isSame =
@@ -195,7 +215,10 @@ export class Recovery {
     return compareBallots(frame, this.#prepare as Prepare) > 0 ? ANOTHER_STARTS : null;
   }
 
-  /** The fetched frame for our own applier. A frame without a writer gets our ballot: its source may know no promises. */
+  /**
+   * Readdresses a fetched frame to the local applier. A frame without a writer gets this
+   * candidate's ballot, because its source may not support promises.
+   */
   #asOurs({ bootId: _, ...frame }: Frame): Frame {
     const { epoch, writer } = this.#prepare as Prepare;
     return frame.writer === '' ? { ...frame, epoch, writer } : frame;
@@ -226,7 +249,10 @@ export class Recovery {
     else this.#concludePrepare();
   }
 
-  /** Whether the answers of an election are enough without those that are missing: who is silent delays nobody. */
+  /**
+   * Whether an election round can end before all responses are in, so that unresponsive members do
+   * not delay it.
+   */
   #isDecided(): boolean {
     if (!this.#voters.isElection || !this.#isOffered) return false;
     const prepare = this.#stage === 'preparing' ? this.#prepare : null;
@@ -237,8 +263,9 @@ export class Recovery {
   }
 
   /**
-   * Whether the master that hands over to this node listens to it still, or is gone. An offer may come late, when that
-   * master goes on; the others cannot know that, and would depose it.
+   * In a leadership transfer: whether the old master has confirmed its offer in the poll, or is
+   * down. An offer can arrive after the master has cancelled the transfer. The other members cannot
+   * know that, and would depose it.
    */
   get #isOffered(): boolean {
     const { handedOverBy } = this.#config;
@@ -247,7 +274,9 @@ export class Recovery {
     return this.#answers.has(master) || this.#down.has(master);
   }
 
-  /** The best log of these answers, and whether they are enough to go on with it. */
+  /**
+   * Selects the best log among these responses, and decides whether they are enough to continue it.
+   */
   #judge(answers: ReadonlyMap<number, Heartbeat>): { best: OfferedLog | null; verdict: Verdict } {
     const members = this.#members(answers);
     const verdictOn = (logId: string | null) => this.#voters.verdict(members, logId);
@@ -256,12 +285,13 @@ export class Recovery {
     return { best, verdict: verdictOn(best?.logId ?? null) };
   }
 
-  /** Prepares only if that can be enough, so that no epochs are used up while it waits. */
+  /** Sends a prepare only if it can succeed, so that a blocked recovery does not consume epochs. */
   #concludePoll(): void {
     const { best, verdict } = this.#judge(this.#answers);
     const logId = best?.logId ?? null;
     this.#isBirth = this.#voters.isElection && verdict.rule === 'new-log';
-    // In an election each attempt to begin a log has a name of its own, for only one member begins it.
+    // In an election, each bootstrap attempt can use a new logId, because only one member creates
+    // the log.
     const name = this.#isBirth ? null : this.#nameHeard();
     if (!this.#isOffered)
       this.#retryLater(`${this.#config.handedOverBy} does not answer, or hands over no more`);
@@ -269,11 +299,16 @@ export class Recovery {
     else this.#beginPrepare(logId ?? name ?? this.#config.newLogId);
   }
 
-  /** Promises the next epoch of this log, durably where there is a disk, and asks the others to. */
+  /**
+   * Promises the next epoch locally, durably if there is a disk, and then sends the prepare to the
+   * responders.
+   */
   #beginPrepare(logId: string): void {
-    // Every attempt has a ballot of its own, so that answers to an earlier one are not taken for answers to this one.
+    // Each attempt uses a new ballot, so that late responses to an earlier attempt are not mistaken
+    // for promises.
     let seen = newerBallot(this.#replica.ballot, this.#met);
-    // Where a loss is accepted, the list may be newer than all that those who answer have promised.
+    // In a forced takeover, the member list may have a newer ballot than any responder has
+    // promised.
     seen = newerBallot(seen, this.#voters.told.list ?? NO_BALLOT);
     for (const [secondary, answer] of this.#answers) {
       this.#polled.set(secondary, answer);
@@ -287,7 +322,10 @@ export class Recovery {
     else this.#retryLater(DISK_FULL);
   }
 
-  /** "A new epoch, promised by itself first, durably where there is a disk." False if there is no room. */
+  /**
+   * A candidate must promise its own ballot durably before it sends a prepare. Returns false if the
+   * disk is full.
+   */
   #promiseOwn(prepare: Prepare): boolean {
     const replica = this.#replica;
     const isElsewhere = !replica.hasLog && replica.logId !== prepare.logId;
@@ -296,7 +334,7 @@ export class Recovery {
     return compareBallots(replica.durableBallot, prepare) === 0;
   }
 
-  /** Takes the best log of all answers, if they are enough. */
+  /** Adopts the best log, if the promises are enough. */
   #concludePrepare(): void {
     const prepare = this.#prepare as Prepare;
     const isOutbid = this.#forgetOldAnswers(prepare);
@@ -310,7 +348,10 @@ export class Recovery {
     }
   }
 
-  /** Forgets answers that may not stay true. Returns whether somebody has promised a newer ballot than ours. */
+  /**
+   * Drops the responses that are not binding promises. Returns whether a node has promised a newer
+   * ballot than this prepare.
+   */
   #forgetOldAnswers(prepare: Prepare): boolean {
     let isOutbid = false;
     for (const [secondary, answer] of this.#answers) {
@@ -323,7 +364,10 @@ export class Recovery {
     return isOutbid;
   }
 
-  /** Whether it may still listen to older masters, or is another incarnation than the one that we asked. */
+  /**
+   * Whether the responder may still accept older masters, or is not the incarnation that was
+   * polled.
+   */
   #isOld(secondary: number, answer: Heartbeat, prepare: Prepare): boolean {
     return answer.bootId !== this.#polled.get(secondary)?.bootId || isDeaf(answer, prepare);
   }
@@ -361,7 +405,7 @@ export class Recovery {
     this.#candidate.effects.fetchLog(secondary, this.#fetch, from);
   }
 
-  /** This node first, then the secondaries in their order. */
+  /** The state of every member: this node first, then the secondaries in order. */
   #members(answers: ReadonlyMap<number, Heartbeat>): PolledMember[] {
     const answered = (id: string, logId: string | null, claim: Claim): PolledMember => {
       const isComplete = this.#voters.isComplete(id, claim);
@@ -372,7 +416,8 @@ export class Recovery {
     const others = this.#candidate.peers.map(({ id }, index): PolledMember => {
       const answer = answers.get(index);
       if (answer !== undefined) return answered(id, logOf(answer), claimOf(id, answer));
-      // A node that had a log when it was polled counts as silent when it goes down: no other log takes its place.
+      // A node that had a log in the poll and then goes down counts as unresponsive, so that no new
+      // log replaces its log.
       const polled = this.#polled.get(index);
       const isDown = this.#down.has(index) && (polled === undefined || logOf(polled) === null);
       return { id, state: isDown ? 'down' : 'silent', logId: null, isComplete: false };
@@ -380,7 +425,10 @@ export class Recovery {
     return [own, ...others];
   }
 
-  /** The name of a log that never began, if somebody has heard of one; all masters that start must take the same name. */
+  /**
+   * A logId that was proposed earlier but never used, if any node knows one. Racing masters must
+   * choose the same logId.
+   */
   #nameHeard(): string | null {
     const names = [this.#replica.logId, ...[...this.#answers.values()].map(({ logId }) => logId)];
     return names.filter((name) => name !== null).sort()[0] ?? null;
@@ -395,7 +443,10 @@ export class Recovery {
     return false;
   }
 
-  /** The mark comes first, then what makes this node one that counts. */
+  /**
+   * Order matters: the epoch start marker must be durable before this node becomes complete or
+   * writes the member list.
+   */
   #takeOver(): void {
     const prepare = this.#prepare as Prepare;
     const isDone =
@@ -406,7 +457,8 @@ export class Recovery {
       this.#retryLater(DISK_FULL);
       return;
     }
-    // Whoever takes over takes the largest start of all answers; the old master may have told only one of them.
+    // Adopt the largest log start of any response, because the old master may have sent its last
+    // trim to only one node.
     const starts = [...this.#polled.values(), ...this.#answers.values()].map(
       ({ start = 1 }) => start,
     );
@@ -416,7 +468,7 @@ export class Recovery {
     const { peers, effects } = this.#candidate;
     this.#candidate.tookOver(prepare, this.#now);
     const fields = { ...prepare, length: this.#replica.log.length, ...this.#adopted };
-    // A member that took over without an election may have lost what was acknowledged.
+    // A forced takeover may have lost acknowledged messages.
     const level = this.#voters.isFixed || this.#voters.isElection ? 'info' : 'error';
     effects.logEvent({ level, event: 'recovered', fields });
     for (const [index, peer] of peers.entries())

@@ -1,8 +1,14 @@
-/** The attempts to replicate to one secondary: how many have failed, when the next one may be made, and why. */
+/**
+ * The retry state of replication to one secondary: consecutive failures, the last error, and when
+ * to retry.
+ */
 import type { LogEvent } from '../refusal.ts';
 import { backoffMs } from './backoff.ts';
 
-/** After so many streams in a row without an ack, while heartbeats are answered, a warning is logged. */
+/**
+ * A warning is logged after this many consecutive streams time out without an ack while heartbeats
+ * succeed.
+ */
 export const SILENT_STREAMS_MIN = 2;
 
 export interface AttemptsConfig {
@@ -13,13 +19,13 @@ export interface AttemptsConfig {
 export class Attempts {
   readonly #config: AttemptsConfig;
   readonly #logEvent: (event: LogEvent) => void;
-  /** Consecutive attempts that failed. */
+  /** The number of consecutive failed attempts. */
   failures = 0;
-  /** When the next attempt may be made, in ms; 0 for at once. */
+  /** When the next attempt may start, in ms; 0 for immediately. */
   retryAt = 0;
-  /** Why the last attempt or heartbeat failed, for people; null when that is over. */
+  /** Why the last attempt or heartbeat failed, human-readable; null after recovery. */
   lastError: string | null = null;
-  /** Consecutive streams that ended in time without any ack, while heartbeats were answered. */
+  /** Consecutive streams that timed out without any ack while heartbeats succeeded. */
   #silentStreams = 0;
 
   constructor(config: AttemptsConfig, logEvent: (event: LogEvent) => void) {
@@ -27,15 +33,15 @@ export class Attempts {
     this.#logEvent = logEvent;
   }
 
-  /** How long to wait should the next attempt fail, in ms. */
+  /** The backoff to apply if the next attempt fails, in ms. */
   delayMs(random: number): number {
     const { backoffBaseMs, backoffMaxMs } = this.#config;
     return backoffMs(this.failures + 1, backoffBaseMs, backoffMaxMs, random);
   }
 
   /**
-   * An attempt failed: wait `delayMs` before the next one.
-   * @param lacking what the secondary lacks, for the log
+   * Records a failed attempt, and schedules the next one after `delayMs`.
+   * @param missing log fields for the entries that the secondary does not have
    */
   failed(reason: string, now: number, delayMs: number, lacking: LogEvent['fields'] = {}): void {
     this.failures += 1;
@@ -50,7 +56,10 @@ export class Attempts {
     });
   }
 
-  /** A stream brought no ack though heartbeats were answered. Returns the reason, with what may be the cause. */
+  /**
+   * Records a stream that got no ack although heartbeats succeeded. If that recurs, adds the likely
+   * cause to the returned reason.
+   */
   silent(reason: string): string {
     this.#silentStreams += 1;
     if (this.#silentStreams < SILENT_STREAMS_MIN) return reason;
@@ -61,12 +70,14 @@ export class Attempts {
     return told;
   }
 
-  /** A stream brought an ack. */
+  /** Records that a stream got an ack. */
   heard(): void {
     this.#silentStreams = 0;
   }
 
-  /** The secondary is back or has everything that was sent: the next failure starts the backoff anew. */
+  /**
+   * Resets the backoff, because the secondary is reachable again or has everything that was sent.
+   */
   reset(): void {
     this.#silentStreams = 0;
     this.failures = 0;

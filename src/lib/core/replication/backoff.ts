@@ -1,10 +1,10 @@
 /**
- * Capped exponential backoff with full jitter: attempts spread evenly over a window that doubles,
- * so that many retries never march in step. Source: M. Brooker, "Exponential Backoff And Jitter",
- * AWS Architecture Blog, 2015.
+ * Capped exponential backoff with full jitter: each delay is uniform over a window that doubles, so
+ * retries do not synchronize. Source: M. Brooker, "Exponential Backoff And Jitter", AWS
+ * Architecture Blog, 2015.
  */
 
-/** Beyond this many doublings any base has passed any cap; the exponent stays finite. */
+/** Limits the exponent. After this many doublings, any base has exceeded any cap. */
 const DOUBLINGS_MAX = 30;
 
 /**

@@ -1,7 +1,7 @@
 /**
- * The nodes of a cluster as its master sees them: itself, and a peer for each secondary. What concerns one
- * secondary alone is in `peer.ts`; here is what concerns them together: who holds an entry, whether
- * there is a quorum, and whether two names lead to one node.
+ * The cluster as its master sees it: the master itself and a `Peer` for each secondary. `peer.ts`
+ * handles a single secondary. This file handles what involves all of them: which nodes have
+ * acknowledged an entry, whether there is a quorum, and whether two ids lead to the same node.
  */
 
 import type { Replica } from '../log/replica.ts';
@@ -15,34 +15,43 @@ import { Peer } from './peer.ts';
 import type { PeerConfig, PeerContext, PeerEffects } from './peer-ports.ts';
 
 export interface ClusterConfig extends PeerConfig {
-  /** The name of the master. */
+  /** The id of the master. */
   readonly nodeId: string;
   readonly secondaries: readonly Member[];
 }
 
-/** After so long another node may come for one that is away, though nobody has told it to join, in ms. */
+/**
+ * How long a node must be unreachable before another address may claim its id without an explicit
+ * join, in ms.
+ */
 const AWAY_MS = 10_000;
 
-/** Which nodes hold an entry now, in the order of the configuration, the master first. */
+/**
+ * Which nodes have acknowledged an entry and which have not, in configuration order with the master
+ * first.
+ */
 export interface Holders {
   readonly acked: string[];
   readonly pending: string[];
 }
 
-/** How many of its nodes a cluster needs to accept appends, and how many it has. */
+/** How many nodes the cluster needs to accept appends, and how many are available. */
 export interface Quorum {
   readonly required: number;
   readonly available: number;
   readonly nodes: number;
 }
 
-/** Why a stream ended. */
+/** Why a stream failed. */
 export interface StreamFailure {
-  /** For people. */
+  /** Human-readable. */
   readonly reason: string;
-  /** The epoch of a newer master, if the secondary refused the stream for that; 0 if it did not say which. */
+  /**
+   * If the secondary rejected the stream as stale: the newer epoch, or 0 if it did not report one.
+   * Otherwise null.
+   */
   readonly staleBy: number | null;
-  /** Whether it was refused because it was for an incarnation that is over. */
+  /** Whether the stream was rejected because it was addressed to an earlier incarnation. */
   readonly isRestarted: boolean;
   /**
    * Whether the secondary reported an error: a 5xx status, or the end of the response, which replaces the status after the
@@ -52,21 +61,21 @@ export interface StreamFailure {
 }
 
 export class Cluster {
-  /** The secondaries that count, in the order of the configuration or of the list of members. */
+  /** The voting secondaries, in the order of the configuration or the member list. */
   #members: readonly Peer[] = [];
-  /** All others: they have the log, and count for nothing. */
+  /** The read replicas: they receive the log but count towards no quorum or write concern. */
   #readers: readonly Peer[] = [];
-  /** The peers by their numbers, which are not used again. */
+  /** The peers by number. Numbers are never reused. */
   readonly #byNumber: (Peer | undefined)[] = [];
   readonly #nodeId: string;
   readonly #replica: Replica;
   readonly #context: PeerContext;
-  /** How much each node holds that counts, the master first; reused, for it is filled at every append. */
+  /** The result of `countedLengths`, reused to avoid an allocation per append. */
   readonly #countedLengths: number[] = [];
-  /** The number of the question that was asked last, of any peer. */
+  /** The id of the last heartbeat sent to any peer. */
   readonly questions = { last: 0 };
 
-  /** @param lastAwaited gives the largest seq that a client waits for; 0 if none does */
+  /** @param lastAwaited returns the largest seq that a client waits for; 0 if none does */
   constructor(
     config: ClusterConfig,
     replica: Replica,
@@ -82,7 +91,7 @@ export class Cluster {
     this.setMembers(config.secondaries);
   }
 
-  /** From now on these are the members beside this node. Who was one and is not any more is a reader. */
+  /** Sets the members other than this node. Removed members become read replicas. */
   setMembers(listed: readonly Member[]): void {
     const before = this.peers;
     this.#members = listed.map((one) => this.#peerOf(one));
@@ -94,7 +103,7 @@ export class Cluster {
     }
   }
 
-  /** The peer of this name, at this address from now on. */
+  /** Gets or creates the peer with this id, and updates its URL. */
   #peerOf({ id, url }: Member): Peer {
     const known = this.peerOf(id);
     if (known !== null) {
@@ -110,12 +119,12 @@ export class Cluster {
     return this.#members;
   }
 
-  /** All that are replicated to, members first. */
+  /** All replication targets, members first. */
   get peers(): readonly Peer[] {
     return this.#readers.length === 0 ? this.#members : [...this.#members, ...this.#readers];
   }
 
-  /** How many nodes count, the master included. */
+  /** The number of voting nodes, including the master. */
   get nodes(): number {
     return this.#members.length + 1;
   }
@@ -124,25 +133,26 @@ export class Cluster {
     return this.#readers;
   }
 
-  /** The peer of this number; undefined for a reader that has left. */
+  /** The peer with this number; undefined for a read replica that was removed. */
   peerAt(secondary: number): Peer | undefined {
     return this.#byNumber[secondary];
   }
 
-  /** The peer of this number, if this is its open stream. */
+  /** The peer with this number, if `stream` is its open stream; otherwise null. */
   peerOn(secondary: number, stream: number): Peer | null {
     const peer = this.peerAt(secondary);
     return peer?.hasStream(stream) ? peer : null;
   }
 
-  /** The peer of this name; null if there is none. */
+  /** The peer with this id; null if there is none. */
   peerOf(id: string): Peer | null {
     return this.peers.find((peer) => peer.id === id) ?? null;
   }
 
   /**
-   * A node wants the log: it is a reader from now on, or a known node has another address. Null, or why not.
-   * @param isTold whether an operator has told it to join
+   * Adds a node as a read replica, or updates the address of a known node. Returns a rejection if
+   * the id is in use.
+   * @param isExplicit whether an operator configured the node to join
    */
   join(address: Member, leadership: Prepare, now: number, isTold: boolean): Refusal | null {
     const { id, url } = address;
@@ -164,7 +174,7 @@ export class Cluster {
     return null;
   }
 
-  /** Forgets the readers that were away for longer than `goneMs`. */
+  /** Removes the read replicas that have been unreachable for longer than `expiryMs`. */
   forgetGone(now: number, goneMs: number): void {
     const gone = this.#readers.filter((peer) => peer.awayMs(now) > goneMs);
     if (gone.length === 0) return;
@@ -180,16 +190,20 @@ export class Cluster {
     }
   }
 
-  /** When some peer has something to do next, in ms; Infinity for never. */
+  /** When the next peer timer is due, in ms; Infinity for never. */
   nextWakeAt(): number {
     let at = Number.POSITIVE_INFINITY;
     for (const peer of this.peers) at = Math.min(at, peer.nextWakeAt());
     return at;
   }
 
-  /** How much each node holds that counts, the master first. The array is valid until the next call. */
+  /**
+   * Each voter's length as it counts towards write concerns, the master first. The array is valid
+   * until the next call.
+   */
   countedLengths(): readonly number[] {
-    // The master's own disk is always required: no entry counts anywhere before it is stored there.
+    // The master's own disk is always required: no copy of an entry counts before it is durable
+    // there.
     const own = this.#replica.countedLength;
     this.#countedLengths[0] = own;
     this.#countedLengths.length = this.nodes;
@@ -199,22 +213,22 @@ export class Cluster {
     return this.#countedLengths;
   }
 
-  /** How much a node needs that is to vouch for all that is committed, and for the log that was taken over. */
+  /** The length that covers all committed entries and the whole log that this master took over. */
   get neededLength(): number {
     return Math.max(this.#replica.committed, this.#replica.newest.firstSeq - 1);
   }
 
-  /** How much of the log this node holds durably. */
+  /** The master's own durable length, as it counts towards write concerns. */
   get ownLength(): number {
     return this.#replica.countedLength;
   }
 
-  /** Whether this secondary holds all that is committed. */
+  /** Whether this secondary has acknowledged `neededLength`. */
   hasCommitted({ progress }: Peer): boolean {
     return progress.isLogMatched && progress.acked >= this.neededLength;
   }
 
-  /** Which nodes hold the entry at `seq` now. */
+  /** Which nodes have acknowledged the entry at `seq`, and which have not. */
   holders(seq: number): Holders {
     const acked: string[] = [];
     const pending: string[] = [];
@@ -226,16 +240,17 @@ export class Cluster {
   }
 
   /**
-   * The last question before which a majority has answered every one: this node, and the others that have lost
-   * nothing. Those who have may have forgotten that they promised a newer ballot.
+   * The latest heartbeat confirmed by a majority, counting only this node and complete members. An
+   * incomplete member may have lost its promise to a newer ballot, so it cannot confirm a read.
    */
   confirmed(): Confirmed {
     return this.#answeredByMajority(this.#members.filter((peer) => peer.isComplete));
   }
 
   /**
-   * The same, of all that answer. A master stays the master by it: the others are too few to elect another one. It must,
-   * while members that have lost their disks are refilled, for without it nobody could be elected then.
+   * Like `confirmedByComplete`, but counts every member; used for check-quorum. The remaining
+   * members are too few to elect another master. This master must stay while members that lost
+   * their disks catch up, because no master could be elected without it.
    */
   answered(): Confirmed {
     return this.#answeredByMajority(this.#members);
@@ -251,7 +266,7 @@ export class Cluster {
     return answered[others - 1] ?? NEVER_CONFIRMED;
   }
 
-  /** Asks every member a new question at once. */
+  /** Schedules an immediate heartbeat to every peer. */
   wantAnswers(now: number): void {
     for (const peer of this.peers) peer.heartbeats.hasten(now);
   }
@@ -261,34 +276,40 @@ export class Cluster {
     return { required: majorityOf(this.nodes), available, nodes: this.nodes };
   }
 
-  /** What an append is told that needs a quorum, while there is none. */
+  /** The rejection for an append that needs a quorum while there is none. */
   refusalWithoutQuorum(): Refusal {
     const { required, available } = this.quorum();
     const missing = this.#members.filter((peer) => !peer.isAvailable).map(({ id }) => id);
     return { kind: 'refused', problem: 'read-only', required, available, missing };
   }
 
-  /** An ack arrived on the open stream of this peer: it counts unless that node is known by another name. */
+  /**
+   * Handles an ack on this peer's open stream. The stream fails if the node is already known under
+   * another id.
+   */
   acked(peer: Peer, ack: Ack, now: number, random: number): void {
     const { bootId, nodeId } = peer.progress;
-    // A new incarnation may be of another node than the one before: the last name says nothing of it.
+    // A new incarnation may belong to another node, so the last known node id does not apply to it.
     const duplicate = this.#findDuplicate(peer, ack.bootId, ack.bootId === bootId ? nodeId : null);
     if (duplicate === null) peer.acked(ack, now, random);
     else peer.fail(duplicate, now, random);
   }
 
-  /** Whether a node that calls itself so is known by that name, and is not this secondary. */
+  /** Whether `nodeId` belongs to a known node other than this peer. */
   isNameOfAnother(peer: Peer, nodeId: string): boolean {
     if (nodeId === peer.id) return false;
     return nodeId === this.#nodeId || this.peers.some(({ id }) => id === nodeId);
   }
 
-  /** Why the answer of a secondary counts for nothing; null if it counts. */
+  /**
+   * Returns why a heartbeat response must be ignored, or null if it comes from the expected node.
+   */
   problemOfAnswer(peer: Peer, answer: Heartbeat): string | null {
     const { bootId, nodeId } = answer;
     const duplicate = this.#findDuplicate(peer, bootId, nodeId);
     if (duplicate === null && nodeId === peer.id && bootId !== peer.progress.bootId) {
-      // It has restarted. If its old run answered at the address of another one, what that held would count twice.
+      // The node has restarted. If its previous incarnation responded at another peer's address,
+      // its entries would count twice.
       for (const other of this.peers) {
         if (other !== peer && other.progress.nodeId === nodeId) other.forgetIdentity();
       }
@@ -297,12 +318,12 @@ export class Cluster {
   }
 
   /**
-   * The same node must never count twice. If one incarnation answers under two names (an address given in two
-   * spellings, say), it counts under the name that met it first; under this one nothing is known of it. The
-   * name that a node gives itself tells two nodes apart that chose the same bootId.
+   * A node must never count twice. If one incarnation responds under two ids (for example, one
+   * address spelled in two ways), it counts for the peer that saw it first, and this peer's state
+   * is reset. The self-reported node id distinguishes two nodes that chose the same bootId.
    *
-   * @param nodeId how the node calls itself; null if it did not say
-   * @returns why the peer does not count, or null if it has an identity of its own
+   * @param nodeId the id that the node reports; null if it reports none
+   * @returns why the peer does not count, or null if it is not a duplicate
    */
   #findDuplicate(peer: Peer, bootId: string, nodeId: string | null): string | null {
     const isSame = ({ progress }: Peer) =>

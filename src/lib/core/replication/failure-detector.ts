@@ -1,9 +1,10 @@
 /**
- * Judges one secondary by its heartbeats. THE HEALTH RULE: a heartbeat that is answered makes it
- * Healthy; a few in a row that are not make it Suspected, a few more Unhealthy; one answer makes it
- * Healthy again. A secondary that never answered is Unhealthy: nothing is assumed in its favour.
+ * Derives a secondary's status from its heartbeats. Consecutive misses make it Suspected and then
+ * Unhealthy; a single response makes it Healthy again. A secondary that has never responded is
+ * Unhealthy.
  *
- * Whatever the socket said (refused, reset, timed out, nonsense), it is one thing here: a miss.
+ * Every failure counts as one miss, whether it is a refused connection, a reset, a timeout or a
+ * malformed response.
  */
 
 export const STATUSES = ['Healthy', 'Suspected', 'Unhealthy'] as const;
@@ -30,18 +31,18 @@ export class FailureDetector {
     return this.#misses >= this.#config.suspectedAfterMisses ? 'Suspected' : 'Healthy';
   }
 
-  /** A heartbeat was answered. */
+  /** Records a heartbeat response. */
   answered(): void {
     this.#hasAnswered = true;
     this.#misses = 0;
   }
 
-  /** It turned out that the answers were not those of a node of ours: as if it never answered. */
+  /** Discards earlier responses, because they came from the wrong node. */
   forgetIdentity(): void {
     this.#hasAnswered = false;
   }
 
-  /** A heartbeat was not answered. */
+  /** Records a missed heartbeat. */
   missed(): void {
     this.#misses += 1;
   }

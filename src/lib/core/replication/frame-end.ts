@@ -1,16 +1,16 @@
 /**
- * Where a frame ends: so that it has a bounded size, and that a keyed append is in one frame, whole. A
- * large one travels alone, so what else a frame may bring never comes on top of it.
+ * Chooses frame boundaries. A frame has a bounded size, and never splits a keyed append. An append
+ * that exceeds the limits gets a frame of its own, so nothing else adds to that frame's size.
  */
 import type { KeyIndex } from '../log/idempotency.ts';
 import type { Log } from '../log/log.ts';
 
-/** Bytes of messages in one frame; a larger message, and a larger keyed append, travels alone. */
+/** The maximum bytes of messages in a frame. A larger message or keyed append is sent alone. */
 export const FRAME_MESSAGE_BYTES_MAX = 1024 * 1024;
-/** Messages in one frame; bounds what their idempotency keys add to it. */
+/** The maximum number of messages in a frame, which bounds the size of their idempotency keys. */
 export const FRAME_MESSAGES_MAX = 16_384;
 
-/** The last seq of the frame that begins at `from`, of a log of `length` entries. */
+/** The last seq of the frame that begins at `from`, in a log of `length` entries. */
 export function frameEnd(
   log: Log,
   keys: KeyIndex,

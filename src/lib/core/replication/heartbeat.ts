@@ -1,21 +1,21 @@
 /**
- * When to ask one secondary for a heartbeat, and which outcomes to believe: one question at a time,
- * one every interval, the next at once when something else has just failed.
+ * Schedules the heartbeats to one secondary: at most one in flight, one per interval, and an
+ * immediate one on demand, for example after a stream failure.
  *
- * The questions of a master are numbered across all its peers: an answer confirms the master only for what came before
- * its question.
+ * Heartbeat ids increase across all peers of a master. A response confirms leadership only for
+ * requests that arrived before its heartbeat was sent.
  */
 import { PauseExcuse } from './pause.ts';
 import type { Asked } from './progress.ts';
 
 export interface HeartbeatConfig {
-  /** Between two questions, in ms. */
+  /** The interval between heartbeats, in ms. */
   readonly intervalMs: number;
-  /** How long one question may stay without an answer, in ms. */
+  /** The timeout for a response, in ms. */
   readonly timeoutMs: number;
 }
 
-/** A question that a peer has answered without telling of a newer ballot: its number, and when it was asked, in ms. */
+/** A heartbeat whose response reported no newer ballot: its id, and when it was sent, in ms. */
 export interface Confirmed {
   readonly question: number;
   readonly askedAt: number;
@@ -24,7 +24,7 @@ export interface Confirmed {
 export const NEVER_CONFIRMED: Confirmed = { question: 0, askedAt: Number.NEGATIVE_INFINITY };
 
 export class Heartbeats {
-  /** The last such question of this peer. */
+  /** The latest heartbeat that this peer has confirmed. */
   confirmed = NEVER_CONFIRMED;
   readonly #config: HeartbeatConfig;
   readonly #excuse = new PauseExcuse();
@@ -36,29 +36,32 @@ export class Heartbeats {
     this.#config = config;
   }
 
-  /** When the next question is due, in ms; Infinity while one is open. */
+  /** When the next heartbeat is due, in ms; Infinity while one is in flight. */
   get nextAt(): number {
     return this.#question === null ? this.#nextAt : Number.POSITIVE_INFINITY;
   }
 
-  /** Whether a question is open. */
+  /** Whether a heartbeat is in flight. */
   get isAsking(): boolean {
     return this.#question !== null;
   }
 
-  /** Notes that the question of this number was asked now, knowing what `asked` says. */
+  /** Records that a heartbeat was sent, with the peer's progress at that moment. */
   ask(number: number, asked: Asked): void {
     this.#number = number;
     this.#question = asked;
     this.#nextAt = asked.at + this.#config.intervalMs;
   }
 
-  /** Makes the next question due now; if one is open, when that is over. */
+  /** Makes the next heartbeat due now, or as soon as the one in flight has ended. */
   hasten(now: number): void {
     this.#nextAt = Math.min(this.#nextAt, now);
   }
 
-  /** The question was answered; returns what was known when it was asked. */
+  /**
+   * Records a response. Returns the peer's progress at send time; null if no heartbeat was in
+   * flight.
+   */
   answered(): Asked | null {
     const asked = this.#question;
     this.#question = null;
@@ -66,12 +69,15 @@ export class Heartbeats {
     return asked;
   }
 
-  /** The answer to the last question has told of no newer ballot. */
+  /** Records that the response to the last heartbeat reported no newer ballot. */
   confirm({ at }: Asked): void {
     this.confirmed = { question: this.#number, askedAt: at };
   }
 
-  /** The question was not answered. Returns whether that counts as a miss; if not, it is asked again at once. */
+  /**
+   * Records a failed heartbeat, and returns whether it counts as a miss. If this process was paused
+   * it does not, and the heartbeat is resent at once.
+   */
   missed(now: number): boolean {
     const asked = this.#question;
     this.#question = null;

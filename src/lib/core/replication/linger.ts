@@ -1,26 +1,30 @@
 /**
- * How long a frame waits for more messages to travel with it. A frame costs both its ends as much as
- * some ten appends, whatever it carries; so while messages keep coming they share frames, as small
- * packets do by Nagle's algorithm (RFC 896). What comes after a quiet time goes at once.
+ * How long a frame lingers to collect more messages. Regardless of its size, a frame costs both
+ * ends about as much as ten appends, so a steady flow of messages is batched as in Nagle's
+ * algorithm (RFC 896). The first message after an idle period is sent immediately.
  */
 
 export interface Linger {
-  /** While a frame has no ack, the next one with something a client waits for may wait so long, in ms. */
+  /**
+   * The linger time for entries that a client waits for, while an earlier frame is unacknowledged,
+   * in ms.
+   */
   readonly awaitedMs: number;
-  /** The same from frame to frame while no client waits for what they carry, in ms. */
+  /** The interval between frames while no client waits for their entries, in ms. */
   readonly unawaitedMs: number;
 }
 
 export const LINGER: Linger = { awaitedMs: 2, unawaitedMs: 10 };
 
-/** A frame for a reader waits no longer than this, in ms. */
+/** The maximum linger time for a read replica, in ms. */
 const READER_LINGER_MS_MAX = 1000;
 
 /**
- * How long after the last frame the next one may go, if it is not full, in ms.
+ * How long after the previous frame a frame that is not full may be sent, in ms.
  *
- * @param readers how many readers there are, if it is for one: together they get no more frames than one member
- * @param inFlight how many frames have no ack
+ * @param readers the number of read replicas if the frame is for one, otherwise 0; together they
+ *   get no more frames than one member
+ * @param inFlight the number of unacknowledged frames
  */
 export function lingerMs(
   linger: Linger,

@@ -1,7 +1,8 @@
 /**
- * The stream that is open to one secondary: which frames to send on it and when, and when it has been quiet for too
- * long. It is in one of two states, named as in etcd's raft: `Probe` until the first ack tells where the secondary is,
- * one frame at a time; then `Replicate`, a window of frames in which each continues the one before.
+ * An open replication stream to one secondary: which frames to send, when to send them, and when
+ * the stream times out. It has two states, named as in etcd's raft. In `Probe` it sends one frame
+ * at a time, until the first ack reveals the secondary's length. In `Replicate` it pipelines a
+ * window of consecutive frames.
  */
 import {
   countStarts,
@@ -18,31 +19,39 @@ import { PauseExcuse } from './pause.ts';
 import type { PeerContext } from './peer-ports.ts';
 import type { Asked, Progress } from './progress.ts';
 
-/** Epochs in one frame. A longer list is sent in several frames, of which only the last has messages. */
+/**
+ * The maximum number of epochs in a frame. A longer list is split across frames, and only the last
+ * of them has messages.
+ */
 export const FRAME_EPOCHS_MAX = 2048;
-/** Frames of one stream that may be without an ack. */
+/** The maximum number of unacknowledged frames on a stream. */
 export const WINDOW_FRAMES_MAX = 8;
-/** How long after the last frame a new committed length is sent in a frame of its own, in ms. */
+/** How long after the last frame a new committed length is sent in an empty frame, in ms. */
 export const COMMIT_NOTICE_MS = 10;
-/** A stream without work for this long ends; the next append opens another. */
+/** An idle stream is closed after this long. The next append opens a new one. */
 export const STREAM_IDLE_MS = 60_000;
 
-/** A frame on its way: `from..to` was sent, its ack is not here yet. */
+/** A frame in flight: `from..to` was sent and is not acknowledged yet. */
 export interface SentFrame {
   readonly from: number;
   readonly to: number;
   readonly asked: Asked;
-  /** Whether it brings a part of the list of epochs, after which nothing is compared yet. */
+  /**
+   * Whether it carries a non-final part of the epoch list, so that the logs are not compared yet.
+   */
   readonly isPartial: boolean;
 }
 
-/** What a stream sends, for whom, and where to. */
+/** What a stream needs from its peer and its master. */
 export interface StreamContext extends PeerContext {
   readonly leadership: Prepare;
   readonly progress: Progress;
-  /** How many readers there are, if this is one, for which nobody ever waits; 0 if it is a member. */
+  /**
+   * The number of read replicas if the peer is one (clients never wait for those); 0 if it is a
+   * member.
+   */
   readonly readers: () => number;
-  /** From which length on the secondary is told to be complete; null if it is not told. */
+  /** The length at which the secondary becomes complete; null if none is sent. */
   readonly completeFrom: number | null;
   /** The first seq of a failed frame that this stream retries, even if it is acknowledged by now; null for none. */
   readonly retryFrom: number | null;
@@ -50,33 +59,38 @@ export interface StreamContext extends PeerContext {
 }
 
 export class OutgoingStream {
-  /** Numbers are never used twice. */
+  /** Unique among the streams of this peer. */
   readonly number: number;
-  /** Frames without an ack, oldest first. */
+  /** The unacknowledged frames, oldest first. */
   readonly inFlight: SentFrame[] = [];
   readonly #context: StreamContext;
   readonly #excuse = new PauseExcuse();
   isProbing = true;
-  /** Behind the last entry that was sent. */
+  /** The seq after the last entry sent. */
   #next: number;
   /** The context's `retryFrom` until the retry is sent; then null. */
   #retryFrom: number | null;
-  /** The epochs of the log when the stream began: a list that comes in parts must not be trimmed between them. */
+  /**
+   * The epoch list when the stream opened. A list that is sent in parts must not be trimmed between
+   * them.
+   */
   readonly #epochs: readonly EpochStart[];
-  /** Where the log began then, for the parts of the list. */
+  /** The log start at that time, sent with each part of the list. */
   readonly #listed: Pick<EpochsPart, 'start'>;
-  /** Up to where the list of epochs was told, or need not be told. */
+  /** How many items of the epoch list were sent or can be skipped. */
   #epochsTold: number;
-  /** The committed length, and where the log begins, that were sent last. */
+  /** The committed length and log start that were sent last. */
   #committedTold = 0;
   #startTold = 1;
   #sentAt = Number.NEGATIVE_INFINITY;
-  /** When the oldest frame in flight last got further, or when an idle stream last heard an ack. */
+  /**
+   * When the oldest frame in flight last made progress, or when an idle stream got its last ack.
+   */
   #quietSince: number;
-  /** When what is in flight last got further without an ack. */
+  /** When the frames in flight last made progress without an ack. */
   #advancedAt = Number.NEGATIVE_INFINITY;
 
-  /** @param tellsAllEpochs whether epochs are told as well that the secondary is known to have */
+  /** @param sendsAllEpochs whether to include the epochs that the secondary is known to have */
   constructor(number: number, context: StreamContext, tellsAllEpochs: boolean, now: number) {
     this.number = number;
     this.#context = context;
@@ -90,8 +104,9 @@ export class OutgoingStream {
   }
 
   /**
-   * The seq the next frame begins with: also what a heartbeat has shown to be there is not sent, except in a retry.
-   * The first frame of a stream begins where the log does, if the secondary has less than what is trimmed.
+   * The first seq of the next frame. Entries that a heartbeat has acknowledged are skipped, except
+   * in a retry. If the secondary's log ends before the master's start, the stream begins at that
+   * start.
    */
   get next(): number {
     const { progress, replica } = this.#context;
@@ -104,12 +119,15 @@ export class OutgoingStream {
     return this.isProbing && this.#context.retryFrom !== null;
   }
 
-  /** Whether what comes next was trimmed: another stream must tell the secondary where the log begins. */
+  /**
+   * Whether the next entry was trimmed. A new stream must then send the secondary the new log
+   * start.
+   */
   get isOvertaken(): boolean {
     return this.next < this.#context.replica.log.start;
   }
 
-  /** Fills the window with frames that are full, or have lingered long enough (`linger.ts`). */
+  /** Fills the window with frames that are full or have lingered long enough (`linger.ts`). */
   fill(now: number): void {
     const { log, keys } = this.#context.replica;
     if (this.isProbing) this.#probe(now);
@@ -122,21 +140,21 @@ export class OutgoingStream {
     if (now >= this.#commitNoticeAt) this.#send(this.next - 1, now);
   }
 
-  /** The oldest frame in flight was acked. */
+  /** Records the ack of the oldest frame in flight. */
   acked(now: number): void {
     this.inFlight.shift();
     this.#quietSince = now;
     this.#excuse.renew();
   }
 
-  /** The first ack has told where the secondary is: go on from there, in a window. */
+  /** Switches from `Probe` to `Replicate`, continuing from the acked length. */
   replicate(): void {
     if (!this.isProbing) return;
     this.isProbing = false;
     this.#next = this.#context.progress.acked + 1;
   }
 
-  /** The oldest frame in flight is getting further, though there is no ack yet. */
+  /** Records that the oldest frame in flight is making progress, although it has no ack yet. */
   advanced(now: number): void {
     if (this.inFlight.length === 0) return;
     this.#quietSince = now;
@@ -144,13 +162,16 @@ export class OutgoingStream {
     this.#excuse.renew();
   }
 
-  /** Whether what was sent may never arrive, to a secondary that is heard again and had this status before. */
+  /**
+   * Whether the frames in flight may be stuck on a dead connection, given the secondary's status
+   * before it responded again.
+   */
   mayHang(statusBefore: Status): boolean {
     if (this.inFlight.length === 0) return false;
     return statusBefore === 'Unhealthy' || (statusBefore === 'Suspected' && this.isProbing);
   }
 
-  /** When a frame is due that waits for company, in ms; Infinity for never. */
+  /** When a lingering frame or a commit notice is due, in ms; Infinity for never. */
   get frameAt(): number {
     return Math.min(
       this.#maySend ? this.#lingersUntil() : Number.POSITIVE_INFINITY,
@@ -158,30 +179,33 @@ export class OutgoingStream {
     );
   }
 
-  /** When the stream has been quiet for too long, in ms. */
+  /** When the stream times out, idle or waiting for an ack, in ms. */
   get quietUntil(): number {
     if (this.inFlight.length === 0) return this.#quietSince + STREAM_IDLE_MS;
     return this.#quietSince + this.patienceMs;
   }
 
   /**
-   * How long the oldest frame in flight may stand still, in ms: the time-out, and where it has been getting
-   * further for longer than that, as long as that. For what the socket has taken may be in buffers on
-   * the way, megabytes of them, and comes out of there no faster than it went in.
+   * How long the oldest frame in flight may go without progress, in ms: the replication timeout, or
+   * the time for which it has been making progress if that is longer. Megabytes that the socket has
+   * accepted may still be in network buffers, and drain no faster than they were written.
    */
   get patienceMs(): number {
     const { asked } = this.inFlight[0] as SentFrame;
     return Math.max(this.#context.config.replicationTimeoutMs, this.#advancedAt - asked.at);
   }
 
-  /** Whether the silence that is noticed now is excused by the master's own pause; then its time begins anew. */
+  /** Whether the timeout was caused by a pause of this process. If so, restarts it. */
   isExcused(now: number): boolean {
     const isExcused = this.#excuse.excuses(now - this.quietUntil);
     if (isExcused) this.#quietSince = now;
     return isExcused;
   }
 
-  /** How many of our epochs need not be told: as far as we know, it has them and the one behind them. */
+  /**
+   * How many epochs can be skipped, because the secondary is known to have them and the one after
+   * them.
+   */
   #sharedEpochs(): number {
     const { acked, isLogMatched, newest } = this.#context.progress;
     const epochs = this.#epochs;
@@ -199,7 +223,7 @@ export class OutgoingStream {
     return this.inFlight.length < (this.isProbing ? 1 : WINDOW_FRAMES_MAX);
   }
 
-  /** When a frame that is not full may go. */
+  /** When a frame that is not full may be sent. */
   #lingersUntil(): number {
     const { config, lastAwaited, readers } = this.#context;
     const linger = config.linger ?? LINGER;
@@ -209,8 +233,9 @@ export class OutgoingStream {
   }
 
   /**
-   * When to send the committed length, or where the log begins, in a frame without entries. Infinity if the secondary
-   * knows it, if another frame is on its way or comes soon, or if it does not understand it.
+   * When to send the committed length or the log start in an empty frame. Infinity if the secondary
+   * already has them, if another frame is in flight or pending, or if its version does not support
+   * them.
    */
   get #commitNoticeAt(): number {
     const { config, progress, replica } = this.#context;
@@ -222,8 +247,8 @@ export class OutgoingStream {
   }
 
   /**
-   * Sends all parts but the last of a list of epochs that does not fit one frame. The last one goes with entries, or
-   * in a frame of its own if only the logs are to be compared.
+   * Sends all but the last part of an epoch list that does not fit in one frame. The last part goes
+   * with the first entries, or in an empty frame if the logs only need to be compared.
    */
   #probe(now: number): void {
     const { replica, progress } = this.#context;
@@ -237,7 +262,7 @@ export class OutgoingStream {
       const starts = epochs.slice(offset, this.#epochsTold);
       this.#sendFrame(this.next - 1, starts, { offset, hasMore: true, ...this.#listed }, now);
     }
-    // All that it lacks may be trimmed: then it is told that alone.
+    // If every entry that the secondary is missing was trimmed, send only the new log start.
     const { start, length } = replica.log;
     const isTrimmed = progress.acked < start - 1 && this.next > length;
     if (this.inFlight.length === 0 && (progress.mustCompare || isTrimmed)) {
@@ -256,7 +281,10 @@ export class OutgoingStream {
     else this.#sendFrame(to, this.#epochs.slice(offset), part, now);
   }
 
-  /** A frame with epochs says as well for which incarnation it is, and from which length on that is complete. */
+  /**
+   * A frame with epochs also carries the target incarnation and the length at which it becomes
+   * complete.
+   */
   #sendFrame(
     to: number,
     epochs: readonly EpochStart[] | null,

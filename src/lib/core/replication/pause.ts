@@ -1,21 +1,24 @@
 /**
- * A process that was stopped and goes on (SIGSTOP, a suspended machine) finds every deadline long past. That is its
- * own lateness and not a peer's silence: what the peer sent meanwhile has not been read yet.
+ * Detects pauses of this process (SIGSTOP, a suspended machine). After a pause every deadline has
+ * long passed, but the peer is not at fault: its responses have just not been read yet.
  */
 
-/** A deadline that is noticed later than this, in ms, tells of the process's own pause. */
+/** A deadline that fires more than this late indicates a pause of this process, in ms. */
 export const PAUSE_MS = 500;
 
 export class PauseExcuse {
   #isUsed = false;
 
-  /** Whether a deadline that is noticed `lateMs` late is excused. Once in a row, so that a slow master still judges. */
+  /**
+   * Whether to ignore a deadline that fired `lateMs` late. Never true twice in a row, so an
+   * overloaded master still detects failures.
+   */
   excuses(lateMs: number): boolean {
     this.#isUsed = lateMs > PAUSE_MS && !this.#isUsed;
     return this.#isUsed;
   }
 
-  /** The peer was heard: the next late deadline may be excused again. */
+  /** Call when the peer responds, so that the next late deadline can be ignored again. */
   renew(): void {
     this.#isUsed = false;
   }

@@ -1,4 +1,4 @@
-/** What a peer is told, and asks of its environment. */
+/** The configuration, shared context and effects of a `Peer`. */
 
 import type { Replica } from '../log/replica.ts';
 import type { HeartbeatRequest, OutgoingFrame } from '../protocol.ts';
@@ -9,15 +9,15 @@ import type { FailureDetectorConfig } from './failure-detector.ts';
 import type { HeartbeatConfig } from './heartbeat.ts';
 import type { Linger } from './linger.ts';
 
-/** Why a peer has not answered, if no more is known than that. */
+/** The failure reason for a request to a peer that timed out. */
 export const NO_ANSWER_IN_TIME = 'no answer in time';
 
 interface StreamConfig {
-  /** The stream ends when its oldest frame in flight makes no progress for so long, in ms. */
+  /** A stream fails if its oldest frame in flight makes no progress for this long, in ms. */
   readonly replicationTimeoutMs: number;
-  /** Bytes of messages in one frame; default `FRAME_MESSAGE_BYTES_MAX`. */
+  /** The maximum bytes of messages in a frame; default `FRAME_MESSAGE_BYTES_MAX`. */
   readonly frameBytesMax?: number;
-  /** Epochs in one frame; default `FRAME_EPOCHS_MAX`. */
+  /** The maximum number of epochs in a frame; default `FRAME_EPOCHS_MAX`. */
   readonly frameEpochsMax?: number;
   /** Default `LINGER`. */
   readonly linger?: Linger;
@@ -28,35 +28,40 @@ interface StreamConfig {
 export interface PeerConfig extends StreamConfig, AttemptsConfig {
   readonly heartbeat: HeartbeatConfig;
   readonly failureDetector: FailureDetectorConfig;
-  /** Whether it logs each ack; default false. */
+  /** Whether to log every ack; default false. */
   readonly isVerbose?: boolean;
 }
 
-/** What all peers of one master share. */
+/** The state shared by all peers of a master. */
 export interface PeerContext {
   readonly config: PeerConfig;
   readonly replica: Replica;
   readonly voters: Voters;
-  /** The number of the question that the master has asked last, of any peer. */
+  /** The id of the last heartbeat that the master sent to any peer. */
   readonly questions: { last: number };
   readonly effects: PeerEffects;
   /** The largest seq that a client waits for; 0 if none does. */
   lastAwaited(): number;
-  /** How many readers there are. */
+  /** The number of read replicas. */
   readers(): number;
 }
 
-/** What a peer asks of its environment. Secondaries are named by their number, which they keep. */
+/**
+ * The I/O that a peer requests from its environment. Secondaries are identified by their peer
+ * number, which never changes.
+ */
 export interface PeerEffects {
-  /** Open stream number `stream`; its outcome comes back as `acked` or `streamFailed`. */
+  /**
+   * Opens the stream numbered `stream`. Its outcomes are delivered as `acked` or `streamFailed`.
+   */
   openStream(secondary: number, stream: number): void;
-  /** Send this frame on the open stream. */
+  /** Sends a frame on the open stream. */
   sendFrame(secondary: number, frame: OutgoingFrame): void;
-  /** Close the stream: everything that was sent is acked. */
+  /** Closes the stream, whose frames have all been acknowledged. */
   closeStream(secondary: number): void;
-  /** Abort the stream; none of its outcomes is reported any more. */
+  /** Aborts the stream. None of its outcomes is delivered afterwards. */
   abortStream(secondary: number): void;
-  /** Ask for a heartbeat; exactly one `heartbeatAnswered` or `heartbeatMissed` follows. */
+  /** Sends a heartbeat. Exactly one `heartbeatReceived` or `heartbeatMissed` follows. */
   askHeartbeat(secondary: number, request: HeartbeatRequest, timeoutMs: number): void;
   logEvent(event: LogEvent): void;
 }

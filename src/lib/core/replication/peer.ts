@@ -1,9 +1,12 @@
 /**
- * One secondary, as the master deals with it: when to open a stream, which acks and heartbeats to believe, when to
- * give up and when to try again. It knows nothing of the others.
+ * The master's state machine for one secondary: when to open a stream, which acks and heartbeat
+ * responses to accept, when to time out and when to retry. It knows nothing about the other
+ * secondaries.
  *
- * Its state: UNKNOWN, which incarnation answers is to be asked first; IDLE, nothing to send; BACKOFF, the next attempt is
- * not due yet; PROBE and REPLICATE, a stream is open (`outgoing-stream.ts`).
+ *   UNKNOWN            the incarnation is not known; a heartbeat must identify it (the handshake)
+ *   IDLE               there is nothing to send
+ *   BACKOFF            the next attempt is not due yet
+ *   PROBE, REPLICATE   a stream is open (`outgoing-stream.ts`)
  */
 
 import { type Ballot, isSameBallot } from '../ballot.ts';
@@ -21,32 +24,35 @@ import { type Asked, type Learned, Progress } from './progress.ts';
 import type { SecondaryHealth } from './secondary-health.ts';
 import { isLogMatched, problemOfAck, problemOfHeartbeat } from './statements.ts';
 
-/** What a peer is asked for. `handover` is the ballot of the master that has handed over to this candidate. */
+/**
+ * The variable part of a heartbeat request. `handover` is the ballot of the master that transfers
+ * leadership to this candidate.
+ */
 type Question = Pick<HeartbeatRequest, 'prepare' | 'handover' | 'isBirth'>;
 
 export class Peer {
   readonly id: string;
   readonly progress: Progress;
   readonly heartbeats: Heartbeats;
-  /** By which effects name it. */
+  /** Identifies the peer in effects and events. */
   readonly number: number;
   url: string;
-  /** Whether it counts; false for a reader. */
+  /** Whether it is a member; false for a read replica. */
   isMember = false;
-  /** The ballot that is handed over to it; its next heartbeat says so. */
+  /** The ballot whose leadership is offered to this peer in the next heartbeat. */
   offered: Ballot | undefined;
   readonly #context: PeerContext;
   readonly #replica: Replica;
   readonly #detector: FailureDetector;
   readonly #attempts: Attempts;
-  /** What the master writes, and as who; null until it has recovered. */
+  /** The logId and ballot that the master writes under; null until recovery has finished. */
   #leadership: Prepare | null = null;
   #stream: OutgoingStream | null = null;
-  /** How many streams were opened. */
+  /** The number of streams opened so far. */
   #streams = 0;
-  /** The pause before the next attempt to meet it, should the running one fail, in ms; null if none is running. */
+  /** The backoff to apply if the handshake in flight fails, in ms; null if none is in flight. */
   #meetingDelayMs: number | null = null;
-  /** When the secondary last said something well-formed; null for never. */
+  /** When the secondary last sent a well-formed ack or response; null if it never has. */
   #lastSeenAt: number | null = null;
   #held: number | null = null;
   /** The first seq of a frame that failed with a server error and has not been retried yet; null if there is none. */
@@ -66,8 +72,9 @@ export class Peer {
   }
 
   /**
-   * How many of its messages count: none before it has everything that the master had when it took over. An entry of
-   * an older epoch could be replaced by one of an epoch in between until then (Raft, figure 8).
+   * The acked length that counts towards write concerns. It is 0 until the secondary has everything
+   * that the master had at takeover: before that, an entry of an older epoch could still be
+   * replaced by one of an intermediate epoch (Raft, figure 8).
    */
   get countedLength(): number {
     const start = this.#replica.newest;
@@ -76,29 +83,37 @@ export class Peer {
     return acked >= start.firstSeq - 1 && isVoter ? acked : 0;
   }
 
-  /** Whether it is complete, by its last heartbeat; false before the first one. */
+  /** Whether the secondary is complete, as of its last heartbeat; false before the first. */
   get isComplete(): boolean {
     return this.isMember && this.#context.voters.isComplete(this.id, this.progress);
   }
 
-  /** From which length on it is complete; null if it is not told so. A reader may miss what counts. */
+  /**
+   * The length at which the secondary becomes complete. Null with elections, where the member list
+   * decides, and for a read replica, which may miss acknowledged entries.
+   */
   get #completeFrom(): number | null {
     return this.isMember && this.#context.voters.isFixed ? this.progress.completeFrom : null;
   }
 
-  /** Whether it has said that its log outlives the process. */
+  /** Whether the secondary has reported that its log is persistent. */
   get hasDisk(): boolean {
     const { disk, bootId } = this.progress;
     return disk !== null && disk !== bootId;
   }
 
-  /** How long it was not heard, in ms. */
+  /**
+   * The time since the secondary's last response, or since the first call if it has never
+   * responded, in ms.
+   */
   awayMs(now: number): number {
     this.#lastSeenAt ??= now;
     return now - this.#lastSeenAt;
   }
 
-  /** Whether it is Healthy and complete, and holds all entries up to `length`. */
+  /**
+   * Whether the secondary is Healthy and complete, and has acknowledged all entries up to `length`.
+   */
   mayTakeOver(length: number): boolean {
     return this.status === 'Healthy' && this.isComplete && this.countedLength >= length;
   }
@@ -107,22 +122,25 @@ export class Peer {
     return this.#detector.status;
   }
 
-  /** Whether it counts for the quorum; a Suspected node does. */
+  /** Whether the secondary counts towards the quorum. A Suspected node does. */
   get isAvailable(): boolean {
     return this.status !== 'Unhealthy';
   }
 
-  /** Whether `stream` is the number of the stream that is open. */
+  /** Whether `stream` is the number of the open stream. */
   hasStream(stream: number): boolean {
     return this.#stream?.number === stream;
   }
 
-  /** Whether it is Healthy and still lacks entries that are on their way. */
+  /** Whether the secondary is Healthy, lags, and has an open stream. */
   get isCatchingUp(): boolean {
     return this.status === 'Healthy' && this.#stream !== null && this.#isBehind;
   }
 
-  /** The outcome of the candidate's question: an answer, or a few words why there is none. */
+  /**
+   * Handles the outcome of a candidate's poll or prepare: the response, or the reason why there is
+   * none.
+   */
   pollAnswered(outcome: Heartbeat | string, now: number): void {
     if (typeof outcome === 'string') {
       this.heartbeats.missed(now);
@@ -138,33 +156,40 @@ export class Peer {
     this.#learn(outcome, false, asked);
   }
 
-  /** The master has recovered: from now on its log goes to the secondary. */
+  /**
+   * Starts replication after recovery. `response` is the secondary's response to the prepare, if
+   * any.
+   */
   begin(leadership: Prepare, answer: Heartbeat | undefined, now: number): void {
     this.#leadership = leadership;
-    // An incarnation that was met before is complete once it has the log that was taken over.
+    // An incarnation that is already known becomes complete once it has the log that was taken
+    // over.
     this.progress.completeFrom = this.#replica.log.length;
     const problem = problemOfHeartbeat(answer, leadership, this.#replica.log.length);
     if (problem !== null) {
       this.#detector.forgetIdentity();
       this.#attempts.lastError = problem;
     } else if (answer?.length === 0 && answer.prepareReply === null) {
-      // It has no entries that could differ, and sends no prepare reply.
+      // It sends no prepare reply, but has no entries that could differ.
       this.progress.isLogMatched = true;
     }
     this.pump(now);
   }
 
-  /** The master is fenced: what it knows about the secondary is outdated. */
+  /**
+   * Stops replication and discards the secondary's state, because the master is fenced or the peer
+   * was removed.
+   */
   end(): void {
     this.forgetIdentity();
     this.#leadership = null;
   }
 
-  /** Opens a stream if there is work and it is time, and fills its window. */
+  /** Opens a stream if there is work and no backoff is pending, and fills its window. */
   pump(now: number): void {
     if (this.#leadership === null) return;
     if (this.#stream?.isOvertaken) this.#abort();
-    // A stream is for one incarnation, so that must be known first.
+    // A stream is addressed to one incarnation, so the handshake must come first.
     if (now >= this.#attemptAt() && this.progress.bootId !== null) {
       this.#open(this.#leadership, now);
     }
@@ -173,7 +198,8 @@ export class Peer {
 
   #open(leadership: Prepare, now: number): void {
     this.#streams += 1;
-    // What is known of its epochs may be outdated, so after a failure every other attempt tells all of them.
+    // The master's view of the secondary's epochs may be stale, so every second retry sends the
+    // whole list.
     const tellsAllEpochs = this.#attempts.failures % 2 === 1;
     const context = {
       ...this.#context,
@@ -189,7 +215,7 @@ export class Peer {
     this.#context.effects.openStream(this.number, this.#streams);
   }
 
-  /** An ack arrived on the open stream. */
+  /** Handles an ack on the open stream. */
   acked(ack: Ack, now: number, random: number): void {
     const { progress } = this;
     const stream = this.#stream as OutgoingStream;
@@ -206,15 +232,15 @@ export class Peer {
     }
     const { acked, completeFrom } = progress;
     const learned = this.#learnLength(ack, isLogMatched, frame.asked);
-    // This ack has most likely made it complete: ask it once.
+    // This ack has probably made the secondary complete. Confirm that with one immediate heartbeat.
     const mayBeComplete = isLogMatched && ack.length >= completeFrom;
     const isNews = mayBeComplete && (stream.isProbing || acked < completeFrom);
     if (isNews && progress.isComplete === false) this.heartbeats.hasten(now);
     stream.acked(now);
     this.#lastSeenAt = now;
     if (learned === 'new-incarnation') this.#logRestart();
-    // The first ack of a stream may tell any length: the next frame begins there. After that each frame continues the
-    // one before, and an ack that falls short of its frame ends the stream.
+    // The first ack of a stream may report any length, and the next frame starts there. Later
+    // frames are consecutive, so an ack that does not cover its frame fails the stream.
     const isLanded = ack.length >= frame.to && learned !== 'new-incarnation';
     if (frame.isPartial) {
       this.#attempts.heard();
@@ -227,20 +253,21 @@ export class Peer {
     }
   }
 
-  /** The connection of the open stream has taken bytes that were waiting. */
+  /** Records that the open stream's socket has accepted queued bytes. */
   advanced(now: number): void {
     this.#stream?.advanced(now);
   }
 
   /**
-   * Ends the stream as "no answer", whatever the reason, and plans the next attempt.
+   * Aborts the stream and schedules a retry, whatever the cause.
    *
-   * @param isRestarted it was refused because it was for an incarnation that is over
+   * @param isRestarted whether the stream was rejected because it was addressed to an earlier
+   *   incarnation
    */
   fail(reason: string, now: number, random: number, isRestarted = false): void {
     this.#abort();
     this.#failed(reason, now, this.#attempts.delayMs(random));
-    // The new incarnation must be met first.
+    // A handshake with the new incarnation must come first.
     if (isRestarted) this.heartbeats.hasten(now);
   }
 
@@ -272,18 +299,19 @@ export class Peer {
 
   #failed(reason: string, now: number, delayMs: number): void {
     this.#attempts.failed(reason, now, delayMs, this.#lacking);
-    // A heartbeat tells whether the node is gone or only the ack was lost, and repairs the latter. It is asked once and
-    // not after every failure, so that a node in trouble is not asked ever faster.
+    // A heartbeat shows whether the node is down or only the ack was lost, and replaces a lost ack.
+    // Send one only after the first failure, so that a struggling node does not get ever more
+    // requests.
     const isFirst = this.#attempts.failures === 1;
     if (isFirst && this.status === 'Healthy') this.heartbeats.hasten(now);
   }
 
-  /** A heartbeat was answered with something well-formed. */
+  /** Handles a well-formed heartbeat response. */
   heartbeatAnswered(answer: Heartbeat, now: number): void {
     const leadership = this.#leadership as Prepare;
     const problem = problemOfHeartbeat(answer, leadership, this.#replica.log.length);
     if (problem !== null) {
-      // It may have held entries of ours in an earlier run, but does not now.
+      // An earlier incarnation may have had entries of this log, but this one does not.
       if (answer.logId !== leadership.logId) this.forgetIdentity();
       this.heartbeatMissed(problem, now);
       return;
@@ -298,16 +326,17 @@ export class Peer {
     const learned = this.#learn(answer, isLogMatched(answer, leadership), asked);
     if (learned === 'new-incarnation') this.#logRestart();
     const isNew = learned === 'met' || learned === 'new-incarnation';
-    // A member was only polled until it was met: it learns now who the master is.
+    // The handshake was only a poll. Send a prepare now, so that the member learns which node is
+    // the master.
     if (isNew && !this.#context.voters.isFixed) this.heartbeats.hasten(now);
     const isArriving = this.progress.received(answer.receivedBytes ?? 0);
     if (isArriving) this.advanced(now);
-    // A new or shorter incarnation cannot go on with an old stream, and one towards a node that could
-    // not be reached may hang until its time-out: begin anew instead.
+    // A new incarnation or a shorter log cannot continue the old stream, and a stream to a node
+    // that was unreachable may hang until it times out. Open a new one instead.
     const isStale = learned === 'lowered' || learned === 'new-incarnation';
     if (isStale || (!isArriving && this.#stream?.mayHang(statusBefore))) this.#abort();
-    // Back from where nobody reached it, or found to hold what was thought lost: begin anew. A new
-    // incarnation of a node that was never away is worth an attempt now, but no more than that.
+    // Reset the backoff if the node is reachable again, or has entries that seemed lost. A new
+    // incarnation of a node that stayed Healthy gets one immediate attempt, but keeps its backoff.
     if (statusBefore !== 'Healthy' || learned === 'raised') this.#attempts.reset();
     else if (learned === 'new-incarnation') this.#attempts.retryAt = now;
     if (this.#attempts.failures === 0) this.#attempts.lastError = null;
@@ -319,7 +348,7 @@ export class Peer {
     this.pump(now);
   }
 
-  /** A heartbeat was not answered, or with nonsense. */
+  /** Handles a missing or invalid heartbeat response. */
   heartbeatMissed(reason: string, now: number): void {
     const meetingDelayMs = this.#meetingDelayMs;
     this.#meetingDelayMs = null;
@@ -330,7 +359,10 @@ export class Peer {
     this.#attempts.lastError = reason;
   }
 
-  /** Asks a heartbeat, a poll or a prepare. A prepare is made to one incarnation, so only who is known gets it. */
+  /**
+   * Sends a heartbeat, poll or prepare. A prepare is addressed to one incarnation, so an unknown
+   * peer gets a poll instead.
+   */
   ask(question: Question, timeoutMs: number, now: number): void {
     const { voters, questions, effects } = this.#context;
     const { prepare, handover = this.offered } = question;
@@ -356,12 +388,12 @@ export class Peer {
 
   #learnLength({ bootId, length }: Ack | Heartbeat, isLogMatched: boolean, asked: Asked): Learned {
     const learned = this.progress.learn(bootId, length, isLogMatched, asked);
-    // A handover was offered to the run before.
+    // Any offer of leadership was meant for the previous incarnation.
     if (learned === 'met' || learned === 'new-incarnation') this.offered = undefined;
     return learned;
   }
 
-  /** Takes note of what an answer says, of which incarnation. */
+  /** Updates the progress from a heartbeat response. */
   #learn(answer: Heartbeat, isLogMatched: boolean, asked: Asked): Learned {
     const { bootId, length } = answer;
     const { acked } = this.progress;
@@ -377,14 +409,17 @@ export class Peer {
     return learned;
   }
 
-  /** It turned out to be a node that is known by another name: nothing is known of this one. */
+  /**
+   * Discards the secondary's state, for example because the responder is a node known under another
+   * id.
+   */
   forgetIdentity(): void {
     this.heartbeats.confirmed = NEVER_CONFIRMED;
     this.#abort();
     this.progress.forgetIdentity();
   }
 
-  /** Does whatever is due. */
+  /** Runs the timers that are due. */
   tick(now: number, random: () => number): void {
     const mustMeet = this.progress.bootId === null && now >= this.#attemptAt();
     if (mustMeet) {
@@ -399,7 +434,7 @@ export class Peer {
     this.pump(now);
   }
 
-  /** When `tick` has something to do next, in ms; Infinity for never. */
+  /** When `tick` is next due, in ms; Infinity for never. */
   nextWakeAt(): number {
     const { quietUntil = Number.POSITIVE_INFINITY, frameAt = Number.POSITIVE_INFINITY } =
       this.#stream ?? {};
@@ -426,8 +461,8 @@ export class Peer {
   }
 
   /**
-   * When to open a stream, or to meet whom it would be for; Infinity while one is open, while that is
-   * being asked, or if nothing is to be sent.
+   * When to open a stream, or start the handshake for one. Infinity while a stream is open or the
+   * handshake is in flight, and if there is nothing to send.
    */
   #attemptAt(): number {
     const { progress } = this;
@@ -437,7 +472,7 @@ export class Peer {
     return this.#attempts.retryAt;
   }
 
-  /** Ends a stream that was quiet for too long, unless the master itself was paused. */
+  /** Closes an idle stream, or fails one whose ack is overdue unless this process was paused. */
   #endQuiet(stream: OutgoingStream, now: number, random: number): void {
     const [oldest] = stream.inFlight;
     if (oldest === undefined) {
@@ -451,7 +486,7 @@ export class Peer {
     }
   }
 
-  /** Aborts the stream, without blame. */
+  /** Aborts the stream without counting a failure. */
   #abort(): void {
     if (this.#stream === null) return;
     this.#stream = null;
@@ -462,7 +497,7 @@ export class Peer {
     return this.progress.acked < this.#replica.log.length;
   }
 
-  /** The entries that it lacks, for the log. */
+  /** Log fields for the entries that the secondary does not have. */
   get #lacking(): LogEvent['fields'] {
     return placeOf(this.progress.acked + 1, this.#replica.log.length);
   }

@@ -1,11 +1,14 @@
 /**
- * What one secondary has said of itself, and so what its master knows of it. One number, the acked length, decides
- * what to send next, who counts for a write concern and how far it lags (`Match` in etcd's raft).
+ * The master's view of one secondary, built from its reports. The acked length (`Match` in etcd's
+ * raft) determines what to send next, whether the secondary counts towards a write concern, and its
+ * lag.
  *
- * Every statement of a secondary (an ack, a heartbeat) was asked for at some moment, and statements
- * of two connections can overtake each other. So: any statement may raise the acked length, but only
- * one that is below what was known WHEN IT WAS ASKED may lower it, and one that was asked before a
- * new incarnation of the secondary was met says nothing at all.
+ * Acks and heartbeat responses use different connections and can be reordered, so each is evaluated
+ * against the progress at the time its request was sent:
+ *
+ * - Any report may raise the acked length.
+ * - A report may lower it only if it is below the acked length at send time.
+ * - A report is ignored if its request was sent before a new incarnation was seen.
  */
 
 import type { Ballot } from '../ballot.ts';
@@ -13,64 +16,78 @@ import { compareLists, type MemberList } from '../member-list.ts';
 import type { Heartbeat } from '../protocol.ts';
 import type { Claim } from '../voters.ts';
 
-/** What was known of a secondary at the moment it was asked something. */
+/** A secondary's progress at the moment a frame or heartbeat was sent to it. */
 export interface Asked {
   readonly at: number;
   readonly acked: number;
   readonly incarnations: number;
 }
 
-/** What a disk had said when it spoke last. It stays true when the disk is lost. */
+/** The last state that a disk reported. It remains valid after the disk is lost. */
 export interface Said {
-  /** Its length; -1 before it had the log that this master took over. */
+  /** Its acked length; -1 until its log has been compared with this master's. */
   readonly length: number;
-  /** The newest list of members that it had, while it listened to this master; null if it said none. */
+  /**
+   * The newest member list that it reported while following this master; null if there was none.
+   */
   readonly list: MemberList | null;
 }
 
-/** What a statement changed: the acked length, the incarnation that speaks and its length, or nothing. */
+/**
+ * The effect of a report. `first-contact` and `new-incarnation` mean that the incarnation changed
+ * too.
+ */
 export type Learned = 'nothing' | 'raised' | 'lowered' | 'met' | 'new-incarnation' | 'outdated';
 
 export class Progress {
-  /** How many messages the secondary has stated to show. */
+  /** The acked length: how many entries the secondary has reported as visible. */
   acked = 0;
-  /** Which incarnation of the secondary speaks; null before it ever spoke. */
+  /** The secondary's current incarnation; null until it responds. */
   bootId: string | null = null;
-  /** Whether the log of this incarnation was compared with ours: only then its length counts. */
+  /**
+   * Whether this incarnation's log has been compared with the master's. Only then does its length
+   * count.
+   */
   isLogMatched = false;
-  /** What it calls itself, by its last heartbeat; null before. */
+  /** The node id in its last heartbeat response; null before the first. */
   nodeId: string | null = null;
-  /** Whether this incarnation is complete, as it said last; null if it does not say. */
+  /** Whether this incarnation last reported itself complete; null if it does not report that. */
   isComplete: boolean | null = null;
   /**
-   * From which length on this incarnation is complete: L of the contract, the larger of the master's length when it was
-   * met and when the master took over.
+   * The length at which this incarnation becomes complete: the master's length at first contact or
+   * at takeover, whichever is larger.
    */
   completeFrom = 0;
-  /** The identity of its disk; null while it is not known. */
+  /** The id of its disk; null while unknown. */
   disk: string | null = null;
-  /** The list of members that it has, as it said when it last listened to this master; null if it did not. */
+  /** The member list that it last reported while following this master; null if there was none. */
   list: MemberList | null = null;
-  /** Whether it runs a version without lists; null before it was heard. */
+  /** Whether it runs a version without member lists; null until it responds. */
   isOld: boolean | null = null;
-  /** What disks had said that have spoken before, by their identities. */
+  /** The last reports of the disks that responded here earlier, by disk id. */
   readonly #said = new Map<string, Said>();
-  /** The newest epoch whose starting log this incarnation has in full, as it said last; null if it does not say. */
+  /**
+   * The ballot of the newest epoch start marker that this incarnation reported; null if it reports
+   * none.
+   */
   newest: Ballot | null = null;
-  /** Where this incarnation reaches the master, or why it does not, if that is not as in the list; see `Heartbeat`. */
+  /**
+   * The unlisted address at which this incarnation reaches the master, or why it cannot; see
+   * `HeartbeatResponse`.
+   */
   calling: Pick<Heartbeat, 'calledAt' | 'cannotCall'> = {};
-  /** How many bytes of frames that were not whole yet this incarnation has received, as it says. */
+  /** The total bytes of partial frames that this incarnation reports having received. */
   #receivedBytes = 0;
-  /** How many incarnations were met. */
+  /** Incremented whenever the identity is reset, to detect outdated reports. */
   #incarnations = 0;
   readonly #ownLength: () => number;
 
-  /** @param ownLength gives the length of the master's log */
+  /** @param ownLength returns the length of the master's log */
   constructor(ownLength: () => number) {
     this.#ownLength = ownLength;
   }
 
-  /** What this disk has said, now or before it was replaced. */
+  /** The last report of this disk, whether it is the current one or has been replaced. */
   saidBy(disk: string): Said {
     const before = this.#said.get(disk) ?? { length: -1, list: null };
     if (disk !== this.disk) return before;
@@ -79,26 +96,28 @@ export class Progress {
     return { length, list: isNewer ? this.list : before.list };
   }
 
-  /** Whether its log, empty or not, must be compared with ours before anything else. */
+  /** Whether the secondary's log, even if empty, must first be compared with the master's. */
   get mustCompare(): boolean {
     return !this.isLogMatched && this.bootId !== null;
   }
 
-  /** What is known now, to be kept with a question. */
+  /** Captures the current progress, to be stored with an outgoing frame or heartbeat. */
   asking(now: number): Asked {
     return { at: now, acked: this.acked, incarnations: this.#incarnations };
   }
 
   /**
-   * Takes note of a statement: this incarnation of the secondary shows `length` messages. They count only
-   * if its log was compared with ours (`isLogMatched`); it may hold what we have never written.
+   * Applies a report that this incarnation has `length` entries. They count only if its log has
+   * been compared with the master's (`isLogMatched`), because it may contain entries that this
+   * master never wrote.
    */
   learn(bootId: string, length: number, isLogMatched: boolean, asked: Asked): Learned {
     const isOutdated = asked.incarnations !== this.#incarnations;
     if (bootId !== this.bootId) {
       if (isOutdated) return 'outdated';
       const isFirst = this.bootId === null;
-      // What the incarnation before called itself says nothing of this one: another node may answer here.
+      // Another node may now respond at this address, so the previous incarnation's node id no
+      // longer applies.
       this.forgetIdentity();
       this.bootId = bootId;
       this.completeFrom = this.#ownLength();
@@ -119,8 +138,8 @@ export class Progress {
   }
 
   /**
-   * What else a heartbeat says of this incarnation.
-   * @param isListening whether it listens to this master
+   * Records the other fields of a heartbeat response.
+   * @param isFollowing whether the secondary has promised this master's ballot
    */
   describe(answer: Heartbeat, claim: Claim, isListening: boolean) {
     const { nodeId, prepareReply, list } = answer;
@@ -134,14 +153,14 @@ export class Progress {
     this.newest = { epoch: prepareReply.lastEpoch, writer: prepareReply.lastWriter };
   }
 
-  /** How many bytes of unfinished frames have come to it in all. Returns whether these are more than before. */
+  /** Records the secondary's total bytes of partial frames. Returns whether the total has grown. */
   received(bytes: number): boolean {
     const isMore = bytes > this.#receivedBytes;
     this.#receivedBytes = bytes;
     return isMore;
   }
 
-  /** Nothing is known any more: another node, or another run of it, may answer next. */
+  /** Resets the state, because another node or incarnation may respond next. */
   forgetIdentity(): void {
     if (this.disk !== null) this.#said.set(this.disk, this.saidBy(this.disk));
     this.disk = null;

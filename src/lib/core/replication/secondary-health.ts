@@ -1,4 +1,7 @@
-/** What `GET /health` tells of a secondary. The types of the client lead here, so it imports next to nothing. */
+/**
+ * A secondary as reported by `GET /health`. The client's public types refer to this file, so keep
+ * its imports minimal.
+ */
 import type { Status } from './failure-detector.ts';
 
 export interface SecondaryHealth {
@@ -6,11 +9,17 @@ export interface SecondaryHealth {
   readonly url: string;
   readonly status: Status;
   readonly length: number;
-  /** Whether it is complete, by its last heartbeat; false before the first one. */
+  /**
+   * Whether it has lost nothing that it may have acknowledged, as of its last heartbeat; false
+   * before the first.
+   */
   readonly complete: boolean;
-  /** Up to where entries were sent or are there; not below `length`. */
+  /** The last seq sent to it or stored by it; at least `length`. */
   readonly sent: number;
-  /** How many it has received and does not show, as of its last heartbeat; null if it does not say. */
+  /**
+   * Messages that it has received but not yet made visible, as of its last heartbeat; null if not
+   * reported.
+   */
   readonly held: number | null;
   readonly lag: number;
   readonly lastSeenMsAgo: number | null;

@@ -1,4 +1,7 @@
-/** Which acks and heartbeats a master believes. A problem is told in a few words for people; null means none. */
+/**
+ * Validates acks and heartbeat responses on the master. Validators return a human-readable error,
+ * or null if valid.
+ */
 
 import { compareBallots } from '../ballot.ts';
 import type { Ack, Heartbeat, Prepare } from '../protocol.ts';
@@ -9,7 +12,7 @@ export function problemOfAck(ack: Ack, leadership: Prepare, ownLength: number): 
   const { logId, epoch } = leadership;
   if (ack.logId !== logId) return 'an ack for another log';
   if (ack.epoch !== epoch) return `an ack for epoch ${ack.epoch}, not ${epoch}`;
-  // One that was not compared yet may be longer: it will be cut.
+  // A log that has not been compared yet may be longer, and will be truncated.
   return ack.isLogMatched === false ? null : problemOfLength(ack.length, ownLength);
 }
 
@@ -22,14 +25,17 @@ export function problemOfHeartbeat(
   if (answer === undefined) return null;
   const isEmpty = answer.logId === null && answer.epoch === 0 && answer.length === 0;
   if (isEmpty) return null;
-  // A node that has only heard of another log, and taken no frame of it, follows this one.
+  // A node that knows another logId but has applied no frame of that log will follow this one.
   const hasNone = answer.prepareReply?.lastEpoch === 0 && answer.length === 0;
   if (answer.logId !== leadership.logId)
     return hasNone ? null : 'log-mismatch: it holds another log';
   return isLogMatched(answer, leadership) ? problemOfLength(answer.length, ownLength) : null;
 }
 
-/** Whether a secondary has promised a newer ballot for the same log: there is another master, or will be. */
+/**
+ * Whether the secondary has promised a newer ballot for the same log, so another master exists or
+ * soon will.
+ */
 export function tellsOfNewer(answer: Heartbeat, leadership: Prepare): boolean {
   return answer.logId === leadership.logId && compareBallots(ballotOf(answer), leadership) > 0;
 }
@@ -39,7 +45,10 @@ function problemOfLength(length: number, ownLength: number): string | null {
   return `it says it has ${length} messages of a log of ${ownLength}`;
 }
 
-/** Whether what it holds was compared with the master's log; one that does not say so has heard its epoch. */
+/**
+ * Whether the secondary's log has been compared with the master's. Without a prepare reply, it must
+ * be empty or have the master's epoch.
+ */
 export function isLogMatched(answer: Heartbeat, leadership: Prepare): boolean {
   const { epoch, length, prepareReply } = answer;
   return prepareReply?.isLogMatched ?? (length === 0 || epoch === leadership.epoch);
