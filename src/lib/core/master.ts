@@ -143,7 +143,7 @@ export class Master extends Role {
   /** Why recovery has not finished, human-readable; null once it has. */
   get recoveryReason(): string | null {
     if (this.leadership !== null) return null;
-    return this.#recovery.failure ?? 'the secondaries are being asked what they hold';
+    return this.#recovery.failure ?? 'polling the secondaries for the state of their logs';
   }
 
   /** The number of clients waiting for acks. */
@@ -224,7 +224,7 @@ export class Master extends Role {
   get uncalledReason(): string | null {
     const reasons = this.#uncalledBy.map(
       ({ id, progress }) =>
-        `${id} cannot call ${this.#config.nodeId} at ${progress.calling.cannotCall}`,
+        `${id} cannot reach ${this.#config.nodeId} at ${progress.calling.cannotCall}`,
     );
     return reasons.join('; ') || null;
   }
@@ -467,7 +467,8 @@ export class Master extends Role {
     }
     if (this.fencedBy !== null) return;
     if (this.leadership === null) this.#recovery.tick(now, random);
-    else if (this.#hasLostQuorum(now)) this.stepDown('no majority has answered in time');
+    else if (this.#hasLostQuorum(now))
+      this.stepDown('no majority responded within the election timeout');
     else {
       this.#retention.look(now, this.#cluster.members);
       this.#tracker.endAll('trimmed', this.log.start - 1);
@@ -561,7 +562,7 @@ export class Master extends Role {
       const fields = { epoch: this.epoch, by: epoch };
       this.#effects.logEvent({ level: 'error', event: 'fenced', fields });
     }
-    this.#end(epoch, 'it has met a newer ballot');
+    this.#end(epoch, 'superseded by a newer master or candidate');
   }
 
   /** Ends the campaign or the leadership permanently. Later events have no effect. */

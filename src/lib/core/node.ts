@@ -36,7 +36,8 @@ const NAME_LENGTH_MAX = 255;
 /** Matches the last error of a peer whose host is up but runs no node. The second form is Bun's. */
 const CONNECTION_REFUSED = /ECONNREFUSED|ConnectionRefused/;
 const STOPPING = 'this node is stopping';
-const READER = 'this node is a reader; ask a member, or start a node under the name of one';
+const READER =
+  'this node is a read replica; send the request to a member, or start a node with the id of a member';
 
 export class Node extends Role {
   readonly secondary: Secondary;
@@ -180,13 +181,13 @@ export class Node extends Role {
     const { hasCaughtUp, needed } = this.#applier;
     const { length } = this.secondary;
     if (!hasCaughtUp) {
-      if (!this.hasHeardMaster) return 'no master has been heard since this node started';
+      if (!this.hasHeardMaster) return 'no contact with a master since this node started';
       return length < needed
         ? `this node has ${grouped(length)} of ${grouped(needed)} messages`
         : "this node has not compared its log with the master's yet";
     }
     const isReplaced = this.#membership?.isListed === true && !this.isComplete;
-    return isReplaced ? 'the list of members does not name the new disk of this node yet' : null;
+    return isReplaced ? 'the new disk of this node is not in the member list yet' : null;
   }
 
   /**
@@ -274,7 +275,7 @@ export class Node extends Role {
   #problemOfCalls(now: number): string | null {
     const called = this.#called;
     if (!called?.problem || this.heardMaster(now)?.bootId !== called.bootId) return null;
-    return `this node cannot call ${called.id} at ${called.url}: ${called.problem}`;
+    return `this node cannot reach ${called.id} at ${called.url}: ${called.problem}`;
   }
 
   #factsOf(id: string, epoch: number): MasterFacts {
@@ -353,7 +354,7 @@ export class Node extends Role {
    * Adopts a newer member list. A candidate or master that relies on the older list must step down.
    */
   #learn(list: MemberList | undefined): void {
-    if (this.#membership?.learn(list)) this.#master?.stepDown('it has met a newer list of members');
+    if (this.#membership?.learn(list)) this.#master?.stepDown('superseded by a newer member list');
   }
 
   #answer(request: HeartbeatRequest, membership: Membership): Heartbeat {
@@ -409,7 +410,7 @@ export class Node extends Role {
     if (this.#master === null || compareBallots(ballot, this.replica.ballot) <= 0) return;
     // A master of another log is rejected, so there is no need to step down.
     if (this.replica.hasLog && logId !== this.logId) return;
-    this.#master.stepDown('it has met a newer ballot');
+    this.#master.stepDown('superseded by a newer master or candidate');
   }
 
   /**
@@ -438,7 +439,7 @@ export class Node extends Role {
   #hearInTime(master: KnownMaster): void {
     const campaign = this.#campaign;
     const isSuccessor = campaign?.why === 'handover' && isSameBallot(campaign.of, master);
-    if (!isSuccessor) this.#master?.stepDown('it hears a master');
+    if (!isSuccessor) this.#master?.stepDown('another master is active');
     this.#timer?.heard(master, this.#now);
   }
 
@@ -576,7 +577,7 @@ export class Node extends Role {
       return;
     }
     const of = this.activeMaster?.leadership ?? null;
-    this.#master?.stepDown('it was told to accept the loss of messages');
+    this.#master?.stepDown('an operator forced a takeover, accepting data loss');
     this.#logEvent({ level: 'error', event: 'loss-accepted', fields: {} });
     this.#stand({ why: 'accept-loss', of, onEnd });
   }
@@ -594,7 +595,7 @@ export class Node extends Role {
       return;
     }
     if (this.#handover !== null || this.#isStopping) {
-      onEnd(this.#isStopping ? STOPPING : 'it is handing over already');
+      onEnd(this.#isStopping ? STOPPING : 'a leadership transfer is already in progress');
       return;
     }
     const deadline = now + election.timeoutMs;
@@ -613,7 +614,7 @@ export class Node extends Role {
     const { timeoutMs } = this.#config.election as MembersConfig;
     // If no member is reachable either, the cooldown keeps leadership from rotating continuously.
     this.#leavesAt = now + LEAVES_AGAIN * timeoutMs;
-    master.stepDown(`too few members can call it: ${master.uncalledReason}`);
+    master.stepDown(`too few members can reach this master: ${master.uncalledReason}`);
   }
 
   // --- time ------------------------------------------------------------------------------------

@@ -60,7 +60,7 @@ export class Handover {
    * master's heartbeat.
    */
   steppedDown(): void {
-    if (this.#offeredTo === null) this.#end('it is not the master any more');
+    if (this.#offeredTo === null) this.#end('this node is no longer the master');
     this.#isSteppedDown = true;
   }
 
@@ -92,11 +92,12 @@ export class Handover {
   }
 
   #reason(): string {
-    if (this.#isSteppedDown) return `${this.#offeredTo} was to become the master and is not`;
-    if (this.#offeredTo !== null) return `${this.#offeredTo} did not stand in time`;
+    if (this.#isSteppedDown)
+      return `the master stepped down, but ${this.#offeredTo} was not elected in time`;
+    if (this.#offeredTo !== null) return `${this.#offeredTo} did not start an election in time`;
     return this.#to === null
-      ? 'no other member is complete and has all messages'
-      : `${this.#to} is not complete, or has not all messages`;
+      ? 'no other member is complete and in sync'
+      : `${this.#to} is not complete or not in sync`;
   }
 
   #end(end: HandoverEnd): void {

@@ -38,9 +38,9 @@ export class ListedVoters implements Voters {
   }
 
   problemOf(id: string, { nodeId, members, list }: Heartbeat): string | null {
-    if (nodeId !== id) return `a node named ${nodeId} answers at the address of ${id}`;
+    if (nodeId !== id) return `a node named ${nodeId} responds at the address of ${id}`;
     const isAlike = list !== undefined || members === this.#membership.digest;
-    return isAlike ? null : 'members-mismatch: its list of members is another one';
+    return isAlike ? null : 'members-mismatch: the node has a different member list';
   }
 
   isComplete(id: string, { disk }: Claim): boolean {

@@ -133,7 +133,7 @@ export function mayBeElected(members: readonly PolledMember[], logId: string | n
     const verb = away.length === 1 ? 'has' : 'have';
     return {
       rule: null,
-      reason: `a log is begun when all members answer; ${listed(away)} ${verb} not`,
+      reason: `all members must respond before the log is created; ${listed(away)} ${verb} not`,
     };
   }
   const isComplete = (one: PolledMember) => isCompleteFor(one, logId);
@@ -144,7 +144,7 @@ export function mayBeElected(members: readonly PolledMember[], logId: string | n
   }
   if (complete.length >= required) return { rule: 'complete-quorum' };
   const missing = members.filter((one) => !complete.includes(one)).map(({ id }) => id);
-  const reason = `${complete.length} of ${required} required complete members have answered; not ${listed(missing)}`;
+  const reason = `${complete.length} of ${required} required complete members have responded; missing: ${listed(missing)}`;
   return { rule: null, reason };
 }
 
@@ -156,8 +156,8 @@ export function whoeverAnswers(members: readonly PolledMember[]): Verdict {
   const away = awayOf(members);
   const [answered, required] = [members.length - away.length, majorityOf(members.length)];
   if (answered >= required) return { rule: 'whoever-answers' };
-  const advice = `start nodes without data as ${listed(away)}, so that a majority answers`;
-  return { rule: null, reason: `${answered} of ${required} required members answer; ${advice}` };
+  const advice = `start nodes without data as ${listed(away)}, so that a majority responds`;
+  return { rule: null, reason: `${answered} of ${required} required members respond; ${advice}` };
 }
 
 /** The ids of the members that have not responded. */
@@ -168,9 +168,9 @@ export function awayOf(members: readonly PolledMember[]): string[] {
 /** The human-readable reason if the only obstacle is that fewer than a majority have responded. */
 function tooFew(members: readonly PolledMember[], majority: number): string {
   const away = awayOf(members);
-  const who = `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not answer`;
+  const who = `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not respond`;
   const answered = members.length - away.length;
-  return `${who}; ${answered} of ${majority} required nodes have answered, the master included`;
+  return `${who}; ${answered} of ${majority} required nodes have responded, including the master`;
 }
 
 /**
@@ -183,7 +183,7 @@ function reasonOf(members: readonly PolledMember[], logId: string | null): strin
   const forgetful = members
     .filter((one) => one.state === 'answered' && !(one.isComplete && one.logId === logId))
     .map(({ id }) => id);
-  const may = `${listed(missing)} ${missing.length === 1 ? 'does' : 'do'} not answer and may hold messages that were acknowledged`;
+  const may = `${listed(missing)} ${missing.length === 1 ? 'does' : 'do'} not respond and may store messages that were acknowledged`;
   if (forgetful.length === 0) return may;
   return `${may}; ${listed(forgetful)} may lack some of them`;
 }

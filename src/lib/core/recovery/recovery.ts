@@ -152,7 +152,7 @@ export class Recovery {
     const master = typeof outcome === 'string' ? undefined : outcome.master;
     // A takeover without an election would abandon the log of the master that this member follows.
     if (master !== undefined && !this.#voters.isElection) {
-      this.#planRetry(`${this.#nameOf(secondary)} hears a master: ${master.id}`);
+      this.#planRetry(`${this.#nameOf(secondary)} follows a live master: ${master.id}`);
       return;
     }
     if (!this.#asked.delete(secondary)) return;
@@ -183,14 +183,14 @@ export class Recovery {
     }
     const refusal = this.#candidate.applier.take(this.#asOurs(frame));
     if (refusal !== null) {
-      this.#retryLater(`the log of a secondary cannot be taken in: ${refusal.problem}`);
+      this.#retryLater(`cannot apply the log fetched from a secondary: ${refusal.problem}`);
       return false;
     }
     this.#isCompared = !frame.part?.hasMore;
     // Until the logs are compared, the local one may end before the fetched one begins.
     const isThere = this.#replica.log.length >= from + messages.ends.length - 1;
     if (!this.#isCompared || isThere) return true;
-    this.#retryLater('the secondary has left out a part of its log');
+    this.#retryLater('the log fetched from the secondary has a gap');
     return false;
   }
 
@@ -200,7 +200,7 @@ export class Recovery {
     if (fetch !== this.#fetch || this.#stage !== 'fetching') return;
     const best = this.#best as OfferedLog;
     if (this.#isCompared && this.#replica.log.length >= best.length) this.#takeOver();
-    else this.#retryLater(reason ?? 'the secondary has sent less than it holds');
+    else this.#retryLater(reason ?? 'the secondary sent fewer entries than it reported');
   }
 
   /**
@@ -294,7 +294,9 @@ export class Recovery {
     // the log.
     const name = this.#isBirth ? null : this.#nameHeard();
     if (!this.#isOffered)
-      this.#retryLater(`${this.#config.handedOverBy} does not answer, or hands over no more`);
+      this.#retryLater(
+        `${this.#config.handedOverBy} does not respond, or has cancelled the leadership transfer`,
+      );
     else if (verdict.rule === null) this.#retryLater(verdict.reason);
     else this.#beginPrepare(logId ?? name ?? this.#config.newLogId);
   }

@@ -63,7 +63,7 @@ export class Attempts {
   silent(reason: string): string {
     this.#silentStreams += 1;
     if (this.#silentStreams < SILENT_STREAMS_MIN) return reason;
-    const told = `${reason}, again, though heartbeats are answered: does a proxy buffer request bodies?`;
+    const told = `${reason}, again, although heartbeats succeed; a proxy may be buffering request bodies`;
     if (this.#silentStreams === SILENT_STREAMS_MIN) {
       this.#logEvent({ level: 'warn', event: 'frames-not-answered', fields: { reason: told } });
     }

@@ -10,7 +10,7 @@ import type { HeartbeatConfig } from './heartbeat.ts';
 import type { Linger } from './linger.ts';
 
 /** The failure reason for a request to a peer that timed out. */
-export const NO_ANSWER_IN_TIME = 'no answer in time';
+export const NO_ANSWER_IN_TIME = 'request timed out';
 
 interface StreamConfig {
   /** A stream fails if its oldest frame in flight makes no progress for this long, in ms. */

@@ -223,7 +223,7 @@ export class Peer {
     const problem = problemOfAck(ack, this.#leadership as Prepare, this.#replica.log.length);
     const { isLogMatched = true } = ack;
     if (problem !== null || frame === undefined || frame.isPartial === isLogMatched) {
-      this.fail(problem ?? 'an ack without a frame', now, random);
+      this.fail(problem ?? 'unexpected ack: no matching frame is in flight', now, random);
       return;
     }
     if (this.#context.config.isVerbose && frame.from <= frame.to) {

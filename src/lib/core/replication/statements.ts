@@ -28,7 +28,7 @@ export function problemOfHeartbeat(
   // A node that knows another logId but has applied no frame of that log will follow this one.
   const hasNone = answer.prepareReply?.lastEpoch === 0 && answer.length === 0;
   if (answer.logId !== leadership.logId)
-    return hasNone ? null : 'log-mismatch: it holds another log';
+    return hasNone ? null : 'log-mismatch: the node has a different log';
   return isLogMatched(answer, leadership) ? problemOfLength(answer.length, ownLength) : null;
 }
 
@@ -42,7 +42,7 @@ export function tellsOfNewer(answer: Heartbeat, leadership: Prepare): boolean {
 
 function problemOfLength(length: number, ownLength: number): string | null {
   if (length <= ownLength) return null;
-  return `it says it has ${length} messages of a log of ${ownLength}`;
+  return `the node reports ${length} messages, but the master has only ${ownLength}`;
 }
 
 /**
