@@ -1,6 +1,7 @@
 /**
- * What machines have in common fails: the name server, the make of their disks, the size of their disks. In some
- * simulations, from random numbers of their own; before that the master's disk may go.
+ * Faults that hit many machines at once: a DNS outage, failing fsyncs, full disks, the loss of most
+ * disks, or an unreachable master. They use their own random sequence and occur only for some
+ * seeds.
  */
 import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { restart } from './nemesis.ts';
@@ -8,7 +9,10 @@ import type { World } from './world.ts';
 
 type Day = (world: World, random: () => number) => void;
 
-/** Machines that restart meanwhile find only those whose names they still know. */
+/**
+ * A DNS outage: each machine fails to resolve a random subset of the members, and some machines
+ * restart meanwhile.
+ */
 const nobodyHasAName: Day = (world, random) => {
   const share = random();
   const ms = random() * 8000;
@@ -23,7 +27,10 @@ const nobodyHasAName: Day = (world, random) => {
   }
 };
 
-/** The process ends, and the next one reads what the system remembers; later the machine may lose its power. */
+/**
+ * An fsync fails and the process exits. The next process reads the page cache, and the machine may
+ * lose power later.
+ */
 const aSyncFails: Day = (world, random) => {
   if (world.weather.disk !== 'always') return;
   for (const machine of world.cluster.members) {
@@ -38,7 +45,10 @@ const aSyncFails: Day = (world, random) => {
   }
 };
 
-/** As equal machines with equal logs do. There is room left for promises and begin marks, which was kept for them. */
+/**
+ * Identical machines with identical logs fill up together. Reserved space still allows promises and
+ * epoch start markers.
+ */
 const allDisksAreFull: Day = (world, random) => {
   const fill = (isFull: boolean) => {
     for (const { disk } of world.cluster.members) disk.isFullOfEntries = isFull;
@@ -55,7 +65,10 @@ const allDisksAreFull: Day = (world, random) => {
   });
 };
 
-/** A minority with the log is away while all others lose their disks, and comes back when those have begun another log. */
+/**
+ * A minority that has the log is down while all others lose their disks. It returns after they have
+ * started a new log.
+ */
 const anotherLogBegins: Day = (world, random) => {
   const { master, weather } = world;
   if (master === undefined || !weather.isReckless) return;
@@ -69,7 +82,10 @@ const anotherLogBegins: Day = (world, random) => {
   });
 };
 
-/** Its address in the list is wrong, or its certificate has expired: it calls the others as ever. */
+/**
+ * The master's listed address is wrong or its certificate has expired. Its outgoing requests still
+ * work.
+ */
 const nobodyReachesTheMaster: Day = (world, random) => {
   const { master } = world;
   if (master === undefined) return;
@@ -86,7 +102,10 @@ const DAYS: readonly Day[] = [
   nobodyReachesTheMaster,
 ];
 
-/** Strikes from time to time until it is calm, in five of seven simulations. */
+/**
+ * Injects one kind of correlated fault repeatedly until the faults end. Five of every seven seeds
+ * have one.
+ */
 export function strikeAll(world: World, seed: number): void {
   const day = DAYS[seed % 7];
   if (day === undefined) return;

@@ -1,18 +1,21 @@
 /**
- * Breaks the birth of the log: while nobody has one, and while the first master has it almost alone, machines end, with
- * their disks or without, stand still and are cut off, some milliseconds apart.
+ * Disrupts the bootstrap of the log. Before a log exists, and just after the first election,
+ * machines crash with or without their disks, pause or are partitioned, a few milliseconds apart.
  */
 import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { pause, restart } from './nemesis.ts';
 import type { World } from './world.ts';
 
-/** In so many worlds the birth is broken. */
+/** The fraction of simulations with a disrupted bootstrap. */
 const RATE = 0.3;
-/** So long at most the first members are hurt, and so long after the first master was elected, in ms. */
+/**
+ * Faults are injected for at most this long, and for at most `AFTER_ELECTION_MS` after the first
+ * election.
+ */
 const FOR_MS = 5000;
 const AFTER_BIRTH_MS = 60;
 
-/** Breaks the birth in some of the worlds, as the seed says. */
+/** Schedules the faults, if the seed selects this simulation. */
 export function breakBirth(world: World, seed: number): void {
   const random = seededRandom(seed + 3_000_017);
   if (random() >= RATE) return;

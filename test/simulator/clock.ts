@@ -1,7 +1,10 @@
-/** Virtual time: a queue of events in order of time. Events of the same instant run in the order of their planning. */
+/**
+ * Virtual time: an event queue ordered by time. Simultaneous events run in the order in which they
+ * were scheduled.
+ */
 import { must } from './invariant-ids.ts';
 
-/** Events of one instant; more would be an endless loop. */
+/** More events than this at one instant are treated as a livelock. */
 const EVENTS_AT_ONCE_MAX = 5000;
 
 interface Event {
@@ -11,9 +14,9 @@ interface Event {
 
 export class Clock {
   now = 0;
-  /** How many events have happened. */
+  /** The number of events run so far. */
   events = 0;
-  /** The next event is the last. */
+  /** Sorted by descending time, so the next event is the last element. */
   readonly #queue: Event[] = [];
 
   /** Calls `run` after `delayMs`. */
@@ -21,7 +24,10 @@ export class Clock {
     this.runAt(this.now + delayMs, run);
   }
 
-  /** Calls `run` at this time: what is planned for one instant from two others happens in one, without rounding. */
+  /**
+   * Calls `run` at an absolute time, so that events scheduled for the same instant are not
+   * separated by rounding.
+   */
   runAt(at: number, run: () => void): void {
     this.#queue.splice(this.#queue.findLastIndex((event) => event.at > at) + 1, 0, { at, run });
   }

@@ -1,6 +1,6 @@
 /**
- * What differs between the two kinds of cluster: one whose master is a machine that somebody chose (`fixed.ts`), and one
- * whose members elect it (`elected.ts`). All else asks this object.
+ * The differences between the two kinds of cluster: with a fixed master (`fixed-cluster.ts`) and
+ * with elections (`elected-cluster.ts`). The rest of the simulator uses only this interface.
  */
 import type { Master } from '../../src/lib/core/master.ts';
 import type { NodeConfig } from '../../src/lib/core/node-ports.ts';
@@ -10,9 +10,9 @@ import type { Weather } from './weather.ts';
 import type { World } from './world.ts';
 
 export interface Kind {
-  /** As `make mutants` and the commands name it. */
+  /** The name used by `make mutants` and `make simulate`. */
   readonly name: '' | 'elections';
-  /** States that some simulation must reach, or the simulator does not test what matters. */
+  /** Coverage goals: each of these states must be reached by at least one simulation. */
   readonly states: readonly string[];
   drawWeather(random: () => number): Weather;
   clusterIn(world: World): Cluster;
@@ -27,50 +27,61 @@ export abstract class Cluster {
 
   /** The names of all machines. */
   abstract get names(): readonly string[];
-  /** The machines that are members now. */
+  /** The current members. */
   abstract get members(): readonly Machine[];
-  /** The machines that clients append at. */
+  /** The machines to which clients send appends. */
   abstract get doors(): readonly Machine[];
-  /** Whom this machine asks as a master, in the order of its configuration; empty if it never is one. */
+  /**
+   * The peers of this machine when it is the master, in configuration order; empty if it never is.
+   */
   abstract peersOf(machine: Machine): readonly Machine[];
   abstract electionOf(machine: Machine): NodeConfig['election'];
-  /** What holds besides in this kind of cluster. */
+  /** The additional invariant checks for this kind of cluster. */
   abstract rulesWith(judge: Judge): readonly Rules[];
-  /** Whether the acks of this run count for this master. */
+  /** Whether this master counts the acks of this incarnation. */
   isVoter(_master: Master, _bootId: string): boolean {
     return true;
   }
 
-  /** Whether this machine would count after a start, by what is on its disk. */
+  /** Whether this machine would count as complete after a restart, judging by its disk. */
   countsOnDisk({ disk }: Machine): boolean {
     return disk.isComplete;
   }
 
-  /** Starts the machines that run at first, and what happens beside the faults. */
+  /** Starts the initial machines and any background activity. */
   abstract begin(seed: number): void;
-  /** A machine starts a run. */
+  /** Called when a machine starts a new incarnation. */
   starts(_machine: Machine): void {}
-  /** At each step of the nemesis. */
+  /** Called at each step of the nemesis. */
   tend(): void {}
-  /** Plays some faults in a row that are known to be dangerous. */
+  /** Runs a sequence of faults that is known to be dangerous. */
   abstract playPart(master: Machine, untilMs: number): void;
-  /** Whether this machine may start again by itself after a crash. */
+  /** Whether this machine may restart automatically after a crash. */
   mayStart(_machine: Machine): boolean {
     return true;
   }
 
-  /** Whether a log that begins now comes with a promise. Without QUORUM_APPEND a master takes over with any answers. */
+  /**
+   * Whether the durability guarantee applies to a log that starts now. Without QUORUM_APPEND a
+   * master takes over with any set of responses.
+   */
   get promises(): boolean {
     return this.world.weather.quorumAppend;
   }
 
-  /** Whether so few members lack something of a log that what is promised of it holds, also if `also` lost its memory. */
+  /**
+   * Whether enough members have all of this log for the durability guarantee to hold, even if
+   * `also` lost its data.
+   */
   abstract isWhole(logId: string, also?: Machine): boolean;
-  /** Whether this machine may lose now what it holds. */
+  /** Whether the nemesis may destroy this machine's data now. */
   abstract mayLose(machine: Machine): boolean;
 
-  /** All faults have ended: starts who must run. */
+  /** Called when all faults end: starts the machines that must run. */
   abstract heal(): void;
-  /** An operator looks, some times after the faults. Returns whether there was something to do. */
+  /**
+   * Performs the operator's repairs; called a few times after the faults end. Returns whether any
+   * were needed.
+   */
   abstract operate(): boolean;
 }

@@ -1,10 +1,12 @@
 /**
- * THE PROMISE, as an observer who sees everything judges it: an entry acknowledged at `majority` or more, or shown as
- * committed, keeps its place and its text in the log of every later master, as long as never more members lack something
- * of the log at once than the kind of cluster allows. A node that is slow, paused or cut off is no excuse.
+ * Checks the durability guarantee with a global view. An entry that was acknowledged at `majority`
+ * or above, or exposed as committed, keeps its seq and text in the log of every later master. The
+ * guarantee assumes that no more members are incomplete at once than the kind of cluster tolerates.
+ * Slow, paused or partitioned nodes do not suspend it.
  *
- * A log is *forming* until so few members lack something for the first time (at its birth nobody but its master has it),
- * then the promise *holds*. It is *void* for good once its conditions are broken.
+ * A log is `forming` until enough members are complete for the first time (at bootstrap only the
+ * master has it). From then on the guarantee `holds`. It becomes `void` permanently once its
+ * assumptions are violated.
  */
 import type { Accepted } from '../../src/lib/core/appends.ts';
 import { type Ballot, compareBallots } from '../../src/lib/core/ballot.ts';
@@ -18,9 +20,12 @@ import type { Writer } from './writer.ts';
 
 interface Tracked {
   state: 'forming' | 'holds' | 'void';
-  /** What was promised while the promise held, by seq, and under which ballot first. */
+  /**
+   * By seq: the entries committed while the guarantee held, each with the lowest ballot under which
+   * that was seen.
+   */
   readonly committed: Map<number, { readonly id: string; ballot: Ballot }>;
-  /** Up to where some node has known this log to be committed. */
+  /** The highest commit index that any node has had for this log. */
   most: number;
 }
 
@@ -33,41 +38,41 @@ interface Seen {
 export class Commitments implements Rules {
   readonly #world: World;
   readonly #logs = new Map<string, Tracked>();
-  /** By incarnation: what was looked at. */
+  /** By incarnation: how far its log has been checked. */
   #seen = new Map<Machine['node'], Seen>();
-  /** The log of which each machine has all, in its memory or on its disk; null if there is none. */
+  /** By machine: the log for which it is complete, in memory or on disk; null if there is none. */
   readonly #completeOf = new Map<Machine, string | null>();
 
   constructor(world: World) {
     this.#world = world;
   }
 
-  /** Whether the promise holds for this log now. */
+  /** Whether the guarantee currently holds for this log. */
   holds(logId: string | null): boolean {
     return logId !== null && this.#logs.get(logId)?.state === 'holds';
   }
 
-  /** The logs for which it holds. */
+  /** The logs for which the guarantee holds. */
   get held(): readonly string[] {
     return [...this.#logs.keys()].filter((logId) => this.holds(logId));
   }
 
-  /** Whether the promise for some log is void. */
+  /** Whether the guarantee is void for any log. */
   get isBroken(): boolean {
     return [...this.#logs.values()].some(({ state }) => state === 'void');
   }
 
-  /** Up to where this log was shown as committed. */
+  /** The highest commit index seen for this log. */
   lengthOf(logId: string | null): number {
     return this.#logs.get(logId ?? '')?.most ?? 0;
   }
 
-  /** The log of which this machine has all; null if there is none. */
+  /** The log for which this machine is complete; null if there is none. */
   completeOf(machine: Machine): string | null {
     return this.#completeOf.get(machine) ?? null;
   }
 
-  /** The conditions are broken by other things than lost memories. */
+  /** Voids the guarantee for all logs, for a reason other than lost data. */
   void(why: string): void {
     for (const [logId, tracked] of this.#logs) {
       if (tracked.state === 'void') continue;
@@ -76,15 +81,15 @@ export class Commitments implements Rules {
     }
   }
 
-  // --- who has all of it -------------------------------------------------------------------------
+  // --- completeness ------------------------------------------------------------------------------
 
   crashed(machine: Machine): void {
     this.#mark(machine);
-    // A list may have named its disk, which it had not heard yet.
+    // Its disk may be named in a member list that it had not received yet.
     this.update();
   }
 
-  /** A machine may have all of a log now, or not any more. */
+  /** Records whether the machine is complete, and re-evaluates the guarantee if that changed. */
   #mark(machine: Machine): void {
     const { completeOf } = machine;
     if (this.#completeOf.get(machine) === completeOf) return;
@@ -92,13 +97,13 @@ export class Commitments implements Rules {
     this.update();
   }
 
-  /** Who counts, or who lacks something, has changed. */
+  /** Re-evaluates the guarantee after a change of membership or completeness. */
   update(): void {
     for (const [logId, tracked] of this.#logs) {
       const isWithin = this.#world.cluster.isWhole(logId);
       if (isWithin && tracked.state === 'forming') {
         tracked.state = 'holds';
-        // What is shown as committed by now is promised, too.
+        // Entries that are already committed are covered too, so check all logs again.
         this.#seen = new Map();
       } else if (!isWithin && tracked.state === 'holds') {
         this.#world.say(`the promise for ${logId} is void: too many have lost their memory`);
@@ -107,9 +112,9 @@ export class Commitments implements Rules {
     }
   }
 
-  // --- what is promised --------------------------------------------------------------------------
+  // --- committed entries -------------------------------------------------------------------------
 
-  /** After each event on a machine: what it shows as committed. */
+  /** Records and checks the entries that the machine exposes as committed. */
   look(machine: Machine): void {
     this.#mark(machine);
     const { node, id } = machine;
@@ -151,7 +156,7 @@ export class Commitments implements Rules {
     }
   }
 
-  /** A client is told that a majority holds its entries. */
+  /** Records and checks an append that was acknowledged to a client at `majority` or above. */
   answered({ node, id: who }: Machine, { texts, operation }: Writer, { seq, w }: Accepted): void {
     const { log, logId } = node;
     const { leadership } = node.master ?? {};
@@ -167,7 +172,7 @@ export class Commitments implements Rules {
       must('one-acknowledges', known === id, `${who} acknowledges ${id}, and ${known} is shown`);
       for (const other of this.#world.running) {
         const newer = other.node.master?.leadership;
-        // Masters of two logs do not know of each other.
+        // Ballots of different logs are not comparable.
         if (newer?.logId !== logId || compareBallots(newer, leadership) <= 0) continue;
         const what = `${who} acknowledges ${id}, which the newer master ${other.id} lacks`;
         must('one-acknowledges', holdsEntry(other.node.log, id), what);
@@ -179,8 +184,9 @@ export class Commitments implements Rules {
   }
 
   /**
-   * A master has taken over: its log has all that was promised. A candidate that was paused may take over after one with a
-   * newer ballot, which it does not know; nobody listens to it.
+   * Checks that a new master has every committed entry. Entries of newer ballots are exempt: a
+   * paused candidate may take over after a newer master without knowing it, but no node then
+   * accepts its frames.
    */
   tookOver({ node, id, ballot: own }: Machine): void {
     const { log } = node;

@@ -1,4 +1,4 @@
-/** How all simulations configure a node as a master. */
+/** The node configuration that all simulations share. */
 import type { NodeConfig } from '../../src/lib/core/node-ports.ts';
 
 export const TIMES = {
@@ -13,7 +13,7 @@ export const TIMES = {
 export const MEMBERS_DIGEST = 'the list';
 export const WAITING_MAX = 20;
 
-/** @param peers the names of the others, in the order of the configuration */
+/** @param peers the names of the other nodes, in configuration order */
 export function masterConfig(
   nodeId: string,
   bootId: string,
@@ -40,7 +40,7 @@ export function masterConfig(
   } satisfies NodeConfig['master'];
 }
 
-/** @param first the names of the first members; none if this node is to join them later */
+/** @param first the names of the initial members; empty for a node that joins later */
 export function electionConfig(first: readonly string[], membersDigest: string, times = TIMES) {
   return {
     members: first.map(addressOf),
@@ -50,7 +50,7 @@ export function electionConfig(first: readonly string[], membersDigest: string, 
   } satisfies NodeConfig['election'];
 }
 
-/** Where a node is that has this name. */
+/** The address of the node with this name. */
 export function addressOf(id: string) {
   return { id, url: `http://${id}` };
 }

@@ -1,4 +1,4 @@
-/** Clusters whose members elect their master. */
+/** A cluster whose members elect their master. */
 
 import type { Master } from '../../src/lib/core/master.ts';
 import { names } from '../../src/lib/core/member-list.ts';
@@ -18,10 +18,10 @@ import { drawWeather, upTo } from './weather.ts';
 class ElectedCluster extends Cluster {
   readonly #lists = new Lists(this.world);
   #terms!: Terms;
-  /** Since when a machine cannot call its master. */
+  /** By machine: since when it has been unable to reach its master. */
   readonly #failsSince = new Map<Machine, number>();
 
-  /** The first members, and machines that join as readers. */
+  /** The initial members, followed by the machines that join as read replicas. */
   get names(): readonly string[] {
     const { nodes, readers } = this.world.weather;
     return ['a', 'b', 'c', 'd', 'e', 'f', 'g'].slice(0, nodes + readers);
@@ -64,7 +64,7 @@ class ElectedCluster extends Cluster {
     this.#callMasters();
   }
 
-  /** Each makes sure that it can call the master that it hears, as `runtime/master-calls.ts` does. */
+  /** Each node checks that it can reach its master, like the master probe of a real process. */
   #callMasters(): void {
     const { world } = this;
     for (const machine of world.running) {
@@ -84,8 +84,9 @@ class ElectedCluster extends Cluster {
   }
 
   /**
-   * Who has heard no master for a while tells all that it wants the log, until one sends it: a reader, and who comes back
-   * without its disk, for it may have been removed.
+   * A node without recent master contact sends a join request to all others until a master
+   * replicates to it. This applies to read replicas, and to nodes that restart with an empty disk
+   * and may have been removed.
    */
   #joinAll(): void {
     const { world } = this;
@@ -115,7 +116,7 @@ class ElectedCluster extends Cluster {
     world.pick(PARTS)(world, master, this.peersOf(master), untilMs);
   }
 
-  /** Only a member whose disk was lost may lack something that it has acknowledged. */
+  /** Only a member that lost its disk can lack entries that it acknowledged. */
   isWhole(_logId: string, also?: Machine): boolean {
     return this.#lists.isWhole(also);
   }
@@ -131,8 +132,9 @@ class ElectedCluster extends Cluster {
   }
 
   /**
-   * Whether this is the last of the first members that knows of later ones. Without it the first ones would begin a log again,
-   * so the manual has an operator tell them of the others.
+   * Whether this is the last initial member that knows about members added later. If it lost its
+   * disk, the initial members would bootstrap a new log. The manual has the operator prevent that
+   * by configuring them with the later members.
    */
   #isLastWitness(machine: Machine): boolean {
     const { first, members } = this.#lists;
@@ -145,7 +147,7 @@ class ElectedCluster extends Cluster {
     for (const machine of this.world.machines) if (!machine.isUp) machine.start();
   }
 
-  /** Lets a member take over with those who answer, where too many disks were lost. */
+  /** Runs accept-loss on a member if too many disks were lost to elect a master. */
   operate(): boolean {
     const { world } = this;
     const { master } = world;
@@ -157,7 +159,7 @@ class ElectedCluster extends Cluster {
     machine.now(() => {
       machine.node.acceptLoss(machine.clock, world.random, (end) => {
         machine.lossesAccepted -= 1;
-        // Another member has stood at the same time.
+        // Another member campaigned at the same time; retry.
         if (typeof end === 'string') world.after(300, () => this.operate());
         else world.reached('loss-accepted-by-master');
       });
@@ -182,15 +184,15 @@ export const ELECTED: Kind = {
     isReckless: random() < 0.15,
   }),
   clusterIn: (world) => new ElectedCluster(world),
-  // The first fourteen are the cases in which clusters that elect a master have lost entries, or stood still.
+  // The first fifteen are situations in which clusters with elections have lost entries or stalled.
   states: [
-    // An empty member answers a candidate, and its answer is no vote.
+    // An empty member responds to a candidate, and the response does not count as a vote.
     'incomplete-no-vote',
-    // A member obeys an older master than it had promised before its disk was lost.
+    // After losing its disk, a member follows a master older than the one it had promised.
     'promise-forgotten',
-    // A master meets one member in two runs.
+    // A master sees two incarnations of one member.
     'one-member-across-restart',
-    // The entry of a deposed master was lost, and the retry with its key is appended.
+    // The entry of a deposed master is lost, and the retry with the same key is appended.
     'lost-key-appended',
     'half-refilled-restarts',
     'member-returns',
@@ -199,12 +201,12 @@ export const ELECTED: Kind = {
     'old-master-wakes',
     'master-disk-hangs',
     'masters-write-nothing',
-    // A master takes over with entries of an older epoch that are not committed.
+    // A master takes over with uncommitted entries from an older epoch.
     'older-epoch-uncommitted',
     'handover-broke',
     'asymmetric-cut',
     'all-disks-but-one',
-    // And what else must happen.
+    // Other coverage goals.
     'became-complete',
     'beyond-the-promise',
     'candidate-cut',

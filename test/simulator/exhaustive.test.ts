@@ -1,6 +1,6 @@
 /**
- * Simulations so small that all of them can be run: no random faults, few appends, one event that is chosen. Every choice
- * that is random elsewhere is made here in every possible way.
+ * Simulations small enough to enumerate: a few appends, no random faults, and one fault injected
+ * after a chosen event. Every fault is tried after every event.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -14,18 +14,18 @@ import { World } from './world.ts';
 import { Writer } from './writer.ts';
 
 const RESTART_MS = [15, 2500];
-/** The number of first messages after the start of a second master that may be slow. */
+/** How many messages after the start of a second master may be slow. */
 const CHOICES = 5;
 const SLOW_MS = 25;
 const APPENDS_UNTIL_MS = 160;
 const CALM_AT_MS = 400;
-/** When an operator intervenes. */
+/** When the operator intervenes, in ms after the faults end. */
 const OPERATOR_MS = [1500, 3500];
 
 interface Fault {
   readonly name: string;
   readonly happens: (world: World) => void;
-  /** Which of the first messages after it are slow; all others are fast. */
+  /** Which of the first messages after the fault are slow; all others are fast. */
   readonly slow?: readonly boolean[];
 }
 
@@ -44,7 +44,10 @@ class ChosenWorld extends World {
   }
 }
 
-/** Runs it to the end, with the fault right after this event, and checks every invariant after every event. */
+/**
+ * Runs one simulation with the fault injected right after `event`, checking all invariants after
+ * every event.
+ */
 function play(secondaries: number, disk: Weather['disk'], event: number, fault: Fault): World {
   const world = new ChosenWorld(FIXED, 2, { ...FAIR_WEATHER, nodes: secondaries + 1, disk });
   for (const [index, w] of ([1, 2, 'all', 2, 1, 'majority'] as const).entries()) {
@@ -69,7 +72,7 @@ function play(secondaries: number, disk: Weather['disk'], event: number, fault: 
   return world;
 }
 
-/** The events after each of which a fault could happen, as they are without one. */
+/** The indices of the events of a fault-free run; a fault can be injected after each. */
 function eventsOf(secondaries: number, disk: Weather['disk']): Iterable<number> {
   let events = 0;
   const happens = (world: World) => {
@@ -81,7 +84,7 @@ function eventsOf(secondaries: number, disk: Weather['disk']): Iterable<number> 
   return Array.from({ length: events + 1 }).keys();
 }
 
-/** A crash of each node, with and without its memory, and a restart soon or late. */
+/** A crash of each node, with and without data loss, followed by an early or a late restart. */
 function crashes(disk: Weather['disk']): Fault[] {
   return ['m1', 's1', 's2'].flatMap((id) =>
     (disk === 'none' ? [true] : [false, true]).flatMap((isWiped) =>
@@ -99,7 +102,10 @@ function crashes(disk: Weather['disk']): Fault[] {
   );
 }
 
-/** Checks that appends that this many nodes held are in the log at the end. Returns the number of such appends. */
+/**
+ * Checks that every append acknowledged by at least `nodes` nodes is in the final log. Returns
+ * their number.
+ */
 function checkKept({ judge, master }: World, nodes: number, name: string): number {
   assert(master !== undefined, `${name}: no master is left`);
   const takeovers = judge.rules.find((one) => one instanceof Takeovers) as Takeovers;

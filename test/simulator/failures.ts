@@ -1,7 +1,7 @@
-/** Why a machine does not answer, as the node that has called it is told. */
+/** Connection errors as the calling node sees them. */
 import { isDown } from '../../src/lib/replication/down.ts';
 
-/** What a call comes to that has met this error, as `fetch` tells it. */
+/** Classifies this error code with the production code, wrapped as `fetch` would throw it. */
 function failureOf(code: string): { readonly reason: string; readonly isDown: boolean } {
   const cause = Object.assign(new Error(code), { code });
   return { reason: code, isDown: isDown(new TypeError('fetch failed', { cause })) };
@@ -9,5 +9,5 @@ function failureOf(code: string): { readonly reason: string; readonly isDown: bo
 
 /** The peer is down. */
 export const REFUSED = failureOf('ECONNREFUSED');
-/** Nobody can look up the peer's name now. */
+/** The DNS lookup of the peer failed temporarily. */
 export const NO_NAME = failureOf('EAI_AGAIN');

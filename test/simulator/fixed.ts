@@ -1,6 +1,6 @@
 /**
- * Clusters whose master is a machine that somebody chose, over secondaries that know only their role. A second machine may
- * take the place of the first one, or run beside it by mistake.
+ * A cluster with a fixed master, whose secondaries know only their role. A second machine may
+ * replace the master, or run beside it by mistake.
  */
 import { Cluster, type Kind } from './cluster.ts';
 import type { Judge, Rules } from './judge.ts';
@@ -13,7 +13,10 @@ import { drawWeather, upTo } from './weather.ts';
 const MASTERS = ['m1', 'm2'];
 
 class FixedCluster extends Cluster {
-  /** The machine that runs the master, or did last; another one is another member, unless its disk is wiped. */
+  /**
+   * The machine that runs the master, or did last. The other master machine is a different member
+   * unless its disk is wiped.
+   */
   #last: Machine | null = null;
   #machines: { readonly masters: Machine[]; readonly secondaries: Machine[] } | null = null;
 
@@ -49,7 +52,7 @@ class FixedCluster extends Cluster {
     return [{ crashed: () => this.#crashed() }, new Takeovers(this.world, judge)];
   }
 
-  /** Of two masters the one that is left is a member, whichever started last. */
+  /** If one of two masters crashes, the survivor is the member, whichever started last. */
   #crashed(): void {
     this.#last = this.doors[0] ?? this.#last;
   }
@@ -73,7 +76,7 @@ class FixedCluster extends Cluster {
     commitments.update();
   }
 
-  /** Somebody starts a master if none runs, and sometimes beside one that does. */
+  /** The operator starts a master if none is running, and sometimes a second one by mistake. */
   override tend(): void {
     const { world } = this;
     for (const machine of this.doors) {
@@ -84,7 +87,10 @@ class FixedCluster extends Cluster {
     if (!isAlone || isReckless) this.#startMaster();
   }
 
-  /** A master writes to one secondary alone; then it is lost, and the next one finds only the others. */
+  /**
+   * The master replicates to only one secondary and is then lost. Its successor can reach only the
+   * other secondaries.
+   */
   playPart(master: Machine): void {
     const { world } = this;
     const { masters, secondaries } = this.#all;
@@ -98,21 +104,24 @@ class FixedCluster extends Cluster {
     });
   }
 
-  /** Starts a master on a machine that has none, whatever the other one does. */
+  /** Starts a master on an idle master machine, whether or not the other one is running. */
   #startMaster(): void {
     const idle = this.#all.masters.filter(({ isUp }) => !isUp);
     if (idle.length === 0) return;
     const machine = this.world.pick(idle);
     const last = this.#last;
     if (!this.world.weather.isReckless && machine !== last && last !== null) {
-      // Another machine in its place, with an empty disk: the old one never comes back unwiped.
+      // A replacement machine has an empty disk: the old one never returns with its data.
       if (!this.mayLose(last)) return;
       machine.wipe();
     }
     machine.start();
   }
 
-  /** Another machine may have taken over meanwhile; to start this one nevertheless is a fault of its own. */
+  /**
+   * Another machine may have taken over meanwhile, and restarting this one would then be a separate
+   * fault.
+   */
   override mayStart(machine: Machine): boolean {
     if (!MASTERS.includes(machine.id)) return true;
     const { isCalm, weather } = this.world;
@@ -121,7 +130,7 @@ class FixedCluster extends Cluster {
     return this.doors.every(({ node }) => node.master?.fencedBy !== null);
   }
 
-  /** Of two masters the other one may have, or know of, another log. */
+  /** With two masters, the other one may have a different log, or know of one. */
   override get promises(): boolean {
     return super.promises && this.doors.length === 1;
   }
@@ -140,7 +149,7 @@ class FixedCluster extends Cluster {
     return commitments.held.every((logId) => this.isWhole(logId, machine));
   }
 
-  /** One master is left: of two that have not heard of each other the newer one. */
+  /** Leaves one master running: of two that have not fenced each other, the newer one. */
   heal(): void {
     const { masters, secondaries } = this.#all;
     const [chosen = this.#last ?? (masters[0] as Machine)] = this.doors
@@ -151,7 +160,7 @@ class FixedCluster extends Cluster {
     for (const machine of [...secondaries, chosen]) if (!machine.isUp) machine.start();
   }
 
-  /** Restarts a fenced master, and empties secondaries with another log. */
+  /** Restarts a fenced master, and wipes secondaries that have a different log. */
   operate(): boolean {
     const [master] = this.doors as [Machine];
     if (master.node.master?.fencedBy !== null) {

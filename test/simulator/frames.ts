@@ -1,27 +1,27 @@
-/** Frames as they come out of the network: written and read by the code that does it in real nodes. */
+/** Frames as they arrive from the network, encoded and decoded by the production code. */
 import { WHOLE } from '../../src/lib/core/log/epochs.ts';
 import type { Master } from '../../src/lib/core/master.ts';
 import type { Frame, OutgoingFrame, Prepare } from '../../src/lib/core/protocol.ts';
 import type { Secondary } from '../../src/lib/core/secondary.ts';
 import { encodeFrame, readFrame } from '../../src/lib/wire/frame.ts';
 
-/** Epochs in one frame: so few that most lists come in parts. */
+/** Epochs per frame: so few that most epoch lists are sent in parts. */
 export const FRAME_EPOCHS_MAX = 2;
 
-/** The frame as its receiver reads it from the bytes that were sent. */
+/** Encodes the frame and decodes it as its receiver would. */
 export function sent(outgoing: OutgoingFrame): Frame {
   return readFrame(Buffer.concat(encodeFrame(outgoing)));
 }
 
-/** The entries `from..to` of a master's log, without its epochs. */
+/** A frame with the entries `from..to` of a master's log, without an epoch list. */
 export function framed({ log, keys }: Master, prepare: Prepare, from: number, to: number): Frame {
   const { logId, epoch, writer } = prepare;
   return sent({ logId, epoch, writer, log, keys, from, to, epochs: null, part: WHOLE });
 }
 
 /**
- * A node's log as the frames of `GET /replicate`: from `asked` on, or from where the log begins; at least one, perhaps
- * without messages, and none if there is no log.
+ * A node's log as the frames of `GET /replicate`, starting at `from` or at the log start if that is
+ * later. Returns at least one frame, possibly empty, unless the node has no log.
  */
 export function exportLog(secondary: Secondary, asked: number): OutgoingFrame[] {
   const { logId, epoch, writer, bootId, length, keys, log } = secondary;

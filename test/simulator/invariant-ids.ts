@@ -1,6 +1,6 @@
 /**
- * The invariants of the simulator, each with an id: what is asserted under it. An id is what a failed seed
- * names first, and what a planted bug says that it breaks (`test/mutants`).
+ * The simulator's invariants, by id. The error of a failed seed starts with the id, and each mutant
+ * in `test/mutants` lists the ids that it violates.
  */
 import { AssertionError } from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
@@ -62,17 +62,19 @@ export const INVARIANTS = {
 
 export type InvariantId = keyof typeof INVARIANTS;
 
-/** Throws an `AssertionError` that begins with the id if the condition does not hold. */
+/** Throws an `AssertionError` whose message starts with the id if the condition is false. */
 export function must(id: InvariantId, condition: unknown, what: string): asserts condition {
   if (!condition) throw new AssertionError({ message: `[${id}] ${what}`, stackStartFn: must });
 }
 
-/** The same, of two values that must be deeply and strictly equal. */
+/** Like `must`, for strict deep equality. */
 export function mustEqual(id: InvariantId, actual: unknown, expected: unknown, what: string): void {
   must(id, Object.is(actual, expected) || isDeepStrictEqual(actual, expected), what);
 }
 
-/** The id that the message of a failure begins with; null where the code itself threw. */
+/**
+ * The invariant id at the start of a failure message; null if the code under test threw instead.
+ */
 export function idOf(problem: string): InvariantId | null {
   const [, id = ''] = /^\[([a-z-]+)\] /.exec(problem) ?? [];
   return Object.hasOwn(INVARIANTS, id) ? (id as InvariantId) : null;

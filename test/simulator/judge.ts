@@ -1,4 +1,7 @@
-/** The judge of a simulation: tells all rules of what happens. A rule throws when an invariant does not hold. */
+/**
+ * Dispatches the events of a simulation to all observers. An observer throws when an invariant is
+ * violated.
+ */
 import type { Accepted } from '../../src/lib/core/appends.ts';
 import type { Master } from '../../src/lib/core/master.ts';
 import type { Ack, Frame, Heartbeat, HeartbeatRequest } from '../../src/lib/core/protocol.ts';
@@ -13,58 +16,66 @@ import { Recoveries } from './recoveries.ts';
 import type { World } from './world.ts';
 import type { Writer } from './writer.ts';
 
-/** Something that a master asks of a peer, or sends to it. */
+/** A request or a frame that a master sends to a peer. */
 export interface Call {
   readonly machine: Machine;
-  /** The machine that is meant; another one may answer at its address. */
+  /** The intended recipient; another machine may respond at its address. */
   readonly peer: Machine;
   readonly index: number;
   readonly master: Master;
-  /** Its number among all calls, and when it was made, by the clock of the machine. */
+  /** The sequence number among all calls. `at` is the send time on the sender's clock. */
   readonly number: number;
   readonly at: number;
-  /** How many runs of the peer the master had met by then. */
+  /** How many incarnations of the peer the master had seen at send time. */
   readonly runs: number;
 }
 
-/** What happens, and what rules may be told of it. */
+/** The events that observers can handle. */
 export interface Events {
   started(machine: Machine): void;
-  /** A run ends that has shown so much; so much is left on the disk. */
+  /** An incarnation crashed with `shown` visible entries, and `left` entries remain on its disk. */
   leaves(machine: Machine, shown: number, left: number): void;
   crashed(machine: Machine): void;
-  /** An event on a machine is over. */
+  /** A machine has finished handling an event. */
   look(machine: Machine): void;
   ticked(machine: Machine): void;
   logged(machine: Machine, event: string, fields: Readonly<Record<string, unknown>>): void;
 
-  /** A frame or a heartbeat is about to come to a node. */
+  /** A frame or a heartbeat is about to be delivered to a node. */
   comes(to: Machine): void;
   frameAnswered(to: Machine, frame: Frame, answer: FrameAnswer): void;
   frameCame(to: Machine, frame: Frame): void;
   requestCame(to: Machine, request: HeartbeatRequest, answer: Heartbeat | Refusal): void;
 
   asks(call: Call, request: HeartbeatRequest): void;
-  /** An answer is about to come to a master, and has come. */
+  /**
+   * Called before a heartbeat response is delivered to a master; `afterResponse` follows the
+   * delivery.
+   */
   answerComes(call: Call, request: HeartbeatRequest, answer: Heartbeat): void;
   answerCame(call: Call, request: HeartbeatRequest, answer: Heartbeat): void;
   missed(call: Call, reason: string): void;
-  /** An ack is about to come to a master, on a stream that is open or not any more; and has come. */
+  /**
+   * Called before an ack is delivered to a master, on an open or closed stream; `afterAck` follows
+   * the delivery.
+   */
   ackComes(call: Call, frame: Frame, ack: Ack, isOpen: boolean): void;
   ackCame(call: Call, frame: Frame, ack: Ack, isOpen: boolean): void;
   probed(machine: Machine, to: Machine, outcome: object): void;
-  /** A part of a log was fetched, and taken. */
+  /** A recovering master has accepted a fetched frame. */
   fetched(machine: Machine, master: Master, frame: Frame): void;
-  /** A master goes on with a log: that of the node `from`, by the answers of others. */
+  /**
+   * A master has taken over with the log of node `from`, based on the responses of `responders`.
+   */
   tookOver(machine: Machine, master: Master, answered: readonly string[], from: unknown): void;
 
-  /** A master has made an append. */
+  /** A master has accepted an append. */
   appended(machine: Machine, writer: Writer, accepted: Accepted): void;
-  /** A client is told that its write concern holds. */
+  /** An append was acknowledged to its client. */
   answered(machine: Machine, writer: Writer, accepted: Accepted): void;
-  /** A master confirms a linearizable read, which came when so many calls had been made. */
+  /** A master has confirmed a linearizable read, which arrived when `calls` calls had been made. */
   readConfirmed(machine: Machine, master: Master, calls: number): void;
-  /** Some time after the faults all nodes agree with this master. */
+  /** After the faults have ended, all nodes have converged on this master. */
   converged(master: Machine): void;
 }
 

@@ -1,4 +1,7 @@
-/** Seeds that once found something, by the kind of cluster: what it was. They are always run. */
+/**
+ * Seeds that once found a bug, by kind of cluster, each with a description of the bug. They always
+ * run.
+ */
 import type { Kind } from './cluster.ts';
 
 export const KEPT_SEEDS: Readonly<Record<Kind['name'], ReadonlyMap<number, string>>> = {

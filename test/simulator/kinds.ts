@@ -1,4 +1,4 @@
-/** Both kinds of cluster, by the names that `make simulate` and `make mutants` have for them. */
+/** Both kinds of cluster, under the names that `make simulate` and `make mutants` use. */
 import type { Kind } from './cluster.ts';
 import { ELECTED } from './elected.ts';
 import { FIXED } from './fixed.ts';
@@ -10,8 +10,8 @@ export type KindName = Kind['name'];
 export const KINDS: Readonly<Record<KindName, Kind>> = { '': FIXED, elections: ELECTED };
 
 /**
- * Plays a seed of this kind; `onWorld` is told before anything happens.
- * @throws {Error} with the invariant that does not hold, and the command that prints all events
+ * Runs one seed for this kind of cluster. `onWorld` is called before the first event.
+ * @throws {Error} with the violated invariant and the command that replays the seed with a trace
  */
 export function play(name: KindName, seed: number, onWorld?: (world: World) => void): World {
   try {

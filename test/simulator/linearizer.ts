@@ -1,14 +1,16 @@
 /**
- * Whether appends at `majority` and linearizable reads are linearizable. An append is at a position, and a read shows a
- * prefix of the log, the same for all (`committed-is-final`). So there is only one order that can explain all of them:
- * by position, a read behind the last entry that it shows. That order is right exactly if it agrees with real time: what
- * was over before an operation began is not behind it. So one number is enough, the largest position of all operations
- * that are over: an append that begins later must be behind it, and a read that begins later must show that much. No
- * search over orders is needed, and nothing is missed. Each log has a number of its own.
+ * Checks that appends at `majority` and linearizable reads are linearizable.
+ *
+ * An append has a seq, and a read returns a prefix of the one committed log (`committed-is-final`).
+ * So only one order can explain the history: by seq, with each read after the last entry that it
+ * returns. That order is valid exactly if it respects real time, so that no operation precedes one
+ * that completed before it began. It is therefore enough to track one number per log, the highest
+ * seq of any completed operation: a later append must get a higher seq, and a later read must
+ * return at least that many entries. The check is complete and needs no search over orders.
  */
 import { must } from './invariant-ids.ts';
 
-/** An operation that is under way: by log, what it must not be before. */
+/** An operation in progress: by log, the highest seq of any operation completed before it began. */
 export type Operation = ReadonlyMap<string, number>;
 
 export class Linearizer {
@@ -18,14 +20,14 @@ export class Linearizer {
     return new Map(this.#floors);
   }
 
-  /** An append was acknowledged: its first and its last position. */
+  /** Records an acknowledged append with these first and last seqs. */
   appended(operation: Operation, logId: string, first: number, last: number): void {
     const floor = operation.get(logId) ?? 0;
     must('linearizable', first > floor, `an append that began after ${floor} is at ${first}`);
     this.#raise(logId, last);
   }
 
-  /** A read has shown the log up to `length`. */
+  /** Records a read that returned the log up to `length`. */
   read(operation: Operation, logId: string, length: number, who: string): void {
     const floor = operation.get(logId) ?? 0;
     must('linearizable', length >= floor, `a read at ${who} shows ${length}, and not ${floor}`);

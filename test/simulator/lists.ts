@@ -1,6 +1,7 @@
 /**
- * The lists of members that may be in force, as an observer who sees all disks judges it: the newest one that a majority of
- * it has, and all later ones. What is promised holds while in each of them so many disks are left that they can elect.
+ * Tracks, with a view of all disks, the member lists that may be in force: the newest list stored
+ * by a majority of its own members, and all later ones. The durability guarantee holds while each
+ * of them has enough disks left to elect a master.
  */
 import {
   compareLists,
@@ -13,21 +14,21 @@ import type { Machine } from './machine.ts';
 import { majorityOf } from './oracle.ts';
 import type { World } from './world.ts';
 
-/** The identity of the disk of this machine, as the machine would say it after a start. */
+/** The disk id that this machine would report after a restart. */
 export function diskOf({ id, disk }: Machine): string {
   return disk.isComplete ? firstDisk(id) : disk.identity;
 }
 
 export class Lists {
   readonly #world: World;
-  /** In order, the oldest first. */
+  /** Sorted, oldest first. */
   #inForce: MemberList[] = [];
 
   constructor(world: World) {
     this.#world = world;
   }
 
-  /** The list of those that are told of each other at their first start. */
+  /** The list of the initial members. */
   get first(): MemberList {
     const { machines, weather } = this.#world;
     return firstList(machines.slice(0, weather.nodes).map(({ id }) => addressOf(id)));
@@ -37,20 +38,20 @@ export class Lists {
     return this.#inForce.length === 0 ? [this.first] : this.#inForce;
   }
 
-  /** The machines of the newest list. */
+  /** The machines in the newest list. */
   get members(): readonly Machine[] {
     const { members } = this.#lists.at(-1) as MemberList;
     return members.flatMap(({ id }) => this.#world.machines.find((one) => one.id === id) ?? []);
   }
 
-  /** Notes the list that this machine has; returns whether others are in force now. */
+  /** Records this machine's list. Returns whether the lists in force have changed. */
   meets(machine: Machine): boolean {
     const list = listOf(machine);
     const before = this.#inForce;
     if (list !== null && list.epoch > 0 && !before.some((one) => compareLists(one, list) === 0)) {
       this.#inForce = [...before, list].sort(compareLists);
     }
-    // One that was lost with all disks that knew it comes back no more.
+    // A list is gone for good once all disks that stored it are lost.
     const known = this.#inForce.filter((one) => this.#isKnown(one));
     if (known.length < this.#inForce.length) this.#inForce = known;
     const settled = this.#inForce.findLastIndex((one) => this.#isSettled(one));
@@ -58,12 +59,12 @@ export class Lists {
     return this.#inForce !== before;
   }
 
-  /** Whether anybody has it, or a newer one. */
+  /** Whether any machine has this list or a newer one. */
   #isKnown(list: MemberList): boolean {
     return this.#world.machines.some((machine) => hasMet(machine, list));
   }
 
-  /** Whether a majority of its disks have it, or a newer one. */
+  /** Whether a majority of the list's disks have it or a newer one. */
   #isSettled(list: MemberList): boolean {
     const informed = this.#living(list).filter((machine) => hasMet(machine, list));
     return informed.length >= majorityOf(list.members.length);
@@ -76,7 +77,9 @@ export class Lists {
     });
   }
 
-  /** Whether in every list enough disks are left to elect a master, also without that of `also`. */
+  /**
+   * Whether every list has enough disks left to elect a master, even without the disk of `also`.
+   */
   isWhole(also?: Machine): boolean {
     return this.#lists.every((list) => {
       const living = this.#living(list).filter((one) => one !== also);

@@ -1,6 +1,7 @@
 /**
- * The log of each node, compared with what was written: an observer sees each append when its master makes it, and every
- * node after each event. An entry is named by its place and by the master that put it there.
+ * Compares the log of every node with what was written. The observer records each append when its
+ * master accepts it, and inspects each node after every event. An entry's id is its seq and the
+ * ballot of the master that wrote it.
  */
 import type { Accepted } from '../../src/lib/core/appends.ts';
 import { HELD_MESSAGES_MAX } from '../../src/lib/core/log/hold-back.ts';
@@ -15,7 +16,7 @@ import type { Machine } from './machine.ts';
 import { isNewer, startOf } from './oracle.ts';
 import type { Writer } from './writer.ts';
 
-/** An entry as it was placed: behind which other entry. */
+/** An entry as its master wrote it; `before` is the id of its predecessor. */
 interface Placed {
   readonly text: string;
   readonly key: string | null;
@@ -23,23 +24,23 @@ interface Placed {
   readonly time: number;
 }
 
-/** The last known state of one incarnation of a node, with which the next step is compared. */
+/** The last observed state of one incarnation, for comparison with the next. */
 interface Seen {
   logId: string | null;
   length: number;
   shown: number;
   cuts: number;
   revision: number;
-  /** Whether it has taken a frame of its log. */
+  /** Whether it has accepted a frame of its log. */
   hasLog: boolean;
   readonly texts: Map<string, number>;
-  /** Its entries, in order. */
+  /** The ids of its entries, in order. */
   readonly ids: string[];
 }
 
 const decoder = new TextDecoder();
 
-/** Names an entry: its place, and the master that put it there. */
+/** The id of an entry: `seq/epoch/writer`. */
 export function idAt(log: Log, seq: number): string {
   if (seq === 0) return 'beginning';
   const start = startOf(log.epochs, seq);
@@ -50,7 +51,7 @@ function seqOf(id: string): number {
   return Number.parseInt(id, 10);
 }
 
-/** Whether the entry is in this log, or one that was committed at its place was trimmed there. */
+/** Whether the entry is in this log, or its seq has been trimmed and was therefore committed. */
 export function holdsEntry(log: Log, id: string): boolean {
   const seq = seqOf(id);
   return seq < log.start || (seq <= log.length && idAt(log, seq) === id);
@@ -60,27 +61,27 @@ export function textAt(log: Log, seq: number): string {
   return JSON.parse(decoder.decode(log.textAt(seq)));
 }
 
-/** The messages of a log from this seq on, which is not trimmed. */
+/** The messages of a log starting at `from`, which must not be trimmed. */
 export function messagesOf(log: Log, from = 1): string[] {
   const length = Math.max(0, log.length + 1 - from);
   return Array.from({ length }, (_, i) => textAt(log, from + i));
 }
 
 export class Logs implements Rules {
-  /** The largest seq with which a log has begun. */
+  /** The highest log start seen on any node. */
   startMost = 1;
   readonly #placed = new Map<string, Placed>();
-  /** How many messages the append with a key has. */
+  /** By idempotency key: the number of messages in the append. */
   readonly #counts = new Map<string, number>();
   readonly #seen = new Map<Node, Seen>();
-  /** By name: who has taken over, and with which node. */
+  /** By writer name: the master that took over, and its node. */
   readonly #writers = new Map<string, { readonly node: Node; readonly master: Master }>();
-  /** By name: behind which entry each master took over. */
+  /** By writer name: the log length at takeover. */
   readonly #tookOverAt = new Map<string, number>();
-  /** How often the log of a node had been cut when it was last begun anew. */
+  /** By node: the truncation count of its log when the log last restarted. */
   readonly #restartedAt = new Map<Node, number>();
 
-  // --- what happens ------------------------------------------------------------------------------
+  // --- events ------------------------------------------------------------------------------------
 
   tookOver({ node }: Machine, master: Master): void {
     const writer = master.leadership?.writer as string;
@@ -92,7 +93,7 @@ export class Logs implements Rules {
     if (event === 'log-restarted') this.#restartedAt.set(node, node.log.cuts);
   }
 
-  /** A master has made an append. */
+  /** Records the entries of a new append. */
   appended({ node: { log } }: Machine, writer: Writer, accepted: Accepted): void {
     const { seq, count, isDuplicate } = accepted;
     if (isDuplicate) return;
@@ -109,13 +110,16 @@ export class Logs implements Rules {
     }
   }
 
-  /** The log that this master writes; undefined if it is none any more. */
+  /** The log of the master with this writer name; undefined if it is no longer a master. */
   #logOf(writer: string): Log | undefined {
     const { node, master } = this.#writers.get(writer) ?? {};
     return node !== undefined && node.master === master ? node.log : undefined;
   }
 
-  /** Whether the entry is in this log, or was there before it was trimmed: each was placed behind one other. */
+  /**
+   * Whether the entry is in this log or was before a trim. Follows the recorded predecessors into
+   * the trimmed part.
+   */
   wasIn(log: Log, id: string): boolean {
     const seq = seqOf(id);
     if (seq >= log.start) return holdsEntry(log, id);
@@ -124,18 +128,19 @@ export class Logs implements Rules {
     return at === id;
   }
 
-  /** A node makes a statement of fact. */
+  /** Checks that an ack is truthful. */
   frameAnswered({ id, node }: Machine, frame: Frame, answer: FrameAnswer): void {
     if (answer.kind === 'refused') return;
     const { ack } = answer;
     const { length, log } = node.secondary;
     mustEqual('ack-is-a-fact', ack.length, length, `${id}: an ack tells what the node shows`);
     const sent = this.#logOf(frame.writer);
-    // Before the whole list of epochs has come, nothing was compared, and the length does not count.
+    // The logs are not compared until the whole epoch list has arrived, so the length does not
+    // count yet.
     if (sent === undefined || frame.part?.hasMore) return;
     const isWithin = ack.length <= sent.length;
     must('ack-is-a-fact', isWithin, `${id}: an ack is never beyond the sender's log`);
-    // The sender may have trimmed more meanwhile.
+    // The master may have trimmed further in the meantime.
     if (ack.length < sent.start - 1) return;
     const [its, ours] = [idAt(log, ack.length), idAt(sent, ack.length)];
     mustEqual('ack-is-a-fact', its, ours, `${id}: what an ack counts is the sender's log`);
@@ -175,7 +180,7 @@ export class Logs implements Rules {
     const isMore = shown >= seen.shown;
     must('shown-never-shrinks', isMore, `${id}: no less is shown than before, but for a cut`);
     seen.shown = shown;
-    // A master that starts may go on with another log, and sets its own aside.
+    // A recovering master may adopt a different log and set its own aside.
     const isSameLog = seen.logId === logId || !seen.hasLog || node.master !== null;
     must('no-second-log', isSameLog, `${id}: who has a log takes no frame of another one`);
     seen.logId = logId;
@@ -183,11 +188,11 @@ export class Logs implements Rules {
     must('bounded', held <= HELD_MESSAGES_MAX, `${id}: what is held back is bounded`);
   }
 
-  /** A node cuts off only what its master does not have. */
+  /** A node truncates only entries that its master does not have. */
   #checkCut({ id, node }: Machine, seen: Seen): void {
     const { log, logId, secondary } = node;
     const written = this.#logOf(secondary.writer);
-    // A log that begins anew gets all from the master again.
+    // A restarted log receives everything from the master again.
     if (written === undefined || written === log || seen.logId !== logId) return;
     if (this.#restartedAt.get(node) === log.cuts) return;
     for (const entry of seen.ids) {
@@ -205,7 +210,7 @@ export class Logs implements Rules {
     mustEqual('total-order', log.timeAt(seq), placed.time, `${id}: ${entry} has the same time`);
     const before = idAt(log, seq - 1);
     mustEqual('total-order', before, placed.before, `${id}: ${entry} follows another entry`);
-    // A key is forgotten with its entry, and then the message may be appended again.
+    // A key is trimmed with its entry, after which the message may be appended again.
     const isTwice = (texts.get(text) ?? 0) >= this.startMost;
     must('once-each', !isTwice, `${id}: every message is there once; ${text} is not`);
     texts.set(text, seq);
@@ -223,7 +228,8 @@ export class Logs implements Rules {
     const [, key] = keys.within(log.length, log.length)[0] ?? [];
     const run = key === undefined ? undefined : keys.find(key);
     const whole = key === undefined ? undefined : this.#counts.get(key);
-    // The beginning of an append may be trimmed; and one that is trimmed elsewhere may be followed by its repetition.
+    // The start of an append may be trimmed here. If it is trimmed on another node, a retry may
+    // have appended it again.
     const isTrimmed = run !== undefined && (run.seq === log.start || run.seq < this.startMost);
     const isWhole = run?.count === whole || isTrimmed;
     must('keyed-append-is-whole', isWhole, `${id}: an append with a key is there whole, or not`);

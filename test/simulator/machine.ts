@@ -1,6 +1,7 @@
 /**
- * A machine that runs one incarnation of a node at a time, on a disk that outlives it, if it has one. It may be paused
- * (nothing happens, then all at once), its clock may jump, stand or run at another rate, and a sync of its disk may hang.
+ * A machine that runs one incarnation of a node at a time, with an optional disk that outlives it.
+ * The machine can be paused, after which all delayed events run at once. Its clock can jump, stop
+ * or drift, and its disk syncs can hang.
  */
 
 import type { Ballot } from '../../src/lib/core/ballot.ts';
@@ -20,7 +21,10 @@ import { Wires } from './wires.ts';
 import type { World } from './world.ts';
 
 const FRAME_BYTES_MAX = 64;
-/** So long after a pause, or a jump of its clock, a machine may still judge others by what was before. */
+/**
+ * For this long after a pause or a clock jump, a machine may have a stale view of its peers, so
+ * timing checks are skipped.
+ */
 const EXCUSE_MS = 10_000;
 
 export class Machine {
@@ -29,30 +33,30 @@ export class Machine {
   node!: Node;
   wires!: Wires;
   isUp = false;
-  /** Whether its disk said at the start of this run that it is complete. */
+  /** Whether its disk was marked complete when this incarnation started. */
   startedComplete = false;
   incarnation = 0;
-  /** Changes whenever something is lost that it held. */
+  /** The data generation: incremented whenever the machine loses data that it had stored. */
   memory = 0;
-  /** The memory of each incarnation, by its name. */
+  /** By bootId: the data generation of each incarnation. */
   readonly memoryOf = new Map<string, number>();
   pausedUntil = 0;
   excusedUntil = 0;
-  /** Until when it cannot look up the names of these machines. */
+  /** By machine id: until when DNS lookups of that machine fail here. */
   readonly nameless = new Map<string, number>();
-  /** Until when no sync of its disk ends. */
+  /** Until when its disk syncs hang. */
   hungUntil = 0;
-  /** What it was told that the members are. */
+  /** The digest of its configured member list. */
   digest = MEMBERS_DIGEST;
-  /** How often it was told to accept the loss of entries, and has not answered yet. */
+  /** The number of accept-loss requests in progress. */
   lossesAccepted = 0;
-  /** Appends that wait for the end of a handover. */
+  /** Appends waiting for a leadership transfer to end. */
   afterHandover: (() => void)[] = [];
   readonly #world: World;
   #clockAt = 0;
   #setAt = 0;
   #rate = 1;
-  /** Whether its clock stands, or stood, in its last pause. */
+  /** Whether its clock was stopped during the current or last pause. */
   #isSuspended = false;
   #alarmAt = Number.POSITIVE_INFINITY;
 
@@ -70,17 +74,20 @@ export class Machine {
     return { epoch: this.node.epoch, writer: this.node.secondary.writer };
   }
 
-  /** Whether it may have lost something that it has acknowledged, or never was complete. */
+  /** Whether it may have lost acknowledged entries, or has never been complete. */
   get isIncomplete(): boolean {
     return this.completeOf === null;
   }
 
-  /** Whether it holds a log, in its memory or on its disk. */
+  /** Whether it has a log, in memory or on disk. */
   get hasLog(): boolean {
     return (this.isUp ? this.node.logId : (this.disk.load()?.logId ?? null)) !== null;
   }
 
-  /** The log of which it has all, in its memory or on its disk, without a name if it has none yet; null if there is none. */
+  /**
+   * The id of the log for which it is complete, in memory or on disk: '' if it has no log id yet,
+   * and null if it is incomplete.
+   */
   get completeOf(): string | null {
     const { cluster } = this.#world;
     const counts = this.isUp ? this.node.isComplete : cluster.countsOnDisk(this);
@@ -88,12 +95,12 @@ export class Machine {
     return (this.isUp ? this.node.logId : this.disk.load()?.logId) ?? '';
   }
 
-  /** The time by this machine's clock, in ms. */
+  /** The time on this machine's clock, in ms. */
   get clock(): number {
     return this.#clockAt + (this.#world.now - this.#setAt) * this.#rate;
   }
 
-  /** Sets its clock ahead, or back by negative numbers, and how fast it runs. */
+  /** Moves the clock by `aheadMs`, which may be negative, and sets its rate. */
   setClock(aheadMs: number, rate = this.#rate): void {
     this.#clockAt = this.clock + aheadMs;
     this.#setAt = this.#world.now;
@@ -103,7 +110,7 @@ export class Machine {
     if (this.isUp) this.later(0, () => {});
   }
 
-  /** Nothing happens on it for so long; with `isSuspended` its clock stands meanwhile. */
+  /** Pauses the machine for `ms`. With `isSuspended` its clock stops too. */
   pause(ms: number, isSuspended: boolean): void {
     this.pausedUntil = this.#world.now + ms;
     this.excusedUntil = this.pausedUntil + EXCUSE_MS;
@@ -111,7 +118,7 @@ export class Machine {
     if (isSuspended) this.#clockAt -= ms * this.#rate;
   }
 
-  /** How long a time by this machine's clock takes. */
+  /** Converts a duration on this machine's clock to simulation time. */
   spanMs(ms: number): number {
     return ms / this.#rate;
   }
@@ -119,7 +126,7 @@ export class Machine {
   start(): void {
     this.incarnation += 1;
     this.isUp = true;
-    // Its clock was set back by the whole pause, which is over now.
+    // The clock was set back by the whole pause, which a restart ends early.
     const leftMs = Math.max(0, this.pausedUntil - this.#world.now);
     if (this.#isSuspended) this.#clockAt += leftMs * this.#rate;
     this.pausedUntil = 0;
@@ -136,7 +143,7 @@ export class Machine {
     this.later(0, () => this.tick());
   }
 
-  /** What the incarnation begins with: what an earlier one has left on the disk, or nothing. */
+  /** Opens the replica with what the previous incarnation left on disk, if anything. */
   #openReplica(): Replica {
     const { weather, cluster } = this.#world;
     const restored = weather.disk === 'none' ? null : this.disk.load();
@@ -179,7 +186,7 @@ export class Machine {
       nodeId: this.id,
       bootId,
       faults,
-      // Names of candidacies sort in any order.
+      // The random prefix makes writer names sort in any order.
       drawWriter: () => {
         candidacies += 1;
         return `${String.fromCharCode(97 + Math.floor(random() * 26))}-${bootId}-${candidacies}`;
@@ -189,7 +196,7 @@ export class Machine {
     };
   }
 
-  /** It is told who the members are; if it was told otherwise before, it starts again with the list of all. */
+  /** Restores the correct member list, and restarts the node if it was running with a wrong one. */
   correctList(): void {
     if (this.digest === MEMBERS_DIGEST) return;
     this.digest = MEMBERS_DIGEST;
@@ -198,7 +205,8 @@ export class Machine {
     this.start();
   }
 
-  // --- what comes ----------------------------------------------------------------------------------
+  // --- inputs
+  // --------------------------------------------------------------------------------------
 
   tick(): void {
     this.node.tick(this.clock, this.#world.random);
@@ -223,7 +231,7 @@ export class Machine {
     return answer;
   }
 
-  /** Ends the incarnation; what was not synced is lost, or all that it held. */
+  /** Ends the incarnation. Unsynced writes may be lost; with `isWiped` all data is. */
   crash(isWiped: boolean): void {
     const { node } = this;
     const { disk } = this.#world.weather;
@@ -242,7 +250,7 @@ export class Machine {
     this.#world.crashed(this);
   }
 
-  /** Loses everything that it held. */
+  /** Destroys all its data. */
   wipe(): void {
     this.disk.wipe();
     this.memory += 1;
@@ -250,18 +258,21 @@ export class Machine {
 
   // --- time ----------------------------------------------------------------------------------------
 
-  /** Does `run` after `delayMs` in this run, once it is not paused; never if the incarnation is over. */
+  /**
+   * Calls `run` after `delayMs`, or after a pause ends. Does nothing if this incarnation has ended
+   * by then.
+   */
   later(delayMs: number, run: () => void): void {
     this.runAt(this.#world.now + delayMs, run);
   }
 
-  /** The same, at this time of the simulation. */
+  /** Like `later`, at an absolute simulation time. */
   runAt(at: number, run: () => void): void {
     const { incarnation } = this;
     this.#world.clock.runAt(at, () => this.#run(incarnation, run));
   }
 
-  /** Does `run` now in the incarnation that runs, once it is not paused. */
+  /** Calls `run` in the current incarnation, immediately or after a pause ends. */
   now(run: () => void): void {
     this.#run(this.incarnation, run);
   }
@@ -281,7 +292,7 @@ export class Machine {
     this.#setAlarm();
   }
 
-  /** Like the real alarm, it can only be set to an earlier time. */
+  /** Like the real wake timer, this one can only be moved earlier. */
   #setAlarm(): void {
     const at = this.node.nextWakeAt();
     if (at >= this.#alarmAt) return;

@@ -1,10 +1,10 @@
 /**
- * `make simulate`: plays many seeds on all cores, or prints all events of one.
- *   SEEDS=10000          how many; the last line is `10000 passed, 0 failed`
- *   SECONDS=60           no seed begins later than this; no limit by default
- *   FROM=1               the first of them; drawn, and printed, by default, so that each run plays new ones
- *   SEED=42 TRACE=1      one seed, with all its events
- *   ELECTIONS=1          clusters that elect their master, instead of those with a fixed one
+ * `make simulate`: runs many seeds on all cores, or replays one.
+ *   SEEDS=10000          the number of seeds; the last line is `10000 passed, 0 failed`
+ *   SECONDS=60           starts no seed after this time; unlimited by default
+ *   FROM=1               the first seed; by default random and printed, so that each run covers new seeds
+ *   SEED=42 TRACE=1      runs one seed and prints all its events
+ *   ELECTIONS=1          simulates clusters with elections instead of a fixed master
  */
 import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
@@ -25,10 +25,10 @@ interface Outcome {
 
 const kind = KINDS[isOn('ELECTIONS') ? 'elections' : ''];
 const keptSeeds = [...KEPT_SEEDS[kind.name].keys()];
-/** Lower seeds are those that the tests play. */
+/** Lower seeds are left to the tests. */
 const DRAWN_FROM = 1_000_000;
 const PROGRESS_EVERY = 500;
-/** In so many simulations each state of a kind is reached that the simulator must reach. */
+/** A run with at least this many seeds must reach all coverage goals. */
 const SEEDS_FOR_ALL_STATES = 1000;
 const SEEDS_PER_TURN = 10;
 const MS_MAX = 1000 * integerIn('SECONDS', Number.MAX_SAFE_INTEGER);
@@ -59,7 +59,7 @@ function tellStory(seed: number, hasTrace: boolean): number {
   return problem === null ? 0 : 1;
 }
 
-/** Plays the seeds in child processes, a few at a time each. */
+/** Runs the seeds in one child process per core, in small batches. */
 async function playAll(seeds: readonly number[], onOutcome: (one: Outcome) => void): Promise<void> {
   let next = 0;
   const worker = async () => {

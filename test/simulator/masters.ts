@@ -1,6 +1,7 @@
 /**
- * What each master was told, written down as it came, and how far each node has said to hold its log. So who a master
- * counts, whom it answers and when it may append is judged by the rules of the contract, and not by its own code.
+ * Records every response that each master receives, and every length that each node acknowledges.
+ * From that independent record it checks which acks a master counts, when it acknowledges clients,
+ * and when it accepts appends.
  */
 import type { Accepted } from '../../src/lib/core/appends.ts';
 import type { Ballot } from '../../src/lib/core/ballot.ts';
@@ -24,50 +25,53 @@ import { isNewer, majorityOf } from './oracle.ts';
 import type { World } from './world.ts';
 import type { Writer } from './writer.ts';
 
-/** Time after the last answer: a pause between requests, the time-outs that it takes, and a margin. */
+/**
+ * The longest time from a peer's last response until it must be Unhealthy: one gap between
+ * requests, the required timeouts, and a margin.
+ */
 const DETECTION_MS =
   TIMES.unhealthyAfterMisses * Math.max(TIMES.heartbeatIntervalMs, TIMES.heartbeatTimeoutMs) +
   TIMES.heartbeatTimeoutMs +
   1000;
 
-/** What a master was told of one peer. */
+/** What one peer has reported to a master. */
 interface Told {
-  /** The machine that the master calls by this number; null before it has asked it. */
+  /** The machine at this peer index; null until the master has sent it a request. */
   peer: Machine | null;
   bootId: string;
   runs: number;
-  /** How far that run holds the log of this master. */
+  /** The length of this master's log that this incarnation has acknowledged. */
   length: number;
-  /** When it answered last, by the clock of the simulation. */
+  /** The time of its last response, in simulation time. */
   answeredAt: number;
-  /** How many heartbeats in a row it has missed. */
+  /** The number of consecutive missed heartbeats. */
   misses: number;
-  /** What was known when the last answer came. */
+  /** The master's view just before the last response. */
   wasHealthy: boolean;
   wasRecovering: boolean;
 }
 
 interface Book {
   readonly told: Told[];
-  /** The lengths that the master knew last, and of which run. */
+  /** The master's acked lengths after the previous event, each with its incarnation. */
   acked: readonly { readonly bootId: string; readonly length: number }[];
-  /** Whether somebody has told it of a newer master. */
+  /** Whether the master has received a newer ballot. */
   hasMetNewer: boolean;
-  /** Whether an address has led it to another machine. */
+  /** Whether one of its requests was routed to the wrong machine. */
   wasAstray: boolean;
-  /** How often it has met a new run of a peer. */
+  /** How many peer restarts it has detected. */
   restarts: number;
   restartsBefore: number;
-  /** Up to where it has committed, or knew it when it took over. */
+  /** Its commit index after the previous event, or at takeover. */
   committed: number;
-  /** The clients that wait. */
+  /** The waiting clients. */
   readonly waiters: Set<Waiter>;
 }
 
 export class Masters implements Rules {
   readonly #world: World;
   readonly #books = new WeakMap<Master, Book>();
-  /** By ballot and run: how far it has said to hold the log of that ballot. */
+  /** By ballot and incarnation: the highest length acknowledged under that ballot. */
   readonly #held = new Map<string, Map<string, number>>();
 
   constructor(world: World) {
@@ -94,7 +98,7 @@ export class Masters implements Rules {
 
   #toldBy({ master, index }: Pick<Call, 'master' | 'index'>): Told {
     const { told } = this.#bookOf(master);
-    // Readers have joined since.
+    // Read replicas may have joined since.
     while (told.length <= index) told.push(nothingTold());
     return told[index] as Told;
   }
@@ -103,7 +107,7 @@ export class Masters implements Rules {
     return this.#toldBy({ master, index }).runs;
   }
 
-  // --- what it is told ---------------------------------------------------------------------------
+  // --- responses to a master ---------------------------------------------------------------------
 
   goesAstray({ node }: Machine): void {
     if (node.master !== null) this.#bookOf(node.master).wasAstray = true;
@@ -124,7 +128,7 @@ export class Masters implements Rules {
     this.#bookOf(master).committed = node.committed;
   }
 
-  /** Readers get the next numbers when they join. */
+  /** Records the peer at this index; read replicas get the next indices when they join. */
   asks(call: Call): void {
     this.#toldBy(call).peer = call.peer;
   }
@@ -168,7 +172,8 @@ export class Masters implements Rules {
   ackComes({ master, index, runs }: Call, { part }: Frame, ack: Ack, isOpen: boolean): void {
     const book = this.#bookOf(master);
     book.restartsBefore = book.restarts;
-    // Before the whole list has come, nothing was compared, and no length counts.
+    // The logs are not compared until the whole epoch list has arrived, so the length does not
+    // count yet.
     const length = part?.hasMore ? 0 : ack.length;
     if (isOpen) tell(this.#toldBy({ master, index }), ack.bootId, length, runs);
   }
@@ -177,13 +182,13 @@ export class Masters implements Rules {
     const { part, from, messages } = frame;
     const { restarts, restartsBefore } = this.#bookOf(master);
     const hasLanded = !part?.hasMore && ack.length >= from + messages.ends.length - 1;
-    // A new incarnation gets an attempt at once instead of a backoff.
+    // A new incarnation gets an immediate attempt instead of a backoff.
     if (!hasLanded || restarts !== restartsBefore || !isOpen) return;
     const { failures = 0 } = healthOf(machine, master, peer) ?? {};
     must('retried-in-time', failures === 0, `${machine.id}: an ack ends the count of failures`);
   }
 
-  // --- who holds what ----------------------------------------------------------------------------
+  // --- acknowledged lengths ----------------------------------------------------------------------
 
   frameAnswered(_to: Machine, frame: Frame, answer: FrameAnswer): void {
     if (answer.kind === 'refused' || answer.ack.isLogMatched === false) return;
@@ -195,7 +200,10 @@ export class Masters implements Rules {
     this.#said(answer.bootId, prepare, answer.length);
   }
 
-  /** It has again what earlier runs of it have told the present master, who counts on them. */
+  /**
+   * A node that becomes complete must have everything that its earlier incarnations acknowledged,
+   * because the master still counts those acks.
+   */
   #becameComplete({ id, node: { epoch, secondary } }: Machine): void {
     for (const [bootId, length] of this.#held.get(`${epoch}/${secondary.writer}`) ?? []) {
       const isThere = nodeOf(bootId) !== id || secondary.length >= length;
@@ -204,7 +212,7 @@ export class Masters implements Rules {
     }
   }
 
-  /** A run says how far it holds the log of this ballot. */
+  /** Records that an incarnation acknowledged this length under this ballot. */
   #said(bootId: string, ballot: Ballot, length: number): void {
     const name = `${ballot.epoch}/${ballot.writer}`;
     const held = this.#held.get(name) ?? new Map<string, number>();
@@ -212,8 +220,8 @@ export class Masters implements Rules {
   }
 
   /**
-   * The runs that have said to hold the entry at `seq` of this master's log, and all that it took over: copies of older
-   * entries alone do not count.
+   * The incarnations that have acknowledged the entry at `seq` and everything that this master took
+   * over. As in Raft, copies of entries from older epochs do not count on their own.
    */
   holdersOf({ node }: Machine, seq: number): readonly string[] {
     const master = node.master as Master;
@@ -226,7 +234,10 @@ export class Masters implements Rules {
     return held;
   }
 
-  /** How many nodes these are. Where an address led to another node, a run of that which is over may count besides. */
+  /**
+   * The number of distinct nodes among these incarnations. After misrouting, an ended incarnation
+   * may count in addition.
+   */
   #countNodes({ node }: Machine, holders: readonly string[]): number {
     const { wasAstray } = this.#bookOf(node.master as Master);
     return wasAstray ? holders.length : new Set(holders.map(nodeOf)).size;
@@ -236,7 +247,7 @@ export class Masters implements Rules {
     const seq = first + texts.length - 1;
     const holders = this.holdersOf(machine, seq);
     const what = `${machine.id}: ${seq} is on ${holders}, and ${w} are said to hold it`;
-    // The master is always one of them.
+    // The master itself must always be one of the holders.
     const isHere = holders.includes(machine.node.bootId);
     must('w-is-held', isHere && this.#countNodes(machine, holders) >= w, what);
   }
@@ -273,11 +284,11 @@ export class Masters implements Rules {
       const what = `${id} commits ${node.committed}, and ${count} nodes hold what it took over`;
       must('committed-is-final', count >= majorityOf(master.nodes), what);
     }
-    // An elected master without a majority steps down.
+    // Only for a fixed master: an elected master without a majority steps down instead.
     if (node.members === null && !isFenced) this.#checkQuorum(machine, master, book);
   }
 
-  /** Every client that waits has a reason to. */
+  /** A client waits only while its write concern is unmet and its deadline has not passed. */
   #checkWaiter({ id, clock, excusedUntil }: Machine, master: Master, waiter: Waiter): void {
     const { seq, w, deadline } = waiter;
     const { acked } = master.holders(seq);
@@ -287,7 +298,7 @@ export class Masters implements Rules {
     must('waiters-are-answered', !isLate, `${id}: nobody waits longer than he wanted to`);
   }
 
-  /** It knows what it was told; and what a run has said stays true while it lasts. */
+  /** An acked length never exceeds what was reported, and never decreases within an incarnation. */
   #checkAcked(machine: Machine, book: Book, known: readonly SecondaryHealth[]): void {
     const { id, node } = machine;
     const { hasMetNewer, wasAstray, acked: before } = book;
@@ -308,7 +319,9 @@ export class Masters implements Rules {
     }
   }
 
-  /** A master that cannot have heard of a quorum for long refuses appends, and others do not. */
+  /**
+   * A master rejects appends after a long time without a quorum, and accepts them while it has one.
+   */
   #checkQuorum({ id, excusedUntil }: Machine, master: Master, { told, wasAstray }: Book): void {
     const { now, weather } = this.#world;
     if (!weather.quorumAppend || now < excusedUntil) return;
@@ -345,7 +358,7 @@ function nodeOf(bootId: string): string {
   return bootId.split('/')[0] as string;
 }
 
-/** Whether a node says that it has taken a frame of some log. */
+/** Whether a node reports that it has accepted a frame of some log. */
 export function hasLog(said: Heartbeat | undefined): said is Heartbeat {
   return said !== undefined && (said.length > 0 || (said.prepareReply?.lastEpoch ?? 0) > 0);
 }
@@ -354,7 +367,10 @@ function isLogMatched(prepare: Prepare | null, { prepareReply }: Heartbeat): boo
   return prepare !== null && prepareReply?.isLogMatched === true;
 }
 
-/** Records what a master is about to be told. */
+/**
+ * Records a report that is about to reach the master. A different incarnation counts only if no
+ * other was seen since the request was sent.
+ */
 function tell(told: Told, bootId: string, length: number, runsWhenAsked: number): void {
   if (bootId === told.bootId) told.length = Math.max(told.length, length);
   else if (runsWhenAsked === told.runs) {

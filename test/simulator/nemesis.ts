@@ -1,4 +1,4 @@
-/** Breaks things at random: machines, their clocks and disks, and the paths between them. */
+/** The nemesis: injects random faults into machines, clocks, disks and the network. */
 
 import { MEMBERS_DIGEST } from './config.ts';
 import type { Machine } from './machine.ts';
@@ -9,7 +9,7 @@ import type { World } from './world.ts';
 
 type Fault = (world: World, machine: Machine, untilMs: number) => void;
 
-/** What happens to any machine, and what to a master. */
+/** Faults for any machine. `MASTER_FAULTS` apply to masters in addition. */
 const FAULTS: readonly (readonly [rate: Rate, fault: Fault])[] = [
   ['crashRate', (world, machine) => restart(world, machine, false)],
   ['wipeRate', (world, machine) => restart(world, machine, true)],
@@ -32,7 +32,7 @@ const FAULTS_OF_MASTERS: readonly (readonly [rate: Rate, fault: Fault])[] = [
   ['partRate', (world, machine, untilMs) => world.cluster.playPart(machine, untilMs)],
 ];
 
-/** One step; called repeatedly until `untilMs`, when all faults end. */
+/** One step of the nemesis. It is called repeatedly until `untilMs`, when all faults end. */
 export function breakThings(world: World, untilMs: number): void {
   const { weather, cluster } = world;
   cluster.tend();
@@ -48,10 +48,13 @@ function otherThan(world: World, machine: Machine): Machine {
   return world.pick(world.machines.filter((one) => one !== machine));
 }
 
-/** Ends an incarnation, with its disk or without, if it may lose what it would; it starts again soon. */
+/**
+ * Crashes a machine and restarts it soon after. Does nothing if that could lose data that the
+ * cluster may not lose.
+ */
 export function restart(world: World, machine: Machine, isWiped: boolean, afterMs?: number): void {
   const { cluster, judge, weather } = world;
-  // What was planned in the storm does not begin in the calm.
+  // A restart that was scheduled during the faults does not happen after they end.
   if (!machine.isUp || world.isCalm) return;
   if ((isWiped || weather.disk !== 'always') && !cluster.mayLose(machine)) return;
   const { node } = machine;
@@ -72,7 +75,7 @@ export function restart(world: World, machine: Machine, isWiped: boolean, afterM
   });
 }
 
-/** Nothing happens on a machine for so long; sometimes its clock stands as well. */
+/** Pauses a machine for `ms`; sometimes its clock stops too. */
 export function pause(
   world: World,
   machine: Machine,
@@ -95,12 +98,14 @@ export function pause(
     );
     if (!isSame || !wasMaster || newer === undefined) return;
     world.reached('old-master-wakes');
-    // It may still take itself for the master when somebody reads.
+    // Read from it now, while it may still consider itself the master.
     readLinearizably(world, machine);
   });
 }
 
-/** Its clock runs at another rate. One that stands was set to what it shows now, at the speed of before. */
+/**
+ * Changes the clock rate. Skips a paused machine, whose clock was already set back at the old rate.
+ */
 function drift(world: World, machine: Machine): void {
   if (!machine.isPaused) machine.setClock(0, 0.5 + world.random());
 }
@@ -120,7 +125,7 @@ function fillDisk(world: World, { id, disk }: Machine): void {
   });
 }
 
-/** It starts with another list of members, and is a stranger to all others. */
+/** Restarts the machine with a wrong member list, so that all others reject it. */
 function estrange(world: World, machine: Machine): void {
   if (machine.digest !== MEMBERS_DIGEST) return;
   machine.crash(false);
@@ -129,7 +134,7 @@ function estrange(world: World, machine: Machine): void {
   world.after(2000 + world.random() * 4000, () => machine.correctList());
 }
 
-/** Cuts the path between two machines, in one direction or both. */
+/** Blocks the link between two machines, in one direction or both. */
 function part(world: World, a: Machine, b: Machine): void {
   const ms = world.random() * 8000;
   const directions = Math.floor(world.random() * 3);
@@ -138,14 +143,17 @@ function part(world: World, a: Machine, b: Machine): void {
   world.reached(directions === 2 ? 'cut' : 'asymmetric-cut');
 }
 
-/** The address of one peer leads to another one. */
+/** Routes the address of one peer to another peer. */
 function leadAstray(world: World, machine: Machine): void {
   const peers = world.cluster.peersOf(machine);
   const [named, other] = [world.pick(peers), world.pick(peers)];
   if (named !== other) world.lead(machine, named, other, world.random() * 6000);
 }
 
-/** A handover by an operator, to a given member or to any; half of them are broken at some step. */
+/**
+ * Requests a leadership transfer, to a given member or to any. Half of the transfers are disrupted
+ * by a fault.
+ */
 export function handOver(world: World, machine: Machine): void {
   const others = world.machines.filter((one) => one !== machine);
   const to = world.happens(0.5) ? world.pick(others).id : null;
@@ -168,7 +176,9 @@ export function handOver(world: World, machine: Machine): void {
   });
 }
 
-/** An operator lets a machine be a member, or a reader, and waits for that for a while. */
+/**
+ * Requests that a machine become a member or a read replica, and cancels the request after a while.
+ */
 function changeMembers(world: World, master: Machine): void {
   const machine = otherThan(world, master);
   const isMember = !world.cluster.members.includes(machine);
@@ -183,7 +193,7 @@ function changeMembers(world: World, master: Machine): void {
   });
 }
 
-/** It ends as at SIGTERM, once nobody waits for it or its grace is over. */
+/** Shuts the node down gracefully, as on SIGTERM, and restarts it after the grace period. */
 function stop(world: World, machine: Machine): void {
   const { incarnation } = machine;
   machine.node.stop(machine.clock, 1000);

@@ -1,4 +1,7 @@
-/** What holds of every node, whatever its role: what it has promised, whether it is complete, and for whom it listens. */
+/**
+ * Invariants of every node, whatever its role: its promised ballot, its completeness, and that it
+ * ignores requests for other incarnations.
+ */
 
 import type { Ballot } from '../../src/lib/core/ballot.ts';
 import type { MemberList } from '../../src/lib/core/member-list.ts';
@@ -13,15 +16,18 @@ import type { World } from './world.ts';
 
 export class Nodes implements Rules {
   readonly #world: World;
-  /** What a machine was before something came to it. */
+  /** The state of a machine just before a delivery. */
   #before: readonly unknown[] = [];
   #list: MemberList | null = null;
-  /** By incarnation: its log, and whether it was complete. */
+  /** By incarnation: its log id, completeness and member list after the previous event. */
   readonly #complete = new Map<
     Machine['node'],
     { logId: string | null; isComplete: boolean; list: MemberList | null }
   >();
-  /** The newest ballot of each machine, and since which memory or run it counts. */
+  /**
+   * The newest ballot of each machine, and the data generation or incarnation for which it is
+   * binding.
+   */
   readonly #ballots = new Map<Machine, Ballot & { readonly since: number }>();
 
   constructor(world: World) {
@@ -33,10 +39,10 @@ export class Nodes implements Rules {
     this.#lookAtComplete(machine);
   }
 
-  /** The highest ballot that a machine knows stays, as long as its memory. */
+  /** A machine's ballot never decreases while it keeps its data. */
   #lookAtBallot(machine: Machine): void {
     const { node, memory, incarnation, id, disk } = machine;
-    // While a disk is full, and where nothing is synced, a promise is only in memory.
+    // With a full disk or without syncs, a promise may exist only in memory.
     const isKept = this.#world.weather.disk === 'always' && !disk.wasFull;
     const since = isKept ? memory : -incarnation;
     const ballot = { ...machine.ballot, since };
@@ -46,7 +52,10 @@ export class Nodes implements Rules {
     this.#ballots.set(machine, ballot);
   }
 
-  /** Who begins a log is not complete, and who is complete would still be so after a crash. */
+  /**
+   * A node that starts a log is incomplete, and a complete node would still be complete after a
+   * crash.
+   */
   #lookAtComplete(machine: Machine): void {
     const { node, id } = machine;
     const { logId, isComplete, master, memberList: list } = node;
@@ -54,11 +63,12 @@ export class Nodes implements Rules {
     const isKnown = before?.logId === logId && before.list === list;
     if (isKnown && before.isComplete === isComplete) return;
     this.#complete.set(node, { logId, isComplete, list });
-    // With another list it may have been removed.
+    // A new member list may have removed it.
     const isLost = before?.isComplete && !isComplete && isKnown;
     must('complete-is-earned', !isLost, `${id}: who is complete stays so with the same log`);
     if (before === undefined || !isComplete) return;
-    // A secondary may take its first frame, and a master take over, in the moment in which it begins a log.
+    // A secondary may accept its first frame, and a master may take over, in the same step that
+    // starts the log.
     const isRecovering = node.members === null && master !== null && master.leadership === null;
     const hasBegun = before.logId !== logId && isRecovering;
     must('complete-is-earned', !hasBegun, `${id}: who begins a log is not complete`);
@@ -76,7 +86,8 @@ export class Nodes implements Rules {
     must('complete-is-earned', node.isComplete, `${id}: whoever takes over is complete`);
   }
 
-  // --- what is meant for it ------------------------------------------------------------------------
+  // --- requests for other incarnations
+  // -------------------------------------------------------------
 
   comes(to: Machine): void {
     this.#list = to.node.memberList;
@@ -91,14 +102,15 @@ export class Nodes implements Rules {
 
   frameCame(to: Machine, { bootId }: Frame): void {
     if (bootId === undefined || bootId === to.node.bootId) return;
-    // It may be the next one that another frame has waited for, which is applied then.
+    // With a delay or reorder fault, this frame may release an earlier one, which does change the
+    // state.
     const { reorder, delayMs } = to.node.secondary.faults;
     if (!reorder && delayMs === 0) this.#mustBeAsBefore(to);
   }
 
   requestCame(to: Machine, request: HeartbeatRequest, _answer: Heartbeat | Refusal): void {
     const isMeant = request.bootId === null || request.bootId === to.node.bootId;
-    // A newer list of members counts, whoever tells it.
+    // A newer member list is adopted from any request.
     if (this.#list !== to.node.memberList) return;
     if (request.prepare === null || !isMeant) this.#mustBeAsBefore(to);
   }

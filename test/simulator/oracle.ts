@@ -1,6 +1,6 @@
 /**
- * Small reference models of what the core computes, written again in the plainest way: a judge that asked
- * the core itself would be blind to its mistakes.
+ * Small reference models of what the core computes, reimplemented as simply as possible. A checker
+ * that called the core would share its bugs.
  */
 
 import type { Ballot } from '../../src/lib/core/ballot.ts';
@@ -20,31 +20,37 @@ export function nodesAskedFor(w: WriteConcern, nodes: number): number {
   return w === 'all' ? nodes : w;
 }
 
-/** The start that covers the entry at `seq`. */
+/** The epoch start that covers the entry at `seq`. */
 export function startOf(starts: readonly EpochStart[], seq: number): EpochStart | undefined {
   let covering: EpochStart | undefined;
   for (const start of starts) if (start.firstSeq <= seq) covering = start;
   return covering;
 }
 
-/** Whether `a` was taken after `b`; a ballot without a writer is the oldest of its epoch. */
+/** Whether ballot `a` is newer than `b`. A ballot without a writer is the oldest of its epoch. */
 export function isNewer(a: Ballot, b: Ballot): boolean {
   if (a.epoch !== b.epoch) return a.epoch > b.epoch;
   return a.writer > b.writer;
 }
 
-/** The answers to a candidate, with its own. */
+/** A summary of the responses to a candidate, including its own state. */
 export interface Heard {
   readonly nodes: number;
   readonly answered: number;
-  /** Complete nodes with the log that is adopted. */
+  /** The number of nodes that are complete for the adopted log. */
   readonly complete: number;
   readonly hasAnybodyLog: boolean;
-  /** Nodes that are silent: they neither answered nor refused the connection. */
+  /** The number of nodes that neither responded nor refused the connection. */
   readonly silent: number;
 }
 
-/** Whether these answers are enough: rules (a), (b) and (c) of the contract, (a) only if a majority has answered. */
+/**
+ * Whether these responses allow a takeover. One of three rules must hold:
+ * - All nodes responded.
+ * - Every majority contains a complete node that responded and, with 3 or more nodes, a majority
+ *   responded.
+ * - A majority responded, none of them has a log, and all other nodes refused the connection.
+ */
 export function mayTakeOver(heard: Heard): boolean {
   const { nodes, answered, complete, hasAnybodyLog, silent } = heard;
   if (answered === nodes) return true;

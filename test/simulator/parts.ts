@@ -1,11 +1,17 @@
-/** Faults in a row that are known to be dangerous, each as a part that is played at some moment of a storm. */
+/**
+ * Scenarios: fault sequences that are known to be dangerous. The nemesis starts them at random
+ * times.
+ */
 import type { Machine } from './machine.ts';
 import { hangDisk, pause, restart } from './nemesis.ts';
 import type { World } from './world.ts';
 
 type Part = (world: World, master: Machine, others: readonly Machine[], untilMs: number) => void;
 
-/** A master that wakes up behind its time, and takes late answers for news. */
+/**
+ * A master resumes after a long pause, often with its clock behind, and may mistake late responses
+ * for fresh ones.
+ */
 const oldMasterWakes: Part = (world, master, _others, untilMs) => {
   pause(world, master, 4000 + world.random() * 4000, untilMs, world.happens(0.7));
 };
@@ -15,7 +21,7 @@ const diskHangs: Part = (world, master) => {
   hangDisk(world, master, 4000 + world.random() * 4000);
 };
 
-/** It speaks to all, and hears nobody. */
+/** The master can send to all nodes but receives nothing. */
 const deafMaster: Part = (world, master, others) => {
   for (const other of others) world.block(other, master, 7000);
 };
@@ -31,7 +37,7 @@ const returns: Part = (world, _master, others) => {
   world.reached('member-returns');
 };
 
-/** Masters in a row that write nothing. */
+/** A series of masters, each of which crashes before it writes anything. */
 const masterAfterMaster: Part = (world, master, others, untilMs) => {
   restart(world, master, false, 100);
   world.clock.after(300 + world.random() * 2500, () => {
@@ -41,7 +47,7 @@ const masterAfterMaster: Part = (world, master, others, untilMs) => {
   });
 };
 
-/** A member is lost while it is refilled. */
+/** A member loses its disk, and crashes again while it catches up. */
 const halfRefilled: Part = (world, _master, others) => {
   const machine = world.pick(others);
   if (!machine.isUp || !world.cluster.mayLose(machine)) return;
@@ -51,7 +57,7 @@ const halfRefilled: Part = (world, _master, others) => {
   });
 };
 
-/** All disks but one are lost, each as soon as the one before is back. */
+/** All disks but one are lost in turn, each as soon as the previous one is replaced. */
 const oneAfterTheOther: Part = (world, _master, _others, untilMs) => {
   const machine = world.machines.find((one) => one.isUp && one.memory === 0);
   if (machine === undefined || world.now > untilMs) return;
@@ -61,8 +67,9 @@ const oneAfterTheOther: Part = (world, _master, _others, untilMs) => {
 };
 
 /**
- * Members whose clocks are fast elect another master while the old one still writes. One of them loses its disk, and with
- * it its promise, and the others end: it comes back to the old master, which it obeys again.
+ * Members whose clocks jump ahead elect a new master while the old one is still writing. One of
+ * them loses its disk, and with it its promise, and the others crash. It then restarts and follows
+ * the old master again.
  */
 const promiseForgotten: Part = (world, master, others) => {
   const { epoch } = master.node;
@@ -84,7 +91,7 @@ const promiseForgotten: Part = (world, master, others) => {
   look(80);
 };
 
-/** The master has written alone when it is cut off, and its clients go to the next one. */
+/** The master is isolated with unreplicated entries, and its clients retry at the next master. */
 const lostTail: Part = (world, master) => {
   world.isolate(master, 5000 + world.random() * 2000);
   for (let i = 0; i < 3; i += 1) world.addWriter('majority');

@@ -1,13 +1,13 @@
-/** A linearizable read at any member, as `GET /messages?readConcern=linearizable` does it. */
+/** A linearizable read at any member, modelled on `GET /messages?readConcern=linearizable`. */
 import type { Operation } from './linearizer.ts';
 import type { Machine } from './machine.ts';
 import type { World } from './world.ts';
 
 const WAIT_MS = 3000;
-/** How often a member looks whether it shows enough, in ms. */
+/** How often a member checks whether its commit index has reached the read index, in ms. */
 const LOOK_MS = 20;
 
-/** Begins a read at this machine; it may end without an answer. */
+/** Starts a read at this machine. It may never complete. */
 export function readLinearizably(world: World, machine: Machine): void {
   const operation = world.linearizer.begin();
   machine.now(() => {
@@ -18,7 +18,7 @@ export function readLinearizably(world: World, machine: Machine): void {
   });
 }
 
-/** A member asks the master that it knows for the length of its log. */
+/** Requests the read index from the master that this member knows. */
 function askMaster(world: World, machine: Machine, onLength: (length: number) => void): void {
   const known = machine.node.masterAt(machine.clock);
   const master = world.machines.find(({ id }) => id === known?.id);
@@ -35,7 +35,7 @@ function askMaster(world: World, machine: Machine, onLength: (length: number) =>
   });
 }
 
-/** A master confirms a read, and tells the length of its log when the read came. */
+/** Confirms the master's leadership, then reports its log length from when the read arrived. */
 function confirm(
   world: World,
   machine: Machine,
@@ -55,7 +55,7 @@ function confirm(
   machine.later(0, () => {});
 }
 
-/** Answers once the member shows so much as committed. */
+/** Completes the read once the member's commit index has reached `length`. */
 function awaitLength(
   world: World,
   machine: Machine,

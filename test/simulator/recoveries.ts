@@ -1,4 +1,7 @@
-/** How a master recovers, or a candidate takes over: what it asks, in which order, and which log it goes on with. */
+/**
+ * Checks how a master recovers or a candidate takes over: which requests it sends, in which order,
+ * and which log it adopts.
+ */
 
 import { type Ballot, NO_BALLOT } from '../../src/lib/core/ballot.ts';
 import type { Master } from '../../src/lib/core/master.ts';
@@ -12,9 +15,9 @@ import { hasLog } from './masters.ts';
 import { isNewer } from './oracle.ts';
 import type { World } from './world.ts';
 
-/** The log of a master when it began to ask others. */
+/** A master's own log when it started polling. */
 interface Own {
-  /** Which log; null if it had none. */
+  /** Null if it had no log. */
   readonly logId: string | null;
   readonly newest: Ballot;
   readonly length: number;
@@ -22,21 +25,21 @@ interface Own {
 }
 
 export interface Attempt {
-  /** What each peer said last. */
+  /** The last response of each peer. */
   readonly polled: (Heartbeat | undefined)[];
   readonly peers: Machine[];
-  /** The peers that were down at the last request. */
+  /** By peer: whether its last failed request was refused, which means that it was down. */
   readonly refused: boolean[];
   own: Own;
-  /** What it prepared last. */
+  /** The last prepare sent. */
   prepared: Prepare | null;
-  /** Whether its last request was a poll. */
+  /** Whether the last request was a poll. */
   isPolling: boolean;
-  /** Whether the list of epochs of the log that is fetched has come. */
+  /** Whether the whole epoch list of the fetched log has arrived. */
   isCompared: boolean;
 }
 
-/** The newest ballot of whose beginning a node has everything. */
+/** The ballot of the node's newest epoch start marker. */
 export function newestMarkOf({ prepareReply }: Heartbeat): Ballot {
   return { epoch: prepareReply?.lastEpoch ?? 0, writer: prepareReply?.lastWriter ?? '' };
 }
@@ -74,7 +77,7 @@ export class Recoveries implements Rules {
     } else if (prepare !== attempt.prepared) this.#prepares(machine, attempt, prepare);
   }
 
-  /** Every attempt prepares an epoch of its own. */
+  /** Every attempt prepares a new epoch, which the master has promised itself first. */
   #prepares({ id, disk }: Machine, attempt: Attempt, prepare: Prepare): void {
     if (this.#world.weather.disk !== 'none') {
       const isPromised = !isNewer(prepare, disk.load()?.ballot ?? NO_BALLOT);
@@ -122,7 +125,7 @@ export class Recoveries implements Rules {
     for (const { peer, answer } of said) this.#checkBest(machine, attempt.own, best, peer, answer);
   }
 
-  /** No node that answered has a better log than the one that was adopted. */
+  /** No responding node has a better log than the adopted one. */
   #checkBest({ id, node }: Machine, own: Own, best: Ballot, peer: Machine, said: Heartbeat): void {
     const { secondary, bootId } = peer.node;
     const { length } = said;

@@ -1,16 +1,19 @@
-/** Trimming, in a third of the simulations: by small limits, and by clients that want messages to go. */
+/**
+ * Trims logs in a third of the simulations, through small retention limits and through client
+ * requests.
+ */
 import { KEEP_ALL, type RetentionLimits } from '../../src/lib/core/retention.ts';
 import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { must } from './invariant-ids.ts';
 import type { Machine } from './machine.ts';
 import type { World } from './world.ts';
 
-/** Whether messages are trimmed in the simulation of this seed. */
+/** Whether the simulation of this seed trims. */
 function trims(seed: number): boolean {
   return seed % 3 === 1;
 }
 
-/** What the masters keep at least. */
+/** The retention limits for this seed. */
 export function drawRetention(seed: number): RetentionLimits {
   if (!trims(seed)) return KEEP_ALL;
   const random = seededRandom(seed + 6_000_011);
@@ -18,7 +21,10 @@ export function drawRetention(seed: number): RetentionLimits {
   return { messages: upTo(20), bytes: upTo(300), ms: upTo(6000) };
 }
 
-/** From time to time a client wants old messages to go, and some that are not old. */
+/**
+ * Schedules occasional trim requests, some of them for uncommitted entries or beyond the end of the
+ * log.
+ */
 export function trimSometimes(world: World, seed: number): void {
   if (!trims(seed)) return;
   const random = seededRandom(seed + 7_000_003);
@@ -34,7 +40,7 @@ export function trimSometimes(world: World, seed: number): void {
   world.after(0, step);
 }
 
-/** A client wants all messages to go. */
+/** Requests a trim of the whole log. */
 export function trimAll(world: World, master: Machine): void {
   master.now(() => trimAt(world, master, master.node.length + 1));
 }

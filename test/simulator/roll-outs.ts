@@ -1,6 +1,6 @@
 /**
- * In the end all machines are restarted one after the other, with their disks or without, by somebody who goes on as soon as
- * `/readyz` says so and looks at nothing else. What was acknowledged is there afterwards.
+ * The final phase of a simulation: a rolling restart, with or without disks, that moves on as soon
+ * as `/readyz` reports ready and checks nothing else. All acknowledged entries must survive it.
  */
 import { must } from './invariant-ids.ts';
 import { textAt } from './logs.ts';
@@ -9,9 +9,14 @@ import { majorityOf } from './oracle.ts';
 import type { World } from './world.ts';
 import type { Writer } from './writer.ts';
 
-/** After so long a machine is ready: it may have to wait for a master, its whole log, and a seat. */
+/**
+ * The time limit for becoming ready, which may require an election, the whole log and a voter slot.
+ */
 const READY_MS_MAX = 40_000;
-/** How long a frame takes at most on a machine that is filled, so that others are ready long before it has all. */
+/**
+ * The longest frame delay on a restarted machine. It makes the others ready long before this one
+ * has caught up.
+ */
 const DELAY_MS_MAX = 400;
 
 /** Whether `GET /readyz` is 200. */
@@ -20,7 +25,10 @@ function isReady({ isUp, node, clock }: Machine): boolean {
   return node.role === 'master' ? node.writeRefusal(clock) === null : node.lack === null;
 }
 
-/** What is committed may be trimmed before all hold it; then its client has an answer as well. */
+/**
+ * Also true if the entry was committed and trimmed before all nodes stored it, which ends the wait
+ * too.
+ */
 function isAnswered({ isOver }: Writer): boolean {
   return isOver;
 }
@@ -31,7 +39,7 @@ export function restartAll(world: World): void {
   const writers = [world.addWriter('all')];
   until(world, () => writers.every(isAnswered), 'all acknowledge an append');
   const waitsForAll = world.happens(0.5);
-  // A member that was removed while it was away may not know it, and nobody waits for it.
+  // A member that was removed while it was down may not know that, so it is not waited for.
   const isPart = (one: Machine) =>
     cluster.members.includes(one) || one.node.masterAt(one.clock) !== null;
   const all = machines.filter((one) => one.isUp && isPart(one));
@@ -41,7 +49,7 @@ export function restartAll(world: World): void {
     restart(world, machine);
     const awaited = waitsForAll ? all : [machine];
     until(world, () => awaited.every(isReady), `${machine.id} is ready`);
-    // Nobody waits for these, or that would be more than to wait until nodes are ready.
+    // These appends are not awaited here, because the operator waits only for readiness.
     writers.push(world.addWriter(world.happens(0.5) ? 'all' : 'majority'));
   }
   until(world, () => writers.every(isAnswered), 'all appends are acknowledged');
@@ -54,11 +62,11 @@ export function restartAll(world: World): void {
   for (const one of world.running) one.now(() => one.node.secondary.setFaults(world.faults));
 }
 
-/** Restarts it, without its disk where the cluster can do without that. */
+/** Restarts the machine, usually with an empty disk if the cluster can tolerate that. */
 function restart(world: World, machine: Machine): void {
   const nodes = world.cluster.members.length;
   const isElected = machine.node.members !== null;
-  // Of two members the master alone can replace a disk.
+  // With two members, only the master can replace a disk, so it must keep its own.
   const mayLose = !isElected || majorityOf(nodes) < nodes || machine.node.role !== 'master';
   machine.crash(mayLose && world.happens(0.7));
   world.clock.runUntil(world.now + 1 + world.random() * 300);

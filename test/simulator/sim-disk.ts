@@ -1,6 +1,6 @@
 /**
- * A disk under virtual time: what was written is lost in a crash unless it was synced, from some
- * point on, as a torn tail is; what is left is replayed into the memory of the next incarnation.
+ * A simulated disk. A crash loses the unsynced writes from a random point on, like a torn tail. The
+ * next incarnation replays the remaining records.
  */
 
 import { type Ballot, NO_BALLOT, newerBallot } from '../../src/lib/core/ballot.ts';
@@ -37,37 +37,42 @@ type Record =
 
 export class SimDisk {
   isFull = false;
-  /** Whether only records have room that make more of it, or elect a master. */
+  /**
+   * Whether only reserved space is left, for records that free space or are needed for an election.
+   */
   isFullOfEntries = false;
-  /** Whether it was full once. */
+  /** Whether it has ever been full. */
   wasFull = false;
   records: Record[] = [];
   syncedRecords = 0;
-  /** The newest list of members, kept beside the log. */
+  /** The newest member list, stored next to the log. */
   list: MemberList | null = null;
-  /** How many disks were lost here before this one. */
+  /** The number of disks that this machine has lost before this one. */
   #lost = 0;
 
-  /** Whether the machine has crashed since it was said that the node is complete, and not all was synced. */
+  /** Whether the machine has crashed without syncs since the node was marked complete. */
   #mayHaveLost = false;
 
-  /** From here on records are only in the memory of the machine: their sync has failed, and none is told of it again. */
+  /**
+   * Records from this index on exist only in the page cache: their fsync failed, and no later fsync
+   * reports that again.
+   */
   #unwrittenFrom = Number.POSITIVE_INFINITY;
-  /** Whether the process ends without its machine, so that all is found that was written. */
+  /** Whether the next crash kills only the process, so that all writes remain readable. */
   #isMachineUp = false;
 
-  /** The identity of this disk: another one comes in the place of a lost one. */
+  /** The disk id, which changes when a lost disk is replaced. */
   get identity(): string {
     return `disk ${this.#lost}`;
   }
 
-  /** Whether its log says that it is complete. */
+  /** Whether the stored log is marked complete. */
   get isComplete(): boolean {
     const last = this.records.findLast(({ kind }) => kind === 'complete' || kind === 'begin');
     return last?.kind === 'complete' && !this.#mayHaveLost;
   }
 
-  /** Nothing is left. */
+  /** Replaces the disk with an empty one. */
   wipe(): void {
     this.#lost += 1;
     this.list = null;
@@ -78,7 +83,7 @@ export class SimDisk {
     this.#mayHaveLost = false;
   }
 
-  /** A crash: of what was not synced only a beginning is left. */
+  /** Keeps only a random prefix of the unsynced records. */
   crash(random: () => number, isSynced: boolean): void {
     const isMachineUp = this.#isMachineUp;
     this.#isMachineUp = false;
@@ -90,7 +95,7 @@ export class SimDisk {
     this.#unwrittenFrom = Number.POSITIVE_INFINITY;
     const torn = this.records[kept];
     this.records.length = kept;
-    // Entries without a common key may be torn apart; those of one keyed append are dropped whole.
+    // Entries without keys may be torn apart; a record with keys is dropped whole.
     if (torn?.kind === 'entries' && torn.keys.length === 0) {
       const count = Math.floor(random() * torn.messages.ends.length);
       if (count > 0)
@@ -99,24 +104,27 @@ export class SimDisk {
     this.syncedRecords = this.records.length;
   }
 
-  /** A sync fails, and the process ends of it. */
+  /** Fails an fsync, which makes the process exit. */
   failSync(): void {
     this.#unwrittenFrom = Math.min(this.#unwrittenFrom, this.syncedRecords);
     this.#isMachineUp = true;
   }
 
-  /** A start writes anew what is not known to be on the disk, and syncs it, before it believes what it has read. */
+  /**
+   * On startup, the node rewrites and syncs everything that may not be on disk before it trusts
+   * what it has read.
+   */
   writeAnew(): void {
     this.#unwrittenFrom = Number.POSITIVE_INFINITY;
     this.syncedRecords = this.records.length;
   }
 
-  /** It was written anew that the node is complete. */
+  /** Records that the node was marked complete again. */
   completed(): void {
     this.#mayHaveLost = false;
   }
 
-  /** What a new incarnation finds; null on an empty disk. */
+  /** The state that a new incarnation restores; null for an empty disk. */
   load(): Restored | null {
     if (this.records.length === 0) return null;
     let logId: string | null = null;
@@ -151,7 +159,7 @@ export class SimDisk {
   }
 }
 
-/** How much there was when a sync began. */
+/** The state of the journal when a sync started. */
 interface Sync {
   readonly records: number;
   readonly length: number;
@@ -159,7 +167,7 @@ interface Sync {
   readonly cuts: number;
 }
 
-/** The journal of one incarnation on such a disk. */
+/** The journal of one incarnation on a simulated disk. */
 export class SimJournal implements Journal {
   readonly isDurableAtOnce: boolean;
   durableLength: number;
@@ -169,13 +177,14 @@ export class SimJournal implements Journal {
   readonly #onSynced: () => void;
   #length: number;
   #start: number;
-  /** The sync that is under way: what is durable when it is done. */
+  /** The sync in progress, and what it will make durable. */
   #syncing: Sync | null = null;
   #cuts = 0;
 
   /**
-   * @param log what is on the disk
-   * @param syncSoon calls back when a sync that is begun now is done, if the incarnation lasts so long
+   * @param log the log that is on the disk
+   * @param syncSoon calls back when a sync started now completes, unless the incarnation has ended
+   *   by then
    */
   constructor(
     disk: SimDisk,
@@ -274,7 +283,7 @@ export class SimJournal implements Journal {
     return true;
   }
 
-  /** Writes what is rare, and is on the disk when this returns. */
+  /** Writes a rare record synchronously: it is durable on return. */
   #write(record: Record, length: number): boolean {
     if (this.#disk.isFull) return false;
     if (this.#disk.isFullOfEntries && ['begin', 'cut'].includes(record.kind)) return false;

@@ -1,4 +1,7 @@
-/** One run: a storm with appends, reads and faults, then calm weather until all agree. */
+/**
+ * One simulation: appends, reads and faults, then a fault-free phase until all nodes converge, a
+ * partition of one member, and a rolling restart.
+ */
 import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { strikeAll } from './bad-days.ts';
 import type { Kind } from './cluster.ts';
@@ -12,19 +15,27 @@ import { restartAll } from './roll-outs.ts';
 import { World } from './world.ts';
 
 const STORM_MS = 20_000;
-/** When an operator looks, after the faults. */
+/** When the operator intervenes, in ms after the faults end. */
 const OPERATOR_MS = [4000, 7000, 10_000];
-/** Once all is repaired, appends at `majority` work again within this: two time-outs, polls, a refill. */
+/**
+ * After the last repair, appends at `majority` must succeed within this time: two timeouts, polls
+ * and a catch-up.
+ */
 const LIVE_MS = 12_000;
-/** And all nodes agree within this. */
+/** After the last repair, all nodes must converge within this time. */
 const CONVERGENCE_MS = 20_000;
-/** In the end a member is cut off for so long. What it lacks may be trimmed meanwhile, once it is not waited for. */
+/**
+ * How long one member is isolated at the end. Entries that it lacks may be trimmed once the master
+ * stops waiting for it.
+ */
 const AWAY_MS = 8000;
 const TRIMMED_AFTER_MS = 6000;
-/** Then it agrees with the others within this. */
+/** The isolated member must catch up within this time after it returns. */
 const BACK_MS = 6000;
 
-/** Plays the simulation of this seed; throws an `AssertionError` that names what does not hold. */
+/**
+ * Runs the simulation of this seed. Throws an `AssertionError` that names the violated invariant.
+ */
 export function simulate(kind: Kind, seed: number, onWorld?: (world: World) => void): World {
   const world = new World(kind, seed);
   onWorld?.(world);
@@ -48,7 +59,10 @@ export function simulate(kind: Kind, seed: number, onWorld?: (world: World) => v
   return world;
 }
 
-/** Ends all faults, and lets an operator look at these times, until all must agree. */
+/**
+ * Ends all faults, lets the operator intervene at these times, and runs until all nodes must have
+ * converged.
+ */
 export function calmDown(world: World, operatorMs: readonly number[]): void {
   const since = world.now;
   world.heal();
@@ -65,7 +79,7 @@ export function calmDown(world: World, operatorMs: readonly number[]): void {
   world.clock.runUntil(repairedAt + CONVERGENCE_MS);
 }
 
-/** What must be true some time after the faults are over. */
+/** Asserts that the cluster has converged after the faults. */
 export function checkConverged(world: World): void {
   const { judge, cluster, retention, writers } = world;
   const masters = world.running.filter(({ node }) => node.role === 'master');
@@ -89,7 +103,7 @@ export function checkConverged(world: World): void {
     mustEqual('convergence', node.epoch, machine.node.epoch, `${id} knows the epoch`);
     must('convergence', node.committed === length, `${id} knows that all is committed`);
     must('convergence', !node.isHandingOver, `${id} hands over`);
-    // With a limit in time it goes on.
+    // With a time limit trimming never stops, so the starts may differ.
     const isTrimmed = retention.ms > 0 || node.log.start === log.start;
     must('convergence', isTrimmed, `${id} begins at ${node.log.start}, not at ${log.start}`);
     if (node.members === null) continue;
@@ -102,7 +116,10 @@ export function checkConverged(world: World): void {
   judge.tell('converged', machine);
 }
 
-/** A member that was cut off and returns gets what it lacks, though that may be trimmed, and changes nothing else. */
+/**
+ * An isolated member catches up when it returns, even past trimmed entries, and does not disrupt
+ * the master.
+ */
 function letReturn(world: World): void {
   const master = world.master as Machine;
   const { members } = world.cluster;

@@ -1,6 +1,7 @@
 /**
- * Whom each machine hears as the master, written again in the plainest way: a member that hears a master promises no
- * candidate anything, and does not stand, unless that master hands over.
+ * Checks leader stickiness against an independent record of each machine's last master contact. A
+ * member with a live master neither promises a candidate nor campaigns, unless that master is
+ * transferring leadership.
  */
 
 import { type Ballot, isSameBallot } from '../../src/lib/core/ballot.ts';
@@ -19,7 +20,7 @@ interface Heard extends Ballot {
   at: number;
 }
 
-/** What a machine was before a request came. */
+/** The state of a machine just before a request arrives. */
 interface Before {
   readonly ballot: Ballot;
   readonly isMaster: boolean;
@@ -35,11 +36,11 @@ export class Stickiness implements Rules {
     this.#world = world;
   }
 
-  /** The master that this machine has heard within the time-out; null if there is none. */
+  /** The master that contacted this machine within the election timeout; null if there is none. */
   heardBy(machine: Machine): Heard | null {
     const heard = this.#heard.get(machine);
     const isLate = heard === undefined || machine.clock >= heard.at + TIMES.electionTimeoutMs;
-    // Who cannot call a master gives it up as soon as its stream ends.
+    // A member that cannot connect to its master drops it as soon as the stream ends.
     const isLost = /^this node cannot call/.test(machine.node.noMasterReason(machine.clock) ?? '');
     return isLate || isLost ? null : heard;
   }
@@ -48,7 +49,7 @@ export class Stickiness implements Rules {
     this.#heard.delete(machine);
   }
 
-  /** Who was not heard in time is heard no more, whatever comes of it later. */
+  /** Expired contact is dropped for good, so that a late frame cannot renew it. */
   look(machine: Machine): void {
     if (this.heardBy(machine) === null) this.#heard.delete(machine);
   }
@@ -84,7 +85,10 @@ export class Stickiness implements Rules {
     this.#heard.delete(to);
   }
 
-  /** A candidate prepares: it hears no master, but for one that hands over to it. */
+  /**
+   * A candidate sends a prepare only if it has no live master, or that master is transferring
+   * leadership to it.
+   */
   asks({ machine }: Call, { isCandidate, prepare, handover }: HeartbeatRequest): void {
     if (!isCandidate || prepare === null || machine.lossesAccepted > 0) return;
     const heard = this.heardBy(machine);
@@ -97,7 +101,7 @@ export class Stickiness implements Rules {
     const heard = this.#heard.get(to);
     if (heard === undefined) return;
     const ballot = to.ballot;
-    // By its frame a newer master has deposed the one that was heard.
+    // A frame from a newer master deposes the previous one.
     if (!isSameBallot(heard, ballot)) this.#heard.delete(to);
     else if (isSameBallot(frame, ballot)) heard.at = to.clock;
   }

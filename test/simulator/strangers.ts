@@ -1,4 +1,7 @@
-/** Frames that no master of this cluster has sent in this form: pushed by hand, or sent to the wrong machine. */
+/**
+ * Frames that no master of this cluster sent in this form: manual frames, or frames sent to the
+ * wrong machine.
+ */
 
 import { HELD_MESSAGES_MAX } from '../../src/lib/core/log/hold-back.ts';
 import { packMessages } from '../../src/lib/core/log/messages.ts';
@@ -10,19 +13,19 @@ import type { World } from './world.ts';
 
 type Forgery = (world: World, machine: Machine) => void;
 
-/** A frame that is too far ahead to be held back. */
+/** A frame too far ahead to be buffered. */
 const strayFrame: Forgery = (_world, machine) => {
   const { logId, epoch, length } = machine.node;
   if (logId === null) return;
   const from = length + HELD_MESSAGES_MAX + 1000;
-  // Pushed by hand: no master names itself.
+  // A manual frame, which has no writer.
   const frame = { logId, epoch, writer: '', from, messages: packMessages(['stray']), keys: [] };
   machine.receive({ ...frame, epochs: null }, ({ kind }) => {
     must('bounded', kind === 'refused', `${machine.id}: a frame far ahead is refused`);
   });
 };
 
-/** Another text for a seq that is taken. */
+/** A different message for an existing seq. */
 const contradict: Forgery = (_world, machine) => {
   const { logId, epoch, secondary, log } = machine.node;
   if (logId === null || log.length < log.start) return;
@@ -35,8 +38,8 @@ const contradict: Forgery = (_world, machine) => {
 };
 
 /**
- * The present master leaves out a part of its list of epochs that it believes the secondary has. The part is not
- * there, so it is not known where the two logs part.
+ * The current master omits a part of its epoch list, wrongly assuming that the secondary has it.
+ * The secondary then cannot determine where the logs diverge.
  */
 const skipEpochs: Forgery = (world, machine) => {
   const { leadership, log } = masterOf(world, machine) ?? {};
@@ -44,7 +47,7 @@ const skipEpochs: Forgery = (world, machine) => {
   const offset = firstLacking(world, machine);
   if (!leadership || log === undefined || offset < 1) return;
   const frame = { ...leadership, from: length + 1, messages: packMessages([]), keys: [] };
-  // It must not continue, by chance, a part that the master has just sent.
+  // The offset must not accidentally continue a part that the master has just sent.
   const part = { offset: offset + 1_000_000, hasMore: false };
   machine.receive({ ...frame, epochs: log.epochs.slice(offset), part }, ({ kind }) => {
     const what = `${machine.id}: a list of epochs that begins too late is refused`;
@@ -53,7 +56,7 @@ const skipEpochs: Forgery = (world, machine) => {
   world.reached('epochs-skipped');
 };
 
-/** Prepares a newer ballot while a master starts, of a master that is never heard of again. */
+/** While a master recovers, sends a newer prepare from a candidate that is never seen again. */
 const outbid: Forgery = (world, machine) => {
   const { logId, epoch } = machine.node;
   if (logId === null || !isStarting(world)) return;
@@ -62,7 +65,7 @@ const outbid: Forgery = (world, machine) => {
   world.reached('outbid');
 };
 
-/** Two frames of the present master come in the wrong order. */
+/** Delivers two frames of the current master in the wrong order. */
 const openGap: Forgery = (world, machine) => {
   const { node, disk } = machine;
   const master = masterOf(world, machine);
@@ -84,8 +87,8 @@ const openGap: Forgery = (world, machine) => {
 };
 
 /**
- * A machine that belonged to another cluster takes the place of this one. Either it only heard of a log
- * there, or it has that log, complete. That is older than all logs here, so no master adopts it.
+ * Replaces this machine with one from another cluster, which has either just a log id or a complete
+ * log. That log is older than all logs here, so no master adopts it.
  */
 const plugIn: Forgery = (world, machine) => {
   if (!world.happens(0.2) || !world.cluster.mayLose(machine)) return;
@@ -93,10 +96,10 @@ const plugIn: Forgery = (world, machine) => {
   machine.start();
   const hasLog = world.happens(0.5);
   const { bootId } = machine.node;
-  // Before the names of all masters.
+  // Sorts before all real writer names.
   const writer = hasLog ? 'a' : '';
   const ballot = { epoch: hasLog ? 1 : 9, writer };
-  // Each comes from a cluster of its own: two logs of one name would be one log.
+  // Each comes from a different cluster, because two logs with the same id would be the same log.
   const logId = `elsewhere-${bootId}`;
   const frame = { logId, ...ballot, from: 1, messages: packMessages([]), keys: [] };
   const start = { epochs: [{ ...ballot, firstSeq: 1 }], bootId, completeFrom: 0 };
@@ -108,19 +111,23 @@ const plugIn: Forgery = (world, machine) => {
 
 const FORGERIES = [strayFrame, contradict, openGap, plugIn];
 
-/** Which epoch of its master, in the order of the list, begins behind what this secondary could have; below 1 for none. */
+/**
+ * The index of the master's first epoch that starts beyond this secondary's log; below 1 if there
+ * is none to skip to.
+ */
 function firstLacking(world: World, machine: Machine): number {
   const { length } = machine.node.log;
   const epochs = masterOf(world, machine)?.log.epochs ?? [];
   return epochs.findIndex(({ firstSeq }) => firstSeq - 1 > length);
 }
 
-/** Sends one of them to a secondary that takes frames as they come. */
+/** Sends a forged frame to a secondary, unless it is paused, or delays or reorders frames. */
 export function forge(world: World, machine: Machine): void {
   const { faults } = machine.node.secondary;
   const isLate = faults.delayMs > 0 || faults.reorder === true;
   if (isLate || machine.node.role !== 'secondary' || machine.isPaused) return;
-  // A secondary is seldom behind by an epoch, and a master seldom starts.
+  // Prefer these when possible: a secondary rarely lags by a whole epoch, and a master is rarely
+  // recovering.
   const rare = [
     ...(firstLacking(world, machine) > 0 ? [skipEpochs] : []),
     ...(isStarting(world) ? [outbid] : []),
@@ -129,12 +136,12 @@ export function forge(world: World, machine: Machine): void {
   machine.now(() => forgery(world, machine));
 }
 
-/** Whether some master has not recovered yet. */
+/** Whether any master is still recovering. */
 function isStarting({ running }: World): boolean {
   return running.some(({ node }) => node.master?.leadership === null);
 }
 
-/** The master that writes the log of this secondary; undefined if there is none now. */
+/** The master that writes this secondary's log; undefined if there is none now. */
 function masterOf({ running }: World, { node: { secondary } }: Machine): Master | undefined {
   const masters = running.flatMap(({ node }) => node.master ?? []);
   return masters.find(

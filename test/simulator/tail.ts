@@ -1,8 +1,8 @@
 /**
- * A reader that follows the log as events, from node to node: the code that decides what a tail is sent, and a
- * judge that sees the real logs. A tail is never silently wrong: whenever it gets an event, all
- * entries that it got before, and that no reset took back, are in the log of that node. A tail of committed entries
- * is not reset while the promise holds.
+ * A client that tails the log and moves between nodes. It uses the production tail cursor and is
+ * checked against the real logs. A tail is never silently wrong: whenever it receives an event, all
+ * entries that it received earlier and that no reset revoked are in that node's log. A tail of
+ * committed entries is never reset by a truncation while the durability guarantee holds.
  */
 
 import { Follower } from '../../src/lib/core/concerns/follower.ts';
@@ -18,27 +18,27 @@ import type { Machine } from './machine.ts';
 import { startOf } from './oracle.ts';
 import type { World } from './world.ts';
 
-/** Where it reads. */
+/** The node that the tail is connected to. */
 interface Place {
   readonly machine: Machine;
   readonly node: Node;
   readonly follower: Follower;
 }
 
-/** Names stand for themselves. */
+/** Identity digests: names are not hashed. */
 const DIGESTS = { log: (name: string) => name, writer: (name: string) => name };
 
 export class Tail implements Rules {
   readonly #world: World;
   readonly #concern: ReadConcern;
   readonly #random: () => number;
-  /** The log by its events, as names of entries. */
+  /** The log as reconstructed from the events, as entry ids. */
   readonly #told: (string | undefined)[] = [];
   /** The id of that log. */
   #logId: string | null = null;
-  /** The id that it sends to the next node. */
+  /** The event id from which it resumes at the next node. */
   #position: LogPosition | null = null;
-  /** Up to where its entries were promised when it got them. */
+  /** How many of its entries were covered by the durability guarantee when it received them. */
   #promised = 0;
   #at: Place | null = null;
 
@@ -48,7 +48,7 @@ export class Tail implements Rules {
     this.#random = seededRandom(seed);
   }
 
-  /** After each event on a machine: perhaps it reads there, or comes there from another one. */
+  /** After each event on a machine, the tail may read from it or reconnect to it. */
   look(machine: Machine): void {
     const at = this.#at;
     const isGone = at === null || !at.machine.isUp || at.machine.node !== at.node;
@@ -57,7 +57,7 @@ export class Tail implements Rules {
     } else if (isGone || this.#random() < 0.005) this.#goTo(machine);
   }
 
-  /** In the end it has the log as it is. */
+  /** After convergence the tail must match the log. */
   converged(machine: Machine): void {
     this.#goTo(machine);
     this.#read(Number.POSITIVE_INFINITY);
@@ -66,14 +66,15 @@ export class Tail implements Rules {
     const { log, logId } = node;
     const length = shownTo(node, this.#concern);
     if (this.#at?.follower.last === 0 && this.#told.length > length) {
-      // It got entries that are lost, under a ballot that no node remembers: to it the node seems to be behind.
-      // A log of which nothing is committed may still be replaced, so a tail of what is committed says nothing yet.
+      // The tail has lost entries from a ballot that no node remembers, so the node seems to lag. A
+      // log without committed
+      // entries may still be replaced, so a tail of committed entries is not reset yet.
       const isBegun = length > 0 || this.#concern === 'local';
       const isWaiting = isBegun && this.#world.judge.commitments.holds(logId);
       must('tail-is-true', !isWaiting, `a tail does not wait for what is lost at ${id}`);
       return;
     }
-    // What was trimmed before it came here it never got.
+    // It never received the entries that were trimmed before it connected.
     const from = Math.max(log.start, this.#told.lastIndexOf(undefined) + 2);
     const ids = Array.from({ length: length + 1 - from }, (_, index) => idAt(log, from + index));
     const told = this.#told.slice(from - 1, length);
@@ -116,14 +117,14 @@ export class Tail implements Rules {
     const isBack = from >= 1 && (from <= got || from === node.log.start);
     must('tail-is-true', isBack, `a reset to ${from} takes something back`);
     this.#told.length = from - 1;
-    // Of another log nothing is left, also before its beginning.
+    // A reset to a different log revokes everything, including entries before its start.
     this.#told.fill(undefined, reason === 'other-log' ? 0 : got);
     if (reason === 'trimmed') this.#forgetOthers(node.log);
     this.#promised = Math.min(this.#promised, from - 1);
     this.#position = from === 1 ? null : positionAt(node, from - 1);
   }
 
-  /** What was trimmed may have been something else than it got; the reset says so. */
+  /** The trimmed entries may differ from those that the tail received, as the reset indicates. */
   #forgetOthers(log: Log): void {
     const { logs } = this.#world.judge;
     for (const [index, id] of this.#told.entries()) {
@@ -131,7 +132,7 @@ export class Tail implements Rules {
     }
   }
 
-  /** All its entries are in this log. */
+  /** Checks that the received entries are in this log: all of them, or one at random. */
   #check(log: Log, isThorough: boolean): void {
     const told = this.#told;
     const seqs = isThorough ? told.keys() : [Math.floor(this.#random() * told.length)];

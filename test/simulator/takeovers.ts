@@ -1,6 +1,7 @@
 /**
- * When the master of a fixed cluster may take over, by the answers to it; and what it must find then: an acknowledged
- * entry may be missing only if each node that held it lost its memory or did not answer.
+ * Checks takeovers in a cluster with a fixed master: the responses must allow the takeover, and an
+ * acknowledged entry may be missing only if every node that stored it lost its data or did not
+ * respond.
  */
 import type { Accepted } from '../../src/lib/core/appends.ts';
 import { type Ballot, NO_BALLOT } from '../../src/lib/core/ballot.ts';
@@ -17,7 +18,7 @@ import { type Attempt, newestMarkOf, type Recoveries } from './recoveries.ts';
 import type { World } from './world.ts';
 import type { Writer } from './writer.ts';
 
-/** A machine, and which of its memories. */
+/** A machine in one data generation. */
 interface Memory {
   readonly machine: Machine;
   readonly memory: number | undefined;
@@ -28,16 +29,16 @@ export interface Acknowledged {
   readonly ids: readonly string[];
   readonly ballot: Ballot;
   readonly logId: string | null;
-  /** Who held it at that instant. */
+  /** The nodes that stored it when it was acknowledged. */
   readonly holders: readonly Memory[];
-  /** Whether a recovery has rightly gone on without it. */
+  /** Whether a recovery has legitimately dropped it. */
   isGivenUp: boolean;
 }
 
 interface Recovered extends Prepare {
   readonly machine: Machine;
   readonly log: Log;
-  /** The memories of the nodes that answered, with its own. */
+  /** The data generations of the responding nodes, including the master. */
   readonly memories: ReadonlyMap<Machine, number>;
 }
 
@@ -47,7 +48,7 @@ export class Takeovers implements Rules {
   readonly #masters: Masters;
   readonly #recoveries: Recoveries;
   readonly #recovered: Recovered[] = [];
-  /** By machine: the logs that it has set aside for another one. */
+  /** By machine: the logs that it has set aside for another. */
   readonly #setAside = new Map<Machine, Set<unknown>>();
 
   constructor(world: World, { masters, recoveries }: Judge) {
@@ -56,9 +57,9 @@ export class Takeovers implements Rules {
     this.#recoveries = recoveries;
   }
 
-  // --- by which answers --------------------------------------------------------------------------
+  // --- the takeover rules ------------------------------------------------------------------------
 
-  /** A master asks for promises: the answers to its poll are enough by one of the rules. */
+  /** A master sends a prepare only if the responses to its poll satisfy a takeover rule. */
   asks({ machine, master }: Call, { prepare }: HeartbeatRequest): void {
     const attempt = this.#recoveries.attemptOf(master);
     if (master.leadership !== null || !prepare || prepare === attempt.prepared) return;
@@ -67,7 +68,8 @@ export class Takeovers implements Rules {
     const isEnough = !this.#world.weather.quorumAppend || mayTakeOver(heard);
     const what = `${id} prepares what it may take over; ${JSON.stringify(heard)}`;
     must('takeover-by-rule', isEnough, what);
-    // It may have begun the log in an earlier attempt, and find it again at a node that heard of that.
+    // It may have started the log in an earlier attempt, and now find it on a node that learned of
+    // it.
     const found = attempt.polled.filter(hasLog).map(({ logId }) => logId);
     const isOld = attempt.prepared?.logId === prepare.logId || found.includes(prepare.logId);
     const isBegun = prepare.logId === `log-of-${node.bootId}` && !isOld;
@@ -75,7 +77,10 @@ export class Takeovers implements Rules {
     must('no-second-log', !isBegun || isNobodys, `${id} begins a log, and somebody has one`);
   }
 
-  /** A master waits: the answers to its poll are not enough by any of the rules. Or it goes on with another log. */
+  /**
+   * A master waits only if the responses to its poll satisfy no takeover rule. Also records logs
+   * that are set aside.
+   */
   logged(machine: Machine, event: string, fields: Readonly<Record<string, unknown>>): void {
     if (event === 'own-log-set-aside') {
       this.#setAside.set(machine, new Set(this.#setAside.get(machine)).add(fields.logId));
@@ -90,7 +95,7 @@ export class Takeovers implements Rules {
     this.#world.reached('waits-for-memory');
   }
 
-  /** The answers to a master's poll. */
+  /** Summarizes the responses to a master's poll. */
   #heardBy(machine: Machine, { polled, own, refused }: Attempt): Heard {
     const peers = this.#world.cluster.peersOf(machine);
     const said = peers.flatMap((_, index) => polled[index] ?? []);
@@ -124,7 +129,7 @@ export class Takeovers implements Rules {
     const memories = new Map([[machine, machine.memory]]);
     const { polled } = this.#recoveries.attemptOf(master);
     for (const [index, peer] of this.#world.cluster.peersOf(machine).entries()) {
-      // It may have lost since what it held when it answered.
+      // Use the generation at the time of the response; the peer may have lost its data since.
       const memory = peer.memoryOf.get(polled[index]?.bootId ?? '');
       if (answered.includes(peer.id) && memory !== undefined) memories.set(peer, memory);
     }
@@ -134,7 +139,7 @@ export class Takeovers implements Rules {
     this.#world.reached(log.length > 0 ? 'recovered-a-log' : 'recovered-nothing');
   }
 
-  /** Only nodes that have promised its ballot count, and they are enough by one of the rules. */
+  /** Only nodes that promised the master's ballot count, and they must satisfy a takeover rule. */
   #checkAnswers(machine: Machine, master: Master, answered: readonly string[]): void {
     const { id, node } = machine;
     const { polled, own, refused } = this.#recoveries.attemptOf(master);
@@ -160,9 +165,9 @@ export class Takeovers implements Rules {
     must('takeover-by-rule', isEnough, `${id} takes over by a rule; ${JSON.stringify(heard)}`);
   }
 
-  // --- what must be there ------------------------------------------------------------------------
+  // --- acknowledged entries ----------------------------------------------------------------------
 
-  /** A client is told that its write concern holds. */
+  /** Records an acknowledged append, and checks it against all newer masters. */
   answered(machine: Machine, { texts }: Writer, { seq }: Accepted): void {
     const { log, logId, master } = machine.node;
     const ballot = master?.leadership as Prepare;
@@ -177,27 +182,31 @@ export class Takeovers implements Rules {
     const own = this.#recovered.findLastIndex(({ writer }) => writer === ballot.writer);
     for (const [index, one] of this.#recovered.entries()) {
       if (!isNewer(one, ballot)) continue;
-      // Without QUORUM_APPEND a master may know of no earlier one, and take over under an older ballot: its log may lose.
+      // Without QUORUM_APPEND a master may miss an earlier one and take over with an older ballot,
+      // so its log may lose.
       if (this.#world.weather.quorumAppend || index > own) this.#mustHave(one, ack);
       else if (one.logId === logId) ack.isGivenUp = true;
     }
   }
 
-  /** Every acknowledged entry is there, or every node that held it has an excuse. */
+  /**
+   * The recovered log has the acknowledged entry, unless every holder lost it or did not respond.
+   */
   #mustHave(recovered: Recovered, ack: Acknowledged): void {
     const { machine, log, logId, epoch, memories } = recovered;
-    // If all nodes with a log were away, a new log was begun. What to do with the other one is for people to decide.
+    // If all nodes with the log were down, a new log was started. The operator decides what to do
+    // with the old one.
     if (ack.logId !== logId || ack.isGivenUp) return;
     if (ack.ids.every((id) => holdsEntry(log, id))) return;
     const keeper = ack.holders.find(
       (one) => memories.get(one.machine) === one.memory && !this.#hasSetAside(one.machine, logId),
     );
-    // An older master that is late to start writes nothing that a newer one would have to know.
+    // An older master that finishes recovery late need not have a newer master's entries.
     if (keeper !== undefined && isNewer(ack.ballot, recovered)) return;
     const what =
       `${ack.name}, acknowledged at ${ack.ids[0]}, is missing from what the master of epoch ` +
       `${epoch} on ${machine.id} goes on with, though ${keeper?.machine.id} had it`;
-    // What was trimmed is no loss, also where a crash took the trim back.
+    // A trimmed entry is not lost, even if a crash undid the trim.
     const { startMost } = this.#world.judge.logs;
     const wasTrimmed = ack.ids.some((id) => Number.parseInt(id, 10) < startMost);
     const isExcused = keeper === undefined || wasTrimmed || this.#hasForgotten(keeper.machine);
@@ -210,12 +219,15 @@ export class Takeovers implements Rules {
     return this.#setAside.get(machine)?.has(logId) === true;
   }
 
-  /** A disk that is not synced promises nothing across a crash. */
+  /** A disk without syncs guarantees nothing across a crash. */
   #hasForgotten({ incarnation }: Machine): boolean {
     return this.#world.weather.disk === 'never' && incarnation > 1;
   }
 
-  /** In the end: who held an acknowledged entry has lost its memory, or is still away, or the entry is there. */
+  /**
+   * After convergence an acknowledged entry is in the log, unless every holder lost its data or is
+   * no longer a member.
+   */
   converged({ node: { log, logId } }: Machine): void {
     const { members } = this.#world.cluster;
     for (const { ids, isGivenUp, name, logId: its, holders } of this.acknowledged) {

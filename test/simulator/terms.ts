@@ -1,6 +1,7 @@
 /**
- * What each candidate and elected master was told, written down as it came: who promised it, who may count, who has
- * answered when. So its decisions are judged by the rules of the contract, and not by its own code.
+ * Records the responses that each candidate and elected master receives: who promised, whose disk
+ * counts, and who responded when. Elections, membership changes, reads and step-downs are checked
+ * against that independent record.
  */
 
 import { type Ballot, compareBallots, isSameBallot } from '../../src/lib/core/ballot.ts';
@@ -19,7 +20,7 @@ import { hasLog } from './masters.ts';
 import { majorityOf } from './oracle.ts';
 import type { World } from './world.ts';
 
-/** How late an elected master may look whether a majority has answered, in ms. */
+/** How late an elected master may run its quorum check, in ms. */
 const LOOK_MS = 300;
 const NEVER = { number: 0, at: Number.NEGATIVE_INFINITY };
 
@@ -30,17 +31,20 @@ interface Told {
 }
 
 interface Term {
-  /** Who has told the candidate that it has no log, and in which run. */
+  /** By member: the incarnation that reported to the candidate that it has no log. */
   readonly empty: Map<string, string>;
   readonly told: Map<string, Told>;
   readonly promises: Map<string, Heartbeat>;
-  /** What disks have said while they listened to this master: how far they hold its log, and the newest list they had. */
+  /**
+   * By disk id, while following this master: the acknowledged length, and in `lists` the newest
+   * member list.
+   */
   readonly held: Map<string, number>;
   readonly lists: Map<string, MemberList>;
-  /** The machine, and the list that it has written last; null before it takes over. */
+  /** The master's machine, and the last member list that it wrote; null before it takes over. */
   machine: Machine | null;
   list: MemberList | null;
-  /** Up to where it knew the log to be committed after the event before. */
+  /** Its commit index after the previous event. */
   committed: number;
   wasComplete: boolean;
   tookOverAt: number;
@@ -50,21 +54,21 @@ export class Terms implements Rules {
   readonly #world: World;
   readonly #commitments: Commitments;
   readonly #terms = new Map<Master, Term>();
-  /** By run: the identity of its disk, as it says. */
+  /** By bootId: the disk id that the incarnation reported. */
   readonly #disks = new Map<string, string>();
   readonly #syncedAt = new Map<Machine, number>();
   readonly #durable = new Map<Machine, number>();
-  /** By member: the newest ballot that an earlier memory of it has promised. */
+  /** By member: the newest ballot that it had promised before it lost its data. */
   readonly #forgotten = new Map<Machine, Ballot>();
 
-  /** The length of the log when a master took over last. */
+  /** The log length at the most recent takeover. */
   #lengthBefore = -1;
 
-  /** The list that each machine had after the event before. */
+  /** The member list of each machine after the previous event. */
   readonly #known = new Map<Machine, MemberList | null>();
   readonly #onList: (machine: Machine) => void;
 
-  /** @param onList is told who has another list of members */
+  /** @param onList is called when a machine's member list changes */
   constructor(world: World, commitments: Commitments, onList: (machine: Machine) => void) {
     this.#world = world;
     this.#commitments = commitments;
@@ -91,7 +95,7 @@ export class Terms implements Rules {
     return term;
   }
 
-  /** Whether the list of this master names the disk of this run. */
+  /** Whether this master's member list names the disk of this incarnation. */
   isVoter(master: Master, bootId: string): boolean {
     const disk = this.#disks.get(bootId) ?? null;
     return names(this.#listOf(master), bootId.split('/')[0] as string, disk);
@@ -101,7 +105,6 @@ export class Terms implements Rules {
     return this.#termOf(master).machine?.node.memberList as MemberList;
   }
 
-  /** After each event on a machine. */
   look(machine: Machine): void {
     const { node, clock } = machine;
     if (node.memberList !== this.#known.get(machine)) {
@@ -119,8 +122,8 @@ export class Terms implements Rules {
   }
 
   /**
-   * A master has written another list: one seat is another one, and a majority of the list before had that list and all that
-   * is committed.
+   * Checks a new member list: it changes at most one voter slot, and a majority of the previous
+   * list has that list and all committed entries.
    */
   #changed({ id, node }: Machine, term: Term, before: MemberList): void {
     const after = node.memberList as MemberList;
@@ -178,7 +181,7 @@ export class Terms implements Rules {
     const isOpen = node.isHandingOver;
     must('handover-to-the-whole', isOpen, `${machine.id} offers a handover that is over`);
     if (!peer.isUp || request.bootId !== peer.node.bootId) return;
-    // The question itself may tell it that it is a member.
+    // Use the master's list: the peer may learn from this very request that it is a member.
     const isMember = names(this.#listOf(master), peer.id, diskOf(peer));
     const isWhole = isMember && peer.node.secondary.length >= node.length;
     must('handover-to-the-whole', isWhole, `${machine.id} hands over to ${peer.id}`);
@@ -209,7 +212,8 @@ export class Terms implements Rules {
     const known = term.told.get(peer.id);
     const isNew = known?.bootId !== bootId;
     if (isNew && known !== undefined) this.#world.reached('one-member-across-restart');
-    // What is answered to a prepare after the takeover counts like the answer to a heartbeat: no newer ballot is told.
+    // A prepare reply that arrives after the takeover counts like a heartbeat response: it shows no
+    // newer ballot.
     const isLate = prepare !== null && master.leadership !== null;
     const answered = isCandidate && !isLate ? NEVER : call;
     term.told.set(peer.id, { bootId, disk, answered });
@@ -224,7 +228,10 @@ export class Terms implements Rules {
     held.set(disk, Math.max(held.get(disk) ?? -1, length));
   }
 
-  /** A master may answer a read that came when it had asked so much: a majority of those that remember has answered since. */
+  /**
+   * A master may serve a read only if a majority of the listed disks responded to requests sent
+   * after the read arrived.
+   */
   readConfirmed(machine: Machine, master: Master, asked: number): void {
     const list = this.#listOf(master);
     const since = [...this.#termOf(master).told].filter(([id, { disk, answered }]) => {
@@ -235,12 +242,15 @@ export class Terms implements Rules {
     must('linearizable', isMajority, what);
   }
 
-  /** It says which disk it has. */
+  /** Records the disk id that the node reports. */
   requestCame({ node }: Machine, _request: HeartbeatRequest, answer: Heartbeat | Refusal): void {
     if (!('kind' in answer) && answer.disk !== undefined) this.#disks.set(node.bootId, answer.disk);
   }
 
-  /** It obeys the sender of a frame, which may be older than what it had promised before its disk was lost. */
+  /**
+   * Detects a node that accepts a frame from a ballot older than the one it had promised before
+   * losing its disk.
+   */
   frameAnswered(machine: Machine, frame: Frame, { kind }: FrameAnswer): void {
     const promised = this.#forgotten.get(machine);
     if (kind === 'refused' || promised === undefined) return;
@@ -268,7 +278,10 @@ export class Terms implements Rules {
     if (!isShown && log.epochs.length > 1) this.#world.reached('older-epoch-uncommitted');
   }
 
-  /** It is the master now: by enough promises of complete members, or all have none and promise. */
+  /**
+   * An election needs promises from a majority of complete members. A bootstrap needs promises from
+   * all members, none of which has a log.
+   */
   #elected(machine: Machine, master: Master): void {
     const { node } = machine;
     const term = this.#termOf(master);
@@ -296,7 +309,10 @@ export class Terms implements Rules {
     if (isElected && votes.length < promises.length) this.#world.reached('incomplete-no-vote');
   }
 
-  /** A master that no majority, or its own disk, has answered for the time-out is none any more. */
+  /**
+   * A master steps down if a majority, or its own disk, has not responded within the election
+   * timeout.
+   */
   ticked(machine: Machine): void {
     this.look(machine);
     const { node, clock } = machine;
@@ -306,7 +322,8 @@ export class Terms implements Rules {
     const { members } = this.#listOf(node.master as Master);
     const mustHave = majorityOf(members.length) - 1;
     const told = members.flatMap(({ id }) => term.told.get(id) ?? []);
-    // Those that have lost their disks count as well: while they are refilled, nobody else could be elected.
+    // Members that lost their disks count too: while they catch up, no other master could be
+    // elected.
     const heard = told.filter(({ answered }) => answered.at >= since);
     const hasMajority = heard.length >= mustHave || term.tookOverAt >= since;
     must('steps-down', hasMajority, `${machine.id} is the master, and no majority answers it`);

@@ -1,82 +1,86 @@
 /**
- * How bad a simulation is. The seed draws the probabilities themselves, and half of them are zero, so that some
- * simulations have one fault alone and others all at once. What a kind of cluster does not have is always zero there.
+ * The fault profile of a simulation (swarm testing). The seed generates the fault probabilities,
+ * and sets about half of them to zero, so that some simulations have a single kind of fault and
+ * others have all. A fault that does not apply to a kind of cluster is always zero.
  */
 
-/** The probabilities of faults for each step of the nemesis, which takes about 400 ms, and each machine. */
+/** Fault probabilities, by default per machine and nemesis step (about 400 ms). */
 const NO_FAULTS = {
   crashRate: 0,
   wipeRate: 0,
   pauseRate: 0,
   jumpRate: 0,
-  /** A clock runs at another rate from now on. */
+  /** A clock changes its rate. */
   driftRate: 0,
-  /** No sync of a disk ends for a while. */
+  /** Disk syncs hang for a while. */
   hangRate: 0,
   fullRate: 0,
   cutRate: 0,
   isolateRate: 0,
-  /** A member starts with another list of members. */
+  /** A member restarts with a wrong member list. */
   strangerRate: 0,
-  /** Heartbeats pass between two machines, and streams do not. */
+  /** A gray failure: heartbeats pass between two machines, but streams do not. */
   grayRate: 0,
-  /** The address of one machine leads to another. */
+  /** The address of one machine is routed to another. */
   astrayRate: 0,
-  /** Frames come that no master has sent. */
+  /** A node receives frames that no master sent. */
   forgeryRate: 0,
-  /** For a master only. */
+  /** From here to `scenarioRate`: only for masters. */
   masterCrashRate: 0,
   secondMasterRate: 0,
   handoverRate: 0,
-  /** An operator lets a machine be a member, or a reader. */
+  /** The operator adds or removes a member. */
   changeRate: 0,
   partRate: 0,
-  /** For each message: it is lost, comes much later, or comes a second time. */
+  /** Per message: it is lost, arrives much later, or is duplicated. */
   lossRate: 0,
   lateRate: 0,
   twiceRate: 0,
-  /** For each frame: its stream breaks. */
+  /** Per frame: its stream breaks. */
   breakRate: 0,
-  /** For each ack: a false one comes before it. */
+  /** Per ack: a false ack precedes it. */
   lieRate: 0,
 };
 
 export type Rate = keyof typeof NO_FAULTS;
 
-/** No faults but those that the test causes itself. */
+/** No faults except those that the test injects itself. */
 export const FAIR_WEATHER = {
   ...NO_FAULTS,
-  /** How many readers join the cluster. */
+  /** The number of read replicas that join the cluster. */
   readers: 0,
   quorumAppend: true,
   latencyMs: 5,
-  /** How long a sync of the disk takes at most, in ms. */
+  /** The longest disk sync, in ms. */
   fsyncMs: 5,
-  /** The faults that secondaries inject themselves. */
+  /** The settings of the secondaries' built-in fault injection. */
   delayMs: 0,
   errorRate: 0,
   errorAfterApplyRate: 0,
   reorder: false,
-  /** Whether more may be lost than the promise allows. */
+  /** Whether the nemesis may destroy more data than the durability guarantee tolerates. */
   isReckless: false,
 };
 
 export interface Weather extends Readonly<typeof FAIR_WEATHER> {
-  /** How many nodes the cluster has at first, a master included. */
+  /** The initial cluster size, including the master. */
   readonly nodes: number;
-  /** Where the nodes keep their logs; `never` syncs nothing. */
+  /** `none`: logs are in memory. `always`: on a synced disk. `never`: on a disk without syncs. */
   readonly disk: 'none' | 'always' | 'never';
 }
 
-/** No faults but parts that are played, so that each comes to its end. */
+/** No faults except scenarios, so that each scenario runs to its end undisturbed. */
 export const PARTS_ALONE: Partial<Weather> = { ...FAIR_WEATHER, partRate: 0.05 };
 
-/** Zero in half of the simulations. */
+/** Zero in half of the simulations, and otherwise uniform up to `max`. */
 export function upTo(max: number, random: () => number): number {
   return random() < 0.5 ? 0 : random() * max;
 }
 
-/** Draws what both kinds of cluster have; `random` gives numbers in [0, 1). */
+/**
+ * Generates the part of the profile that both kinds of cluster share. `random` returns numbers in
+ * [0, 1).
+ */
 export function drawWeather(random: () => number): typeof FAIR_WEATHER {
   return {
     ...FAIR_WEATHER,

@@ -1,7 +1,7 @@
 /**
- * One incarnation's end of the network: streams that behave like TCP (in order, until they break or hang), heartbeats,
- * fetches and probes that get one outcome each. What a master asked for is reported to that master, though the node may
- * have another one by then, or none.
+ * One incarnation's end of the network. Streams behave like TCP: ordered until they break or hang.
+ * Heartbeats, fetches and probes each get exactly one outcome. An outcome goes to the `Master` that
+ * sent the request, even if the node has replaced or dropped it since.
  */
 import type { Master } from '../../src/lib/core/master.ts';
 import type { NodeEffects } from '../../src/lib/core/node-ports.ts';
@@ -30,14 +30,14 @@ interface Link {
   readonly master: Master;
   readonly incarnation: number;
   isBroken: boolean;
-  /** Whether the master has ended it; what is on its way to the master still arrives. */
+  /** Whether the master has ended the stream; acks in flight still arrive. */
   isAborted: boolean;
-  /** Whether nothing passes any more, and no end learns of it. */
+  /** Whether the stream silently drops everything, without either end noticing. */
   isHung: boolean;
-  /** When the last message in each direction arrives; none overtakes it. */
+  /** The arrival time of the last message in each direction; later messages never overtake it. */
   thereAt: number;
   backAt: number;
-  /** Frames without an answer. */
+  /** The number of unacknowledged frames. */
   unanswered: number;
 }
 
@@ -62,13 +62,13 @@ export class Wires implements NodeEffects {
     return this.#machine.node.master as Master;
   }
 
-  /** The machine that the master calls by this number. */
+  /** The machine at this peer index of the master. */
   #peerAt(index: number): Machine {
     const id = this.#master.addressOf(index)?.id;
     return this.#world.machines.find((one) => one.id === id) as Machine;
   }
 
-  /** In this incarnation, if it still runs then. */
+  /** Calls `run` after `delayMs`, unless this incarnation has ended by then. */
   #later(delayMs: number, run: () => void): void {
     this.#runAt(this.#world.now + delayMs, run);
   }
@@ -161,7 +161,7 @@ export class Wires implements NodeEffects {
     });
   }
 
-  /** A false ack: for another log or epoch, or with too large a length. */
+  /** Delivers a false ack: for a different log or epoch, or with too large a length. */
   #lie({ index, stream, master }: Link, ack: Ack): void {
     const { length } = master;
     const lies = [
@@ -188,7 +188,7 @@ export class Wires implements NodeEffects {
     this.#tellEnd(link);
   }
 
-  /** The other end learns that the stream is over, if that gets there. */
+  /** Notifies the receiver that the stream has ended, unless the link is blocked. */
   #tellEnd({ to, incarnation }: Link): void {
     const world = this.#world;
     if (!world.passes(this.#machine, to)) return;
@@ -197,7 +197,7 @@ export class Wires implements NodeEffects {
     });
   }
 
-  /** The connection breaks: what is on its way may still arrive before both ends learn of it. */
+  /** Resets the connection. Messages in flight may still arrive before the two ends notice. */
   #reset(link: Link): void {
     this.#fail(link, 'reset');
     this.#tellEnd(link);
@@ -217,7 +217,10 @@ export class Wires implements NodeEffects {
     link.master.streamFailed(link.index, link.stream, failure, clock, this.#world.random());
   }
 
-  /** A machine has crashed: both ends of its streams learn of it where something passes. */
+  /**
+   * Ends the streams to and from a crashed machine. The other end notices only if the link is not
+   * blocked.
+   */
   crashed(machine: Machine): void {
     for (const link of this.#links.values()) {
       if (machine === this.#machine) this.#tellEnd(link);
@@ -227,14 +230,15 @@ export class Wires implements NodeEffects {
     }
   }
 
-  // --- questions ---------------------------------------------------------------------------------
+  // --- requests ----------------------------------------------------------------------------------
 
   askHeartbeat(index: number, request: HeartbeatRequest, timeoutMs: number): void {
     const machine = this.#machine;
     const { judge } = this.#world;
     const call = this.#call(index);
     const { master } = call;
-    // Who takes over counts each node once, by its name; so it must be asked by that.
+    // Requests during recovery are never misrouted, because recovery counts each node once by its
+    // name.
     const to = master.leadership === null ? call.peer : this.#world.at(machine, call.peer);
     judge.tell('asks', call, request);
     this.#ask(to, request, timeoutMs, (outcome) => {

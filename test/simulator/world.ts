@@ -1,6 +1,6 @@
 /**
- * A whole cluster in one deterministic process: the nodes that run in real ones, under a virtual clock, a network, disks
- * and a nemesis that are all drawn from one seed.
+ * A whole cluster in one deterministic process: the production core with a virtual clock, and a
+ * simulated network, disks and nemesis that are all driven by one seed.
  */
 
 import type { Faults } from '../../src/lib/core/faults.ts';
@@ -30,20 +30,20 @@ export class World {
   readonly tails: readonly Tail[];
   readonly judge: Judge;
   readonly linearizer = new Linearizer();
-  /** Whether masters collect appends before they send them, as in processes. */
+  /** Whether masters linger to coalesce appends, as they do in production. */
   readonly lingers: boolean;
   readonly retention: RetentionLimits;
-  /** Whether many appends travel together. */
+  /** Whether clients send bulk appends. */
   readonly hasGroups: boolean;
-  /** No more faults from now on. */
+  /** Whether all faults have ended. */
   isCalm = false;
-  /** How many questions and frames masters have sent. */
+  /** The number of requests and frames that masters have sent. */
   calls = 0;
-  /** Until when nothing passes from one machine to another. */
+  /** By link: until when it is blocked. */
   readonly #blocked = new Map<string, number>();
-  /** Until when heartbeats but no streams pass. */
+  /** By link: until when it passes heartbeats but no streams. */
   readonly #gray = new Map<string, number>();
-  /** Which machine answers at the address of another one, and until when. */
+  /** By link: the machine that it is misrouted to, and until when. */
   readonly #astray = new Map<string, { readonly to: Machine; readonly until: number }>();
 
   constructor(kind: Kind, seed: number, weather?: Partial<Weather>) {
@@ -66,7 +66,7 @@ export class World {
     return this.clock.now;
   }
 
-  /** The faults that secondaries inject themselves. */
+  /** The settings of the secondaries' built-in fault injection. */
   get faults(): Faults {
     const weather = this.isCalm ? FAIR_WEATHER : this.weather;
     const { delayMs, errorRate, errorAfterApplyRate, reorder } = weather;
@@ -105,12 +105,12 @@ export class World {
     this.states.add(state);
   }
 
-  /** The machines that run now. */
+  /** The machines that are up. */
   get running(): readonly Machine[] {
     return this.machines.filter(({ isUp }) => isUp);
   }
 
-  /** The master of the newest epoch; undefined if there is none. */
+  /** The master with the newest epoch; undefined if there is none. */
   get master(): Machine | undefined {
     return this.running
       .filter(({ node }) => node.role === 'master')
@@ -123,7 +123,7 @@ export class World {
     return (this.#blocked.get(`${from.id}>${to.id}`) ?? 0) <= this.now;
   }
 
-  /** Whether one machine finds the address of the other. */
+  /** Whether `from` can resolve the name of `to`. */
   finds(from: Machine, to: Machine): boolean {
     return (from.nameless.get(to.id) ?? 0) <= this.now;
   }
@@ -132,7 +132,7 @@ export class World {
     return (this.#gray.get(`${from.id}>${to.id}`) ?? 0) > this.now;
   }
 
-  /** The machine that answers at this address. */
+  /** The machine that requests from `from` to `named` actually reach. */
   at(from: Machine, named: Machine): Machine {
     const astray = this.#astray.get(`${from.id}>${named.id}`);
     if (astray === undefined || astray.until <= this.now) return named;
@@ -140,10 +140,10 @@ export class World {
     return astray.to;
   }
 
-  /** When a message that leaves now arrives; null for never. */
+  /** The arrival time of a message sent now; null if it is lost. */
   arrival(from: Machine, to: Machine): number | null {
     if (!this.passes(from, to)) {
-      // What TCP sends again comes when the path is open again.
+      // A TCP retransmission may get through once the link is open again.
       const until = this.#blocked.get(`${from.id}>${to.id}`) as number;
       return this.happens(0.3) ? until + this.latency() : null;
     }
@@ -152,7 +152,7 @@ export class World {
     return this.now + this.latency();
   }
 
-  /** A message arrives a second time, much later, whichever incarnation runs then. */
+  /** Delivers a duplicate much later, to whichever incarnation is running then. */
   deliverLate(to: Machine, run: () => void): void {
     this.reached('twice');
     this.clock.after(this.random() * LATE_MS, () => {
@@ -174,13 +174,13 @@ export class World {
     for (const other of this.machines) if (other !== machine) this.cut(machine, other, forMs);
   }
 
-  /** Only heartbeats pass for a while. */
+  /** A gray failure: only heartbeats pass for a while. */
   gray(from: Machine, to: Machine, forMs: number): void {
     this.#gray.set(`${from.id}>${to.id}`, this.now + forMs);
     this.say(`only heartbeats pass from ${from.id} to ${to.id} for ${forMs.toFixed(0)} ms`);
   }
 
-  /** For a while the address of one machine leads to another. */
+  /** Routes requests from `from` for `named` to `to` for a while. */
   lead(from: Machine, named: Machine, to: Machine, forMs: number): void {
     this.#astray.set(`${from.id}>${named.id}`, { to, until: this.now + forMs });
     this.reached('two-names');
@@ -194,7 +194,7 @@ export class World {
     for (const writer of this.writers) writer.crashed(machine);
   }
 
-  // --- what happens ------------------------------------------------------------------------------
+  // --- clients and healing -----------------------------------------------------------------------
 
   addWriter(w?: Writer['w']): Writer {
     const number = this.writers.length + 1;
@@ -209,7 +209,9 @@ export class World {
     return writer;
   }
 
-  /** Ends all faults: all paths are open, all clocks run alike, and the machines run that must. */
+  /**
+   * Ends all faults: opens all links, resets clock rates, and starts the machines that must run.
+   */
   heal(): void {
     this.say('--- calm ---');
     this.isCalm = true;

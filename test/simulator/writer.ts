@@ -1,7 +1,7 @@
 /**
- * A client that appends, and follows the master: told of another master it goes there, and without an answer it sends the
- * same again with the same key, to any machine where clients append. Some are impatient, and some leave. Appends that
- * travel together have a key each, and are asked again in other groups.
+ * A client that appends and follows redirects to the master. Without a response it retries with the
+ * same idempotency key at any machine that accepts appends. Some clients have a timeout and some
+ * disconnect. A bulk append has one key per message, and may be retried in a different grouping.
  */
 import type { Accepted } from '../../src/lib/core/appends.ts';
 import type { WaitEnd, Waiter, WriteConcern } from '../../src/lib/core/concerns/write-concern.ts';
@@ -17,27 +17,27 @@ import type { World } from './world.ts';
 
 export class Writer {
   readonly texts: readonly string[];
-  /** None, one for all texts, or of appends that travel together one for each. */
+  /** No key, one key for the whole batch, or one key per message of a bulk append. */
   readonly keys: readonly string[];
   readonly w: WriteConcern;
   readonly operation: Operation;
   isAcked = false;
-  /** Where its first message is; 0 before it is stored. */
+  /** The seq of its first message; 0 until it is stored. */
   seq = 0;
-  /** Whether it sends nothing any more. */
+  /** Whether it has stopped sending. */
   isOver = false;
   readonly #world: World;
   readonly #patienceMs: number;
   #at: Machine | null = null;
-  /** The master that the last answer named. */
+  /** The master named by the last response. */
   #named: string | null = null;
-  /** Under which epoch an earlier attempt was stored. */
+  /** The epoch in which an earlier attempt was stored. */
   #storedUnder: number | null = null;
   #attempt = 0;
 
   /**
-   * @param w what it asks for; without it the seed decides, and how patient it is
-   * @param operation what was begun before, if it is asked again in another group
+   * @param w the write concern; if omitted, the seed chooses it and the timeout
+   * @param operation the operation in progress, if this is a regrouped retry
    */
   constructor(
     world: World,
@@ -59,7 +59,7 @@ export class Writer {
     this.#try();
   }
 
-  /** Whether each text is an append of its own. */
+  /** Whether each text is a separate append. */
   get isGroup(): boolean {
     return this.keys.length > 1;
   }
@@ -84,7 +84,7 @@ export class Writer {
       if (!machine.isUp && this.#attempt === attempt) this.#again();
       else machine.now(() => this.#arrived(machine, attempt));
     });
-    // It is not told when its connection hangs: it goes to another member then.
+    // A hung connection gives no error, so the client times out and tries another machine.
     if (this.keys.length > 0) clock.after(6000, () => this.#giveUpOn(attempt));
   }
 
@@ -92,7 +92,7 @@ export class Writer {
     if (this.#attempt === attempt && !this.isOver && !this.#world.isCalm) this.#again();
   }
 
-  /** No answer, or one that says to try again: only with a key that is safe. */
+  /** Retries after a missing response or a retryable error. That is safe only with a key. */
   #again(): void {
     this.#at = null;
     this.#attempt += 1;
@@ -108,7 +108,7 @@ export class Writer {
     });
   }
 
-  /** Others ask for the same appends, each for some. */
+  /** Splits the appends among new clients, which retry them. */
   #regroup(): void {
     const { texts, keys, w, operation } = this;
     const world = this.#world;
@@ -134,7 +134,7 @@ export class Writer {
       return;
     }
     if (this.isGroup && this.keys.some((key) => master.keys.find(key) !== undefined)) {
-      // Only new appends are made in one step.
+      // Only new appends can be applied as one bulk append.
       this.#world.reached('group-repeated');
       if (attempt === this.#attempt) this.#again();
       return;
@@ -143,7 +143,7 @@ export class Writer {
     const status = master.status();
     const deadline = clock + this.#patienceMs;
     const messages = packMessages(this.texts);
-    // The clocks of machines differ by seconds.
+    // The wall clocks of the machines differ by seconds.
     const time = Math.ceil(clock) + 1000 * machine.id.charCodeAt(machine.id.length - 1);
     const own = this.isGroup ? { key: null, keys: this.keys } : { key: this.keyAt(0) };
     const request = { messages, ...own, w: this.w, deadline };
@@ -175,14 +175,14 @@ export class Writer {
     const { seq, count, w, isDuplicate } = accepted;
     this.#world.judge.tell('appended', machine, this, accepted);
     const nodes = node.master?.nodes ?? 1;
-    // An elected master repeats an answer only once a majority has the entry.
+    // An elected master acknowledges a duplicate only once a majority has the entry.
     const least = isDuplicate && node.members !== null ? nodesAskedFor('majority', nodes) : 1;
     const asked = [this.texts.length, Math.max(least, nodesAskedFor(this.w, nodes))];
     const what = `${id}: a place for each message, and ${this.w} means so many nodes`;
     mustEqual('receipt-is-exact', [count, w], asked, what);
     this.#world.say(`${id}: append ${this.texts[0]} w=${this.w} -> ${seq}`);
     const { log } = node;
-    // The first entries of an append that is repeated may be trimmed.
+    // The first entries of a retried append may have been trimmed.
     const isThere = this.texts.every(
       (text, i) => seq + i < log.start || textAt(log, seq + i) === text,
     );
@@ -196,7 +196,7 @@ export class Writer {
     this.seq = seq;
   }
 
-  /** A mistake of a client: the same key with another message. Nothing may come of it. */
+  /** Simulates a client bug: the same key with a different message. It must be rejected. */
   #useKeyAgain({ id, clock, node: { log } }: Machine, master: Master): void {
     const { w, texts } = this;
     const key = this.keyAt(texts.length - 1);
@@ -228,14 +228,14 @@ export class Writer {
     if (attempt !== this.#attempt) return;
     this.#world.reached(refusal.problem);
     this.#named = refusal.problem === 'not-master' ? refusal.master.id : null;
-    // Members have left.
+    // The cluster has shrunk below w.
     if (refusal.problem === 'w-exceeds-cluster') this.isOver = true;
     if (this.isOver) return;
     this.#again();
   }
 
   #ended(machine: Machine, accepted: Accepted, end: WaitEnd, attempt: number): void {
-    // A majority, and all, may be other numbers by now.
+    // A membership change may have changed how many nodes `majority` and `all` mean.
     const w = typeof accepted.wait === 'string' ? accepted.w : accepted.wait.w;
     if (end === 'holds') this.#world.judge.tell('answered', machine, this, { ...accepted, w });
     if (end === 'holds' && accepted.w > 1) this.#world.reached('acked-by-others');
@@ -246,7 +246,7 @@ export class Writer {
     if (!this.isOver) this.#again();
   }
 
-  /** A machine has crashed: if it was the one that it waits at, there is no answer. */
+  /** Retries if the client was waiting at the machine that crashed. */
   crashed(machine: Machine): void {
     if (this.#at === machine && !this.isOver) this.#again();
   }

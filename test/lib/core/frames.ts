@@ -1,21 +1,21 @@
-/** Frames and prepares in a few letters. */
+/** Builds frames, prepares and restored state from a compact notation. */
 import { KeyIndex } from '../../../src/lib/core/log/idempotency.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { Restored } from '../../../src/lib/core/log/replica.ts';
 import type { Frame, HeartbeatRequest, PrepareReply } from '../../../src/lib/core/protocol.ts';
 
-/** What a frame or a prepare says besides. */
+/** Optional fields of a frame or a prepare. */
 export type Told = Partial<Omit<Frame, 'epoch' | 'writer' | 'from' | 'messages' | 'epochs'>> & {
   readonly epochs?: string;
 };
 
-/** `2B`, or `2` for one that names no writer. */
+/** Parses a ballot: `2B` is epoch 2 of writer B, and `2` has no writer. */
 export function ballotOf(by: string): { epoch: number; writer: string } {
   return { epoch: Number.parseInt(by, 10), writer: by.replace(/^\d+/, '') };
 }
 
-/** `1A@1 2B@6`: epoch 1 of writer A from seq 1 on, epoch 2 of writer B from 6 on. */
+/** Parses an epoch list: in `1A@1 2B@6`, ballot 1A starts at seq 1 and ballot 2B at seq 6. */
 export function epochsOf(text: string): NonNullable<Frame['epochs']> {
   return text.split(' ').map((one) => {
     const [by, firstSeq] = one.split('@') as [string, string];
@@ -23,7 +23,7 @@ export function epochsOf(text: string): NonNullable<Frame['epochs']> {
   });
 }
 
-/** A frame of the master `by`. */
+/** A frame from the master with ballot `by`. */
 export function frameOf(
   by: string,
   from: number,
@@ -36,19 +36,22 @@ export function frameOf(
   return { ...ballotOf(by), logId, from, messages, keys: [], epochs: list, ...rest };
 }
 
-/** A heartbeat with the prepare of the master `by`. */
+/** A heartbeat request that carries the prepare of the master with ballot `by`. */
 export function requestOf(by: string, told: Told = {}): HeartbeatRequest {
   const { logId = 'L', bootId = null, completeFrom = null, committed = 0 } = told;
   const { epoch, writer } = ballotOf(by);
   return { prepare: { logId, epoch, writer: writer as string }, bootId, completeFrom, committed };
 }
 
-/** How a node stands to a prepare of `writer`: with nothing, unless it says more. */
+/** The reply of an empty node that has promised `writer`; `more` overrides fields. */
 export function replyOf(writer: string, more: Partial<PrepareReply> = {}): PrepareReply {
   return { writer, lastEpoch: 0, lastWriter: '', isLogMatched: false, isComplete: false, ...more };
 }
 
-/** What the disk of a complete node had kept: entries such as `1A:ab 2B:c`, and the promise of a ballot. */
+/**
+ * The state restored from the disk of a complete node: entries such as `1A:ab 2B:c`, and the
+ * promised ballot.
+ */
 export function keptOf(entries: string, promised: string, more: Partial<Restored> = {}): Restored {
   const log = new Log();
   for (const one of entries.split(' ').filter(Boolean)) {

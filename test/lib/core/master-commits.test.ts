@@ -1,13 +1,16 @@
-/** How secondaries hear what is committed. */
+/** How secondaries learn the commit index. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ROUND_MS, Stage } from './stage.ts';
 
 describe('Master: the notice of a commit', () => {
-  /** When its secondaries have said that they speak of such things; all times are from then on. */
+  /**
+   * The time of the first prepare replies, which show that the secondaries support commit notices.
+   * All times are relative to it.
+   */
   const SPOKEN = ROUND_MS;
   const after = (ms: number) => SPOKEN + ms;
-  /** An entry was sent after 100 ms. */
+  /** One entry was sent at 100 ms. */
   const noticing = () => {
     const stage = new Stage({ commitNoticeMs: 10 }).allUp().tick(SPOKEN);
     for (const name of ['s1', 's2']) {

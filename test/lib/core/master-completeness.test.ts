@@ -1,4 +1,4 @@
-/** What a master tells of completeness, and learns of it. */
+/** How a master sends `completeFrom`, and tracks which secondaries are complete. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { frameOf } from './frames.ts';
@@ -7,7 +7,7 @@ import { ROUND_MS, Stage, threeEntries } from './stage.ts';
 const anew = { bootId: 'restarted' };
 
 describe('Master: from where a secondary is complete', () => {
-  /** Which incarnation it was told, in its newest stream. */
+  /** The bootId and completeFrom in the first frame of the newest stream. */
   const told = (stage: Stage, name = 's1') => {
     const { bootId, completeFrom } = stage.starts.get(name) ?? {};
     return [bootId, completeFrom];
@@ -32,7 +32,7 @@ describe('Master: from where a secondary is complete', () => {
 });
 
 describe('Master: a secondary that becomes complete', () => {
-  /** s1 has come back with nothing, and says so; what it lacks is on its way. */
+  /** s1 has restarted empty and incomplete; the missing entries are in flight. */
   const catchingUp = () => {
     const stage = threeEntries().speak('s1', 0, anew).ack('s1', 0, anew);
     stage.did('open s1#2', 'send s1 1..0', 'send s1 1..3');

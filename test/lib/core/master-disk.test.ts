@@ -8,7 +8,7 @@ import { Stage, type StageOptions } from './stage.ts';
 function onDisk(options: StageOptions = {}) {
   const disk = new SlowDisk();
   const stage = new Stage({ journal: disk, ...options }).allUp();
-  /** So much is durable from now on; everything without a length. */
+  /** Makes `length` entries durable, or all of them by default. */
   const sync = (length?: number) => {
     disk.sync(length);
     stage.master.synced();

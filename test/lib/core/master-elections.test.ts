@@ -5,7 +5,7 @@ import { Stage } from './stage.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** An elected master of an empty log, with streams to a and c. */
+/** An elected master with an empty log and open streams to a and c. */
 function elected(): NodeStage {
   const stage = new NodeStage().elected();
   stage.tick(3000);
@@ -13,7 +13,7 @@ function elected(): NodeStage {
 }
 
 describe('Master: a linearizable read', () => {
-  /** Begins a read that ends at `deadline` at the latest. */
+  /** Starts a read that times out at `deadline`. */
   function read(stage: NodeStage, deadline = NEVER) {
     const ends: string[] = [];
     const wait = stage.master.confirmRead(deadline, stage.now, (end) => ends.push(end));
@@ -101,7 +101,7 @@ describe('Master: what may be wrong where a newer master is at work', () => {
 
 describe('Master: a member whose disk was lost', () => {
   const LOST = { isComplete: false, bootId: 'c/2' };
-  /** Who has the seats now, such as `a b -`. */
+  /** The disk in each voter slot, such as `a b -`; `-` is a vacant slot. */
   const seats = ({ node }: NodeStage) =>
     node.memberList?.members.map(({ disk }) => disk?.replace('first:', '') ?? '-').join(' ');
 

@@ -1,4 +1,7 @@
-/** How a master tells a list of epochs that does not fit one frame: in parts, and only what is needed. */
+/**
+ * A master sends an epoch list that does not fit one frame in parts, and omits what the secondary
+ * already has.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { keptOf, replyOf } from './frames.ts';
@@ -6,8 +9,8 @@ import { SlowDisk } from './log/slow-disk.ts';
 import { Stage } from './stage.ts';
 
 /**
- * A master that goes on with `count` entries of as many epochs, two of which fit a frame. The
- * secondary says that it has so many entries, the last of this epoch. The log begins at `start`.
+ * A master that resumes a log of `count` entries in as many epochs; two epochs fit in a frame. The
+ * secondary reports `length` entries, the last one from `lastEpoch`. The log starts at `start`.
  */
 function goesOn(length: number, lastEpoch: number, lastWriter = 'w', count = 7, start = 1): Stage {
   const entries = Array.from({ length: count }, (_, i) => `${i + 1}w:x`).join(' ');
@@ -20,7 +23,7 @@ function goesOn(length: number, lastEpoch: number, lastWriter = 'w', count = 7, 
   return stage.beat('s1', length, { logId: 'L', epoch: count + 1, prepareReply }).skip();
 }
 
-/** The secondary has taken a part of the list, and shows so much now. */
+/** The secondary acks one part of the list and reports this length. */
 function part(stage: Stage, length: number, bootId = 's1/1'): Stage {
   return stage.ack('s1', length, { epoch: 8, bootId, isLogMatched: false });
 }
@@ -29,7 +32,7 @@ describe('Master: a list of epochs that does not fit one frame', () => {
   it('is told in parts before anything else, where nothing is known of the secondary', () => {
     const stage = goesOn(3, 0).did();
     assert.deepEqual(stage.parts, ['s1 1..2 more', 's1 3..4 more', 's1 5..6 more']);
-    part(part(stage, 3), 9).sees('s1', { length: 0 }); // Nothing was compared yet.
+    part(part(stage, 3), 9).sees('s1', { length: 0 }); // The logs are not matched yet.
     part(stage.did(), 3).did('send s1 1..0');
     assert.equal(stage.parts.at(-1), 's1 7..8');
     stage.ack('s1', 3, { epoch: 8 }).did('send s1 4..7').sees('s1', { length: 3 });

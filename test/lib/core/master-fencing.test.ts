@@ -4,7 +4,7 @@ import { messagesOf } from '../support.ts';
 import { keptOf, replyOf } from './frames.ts';
 import { NEVER, Stage } from './stage.ts';
 
-/** A master of epoch 1 with a at seq 1, for which alice waits, and a stream open with s1 and s2. */
+/** A master of epoch 1 with open streams to s1 and s2. alice waits for seq 1 and bob for seq 2. */
 function usual(stage = new Stage({ heartbeatMs: 1000 }).allUp()): Stage {
   stage.append('a', { w: 3, as: 'alice' }).append('b', { w: 2, waitMs: 5000, as: 'bob' });
   return stage.tick(1000).skip();

@@ -1,4 +1,7 @@
-/** Whom a master speaks to: every prepare and every stream is for one incarnation, which must be met first. */
+/**
+ * Every prepare and every stream is addressed to one incarnation of a secondary, so the master must
+ * learn its bootId first.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { replyOf, requestOf } from './frames.ts';
@@ -44,7 +47,7 @@ describe('Master: who was never met', () => {
   it('is sent nothing: a stream is for one incarnation; it is asked who it is instead', () => {
     const stage = unmet().append('a').did().wakesAt(0).tick(0).did('ask s1').wakesAt(NEVER);
     assert.deepEqual(stage.requests.get('s1'), POLL);
-    stage.sees('s1', { nextAttemptInMs: null }); // It is under way.
+    stage.sees('s1', { nextAttemptInMs: null }); // The poll is in flight.
     stage.tick(500).did().beat('s1', 0).did('open s1#1', 'send s1 1..1');
     assert.equal(stage.starts.get('s1')?.bootId, 's1/1');
   });

@@ -4,14 +4,16 @@ import { messagesOf } from '../support.ts';
 import { epochsOf, frameOf, replyOf } from './frames.ts';
 import { NEVER, Stage } from './stage.ts';
 
-/** What a node of log L says that has entries of epoch 1 of writer A, to a poll or to the prepare 2W. */
+/**
+ * The reply to a poll or to prepare 2W from a node of log L whose entries were written under 1A.
+ */
 function says(to: 'poll' | '2W', length: number) {
   const has = length === 0 ? {} : { lastEpoch: 1, lastWriter: 'A', isComplete: true };
   const [epoch, writer] = to === 'poll' ? [1, 'A'] : [2, 'W'];
   return { logId: 'L', epoch, prepareReply: replyOf(writer, has) };
 }
 
-/** They answer a poll, and then the prepare; who has no length is silent. */
+/** Each secondary replies to the poll and then to the prepare. A null length means no response. */
 function asked(stage: Stage, lengths: Readonly<Record<string, number | null>>): Stage {
   stage.tick(0);
   for (const to of ['poll', '2W'] as const) {
@@ -23,14 +25,14 @@ function asked(stage: Stage, lengths: Readonly<Record<string, number | null>>): 
   return stage;
 }
 
-/** The best log comes, of a and b. */
+/** Delivers the best log, which contains a and b. */
 function fetches(stage: Stage): Stage {
   const { messages: _, ...frame } = frameOf('2W', 1, [], { keys: [[2, 'k']], epochs: '1A@1' });
   assert.equal(stage.fetched(frame, ['a', 'b']), true);
   return stage.fetchOver();
 }
 
-/** A master that has recovered: s1 and s2 held a and b, which it fetched. */
+/** A master that has recovered a and b from s1 and s2. */
 function recovered(): Stage {
   return fetches(asked(new Stage({ heartbeatMs: 1000 }), { s1: 2, s2: 2 }).skip());
 }
@@ -80,7 +82,7 @@ describe('Master: recovering', () => {
 
   it('polls again with backoff, for ever, while no quorum answers; only what is news warns', () => {
     const stage = new Stage({ backoffMaxMs: 300, heartbeatMs: 200 });
-    // Half of 50, 100, 200, and of the interval as the cap.
+    // Half of 50, 100 and 200, then half of the cap, which is the heartbeat interval.
     for (const delay of [25, 50, 100, 100]) {
       stage.tick(stage.now).did('ask s1', 'ask s2');
       for (const name of ['s1', 's2']) stage.miss(name, true, 'refused');

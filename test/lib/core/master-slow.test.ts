@@ -1,16 +1,16 @@
-/** A secondary behind a slow link: what gets further is not silence, and what stands still is. */
+/** A secondary behind a slow link: a frame times out only if its transfer stops making progress. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Stage } from './stage.ts';
 
-/** A frame is on its way to s1 since 0, and nothing was heard of it. */
+/** A frame to s1 has been in flight since time 0, with no response. */
 function sending(): Stage {
   const stage = new Stage({ names: ['s1'], heartbeatMs: 1000 }).allUp();
   stage.append('a frame of some megabytes').did('open s1#1', 'send s1 1..1');
   return stage;
 }
 
-/** A heartbeat is asked at `now`, and answered: so many bytes have come. */
+/** Runs a heartbeat at `now` whose response reports `receivedBytes`. */
 function says(stage: Stage, now: number, receivedBytes?: number): void {
   stage.tick(now).beat('s1', 0, receivedBytes === undefined ? {} : { receivedBytes });
   stage.skip();

@@ -9,9 +9,9 @@ import type { SecondaryHealth } from '../../../src/lib/core/replication/secondar
 import { messagesOf } from '../support.ts';
 import { NEVER, Stage, type StageOptions } from './stage.ts';
 
-/** A master of s1 alone. */
+/** A master whose only secondary is s1. */
 const one = (options: StageOptions = {}) => new Stage({ names: ['s1'], ...options }).allUp();
-/** A master that asks every second. */
+/** A master that sends a heartbeat every second. */
 const asking = (options: StageOptions = {}) => new Stage({ heartbeatMs: 1000, ...options }).allUp();
 const askingOne = () => asking({ names: ['s1'] });
 
@@ -24,7 +24,7 @@ describe('Master: a wait', () => {
 
 describe('Master: a refused append', () => {
   const full = (limit: number) => ({ problem: 'log-full', limit, used: 37 });
-  /** Room for one letter more, and for a part of its key. */
+  /** Room for one more letter, but for only part of its key. */
   const tight = 37 + 8 + 28;
   const reused = { problem: 'idempotency-key-reused', seq: 1 };
   const quorum = { required: 2, available: 1, missing: ['s1', 's2'] };
@@ -126,7 +126,7 @@ describe('Master: pushing frames', () => {
   it('closes a stream that was idle for long, and opens another for the next append', () => {
     const stage = one().append('a').at(200).ack('s1', 1).skip();
     const idleAt = 200 + STREAM_IDLE_MS;
-    stage.wakesAt(idleAt).advance('s1', 300).wakesAt(idleAt); // What is acked gets no further.
+    stage.wakesAt(idleAt).advance('s1', 300).wakesAt(idleAt); // Progress on a fully acked stream does not reset the idle timer.
     stage.tick(idleAt - 1).did();
     stage.tick(idleAt).did('close s1').sees('s1', { failures: 0 });
     stage.append('b').did('open s1#2', 'send s1 2..2');
@@ -178,7 +178,7 @@ describe('Master: no answer', () => {
     const stage = one().append('a').skip().at(100).fail('s1').wakesAt(100).tick(100);
     stage.did('abort s1', 'ask s1').wakesAt(125).tick(124).did();
     stage.tick(125).did('open s1#2', 'send s1 1..1');
-    stage.beat('s1', 0).fail('s1').tick(130).did('abort s1'); // But not after every failure in a row.
+    stage.beat('s1', 0).fail('s1').tick(130).did('abort s1'); // Consecutive failures trigger no further early heartbeat.
   });
 
   it('may be a lost ack, which the heartbeat repairs without sending anything again', () => {
@@ -195,7 +195,7 @@ describe('Master: no answer', () => {
     stage.tick(10_099).did();
     stage.tick(10_100).did('abort s1');
     stage.sees('s1', { lastError: 'no ack within 10000 ms', failures: 1 });
-    // But every ack gives the next frame its full time.
+    // Every ack restarts the timeout for the next frame.
     const other = one().append('a').ack('s1', 1).append('b').append('c').at(9_000).ack('s1', 2);
     other.wakesAt(19_000);
   });
@@ -203,7 +203,7 @@ describe('Master: no answer', () => {
   it('is said to be a proxy, perhaps, when heartbeats are answered and frames never are', () => {
     const stage = askingOne();
     const warnings = () => stage.events().filter((event) => event === 'frames-not-answered').length;
-    /** Goes on until then; every heartbeat is answered, or none. */
+    /** Runs until `untilMs`. Every heartbeat reports `length`, or is missed if that is null. */
     const goOn = (untilMs: number, length: number | null) => {
       while (stage.now < untilMs) {
         stage.tick(stage.now + 100);
@@ -242,7 +242,7 @@ describe('Master: no answer', () => {
 
 describe('Master: a secondary that lost what it had', () => {
   const anew = { bootId: 'restarted' };
-  /** s1 and s2 hold seq 1; s1 also seq 2, for which alice waits at w=3. */
+  /** s1 and s2 have seq 1. s1 also has seq 2, for which alice waits at w=3. */
   const twoHeld = () => {
     const stage = asking().append('a').ack('s1', 1).ack('s2', 1);
     return stage.append('b', { w: 3, as: 'alice' }).ack('s1', 2).skip();
@@ -253,7 +253,7 @@ describe('Master: a secondary that lost what it had', () => {
     stage.did('abort s1', 'open s1#2', 'send s1 1..2').sees('s1', { failures: 0 });
     assert.deepEqual(stage.events(), ['secondary-restarted', 'catching-up']);
     assert.deepEqual(stage.logEvents.at(-1)?.fields, { secondary: 's1', from: 1, to: 2 });
-    // It does not count for those who wait until it has everything again.
+    // s1 does not count toward w until it has the entries again.
     stage.heldBy(1, 'master', 's2').ack('s2', 2).did().ack('s1', 2, anew).did('alice holds');
   });
 
@@ -278,7 +278,7 @@ describe('Master: a secondary that lost what it had', () => {
 describe('Master: one node under two names', () => {
   const same = { bootId: 'same' };
   const lastError = 'it is the same node as s1';
-  /** A master that nobody has answered so far, and its first question since. */
+  /** A master that has had no response yet and has just sent its next heartbeats. */
   const unmet = () => new Stage({ quorumAppend: false, heartbeatMs: 1000 }).noneUp().tick(1000);
 
   it('is told apart from the one that was asked, as is one that answers at the address of another', () => {
@@ -292,7 +292,7 @@ describe('Master: one node under two names', () => {
     ];
     for (const [name, nodeId, bootId, isItself] of answers) {
       assert.equal(stage.isHeard(name, 0, { nodeId, bootId }), isItself, nodeId);
-      // Names may be mixed up.
+      // The addresses may just be swapped.
       if (nodeId === 's1') stage.sees('s2', { status: 'Healthy' });
       stage.tick(stage.now + 1000);
     }
@@ -367,7 +367,7 @@ describe('Master: heartbeats', () => {
     for (const askedAt of [1000, 10_000]) {
       const noticedAt = askedAt + 1000 + PAUSE_MS + 1;
       stage.tick(askedAt).at(noticedAt).miss('s1').wakesAt(noticedAt);
-      // An answer renews the excuse.
+      // After a response, the next pause is excused again.
       stage.sees('s1', { status: 'Healthy' }).tick(noticedAt).beat('s1', 0);
     }
   });
@@ -377,7 +377,7 @@ describe('Master: heartbeats', () => {
     stage.sees('s1', { failures: 1, nextAttemptInMs: 24, lastError: 'reset' });
   });
 
-  /** Nobody answers three heartbeats in a row. */
+  /** All secondaries miss three heartbeats in a row. */
   const gone = (stage: Stage) => {
     for (const now of [1000, 2000, 3000]) stage.round(now, {});
     return stage.sees('s1', { status: 'Unhealthy' }).skip();
@@ -400,13 +400,13 @@ describe('Master: stopping', () => {
     const stage = new Stage().allUp().append('a', { w: 2, as: 'alice' });
     stage.append('b', { w: 3, as: 'bob' }).skip().at(100);
     stage.master.stop(100, 5000);
-    stage.master.stop(500, 5000); // It is not put off by being told twice.
+    stage.master.stop(500, 5000); // A second stop does not extend the grace period.
     stage.ack('s1', 1).did('alice holds', 'send s1 2..2').wakesAt(5100).tick(5099).did();
     stage.tick(5100).did('bob stopping');
     assert.equal(stage.master.waiting, 0);
   });
 
-  /** A master that is told to stop while the second of two messages lingers. */
+  /** A master that is stopped while the second of two messages lingers. */
   const stopping = () => {
     const stage = new Stage({ linger: LINGER }).allUp().append('a').ack('s1', 1).ack('s2', 1);
     stage.append('b').skip();

@@ -1,36 +1,36 @@
-/** Members that come and go, and readers, as the master of a, b and c sees them. */
+/** Membership changes and read replicas, from the view of the master of a, b and c. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { NodeStage } from './node-stage.ts';
 import { Stage } from './stage.ts';
 
-/** The elected master `b`; a and c have its list. */
+/** The elected master `b`; a and c have its member list. */
 function settled(texts: readonly string[] = []): NodeStage {
   const stage = new NodeStage({ texts }).elected();
-  // Who is met is asked again, as one that listens to this master.
+  // First contact is followed by a second heartbeat, addressed to that incarnation.
   for (let round = 0; round < 2; round += 1) answer(stage, 'a', 'c');
   return stage.skip();
 }
 
-/** These answer the present list. */
+/** These nodes respond to their pending heartbeats. */
 function answer(stage: NodeStage, ...ids: string[]): void {
   stage.tick(stage.now);
   for (const id of ids)
     stage.answers(id, stage.replica.log.length, { isComplete: !['d', 'e'].includes(id) });
 }
 
-/** These answer what they are asked now, once they have answered what they were asked before. */
+/** These nodes respond to their pending heartbeats, and then to fresh ones. */
 function answerAnew(stage: NodeStage, ...ids: string[]): void {
   for (let round = 0; round < 2; round += 1) answer(stage, ...ids);
 }
 
-/** They answer one after the other, until the list has these members. */
+/** These nodes respond in turn until the list has the members `listed`. */
 function answerUntil(stage: NodeStage, listed: string, ...ids: string[]): void {
   for (const id of [...ids, ...ids]) if (seats(stage) !== listed) answer(stage, id);
   assert.equal(seats(stage), listed);
 }
 
-/** Three heartbeats in a row go without an answer of those who are away. */
+/** The `down` nodes miss three heartbeats in a row while the `others` respond. */
 function miss(stage: NodeStage, away: readonly string[], ...others: string[]): void {
   for (let misses = 0; misses < 3; misses += 1) {
     stage.tick(stage.now + 1000);

@@ -1,4 +1,4 @@
-/** What a member is that has promised the ballot of a candidate, and when it stands. */
+/** The state of a member that has promised a candidate's ballot, and when it campaigns itself. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { HeartbeatRequest } from '../../../src/lib/core/protocol.ts';

@@ -1,6 +1,7 @@
 /**
- * A member `b` of a, b and c on a stage: the test is its clock, its disk and the other members. What it asks of others is a
- * line of a transcript, such as `poll a`, `prepare a L/2`, `ask a` (a master's heartbeat), `probe a`, or an event of its log.
+ * Test harness for member `b` of the cluster a, b, c. The test drives its clock, its disk and the
+ * other members. Each outgoing request becomes a transcript line, such as `poll a`,
+ * `prepare a L/2`, `heartbeat a` or `probe a`.
  */
 import assert from 'node:assert/strict';
 import type { AppendRequest } from '../../../src/lib/core/appends.ts';
@@ -27,13 +28,13 @@ import { MASTER, MasterStage } from './stage.ts';
 
 export const MEMBERS = 'digest';
 interface Options {
-  /** Its own name; `a` is the first member. */
+  /** The node's id; `a` is the first member. */
   readonly id?: string;
-  /** The entries of its log, all of epoch 1. */
+  /** The entries of its log, all from epoch 1. */
   readonly texts?: readonly string[];
-  /** Whether it has a log, and lost nothing. */
+  /** Whether the node has a log and has lost nothing. */
   readonly isComplete?: boolean;
-  /** Whether what it writes is durable only when the test says so. */
+  /** Whether writes become durable only when the test syncs the disk. */
   readonly hasDisk?: boolean;
   readonly config?: Partial<NodeConfig>;
 }
@@ -97,20 +98,23 @@ export class NodeStage extends MasterStage {
     return this;
   }
 
-  /** It takes this member for the master now, or nobody. */
+  /** Asserts which member the node considers the master; null for none. */
   follows(id: string | null): this {
     assert.equal(this.node.masterAt(this.now)?.id ?? null, id);
     return this;
   }
 
-  /** The names of its events since it was last asked. */
+  /** Returns and clears the names of the log events so far. */
   said(): string[] {
     return this.logEvents.splice(0).map(({ event }) => event);
   }
 
-  // --- what others ask of it ---------------------------------------------------------------------
+  // --- incoming requests -------------------------------------------------------------------------
 
-  /** Another member, or a stranger, asks. */
+  /**
+   * Delivers a heartbeat request from another member, or from an anonymous caller if `from` is
+   * null.
+   */
   asked(
     from: Partial<Sender> | null,
     prepare: Prepare | null,
@@ -122,20 +126,23 @@ export class NodeStage extends MasterStage {
     return this.node.heartbeat(told, this.now, () => this.random);
   }
 
-  /** The heartbeat of a master. */
+  /** Delivers a heartbeat from a master. */
   hears(epoch: number, more: Partial<HeartbeatRequest> = {}, id = 'a'): this {
     this.asked({ id }, { logId: 'L', epoch, writer: `${id}${epoch}` }, more);
     return this;
   }
 
-  /** Whom it names as the master to who only looks. */
+  /** The master that the node reports to an anonymous poll. */
   names(): Heartbeat['master'] {
     const answer = this.asked(null, null);
     assert.ok(!('kind' in answer));
     return answer.master;
   }
 
-  /** A candidate asks for a promise; returns the master that it is told of instead. */
+  /**
+   * Delivers a candidate's prepare. Returns the master that the node reports instead of promising,
+   * or null.
+   */
   isAskedBy(
     id: string,
     epoch: number,
@@ -148,7 +155,10 @@ export class NodeStage extends MasterStage {
     return answer.master?.id ?? null;
   }
 
-  /** A frame of a master, with its list of epochs. */
+  /**
+   * Delivers a master's frame with its epoch list. Returns `ack`, the problem, or '' while the ack
+   * is pending.
+   */
   receives(epoch: number, more: Partial<Frame> = {}, id = 'a'): string {
     let told = '';
     const from = this.replica.log.length + 1;
@@ -160,9 +170,9 @@ export class NodeStage extends MasterStage {
     return told;
   }
 
-  // --- what others answer it ---------------------------------------------------------------------
+  // --- incoming responses ------------------------------------------------------------------------
 
-  /** A member answers a question of its candidate or master. */
+  /** Delivers a member's response to the pending request of this candidate or master. */
   answers(
     id: string,
     length: number,
@@ -186,7 +196,7 @@ export class NodeStage extends MasterStage {
     return this;
   }
 
-  /** It stands by the time-out, and `a` and itself elect it. */
+  /** Lets the election timeout expire, and elects the node with the vote of `a`. */
   elected(): this {
     this.tick(this.now).tick(this.now + 3000);
     this.answers('a', this.replica.log.length);
@@ -195,7 +205,7 @@ export class NodeStage extends MasterStage {
     return this;
   }
 
-  /** A reader joins, and has all that is in the log if `isCaughtUp`. */
+  /** Joins a read replica, which has the whole log if `isCaughtUp`. */
   joined(id: string, isCaughtUp = true): this {
     assert.equal(this.master.join({ id, url: `http://${id}` }, this.now), null);
     this.peers.push(id);
@@ -205,7 +215,7 @@ export class NodeStage extends MasterStage {
     return this.ack(id, length);
   }
 
-  /** An operator wants this node to be a member, or none; returns what that comes to. */
+  /** Requests that `id` be added to or removed from the members. `ends` collects the outcome. */
   changes(id: string, isMember: boolean): { ends: unknown[]; request: ChangeRequest } {
     const ends: unknown[] = [];
     const onEnd = (end: MemberList | Refusal) =>
@@ -234,7 +244,7 @@ export class NodeStage extends MasterStage {
     return ends;
   }
 
-  /** An operator accepts the loss of entries; returns what that comes to. */
+  /** Requests an accept-loss recovery. Returns the array that collects the outcome. */
   acceptsLoss(ends: unknown[] = []): unknown[] {
     const random = () => this.random;
     this.node.acceptLoss(this.now, random, (end) => ends.push(end));

@@ -75,7 +75,7 @@ describe('Node: a member that hears no master', () => {
     const stage = new NodeStage({ isComplete: false, id: 'a' });
     for (const name of ['a1/1', 'a2/2']) {
       stage.tick(stage.now + 9000).skip();
-      // It has heard of the log that was not begun.
+      // Both members know the id of the log from the failed attempt.
       for (const id of ['b', 'c']) stage.answers(id, 0, { ...empty, logId: 'a1' });
       stage.did(`prepare b ${name}`, `prepare c ${name}`).miss('b').miss('c');
     }
@@ -247,7 +247,7 @@ describe('Node: a candidate or a master', () => {
   });
 
   it('steps down when its disk hangs, and is not woken without pause meanwhile', () => {
-    // The disk goes on once, at some time since the look at 4000; or never.
+    // The disk either syncs once, after the quorum check at 4000, or never.
     for (const [goesOnAt, downAt] of [
       [4500, 7000],
       [NEVER, 6000],
@@ -277,7 +277,7 @@ describe('Node: a candidate or a master', () => {
 });
 
 describe('Node: a master that steps down before its disk has all that it showed', () => {
-  /** It shows x, a and b, of which only x is durable. */
+  /** x, a and b are visible, but only x is durable. */
   function steppedDown(): NodeStage {
     const stage = new NodeStage({ texts: ['x'], hasDisk: true }).elected();
     for (const text of ['a', 'b']) stage.append(text, 1);
@@ -285,7 +285,7 @@ describe('Node: a master that steps down before its disk has all that it showed'
     return stage.hears(9).is('secondary');
   }
 
-  /** A frame of the new master, whose own entries begin at this seq. */
+  /** Delivers a frame from the new master, whose epoch starts at `from`. */
   const sends = (stage: NodeStage, from: number, text: string) => {
     const epochs = epochsOf(`1W@1 2b1@2 9a9@${from}`);
     return stage.receives(9, { from, epochs, messages: packMessages([text]) });
@@ -311,7 +311,7 @@ describe('Node: a master that steps down before its disk has all that it showed'
 });
 
 describe('Node: a handover', () => {
-  /** The master of an empty log that has heard that a and c have it. */
+  /** The master of an empty log, with a and c in sync. */
   function ready(): NodeStage {
     const stage = new NodeStage().elected();
     for (const id of ['a', 'c']) stage.ack(id, 0).answers(id, 0);
@@ -340,7 +340,7 @@ describe('Node: a handover', () => {
     const stage = ready();
     const ends = stage.handsOver('c');
     for (const now of [4999, 5000, 6000]) stage.tick(now).answers('a', 0);
-    // The question that was open when it was offered is over only now.
+    // The heartbeat that was in flight at the time of the offer is still pending.
     stage.tick(7000);
     assert.deepEqual(ends, ['c did not stand in time']);
     stage.answers('c', 0).tick(7001);
@@ -351,7 +351,7 @@ describe('Node: a handover', () => {
   it('is offered to no other run of the member', () => {
     const stage = ready().tick(5000);
     stage.handsOver('c');
-    // The question of this time is still open.
+    // The heartbeat sent at 5000 is still in flight.
     stage.tick(5000).answers('c', 0, { bootId: 'c/2' }).tick(5001);
     const { bootId, handover } = stage.requests.get('c') ?? {};
     assert.deepEqual([bootId, handover], ['c/2', undefined]);
@@ -370,14 +370,14 @@ describe('Node: a handover', () => {
   });
 
   const handover = { epoch: 2, writer: 'a2' };
-  /** The master a of epoch 2 offers it. */
+  /** A member that is offered a transfer by master a of epoch 2. */
   const offered = (isComplete = true) =>
     new NodeStage({ isComplete }).tick(0).hears(2).hears(2, { handover });
 
   it('lets a complete secondary stand at once, which tells those it asks', () => {
     const stage = offered().is('candidate').did('poll a', 'poll c');
     assert.deepEqual(stage.requests.get('a')?.handover, { logId: 'L', ...handover });
-    stage.hears(2).is('candidate'); // The master that hands over is still heard.
+    stage.hears(2).is('candidate'); // Heartbeats from the outgoing master do not end the campaign.
     offered(false).is('secondary');
   });
 
@@ -493,7 +493,8 @@ describe('Node: without members', () => {
     const node = nodeWith({ master: { ...MASTER, secondaries: [] }, election });
     const look = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
     node.heartbeat(look, 0, () => 0);
-    // What comes for its run before does not say whose reader it is: it would refuse appends.
+    // Requests for its previous incarnation do not identify its master, so it would still reject
+    // appends.
     node.heartbeat(requestOf('1x', { bootId: 's/0' }), 0, () => 0);
     node.receive({ ...frameOf('1x', 1, ['a']), epochs: [], bootId: 's/0' }, [1, 1], 0, ignore);
     assert.deepEqual([node.role, node.members, node.hasHeardMaster], ['reader', null, false]);

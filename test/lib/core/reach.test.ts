@@ -1,4 +1,6 @@
-/** Whether the members can call their master: what a member says of it, and what the master makes of that. */
+/**
+ * Whether members can connect to their master: what a member reports, and how the master reacts.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Heartbeat } from '../../../src/lib/core/protocol.ts';
@@ -6,12 +8,12 @@ import { NodeStage } from './node-stage.ts';
 
 const A = { id: 'a', bootId: 'a/1', url: 'http://a' };
 
-/** It hears a, the master, which names itself at `http://a`. */
+/** A member that follows master a, listed at `http://a`. */
 function heard(): NodeStage {
   return new NodeStage({ texts: ['x'] }).tick(0).hears(2);
 }
 
-/** What it answers to the next heartbeat of a. */
+/** The reachability fields of the member's response to the next heartbeat from a. */
 function told(stage: NodeStage, bootId = 'a/1'): Pick<Heartbeat, 'calledAt' | 'cannotCall'> {
   const list = stage.node.memberList;
   assert.ok(list !== null);
@@ -59,7 +61,7 @@ describe('Node: a member that calls its master', () => {
   });
 });
 
-/** The elected master b; a and c have answered with what they say of calls to it. */
+/** The elected master b, after a and c have reported these reachability fields. */
 function master(a: Partial<Heartbeat>, c: Partial<Heartbeat>): NodeStage {
   const stage = new NodeStage({ texts: ['x'] }).elected().answers('c', 1);
   return beat(beat(stage, {}, {}), a, c);
@@ -75,7 +77,7 @@ describe('Node: a master that members call', () => {
 
   it('is at the address in its list if all that answer reach it there', () => {
     const listed = (a: Partial<Heartbeat>, c: Partial<Heartbeat>) => {
-      // The list changes with who has answered since that was wanted.
+      // The list changes only after a fresh round of responses.
       const { node } = beat(master(a, c), a, c);
       return node.memberList?.members.find(({ id }) => id === 'b')?.url;
     };

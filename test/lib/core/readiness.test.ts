@@ -1,4 +1,7 @@
-/** When a node is ready: whoever waits for that before stopping the next one must not take the last copy of a message. */
+/**
+ * Node readiness. A rolling restart that waits for each node to be ready must never destroy the
+ * last copy of a message.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Replica, type Restored } from '../../../src/lib/core/log/replica.ts';
@@ -11,7 +14,7 @@ const ignore = () => {};
 const NOT_HEARD = 'no master has been heard since this node started';
 const NOT_COMPARED = "this node has not compared its log with the master's yet";
 
-/** The run `s/1` of a secondary whose master is fixed. */
+/** Incarnation `s/1` of a secondary with a fixed master. */
 class Secondary {
   readonly disk: SlowDisk;
   readonly node: Node;
@@ -22,13 +25,13 @@ class Secondary {
     this.node = new NodeStage({ id: 's', config }, new Replica(this.disk, restored)).node;
   }
 
-  /** A heartbeat of the master `by`, to this run if it names no other one. */
+  /** Delivers a heartbeat with ballot `by`, addressed to this incarnation by default. */
   hears(by: string, told: Told = {}): this {
     this.node.heartbeat(requestOf(by, { bootId: 's/1', ...told }), 0, () => 0);
     return this;
   }
 
-  /** A frame, which is durable at once. */
+  /** Delivers a frame and syncs it. */
   takes(by: string, from: number, texts: string, told: Told = {}): this {
     this.node.receive(frameOf(by, from, [...texts], told), [1, 1], 0, ignore);
     return this.syncs();
@@ -40,7 +43,7 @@ class Secondary {
     return this;
   }
 
-  /** Null: it is ready. */
+  /** Asserts why the node is not ready; null means that it is ready. */
   lacks(lack: string | null): this {
     assert.equal(this.node.lack, lack);
     return this;
@@ -48,7 +51,7 @@ class Secondary {
 }
 
 describe('Node: a secondary is ready', () => {
-  /** The first frame of a stream to this run. */
+  /** The first frame of a stream to this incarnation. */
   const first = { bootId: 's/1', epochs: '1A@1' };
 
   it('once it has all that the master had committed when they met, and later lag does not end that', () => {

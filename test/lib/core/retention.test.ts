@@ -15,7 +15,7 @@ import { SlowDisk } from './log/slow-disk.ts';
 const NEVER = Number.POSITIVE_INFINITY;
 const BALLOT = { epoch: 1, writer: 'A' };
 
-/** A master's log of one-letter messages, and what decides how much of it is kept. */
+/** A master's log of one-letter messages, with its retention policy. */
 class Stage {
   readonly replica: Replica;
   readonly retention: Retention;
@@ -32,7 +32,10 @@ class Stage {
     return this;
   }
 
-  /** Looks, if it is time, and returns what is kept. A secondary that is available needs the entries from `needed` on. */
+  /**
+   * Runs retention if it is due, and returns the remaining log. If given, a secondary still needs
+   * the entries from `needed` on.
+   */
   look(now: number, needed?: number, isAvailable = true): string {
     const secondaries =
       needed === undefined ? [] : [{ isAvailable, progress: { acked: needed - 1 } }];
@@ -60,7 +63,7 @@ describe('Retention: the limits', () => {
   });
 
   it('keep at least so many bytes', () => {
-    // A letter takes 8 bytes: its JSON text, a comma, and where it ends.
+    // A letter takes 8 bytes: its JSON text, a comma and a 4-byte end offset.
     new Stage({ bytes: 17 }).append('abcdef').keeps('def', 0);
   });
 
@@ -106,7 +109,7 @@ describe('Retention: what may not go yet', () => {
 });
 
 describe('Retention: what a client asks for', () => {
-  /** Asks, and returns the client's name when its wait is over. */
+  /** Requests a trim before `seq`. The returned `isOver` becomes true when the wait ends. */
   const ask = ({ retention }: Stage, seq: number, now: number, deadline = NEVER) => {
     const wait = { isOver: false };
     retention.ask(seq, deadline, now, () => {

@@ -15,18 +15,21 @@ import { frameOf, replyOf, requestOf, type Told } from './frames.ts';
 import { SlowDisk } from './log/slow-disk.ts';
 import { Transcript } from './transcript.ts';
 
-/** How long a frame waits for the one that overtakes it. */
+/** The longest that the reorder fault delays a frame while waiting for the next one. */
 const OVERTAKEN_MS_MAX = 8000;
 const NO_FAULTS: Faults = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 
 interface Options extends Partial<Faults> {
-  /** With a disk nothing is durable before `sync`. */
+  /** With a disk, nothing is durable before `sync`. */
   readonly disk?: SlowDisk;
   readonly restored?: Restored;
   readonly isVerbose?: boolean;
 }
 
-/** A secondary on a stage: the test is its clock, its master and its disk, and its answers are a transcript. */
+/**
+ * Test harness for a secondary. The test drives its clock, its master and its disk; responses go to
+ * the transcript.
+ */
 class Node extends Transcript {
   readonly secondary: Secondary;
   readonly logEvents: LogEvent[] = [];
@@ -43,7 +46,10 @@ class Node extends Transcript {
     );
   }
 
-  /** A frame of the master `by` arrives, by hand without a writer; of a text each letter is a message. */
+  /**
+   * Delivers a frame with ballot `by`, by default a manual frame without a writer. Each letter of a
+   * string is one message.
+   */
   receive(
     from: number,
     texts: string | readonly string[],
@@ -51,12 +57,12 @@ class Node extends Transcript {
   ): this {
     const frame = frameOf(by, from, [...texts], told);
     this.secondary.receive(frame, draws, this.now, (answer) => this.note(short(answer)));
-    // The bytes are the caller's again, who may use them for what comes next.
+    // The caller owns the buffer again and may reuse it.
     frame.messages.bytes.fill(0);
     return this;
   }
 
-  /** It shows these letters, and holds so many messages besides. */
+  /** Asserts the visible messages and the number of buffered ones. */
   shows(text: string, held = 0): this {
     const { log, length } = this.secondary;
     const shown = messagesOf(log).slice(0, length).join('');
@@ -79,14 +85,14 @@ class Node extends Transcript {
     return this;
   }
 
-  /** So much is durable from now on; everything without a length. */
+  /** Makes `length` entries durable, or all of them by default. */
   sync(length?: number): this {
     this.#disk?.sync(length);
     this.secondary.synced();
     return this;
   }
 
-  /** A master or a candidate of this ballot asks. */
+  /** Delivers a prepare from a master or candidate with this ballot. */
   hears(by: string, logId = 'L'): this {
     this.secondary.heartbeat(requestOf(by, { logId }));
     return this;
@@ -97,7 +103,7 @@ class Node extends Transcript {
     return this;
   }
 
-  /** Its events since it was last asked, as `event {...}`. */
+  /** Returns and clears the log events so far, formatted as `event {...}`. */
   said(only = /./): string[] {
     const events = this.logEvents.splice(0).filter(({ event }) => only.test(event));
     return events.map(({ event, fields }) => `${event} ${JSON.stringify(fields)}`);
@@ -108,7 +114,7 @@ class Node extends Transcript {
   }
 }
 
-/** `ack 3`, or `gap {"length":0}`. */
+/** Formats a response as `ack 3` or `gap {"length":0}`. */
 function short(answer: FrameAnswer): string {
   if (answer.kind === 'ack') return `ack ${answer.ack.length}`;
   const { kind: _, problem, ...facts } = answer;
@@ -116,7 +122,8 @@ function short(answer: FrameAnswer): string {
 }
 
 describe('Secondary: the order of what it shows', () => {
-  // `3cd@2` brings c and d from seq 3 on, under epoch 2. Then `ab+2` is shown: a and b, with two held.
+  // The frame `3cd@2` carries c and d from seq 3 in epoch 2. The state `ab+2` means that a and b
+  // are visible and two messages are buffered.
   const table: [what: string, frames: string, shown: string][] = [
     ['has no gap', '1a 3c 4d 2b', 'a+0 a+1 a+2 abcd+0'],
     ['begins with the first message, however many came before', '2bc 1a', '+2 abc+0'],
@@ -154,7 +161,7 @@ describe('Secondary: the order of what it shows', () => {
       const send = (from: number, to: number) => {
         node.receive(from, all.slice(from - 1, to), { keys: keysWithin(from, to) });
         for (let seq = from; seq <= to; seq += 1) received.add(seq);
-        // The reference model: a set of seqs, of which the contiguous prefix is counted anew.
+        // The reference model: a set of seqs, whose contiguous prefix is recounted each time.
         let length = 0;
         while (received.has(length + 1)) length += 1;
         node.did(`ack ${length}`).shows(all.slice(0, length).join(''), received.size - length);
@@ -171,7 +178,7 @@ describe('Secondary: the order of what it shows', () => {
 });
 
 describe('Secondary: a refused frame changes nothing', () => {
-  /** A node that shows a, b and holds d, all at epoch 2. */
+  /** A node with a and b visible and d buffered, all in epoch 2. */
   const usual = () => {
     const node = new Node().receive(1, 'ab', { by: '2', keys: [[2, 'k']] });
     return node.receive(4, 'd', { by: '2' }).did('ack 2', 'ack 2');
@@ -309,7 +316,7 @@ describe('Secondary: the delay', () => {
   it('leaves messages received but not visible, each counted once', () => {
     const node = new Node().receive(1, 'a').receive(5, 'ef').set({ delayMs: 100 }).shows('a', 2);
     node.receive(1, 'xxx').receive(2, 'xx').receive(6, 'xxx').receive(2, '');
-    node.shows('a', 2 + 2 + 2); // 2, 3; 5, 6; 7, 8
+    node.shows('a', 2 + 2 + 2); // Seqs 2 and 3, 5 and 6, 7 and 8.
   });
 
   it('holds only so many bytes; a frame beyond them is refused, and not applied later', () => {
@@ -379,7 +386,7 @@ describe('Secondary: frames out of order', () => {
     const first = { by: '1A', epochs: '1A@1' };
     const node = new Node({ reorder: true }).receive(1, 'a', first).did('ack 0');
     node.receive(1, 'a', { by: '1A' }).did().receive(2, 'b', { by: '1A' }).did('ack 2', 'ack 2');
-    // A master that tries another stream.
+    // The master retries with a new stream.
     new Node({ reorder: true }).receive(1, 'a', first).receive(1, 'a', first).did('ack 0', 'ack 1');
   });
 
@@ -493,7 +500,7 @@ describe('Secondary: with a disk', () => {
     };
     disk.isFull = true;
     assert.deepEqual(told(), [1, ''], 'after a crash it would listen to the old one again');
-    node.receive(2, 'b').did('stale-epoch {"epoch":2}'); // but it does not in this run
+    node.receive(2, 'b').did('stale-epoch {"epoch":2}'); // This incarnation already rejects it.
     disk.isFull = false;
     assert.deepEqual(told(), [2, 'B']);
     const count = disk.told.length;

@@ -1,10 +1,10 @@
 /**
- * A master on a stage: the test is its clock and its secondaries, and everything it does is a line
- * of a transcript, such as `open s1#1`, `send s1 1..3`, `abort s1`, `close s1`, `ask s1` (for a
- * heartbeat), `prepare s1 L/2` (the same, with the prepare of a master that starts), `fetch s1 4..` (its
- * log) or, when a client's wait ends, `alice holds`.
+ * Test harness for a master. The test drives its clock and plays its secondaries. Every effect
+ * becomes a transcript line, such as `open s1#1`, `send s1 1..3`, `abort s1`, `close s1`,
+ * `heartbeat s1`, `prepare s1 L/2` (a heartbeat with the prepare of a recovering master),
+ * `fetch s1 4..` or, when a client's wait ends, the client's name and the outcome.
  *
- * It begins as a master does: recovering. `allUp` and `noneUp` let it recover at once.
+ * The master starts in recovery. `allUp` and `noneUp` complete the recovery immediately.
  */
 
 import assert from 'node:assert/strict';
@@ -35,13 +35,16 @@ import { Transcript } from './transcript.ts';
 
 export const NEVER = Number.POSITIVE_INFINITY;
 
-/** `names` are the secondaries; heartbeats are so rare that no transcript has one by accident. */
+/**
+ * `names` are the secondaries. By default heartbeats are so rare that none appears in a transcript
+ * by accident.
+ */
 export interface StageOptions extends Partial<Omit<MasterConfig, 'secondaries'>> {
   readonly names?: readonly string[];
-  /** Who joins later. */
+  /** Read replicas that join later. */
   readonly readers?: readonly string[];
   readonly heartbeatMs?: number;
-  /** Where its log is kept besides memory, and what was kept there of an earlier run. */
+  /** The journal, and the state restored from an earlier incarnation. */
   readonly journal?: Journal;
   readonly restored?: Restored;
 }
@@ -49,13 +52,15 @@ export interface StageOptions extends Partial<Omit<MasterConfig, 'secondaries'>>
 interface AppendOptions {
   readonly w?: WriteConcern;
   readonly key?: string;
-  /** How long the client waits, in ms; without it for ever. */
+  /** How long the client waits, in ms; unlimited by default. */
   readonly waitMs?: number;
   /** The client's name in the transcript. */
   readonly as?: string;
 }
 
-/** What a secondary says of itself; not complete, and compared with the master if it has anything. */
+/**
+ * What a secondary reports. By default it is incomplete, and its log is matched if it has entries.
+ */
 interface Said {
   readonly isComplete?: boolean;
   readonly isLogMatched?: boolean;
@@ -63,7 +68,7 @@ interface Said {
   readonly epoch?: number;
 }
 
-/** How every master on a stage is configured, unless a test says otherwise. */
+/** The default configuration of a master under test. */
 export const MASTER = {
   nodeId: 'master',
   newLogId: 'L',
@@ -76,28 +81,28 @@ export const MASTER = {
   backoffMaxMs: 5000,
   logBytesMax: 0,
   waitingMax: 10,
-  // What is to be sent goes at once; `linger.test.ts` is about waiting for company.
+  // Frames are sent immediately; `linger.test.ts` covers coalescing.
   linger: { awaitedMs: 0, unawaitedMs: 0 },
-  // Frames that say only what is committed have tests of their own.
+  // Commit notices have their own tests.
   commitNoticeMs: NEVER,
 };
 
-/** What a fixed and an elected master on a stage have in common. */
+/** The part of the harness that fixed and elected masters share. */
 export abstract class MasterStage extends Transcript {
   abstract readonly master: Master;
   readonly logEvents: LogEvent[] = [];
   now = 0;
-  /** What every backoff draws. */
+  /** The random value for every backoff jitter. */
   random = 0.5;
   /** The number of the newest fetch. */
   fetch = 0;
-  /** What the first frame of its newest stream carried besides, by secondary. */
+  /** By secondary: the latest frame that carried an epoch list. */
   readonly starts = new Map<string, OutgoingFrame & { epochs: readonly EpochStart[] }>();
-  /** What its newest heartbeat was asked with, by secondary. */
+  /** By secondary: the latest heartbeat request. */
   readonly requests = new Map<string, HeartbeatRequest>();
-  /** The parts of lists of epochs that were sent, such as `s1 3..4 more`; not whole lists. */
+  /** The parts of multi-part epoch lists that were sent, such as `s1 3..4 more`. */
   readonly parts: string[] = [];
-  /** The secondaries, by number. */
+  /** The names of the secondaries, by index. */
   protected readonly peers: string[];
   readonly #streams = new Map<string, number>();
 
@@ -140,13 +145,13 @@ export abstract class MasterStage extends Transcript {
     logEvent: (event) => this.logEvents.push(event),
   };
 
-  /** Time has passed, and the master has not woken yet. */
+  /** Advances the clock without waking the master. */
   at(now: number): this {
     this.now = now;
     return this;
   }
 
-  /** An ack of the usual incarnation on the secondary's newest stream. */
+  /** Delivers an ack from the default incarnation on the secondary's newest stream. */
   ack(name: string, length: number, other: Partial<Ack> = {}) {
     const { master, now } = this;
     const ack = { bootId: `${name}/1`, logId: 'L', epoch: master.epoch, length, ...other };
@@ -155,13 +160,13 @@ export abstract class MasterStage extends Transcript {
     return this;
   }
 
-  /** A heartbeat is not answered; if the node is down, nobody is there. */
+  /** Fails a heartbeat. `isDown` means that the node is known not to be running. */
   miss(name: string, isDown = false, reason = NO_ANSWER_IN_TIME): this {
     this.master.heartbeatMissed(this.peers.indexOf(name), reason, isDown, this.now);
     return this;
   }
 
-  /** The newest stream, or another; 0 if there was none. */
+  /** The given stream number, or else the newest one; 0 if there is none. */
   protected streamOf(name: string, stream = this.#streams.get(name) ?? 0): number {
     return stream;
   }
@@ -189,14 +194,17 @@ export class Stage extends MasterStage {
     this.master = new Master({ ...defaults, ...config }, this.effects, replica);
   }
 
-  /** The master starts and every secondary says twice that it holds nothing: it recovers. */
+  /**
+   * Starts the master and completes its recovery: every secondary responds as empty to the poll and
+   * the prepare.
+   */
   allUp(): this {
     this.tick(0);
     for (const name of [...this.peers, ...this.peers]) this.beat(name, 0);
     return this.#begun();
   }
 
-  /** The master starts and nobody answers; it must be one that goes on all the same. */
+  /** Starts the master with no secondary responding. It must be configured to recover anyway. */
   noneUp(): this {
     this.tick(0);
     for (const name of this.peers) this.miss(name);
@@ -210,13 +218,13 @@ export class Stage extends MasterStage {
     return this;
   }
 
-  /** An append of which the client is told exactly this, as `answerTo` says it. */
+  /** Appends and asserts the outcome, formatted as by `tryAppend`. */
   told(answer: string, text: string | readonly string[], options: AppendOptions = {}): this {
     assert.equal(this.answerTo(text, options), answer);
     return this;
   }
 
-  /** Appends and flushes. Says what became of it: `seq 1 waits`, `seq 1 holds`, `refused {...}`. */
+  /** Appends and flushes. Returns the outcome, such as `seq 1 waits` or `rejected {...}`. */
   answerTo(text: string | readonly string[], options: AppendOptions = {}): string {
     const { w = 1, key = null, waitMs = NEVER, as = 'client' } = options;
     const messages = packMessages([text].flat());
@@ -242,24 +250,24 @@ export class Stage extends MasterStage {
 
   // --- secondaries -----------------------------------------------------------------------------
 
-  /** The newest stream, or another, takes what waits for it. */
+  /** Reports that the given stream, by default the newest, has drained some pending bytes. */
   advance(name: string, now: number, stream?: number): this {
     this.now = now;
     this.master.advanced(this.peers.indexOf(name), this.streamOf(name, stream), now);
     return this;
   }
 
-  /** The newest stream ends without an answer. */
+  /** Resets the newest stream without a response. */
   fail(name: string): this {
     return this.#end(name, { reason: 'reset', staleBy: null, isRestarted: false });
   }
 
-  /** The newest stream is refused because a master of this epoch was heard. */
+  /** Rejects the newest stream because the secondary has seen a master of this epoch. */
   refuse(name: string, epoch: number): this {
     return this.#end(name, { reason: 'HTTP 409', staleBy: epoch, isRestarted: false });
   }
 
-  /** The newest stream is refused because it was for an incarnation that is over. */
+  /** Rejects the newest stream because it was addressed to a previous incarnation. */
   restarted(name: string): this {
     return this.#end(name, { reason: 'HTTP 409 boot-mismatch', staleBy: null, isRestarted: true });
   }
@@ -281,7 +289,10 @@ export class Stage extends MasterStage {
     return this;
   }
 
-  /** The secondary answers a heartbeat, without a word on the prepare; with length 0 as a empty. */
+  /**
+   * Delivers a heartbeat response without a prepare reply; length 0 means no log. Returns whether
+   * the master accepts it as coming from that secondary.
+   */
   isHeard(name: string, length: number, other: Partial<Heartbeat> = {}): boolean {
     const origin = length === 0 ? { logId: null, epoch: 0 } : { logId: 'L', epoch: 1 };
     const node = { nodeId: name, bootId: `${name}/1` };
@@ -289,7 +300,7 @@ export class Stage extends MasterStage {
     return this.master.heartbeatAnswered(this.peers.indexOf(name), answer, this.now);
   }
 
-  /** The secondary answers a heartbeat, and speaks of its prepareReply to this master of epoch 1. */
+  /** Delivers a heartbeat response with a prepare reply to this master of epoch 1. */
   speak(name: string, length: number, said: Said = {}): this {
     const { isComplete = false, isLogMatched = length > 0, bootId = `${name}/1`, epoch = 1 } = said;
     const [lastEpoch, lastWriter] = length > 0 ? [1, 'W'] : [0, ''];
@@ -297,18 +308,18 @@ export class Stage extends MasterStage {
     return this.beat(name, length, { logId: 'L', epoch, bootId, prepareReply });
   }
 
-  /** A part of the log that is being fetched comes; returns whether the master wants more. */
+  /** Delivers a frame of the log being fetched. Returns whether the master wants more. */
   fetched(frame: Omit<Frame, 'messages'>, texts: readonly string[], fetch = this.fetch): boolean {
     return this.master.fetched(fetch, { ...frame, messages: packMessages(texts) });
   }
 
-  /** The fetch is over, for this reason; null if it was complete. */
+  /** Ends the fetch with this failure reason, or with null on success. */
   fetchOver(reason: string | null = null, fetch = this.fetch): this {
     this.master.fetchOver(fetch, reason, this.now);
     return this;
   }
 
-  // --- time and knowledge ----------------------------------------------------------------------
+  // --- time and state --------------------------------------------------------------------------
 
   tick(now: number): this {
     this.now = now;
@@ -316,7 +327,10 @@ export class Stage extends MasterStage {
     return this;
   }
 
-  /** A full round of heartbeats at `now`: each name answers its length, the others miss. */
+  /**
+   * Runs a heartbeat round at `now`. The secondaries in `lengths` report that length, and the
+   * others miss.
+   */
   round(now: number, lengths: Readonly<Record<string, number>>): this {
     this.tick(now);
     for (const name of this.peers) {
@@ -332,7 +346,7 @@ export class Stage extends MasterStage {
     return health as SecondaryHealth;
   }
 
-  /** The master knows this of a secondary, and perhaps more. */
+  /** Asserts these fields of a secondary's health. */
   sees(name: string, expected: Partial<SecondaryHealth>): this {
     const health = this.health(name);
     const names = Object.keys(expected) as (keyof SecondaryHealth)[];
@@ -340,7 +354,9 @@ export class Stage extends MasterStage {
     return this;
   }
 
-  /** Exactly these nodes have the entry, and all others are still to get it. */
+  /**
+   * Asserts that exactly these nodes have acknowledged the entry, and that all others are pending.
+   */
   heldBy(seq: number, ...acked: string[]): this {
     const pending = ['master', ...this.peers].filter((name) => !acked.includes(name));
     assert.deepEqual(this.master.holders(seq), { acked, pending });
@@ -380,10 +396,10 @@ export class Stage extends MasterStage {
   }
 }
 
-/** Heartbeats on a stage are so far apart, in ms, unless it is told otherwise. */
+/** The default heartbeat interval of the harness, in ms. */
 export const ROUND_MS = 1_000_000;
 
-/** A master of s1 and s2 that has written three entries, of which both have all; a round of heartbeats is open. */
+/** A master with three entries, all acked by s1 and s2, and a heartbeat round in flight. */
 export function threeEntries(options: StageOptions = {}): Stage {
   const stage = new Stage(options).allUp();
   stage.append(['a', 'b', 'c']);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-/** What a node on a stage did, line by line. */
+/** Records the effects of a node under test, one line each. */
 export class Transcript {
   #lines: string[] = [];
 
@@ -8,18 +8,18 @@ export class Transcript {
     this.#lines.push(line);
   }
 
-  /** What it did since it was last asked is exactly this. */
+  /** Asserts that exactly these lines were recorded since the last check. */
   did(...lines: string[]): this {
     assert.deepEqual(this.done(), lines);
     return this;
   }
 
-  /** What it did since it was last asked. */
+  /** Returns and clears the recorded lines. */
   done(): string[] {
     return this.#lines.splice(0);
   }
 
-  /** Lets what was done pass without a look. */
+  /** Discards the recorded lines. */
   skip(): this {
     this.#lines = [];
     return this;

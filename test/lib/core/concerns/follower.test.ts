@@ -8,7 +8,7 @@ import { packMessages } from '../../../../src/lib/core/log/messages.ts';
 
 const DIGESTS = { log: (name: string) => name, writer: (name: string) => name };
 
-/** A node whose log is written and cut by hand. */
+/** A node whose log the test writes and truncates directly. */
 class Node {
   readonly log = new Log();
   logId: string | null = null;
@@ -18,7 +18,7 @@ class Node {
     if (texts.length > 0) this.write('L', ...texts);
   }
 
-  /** Under a new ballot. */
+  /** Appends under a new ballot. */
   write(logId: string, ...texts: string[]): void {
     this.logId = logId;
     this.#epoch += 1;
@@ -27,7 +27,7 @@ class Node {
     this.log.append(packMessages(texts), ballot);
   }
 
-  /** What it would say is its last entry. */
+  /** The position of the last entry, as the node would report it. */
   position(): LogPosition {
     const { firstSeq } = this.log.epochs.at(-1) ?? { firstSeq: 1 };
     const previous = { epoch: this.#epoch - 1, writer: this.#epoch === 1 ? '' : 'w' };

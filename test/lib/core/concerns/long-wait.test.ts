@@ -1,16 +1,16 @@
-/** The master tells once for which nodes its clients wait long. */
+/** The master logs `waiting-for-nodes` once when clients wait a long time for some nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Stage } from '../stage.ts';
 
-/** What was told until now: for which nodes. */
+/** The pending nodes of each `waiting-for-nodes` event so far. */
 function told({ logEvents }: Stage): unknown[] {
   return logEvents
     .filter(({ event }) => event === 'waiting-for-nodes')
     .map(({ fields }) => fields.pending);
 }
 
-/** Rounds of heartbeats, one a second. */
+/** Runs `count` heartbeat rounds, one per second. */
 function rounds(stage: Stage, count: number, lengths: Record<string, number>): Stage {
   const { now } = stage;
   for (let round = 1; round <= count; round += 1) stage.round(now + round * 1000, lengths);

@@ -7,7 +7,7 @@ import { Transcript } from '../transcript.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** Readers by name, and the transcript of what they are told. */
+/** A read barrier with named waiters, and a transcript of how their waits end. */
 class Room extends Transcript {
   readonly barrier = new ReadBarrier();
 
@@ -52,7 +52,7 @@ describe('ReadBarrier', () => {
     room.await('c', 1, 'majority');
     room.shows(3, 0, 2).did('c holds', 'a holds');
     room.barrier.cancel(room.await('d', 3, 'majority') as Waiter);
-    // What is committed and not shown yet is not shown.
+    // A committed entry does not wake a waiter until it is also visible.
     room.await('e', 4, 'majority');
     room.shows(3, 0, 9).shows(4, 0, 9).did('e holds');
   });

@@ -8,7 +8,7 @@ import { Dice, seeds } from '../../support.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** A tracker whose waiters are named, and who was told what. */
+/** A tracker with named waiters, and a record of how their waits end. */
 class Desk {
   readonly tracker: WriteConcernTracker;
   readonly told: string[] = [];
@@ -64,7 +64,9 @@ describe('WriteConcernTracker', () => {
   });
 });
 
-/** One random history of a tracker, beside a list of waiters searched whole at every step. */
+/**
+ * Runs one random history against the tracker and a list of waiters that is scanned at every step.
+ */
 function countNaively(dice: Dice): void {
   const nodes = dice.integer(1, 5);
   const desk = new Desk(nodes);
@@ -91,7 +93,7 @@ function countNaively(dice: Dice): void {
       end('time-is-up', ({ deadline }) => deadline <= step);
     } else if (waiters.length > 0) {
       const [leaver] = waiters.splice(dice.integer(0, waiters.length - 1), 1);
-      // Who leaves twice leaves once.
+      // Removal is idempotent.
       for (const _ of [1, 2]) desk.tracker.remove((leaver as (typeof waiters)[0]).waiter);
     }
     const [seq, w] = [dice.integer(1, 20), dice.integer(1, nodes + 1)];

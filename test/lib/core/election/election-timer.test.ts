@@ -5,7 +5,7 @@ import { ElectionTimer } from '../../../../src/lib/core/election/election-timer.
 const NEVER = Number.POSITIVE_INFINITY;
 const MASTER = { id: 'm', bootId: 'm/1', epoch: 2, writer: 'W' };
 
-/** One that has heard the master at 1000. */
+/** A timer whose last contact with the master was at 1000. */
 function heard(): ElectionTimer {
   const one = new ElectionTimer({ timeoutMs: 3000, heartbeatIntervalMs: 1000 });
   one.heard(MASTER, 1000);

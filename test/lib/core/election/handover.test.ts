@@ -5,7 +5,10 @@ import type { Master } from '../../../../src/lib/core/master.ts';
 
 const NEW = { id: 'b', url: 'http://b', epoch: 3 };
 
-/** A handover until 1000 of a master that offers it to whom `mayTake` names. */
+/**
+ * A leadership transfer with deadline 1000. The master offers it to the member that `mayTake`
+ * returns.
+ */
 function handover(
   to: string | null,
   mayTake: (to: string | null) => string | null,
@@ -30,7 +33,9 @@ function handover(
   return { one, asked, ends };
 }
 
-/** Whether a candidate of this name comes by the handover, if it names a ballot of this epoch. */
+/**
+ * Whether a request from candidate `id` that cites a ballot of `epoch` belongs to this transfer.
+ */
 function isOfferedTo(one: Handover, id: string, epoch = 2): boolean {
   const sender = { id, bootId: `${id}/1`, members: 'the list' };
   const handover = { epoch, writer: 'W' };

@@ -1,4 +1,4 @@
-/** What a node that takes in frames knows of itself: whether it is complete, what is committed. */
+/** How applying frames makes a node complete and advances its commit index. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Node, type Told } from './apply-node.ts';

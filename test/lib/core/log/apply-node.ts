@@ -1,4 +1,4 @@
-/** A replica that frames enter, as tests of the applier use it. */
+/** A replica and its applier, driven by tests with frames and prepares. */
 import assert from 'node:assert/strict';
 import { Applier } from '../../../../src/lib/core/log/apply.ts';
 import { Replica } from '../../../../src/lib/core/log/replica.ts';
@@ -8,10 +8,13 @@ import { messagesOf } from '../../support.ts';
 import { type Told as FrameTold, frameOf, requestOf } from '../frames.ts';
 import { SlowDisk } from './slow-disk.ts';
 
-/** What a frame says besides, such as where the master's log begins, or which part of a list `epochs` is. */
+/**
+ * Optional fields of a frame, such as the master's log start or which part of the epoch list
+ * `epochs` is.
+ */
 export type Told = FrameTold & Partial<Pick<Frame, 'keys' | 'part' | 'start'>>;
 
-/** The incarnation `B` of a node. */
+/** A node in incarnation `B`. */
 export class Node {
   readonly disk = new SlowDisk();
   readonly replica = new Replica(this.disk);
@@ -19,8 +22,8 @@ export class Node {
   readonly applier = new Applier(this.replica, 'B', (event) => this.logEvents.push(event));
 
   /**
-   * A frame of the master `by`, such as `2B`, or `2` for one by hand, in which each letter is a message;
-   * `ok`, or what it was refused with.
+   * Applies a frame with ballot `by`: `2B`, or `2` for a manual frame, which has no writer. Each
+   * letter is one message. Returns `ok` or the rejection.
    */
   take(by: string, from: number, texts: string | readonly string[], told: Told = {}): string {
     const refusal = this.applier.take(frameOf(by, from, [...texts], told));
@@ -29,25 +32,25 @@ export class Node {
     return `${problem} ${JSON.stringify(facts)}`;
   }
 
-  /** A frame that is not refused. */
+  /** Applies a frame and asserts that it is accepted. */
   takes(...frame: Parameters<Node['take']>): this {
     assert.equal(this.take(...frame), 'ok');
     return this;
   }
 
-  /** Its log is exactly this, and perhaps has these epochs. */
+  /** Asserts the log's contents and, if given, its epoch list. */
   shows(text: string, epochs = this.epochs()): this {
     assert.deepEqual([this.shown(), this.epochs()], [text, epochs]);
     return this;
   }
 
-  /** A prepare of the master `by`. */
+  /** Handles a prepare with ballot `by`. */
   hear(by: string, { start = 1, ...told }: Told = {}): this {
     this.applier.hear({ ...requestOf(by, told), start });
     return this;
   }
 
-  /** What was written, up to `length`, is durable from now on. */
+  /** Makes the writes up to `length` durable. */
   sync(length?: number): this {
     this.disk.sync(length);
     this.applier.settle();
@@ -58,7 +61,7 @@ export class Node {
     return messagesOf(this.replica.log).join('');
   }
 
-  /** As `epochsOf` reads them. */
+  /** The epoch list in the notation of `epochsOf`. */
   epochs(): string {
     const { epochs } = this.replica.log;
     return epochs.map(({ epoch, writer, firstSeq }) => `${epoch}${writer}@${firstSeq}`).join(' ');

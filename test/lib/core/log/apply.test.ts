@@ -4,7 +4,7 @@ import { HELD_MESSAGES_MAX } from '../../../../src/lib/core/log/hold-back.ts';
 import { Dice, seeds } from '../../support.ts';
 import { Node, type Told } from './apply-node.ts';
 
-/** abc of 1A and d of 2B are shown; f of 2B is held. */
+/** The log has abc from 1A and d from 2B; f from 2B is buffered. */
 function usual(): Node {
   const node = new Node().takes('1A', 1, 'abc', { epochs: '1A@1' });
   node.takes('2B', 4, 'd', { epochs: '1A@1 2B@4' }).takes('2B', 6, 'f', { keys: [[6, 'k']] });
@@ -15,7 +15,10 @@ function usual(): Node {
 describe('Applier: a frame', () => {
   const far = 4 + HELD_MESSAGES_MAX;
   const part = { offset: 1, hasMore: false };
-  /** Under which ballot it is, from which seq, with which texts and epochs; what is shown and held then, or the refusal. */
+  /**
+   * Columns: ballot, first seq, texts, epoch list, then the resulting log with its buffered seqs,
+   * or the rejection.
+   */
   const table: [what: string, string, number, string, string, then: string, told?: Told][] = [
     ['of a newer master', '3C', 5, 'e', '1A@1 2B@4 3C@5', 'abcde'],
     ['of one whose epochs are not known', '3C', 5, 'e', '', 'epochs-missing {}'],
@@ -221,7 +224,7 @@ describe('Applier: a prepare', () => {
 });
 
 describe('Applier: a master whose log is trimmed', () => {
-  /** abcdef, all of it durable. */
+  /** The log has abcdef, all durable. */
   const whole = () => usual().takes('2B', 5, 'e').sync();
   const spanOf = ({ replica: { log } }: Node) => [log.start, log.length];
 
@@ -254,7 +257,7 @@ describe('Applier: a master whose log is trimmed', () => {
 
   it('replaces one that parts from its own within what is being trimmed', () => {
     const node = whole().takes('2B', 7, '', { start: 5 });
-    // The disk has not synced that yet, so the entries are still here.
+    // The trim is not synced yet, so the entries are still present.
     node.takes('3C', 3, 'C', { epochs: '1A@1 3C@3' }).sync();
     assert.deepEqual([spanOf(node), node.events().at(-1)], [[1, 0], 'log-restarted']);
     node.takes('3C', 1, 'ab').shows('abC');
@@ -278,12 +281,15 @@ describe('Applier: several masters, one after the other', () => {
   });
 });
 
-/** Every master goes on from a part of some earlier log; the node hears a part of each. */
+/**
+ * Each master continues a prefix of some earlier log, and the node receives part of each master's
+ * log.
+ */
 function succession(dice: Dice): void {
   const node = new Node();
   interface Incarnation {
     readonly texts: string[];
-    /** By seq - 1, under whom the entry was written. */
+    /** The ballot of each entry, indexed by seq - 1. */
     readonly by: string[];
   }
   const incarnations: Incarnation[] = [{ texts: [], by: [] }];
@@ -302,7 +308,8 @@ function succession(dice: Dice): void {
       one === incarnation.by[i - 1] ? [] : [`${one}@${i + 1}`],
     );
     const epochs = starts.join(' ');
-    // As a master pushes: the first frame from anywhere, the next ones where the node is then.
+    // Like a real master: the first frame starts anywhere, and later frames start at the end of the
+    // node's log.
     const from = dice.integer(1, incarnation.texts.length + 1);
     const to = dice.integer(from - 1, incarnation.texts.length);
     node.takes(by, from, incarnation.texts.slice(from - 1, to), { epochs });

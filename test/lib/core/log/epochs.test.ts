@@ -53,7 +53,7 @@ describe('sharedLength', () => {
       const dice = new Dice(seed);
       const length = dice.integer(0, 12);
       const ours = randomList(dice, dice.integer(0, length));
-      // Half of the lists go on from a part of ours, as real logs do; the others are any list.
+      // Half of the lists continue a prefix of ours, as real logs do; the rest are arbitrary.
       const theirs = dice.chance(0.5) ? branch(dice, ours) : randomList(dice, dice.integer(0, 12));
       const expected = modelSharedLength(ours, length, theirs);
       assert.equal(sharedLength(ours, length, theirs), expected, `seed ${seed}`);
@@ -67,7 +67,7 @@ describe('sharedLength', () => {
 
 const WRITERS = ['', 'A', 'B'];
 
-/** Some ballots in their order; now and then one of them wrote nothing, or the list is the end of one. */
+/** Random ballots in ascending order. Some have no entries, and some lists start after seq 1. */
 function randomList(dice: Dice, length: number): EpochStart[] {
   const list: EpochStart[] = [];
   let ballot = 0;
@@ -79,7 +79,7 @@ function randomList(dice: Dice, length: number): EpochStart[] {
   return list;
 }
 
-/** A list that is the same up to some seq, and goes on there under later epochs. */
+/** A list that matches `list` up to a random seq and continues there under another ballot. */
 function branch(dice: Dice, list: readonly EpochStart[]): EpochStart[] {
   const at = dice.integer(1, 13);
   const kept = list.filter(({ firstSeq }) => firstSeq < at);
@@ -87,7 +87,9 @@ function branch(dice: Dice, list: readonly EpochStart[]): EpochStart[] {
   return [...kept, { epoch, writer: dice.pick(['A', 'C']), firstSeq: at }];
 }
 
-/** Looks for the start of every single entry in both lists, and counts the equal ones at the front. */
+/**
+ * Reference model: looks up the ballot of every entry in both lists and counts the matching prefix.
+ */
 function modelSharedLength(
   ours: readonly EpochStart[],
   length: number,

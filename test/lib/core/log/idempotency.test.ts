@@ -19,7 +19,7 @@ describe('isIdempotencyKey', () => {
 
 type Entry = [seq: number, key: string];
 
-/** An index, and the same as a list of entries: slow, and plainly right. */
+/** An index together with its reference model, a plain list of entries. */
 class Pair {
   readonly #index: KeyIndex;
   #entries: Entry[] = [];
@@ -33,7 +33,7 @@ class Pair {
     this.#length = length;
   }
 
-  /** Entries with this key, behind a few without one. */
+  /** Appends `gap` entries without a key, then `count` entries with this key. */
   append(key: string, count: number, gap: number): void {
     const first = this.#length + gap + 1;
     const entries = Array.from({ length: count }, (_, i): Entry => [first + i, key]);
@@ -44,7 +44,7 @@ class Pair {
     this.#length = first + count - 1;
   }
 
-  /** Leaves this share of the entries. */
+  /** Keeps this fraction of the entries. */
   truncate(share: number): void {
     this.#length = this.#start - 1 + Math.floor(share * (this.#length + 1 - this.#start));
     this.#index.truncate(this.#length);
@@ -87,7 +87,7 @@ class Pair {
 }
 
 describe('KeyIndex: beside a list of entries', () => {
-  /** Every hash there is, and ones that put all keys, or a fourth of them, in one bucket. */
+  /** The real hash, a hash with one bucket, and a hash with four buckets. */
   const indices = {
     hashed: () => new KeyIndex([0x1234, 0xfedcba98]),
     colliding: () => new KeyIndex([0, 0], () => 0xfffffff7),
@@ -133,7 +133,7 @@ describe('KeyIndex: beside a list of entries', () => {
     const pair = new Pair(new KeyIndex());
     for (const keep of [0.9, 0.5, 0.3, 0]) {
       for (let i = 0; i < 5000; i += 1) {
-        // Long keys come in crowds, and some keys again.
+        // Long keys arrive in bursts, and some keys repeat.
         const key = dice.chance(0.9) ? `${dice.integer(0, 2 ** 40)}` : 'again';
         pair.append(i < 2500 ? key : key.padEnd(dice.integer(100, KEY_LENGTH_MAX), '-'), 1, i % 2);
       }
@@ -184,7 +184,7 @@ describe('KeyIndex: without memory', () => {
     Array.from({ length: count }, (_, i): Entry => [from + i, `key-${from + i}`]);
 
   it('refuses to make room before anything is changed, and goes on when there is some', () => {
-    // Two blocks, and a table.
+    // The allocations of two blocks and a table.
     for (const arrays of [0, 1, 2, 3, 4, 5, 6, 7, 8]) {
       const index = new KeyIndex();
       const stateOf = () => [index.within(1, 99_999), index.bytes, index.find('again')];

@@ -12,12 +12,12 @@ import { epochsOf } from '../frames.ts';
 
 const DIGESTS: NameDigests = { log: (name) => `#${name}`, writer: (name) => name && `#${name}` };
 
-/** A log of this length, all of which is shown. */
+/** A log of this length, fully visible. */
 function logOf(starts: string, length: number, logId: string | null = 'L'): ComparedLog {
   return { logId, start: 1, starts: starts === '' ? [] : epochsOf(starts), length, shown: length };
 }
 
-/** What is told of an entry of a log. */
+/** The position that a node reports for the entry at `seq`. */
 function toldOf(starts: readonly EpochStart[], seq: number): LogPosition {
   const at = (seq: number) => starts.findLast(({ firstSeq }) => firstSeq <= seq);
   const { epoch, writer, firstSeq } = at(seq) as EpochStart;
@@ -67,7 +67,10 @@ describe('a position', () => {
   }
 });
 
-/** Logs as masters leave them: each one goes on with what it found somewhere, or with less. */
+/**
+ * Three logs as a sequence of masters leaves them: each master continues a prefix of one node's
+ * log.
+ */
 class Logs {
   readonly lists: { ballot: string }[][] = [[], [], []];
   readonly starts: EpochStart[][] = [[], [], []];
@@ -82,7 +85,7 @@ class Logs {
       );
       starts.push({ epoch, writer: dice.pick(['a', 'b']), firstSeq: kept.length + 1 });
       const list = [...kept, ...dice.list(dice.integer(0, 4), () => ({ ballot: `${epoch}` }))];
-      // Somebody has a part of it, and perhaps nothing of this ballot yet.
+      // Some nodes receive a prefix, possibly without any entry of this ballot.
       for (const node of [0, 1, 2].filter(() => dice.chance(0.5))) {
         const length = dice.integer(kept.length, list.length);
         this.lists[node] = list.slice(0, length);

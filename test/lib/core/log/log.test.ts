@@ -10,18 +10,18 @@ import { withoutMemory } from './no-memory.ts';
 const ONE = { epoch: 1, writer: '' };
 const TWO = { epoch: 2, writer: '' };
 
-/** The same log, as an array of strings: slow, and plainly right. */
+/** The reference model: the same log as an array of strings. */
 class ReferenceLog {
   /** The JSON texts. */
   readonly texts: string[] = [];
   readonly epochs: number[] = [];
   start = 1;
   cuts = 0;
-  /** How many epochs a trimmed log does not know any more. */
+  /** The number of epochs that trimming has dropped. */
   #forgotten = 0;
-  /** The time of each; 0 for none. */
+  /** The timestamp of each entry; 0 if it has none. */
   readonly times: number[] = [];
-  /** The newest time up to each. */
+  /** The running maximum of the timestamps. */
   readonly newest: number[] = [];
 
   append(messages: readonly string[], epoch: number, time: number): void {
@@ -42,7 +42,9 @@ class ReferenceLog {
     this.cuts += 1;
   }
 
-  /** Forgets the texts before `start`, and all epochs before the last two that begin earlier. */
+  /**
+   * Drops the texts before `start`. Of the epochs that start earlier, only the last two are kept.
+   */
   trim(start: number): void {
     if (start <= this.start) return;
     this.start = start;
@@ -50,7 +52,7 @@ class ReferenceLog {
     this.#forgotten = Math.max(this.#forgotten, known - 2);
   }
 
-  /** Each with a comma, and four bytes that say where it ends. */
+  /** Each entry takes its text, a comma and a 4-byte end offset. */
   bytesFrom(start: number): number {
     const kept = this.texts.slice(start - 1);
     return kept.reduce((sum, text) => sum + Buffer.byteLength(text) + 5, 0);
@@ -70,7 +72,9 @@ class ReferenceLog {
   }
 }
 
-/** Appends random batches to both logs: mostly short messages, some that fill a segment or more. */
+/**
+ * Appends random batches to both logs: mostly short messages, and some that fill a chunk or more.
+ */
 function grow(dice: Dice, log: Log, model: ReferenceLog, longMessages: boolean): void {
   let epoch = (model.epochs.at(-1) ?? 0) + 1;
   for (let step = dice.integer(1, 12); step > 0; step -= 1) {
@@ -101,7 +105,7 @@ function assertSame(dice: Dice, log: Log, model: ReferenceLog): void {
   const since = dice.integer(1, log.newestTime + 1);
   const isLater = (time: number, index: number) => index >= start - 1 && time >= since;
   assert.equal(log.firstSince(since), model.newest.findIndex(isLater) + 1 || length + 1);
-  // Each compares up to the whole log, which may have some segments.
+  // Each round compares up to the whole log, which may span several chunks.
   const rounds = log.bytes > CHUNK_BYTES ? 5 : 20;
   for (let round = 0; length >= start && round < rounds; round += 1) {
     const from = dice.integer(start, length);
@@ -111,7 +115,7 @@ function assertSame(dice: Dice, log: Log, model: ReferenceLog): void {
     assert.equal(log.sliceBytes(from, to), Buffer.byteLength(expected));
     const bytesMax = dice.pick([0, 1, 20, 300, CHUNK_BYTES, 2 * CHUNK_BYTES, 1e9]);
     const end = log.pageEnd(from, to, bytesMax);
-    // A page counts every message with one comma, and has at least one.
+    // A page counts one comma per message and contains at least one message.
     const pageBytes = (last: number) => Buffer.byteLength(model.slice(from, last)) + 1;
     assert.ok(end === from || (end <= to && pageBytes(end) <= bytesMax));
     assert.ok(end === to || pageBytes(end + 1) > bytesMax);
@@ -127,7 +131,9 @@ function assertSame(dice: Dice, log: Log, model: ReferenceLog): void {
   }
 }
 
-/** Grows, trims and cuts both logs by turns; what was handed out on the way must never change. */
+/**
+ * Grows, trims and truncates both logs in turn. Slices returned along the way must never change.
+ */
 function history(dice: Dice, rounds: number, longMessages: boolean): void {
   const log = new Log();
   const model = new ReferenceLog();

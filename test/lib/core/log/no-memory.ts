@@ -1,10 +1,11 @@
-/** A heap that has room for a few more large arrays, and then for none. */
+/** Simulates running out of memory for large typed arrays. */
 import { FIRST_CHUNK_BYTES } from '../../../../src/lib/core/log/chunk.ts';
 import { BLOCK_RUNS } from '../../../../src/lib/core/log/key-block.ts';
 
 /**
- * Calls `act` while only `left` more arrays can be made of 64-bit numbers, or of as many other numbers or bytes as an index
- * of keys or a log takes at once.
+ * Runs `act` with only `left` more large allocations allowed; the next one throws a RangeError.
+ * Large means any Float64Array, or a Uint32Array or Uint8Array at least as big as a key index block
+ * or the first log chunk.
  */
 export function withoutMemory(act: () => void, left = 0): void {
   const { Float64Array: numbers, Uint32Array: words, Uint8Array: bytes } = globalThis;

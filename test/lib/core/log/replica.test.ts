@@ -10,7 +10,7 @@ import { SlowDisk } from './slow-disk.ts';
 const A1 = { epoch: 1, writer: 'A' };
 const B2 = { epoch: 2, writer: 'B' };
 
-/** A replica of log L that holds a, b under 1/A and c under 2/B, with keys at 2 and 3. */
+/** A replica of log L with a and b under 1/A, c under 2/B, and keys at seqs 2 and 3. */
 function usual(disk = new SlowDisk()): { replica: Replica; disk: SlowDisk } {
   const replica = new Replica(disk);
   replica.begin('L');
@@ -54,7 +54,7 @@ describe('Replica', () => {
   it('does nothing that there is no memory for', () => {
     const { replica, disk } = usual();
     const [before, told] = [stateOf(replica), [...disk.told]];
-    // More than the index has room for.
+    // More keys than fit in the memory that the index already has.
     const keys = Array.from({ length: 300 }, (_, i) => [4 + i, `${i}`.padEnd(255, '-')] as const);
     const messages = packMessages(keys.map(([, key]) => key.padEnd(1000)));
     withoutMemory(() => {

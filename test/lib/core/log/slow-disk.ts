@@ -1,6 +1,6 @@
 /**
- * A disk as a journal sees it, in the hands of a test: what is written becomes durable when the test
- * says `sync`, and there is room unless the test says `isFull`. It lists what it was told.
+ * A fake journal controlled by the test. Writes become durable when the test calls `sync`, and fail
+ * while `isFull` is set. Every write is recorded.
  */
 
 import type { Ballot } from '../../../../src/lib/core/ballot.ts';
@@ -16,17 +16,18 @@ export class SlowDisk implements Journal {
   durableLength: number;
   durableStart = 1;
   isFull = false;
-  /** How many more steps it has room for, if it is not full. */
+  /** The number of writes that still succeed, unless `isFull` is set. */
   stepsLeft = Number.POSITIVE_INFINITY;
   /**
-   * Such as `begin L`, `begin M, promised 1/W`, `append 1..2 under 1/W, from 2 under 2/X`, `cut to 1 of a,b`,
-   * `promise 1/W`, `epoch 1/W` and `complete`.
+   * The recorded writes, such as `begin L`, `begin M, promised 1/W`,
+   * `append 1..2 under 1/W, from 2 under 2/X`, `cut to 1 of a,b`, `promise 1/W`, `epoch 1/W` and
+   * `complete`.
    */
   readonly told: string[] = [];
   #length: number;
   #start = 1;
 
-  /** @param length how many entries were kept there of an earlier run, all of them durable */
+  /** @param length the number of durable entries left by an earlier incarnation */
   constructor(length = 0) {
     this.#length = length;
     this.durableLength = length;
@@ -79,7 +80,7 @@ export class SlowDisk implements Journal {
     return this.#tell('complete', this.#length);
   }
 
-  /** What was written, up to `length`, is durable from now on. */
+  /** Makes the writes up to `length` durable. */
   sync(length = this.#length): void {
     this.durableLength = length;
     this.durableStart = this.#start;

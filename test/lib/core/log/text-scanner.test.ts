@@ -3,11 +3,13 @@ import { describe, it } from 'node:test';
 import { NO_TEXT, TextScanner } from '../../../../src/lib/core/log/text-scanner.ts';
 import { Dice, seeds } from '../../support.ts';
 
-/** Where the text that begins `before` bytes into this one ends, counted from its own beginning. */
+/**
+ * The end of `text`, relative to its own start, when it is scanned at offset `before` of a buffer.
+ */
 function endIn(text: string | Uint8Array, before: number): number {
   const whole = Buffer.concat([Buffer.alloc(before, '"'), Buffer.from(text)]);
   const end = new TextScanner(whole).endOf(before);
-  // The bytes in front of a view are not its own, and the words of both must not be mixed up.
+  // A view with a byte offset must not read the bytes before it, nor misalign its words.
   const view = new TextScanner(whole.subarray(before)).endOf(0);
   assert.equal(view, end === NO_TEXT ? NO_TEXT : end - before);
   return view;

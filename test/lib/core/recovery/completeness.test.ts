@@ -8,7 +8,10 @@ import {
   type Verdict,
 } from '../../../../src/lib/core/recovery/completeness.ts';
 
-/** `C` holds all of L, `I` a part of it, `0` nothing, `F` all of another log; `d` is down, `s` is silent. */
+/**
+ * One letter per member: `C` is complete for log L, `I` is incomplete, `0` is empty, `F` is
+ * complete for another log, `d` is down and `s` is unresponsive.
+ */
 function membersOf(text: string): PolledMember[] {
   return [...text].map((sign, index) => {
     const id = index === 0 ? 'master' : `s${index}`;
@@ -40,7 +43,7 @@ describe('mayTakeOver', () => {
   });
 });
 
-/** All sets of members that are a majority and no larger. */
+/** All minimal majorities. */
 function majoritiesOf(members: readonly PolledMember[]): PolledMember[][] {
   const sets = Array.from({ length: 2 ** members.length }, (_, bits) =>
     members.filter((_, index) => (bits >> index) & 1),
@@ -49,8 +52,11 @@ function majoritiesOf(members: readonly PolledMember[]): PolledMember[][] {
 }
 
 /**
- * (a) Whatever majority acknowledged an entry, somebody of it remembers and was heard, and if a third node exists, a
- * majority hears of the new epoch; (b) there is nobody else to ask; (c) a majority has nothing, and whoever is missing is not there.
+ * The reference model. One of three rules must hold:
+ * (a) Every majority contains a complete member that responded. With 3 or more nodes, a majority
+ * must also have responded, so that it learns the new epoch.
+ * (b) All members responded.
+ * (c) A majority is empty, and all other members are down.
  */
 function model(members: readonly PolledMember[], logId: string | null): Verdict['rule'] {
   const remembers = (one: PolledMember) =>
@@ -84,7 +90,7 @@ describe('the reason not to take over', () => {
     ['CFs', `s2 does ${may}; s1 may lack some of them`],
     ['CC0Is', `s4 does ${may}; s2 and s3 may lack some of them`],
     ['IC00d', `s4 does ${may}; master, s2 and s3 may lack some of them`],
-    // Who is down cannot hold the log that nobody else has heard of, as far as the rule goes.
+    // The rule assumes that a node that is down does not have a log unknown to all others.
     ['000ds', `s4 does ${may}; master, s1 and s2 may lack some of them`],
   ];
   for (const [members, reason] of table) {
@@ -99,7 +105,7 @@ describe('mayBeElected', () => {
   const lost = 'this node may lack acknowledged messages';
   const few = 'required complete members have answered; not';
   const all = 'a log is begun when all members answer;';
-  /** `c` is complete, and has taken no frame of a log. */
+  /** `c` is complete but has not received any frame of a log. */
   const table: [members: string, verdict: string][] = [
     ['CCs', 'complete-quorum'],
     ['CIs', `1 of 2 ${few} s1 and s2`],

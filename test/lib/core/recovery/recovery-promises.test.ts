@@ -1,4 +1,7 @@
-/** Whom a starting master believes: promises, incarnations, who is down and who is silent. */
+/**
+ * Which responses a recovering master trusts: promises, incarnations, and nodes that are down or
+ * unresponsive.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Frame } from '../../../../src/lib/core/protocol.ts';
@@ -102,7 +105,7 @@ describe('Recovery: the name of a log', () => {
 });
 
 describe('Recovery: the source of a fetch', () => {
-  /** A log of two entries is to be fetched. */
+  /** A fetch of a log with two entries is in progress. */
   const fetching = () =>
     new Start(1).begin().holds(0, 'L', 8, 2).skip().stands(0, 'L', 9, 2, { lastEpoch: 8 }).skip();
 

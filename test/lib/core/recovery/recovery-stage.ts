@@ -1,4 +1,7 @@
-/** A recovery on a stage: the test is its secondaries, and what it asks of its environment is a transcript. */
+/**
+ * Test harness for recovery. The test plays the secondaries, and each outgoing request becomes a
+ * transcript line.
+ */
 import assert from 'node:assert/strict';
 import { ListedVoters } from '../../../../src/lib/core/election/listed-voters.ts';
 import { Membership } from '../../../../src/lib/core/election/membership.ts';
@@ -21,13 +24,18 @@ import { SlowDisk } from '../log/slow-disk.ts';
 import { MASTER } from '../stage.ts';
 import { Transcript } from '../transcript.ts';
 
-/** What a master says while too few have answered: `s1 and s2 do`, 1, 3. */
+/**
+ * The reason reported when too few nodes have responded. Example arguments: `s1 and s2 do`, 1, 3.
+ */
 export function tooFew(who: string, answered: number, required: number): string {
   const count = `${answered} of ${required} required nodes have answered`;
   return `${who} not answer; ${count}, the master included`;
 }
 
-/** What it says while somebody may hold what was acknowledged: `s1`, `m and s2`. */
+/**
+ * The reason reported when an unresponsive node may have acknowledged entries. Example arguments:
+ * `s1`, `m and s2`.
+ */
 export function missing(who: string, forgetful: string): string {
   const verb = who.includes(' and ') ? 'do' : 'does';
   const may = `${who} ${verb} not answer and may hold messages that were acknowledged`;
@@ -35,19 +43,22 @@ export function missing(who: string, forgetful: string): string {
 }
 
 interface Options {
-  /** Whether it waits for a quorum; by default it does. */
+  /** Whether recovery waits for a quorum; true by default. */
   readonly needsQuorum?: boolean;
-  /** Whether it stands for election. */
+  /** Whether the node is a candidate in an election. */
   readonly isElection?: boolean;
 }
 
-/** The master is `m`, its secondaries `s0`, `s1` and so on, each in its incarnation `boot-0`, `boot-1`. */
+/**
+ * The master is `m`. Its secondaries are `s0`, `s1` and so on, with bootIds `boot-0`, `boot-1` and
+ * so on.
+ */
 export class Start extends Transcript {
   readonly disk = new SlowDisk();
   readonly replica = new Replica(this.disk);
   readonly logEvents: LogEvent[] = [];
   readonly recovery: Recovery;
-  /** What was adopted, once it has recovered. */
+  /** The fields of the `recovered` event; null before it. */
   adopted: LogEvent['fields'] | null = null;
 
   constructor(count: number, { needsQuorum = true, isElection = false }: Options = {}) {
@@ -85,14 +96,14 @@ export class Start extends Transcript {
     });
   }
 
-  /** What it had on its disk, complete: these texts under these epochs, each [epoch, text]. */
+  /** Gives the node a complete log with these entries. */
   has(logId: string, ...entries: [epoch: number, text: string][]): this {
     this.hasSome(logId, ...entries);
     this.replica.becomeComplete();
     return this;
   }
 
-  /** The same, of a node that never had all of it. */
+  /** Gives the node an incomplete log with these entries. */
   hasSome(logId: string, ...entries: [epoch: number, text: string][]): this {
     this.replica.begin(logId);
     for (const [epoch, text] of entries) {
@@ -107,7 +118,7 @@ export class Start extends Transcript {
     return this;
   }
 
-  /** All it did is to give up for now, for this reason. */
+  /** Asserts that the only action was to schedule a retry, for this reason. */
   gaveUp(reason: string): this {
     return this.did(`retry later: ${reason}`);
   }
@@ -116,13 +127,13 @@ export class Start extends Transcript {
     return this.says(secondary, null, 0, 0);
   }
 
-  /** It holds `length` entries of this log and has seen this epoch; it knows nothing of prepares. */
+  /** The secondary reports this log, epoch and length, without a prepare reply. */
   says(secondary: number, logId: string | null, epoch: number, length: number): this {
     const node = { nodeId: `s${secondary}`, bootId: `boot-${secondary}` };
     return this.#answers(secondary, { ...node, logId, epoch, length, prepareReply: null });
   }
 
-  /** The same of a node that is complete if it has a log, in answer to a poll. */
+  /** The secondary replies to a poll. By default it is complete if it has entries. */
   holds(
     secondary: number,
     logId: string | null,
@@ -138,7 +149,7 @@ export class Start extends Transcript {
     });
   }
 
-  /** The same, in answer to a prepare of 1/W or of the epoch after that of its last entry. */
+  /** The secondary promises writer W. By default its last entry is from the previous epoch. */
   stands(
     secondary: number,
     logId: string | null,
@@ -160,13 +171,13 @@ export class Start extends Transcript {
     return this.#answers(secondary, { ...statement, prepareReply: { ...usual, ...prepareReply } });
   }
 
-  /** They do not answer, and yet somebody may be there. */
+  /** The requests to these secondaries time out, so they may still be running. */
   fails(...secondaries: number[]): this {
     for (const secondary of secondaries) this.#answers(secondary, NO_ANSWER_IN_TIME);
     return this;
   }
 
-  /** Nobody is there. */
+  /** The secondary is down: the connection is refused. */
   down(secondary: number): this {
     return this.#answers(secondary, 'refused', true);
   }
@@ -176,13 +187,16 @@ export class Start extends Transcript {
     return this;
   }
 
-  /** A frame of a fetch is taken in; each letter is a message, and `epochs` is `1@1 8@3` in the first frame. */
+  /**
+   * Delivers a fetched frame and asserts that it is accepted. Each letter is one message; the first
+   * frame carries `epochs`, such as `1@1 8@3`.
+   */
   takes(...frame: Parameters<Start['sends']>): this {
     assert.equal(this.sends(...frame), true);
     return this;
   }
 
-  /** The same for one that ends the fetch. */
+  /** Delivers a fetched frame and asserts that it ends the fetch. */
   refuses(...frame: Parameters<Start['sends']>): this {
     assert.equal(this.sends(...frame), false);
     return this;

@@ -42,7 +42,7 @@ describe('Recovery: the poll', () => {
   });
 });
 
-/** Why a fetch was in vain, but for the problem. */
+/** The reason for a failed fetch, without the problem type that follows it. */
 const CANNOT = 'the log of a secondary cannot be taken in';
 
 describe('Recovery: the prepare', () => {
@@ -87,7 +87,7 @@ describe('Recovery: the prepare', () => {
 });
 
 describe('Recovery: the best log', () => {
-  /** `9:3A`: a secondary holds nine entries, the newest of epoch 3 and writer A. */
+  /** `9:3A` is a secondary with nine entries, the last one from epoch 3 and writer A. */
   const bests: [what: string, held: string, best: number][] = [
     ['that with the highest epoch in its newest entry, however short', '9:1 4:3', 1],
     ['the longest of one epoch, and the first of equals', '4:3 5:3 5:3', 1],
@@ -138,7 +138,7 @@ describe('Recovery: the best log', () => {
 });
 
 describe('Recovery: the fetch', () => {
-  /** The log of secondary 0, of `length` entries, is to be fetched: #1 is under way. */
+  /** Fetch #1 of the `length` entries of secondary 0 is in progress. */
   function fetching(length: number, ...own: [epoch: number, text: string][]): Start {
     const start = new Start(1);
     if (own.length > 0) start.has('L', ...own);

@@ -5,7 +5,10 @@ import { Log } from '../../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
 import { FRAME_MESSAGES_MAX, frameEnd } from '../../../../src/lib/core/replication/frame-end.ts';
 
-/** A log of entries of four bytes each, `"a",`; capital letters are keyed, equal neighbours one append. */
+/**
+ * A log with one 4-byte entry (`"a",`) per letter. Capital letters have a key, and equal neighbours
+ * form one append.
+ */
 function logOf(text: string): { log: Log; keys: KeyIndex } {
   const [log, keys] = [new Log(), new KeyIndex()];
   log.append(packMessages([...text]), { epoch: 1, writer: 'A' });
@@ -22,13 +25,13 @@ describe('frameEnd', () => {
     ['abcd', 3, 4, 8, 4],
     ['abcd', 1, 3, 100, 3],
     ['abcd', 1, 4, 1, 1],
-    // A keyed append that does not fit behind what precedes it begins the next frame.
+    // A keyed append that does not fit after the preceding entries starts the next frame.
     ['abKKK', 1, 5, 16, 2],
     ['abKKK', 3, 5, 8, 5],
     ['abKKKc', 3, 6, 8, 5],
     ['aKKLL', 1, 5, 16, 3],
     ['KKLL', 1, 4, 12, 2],
-    // It ends where the log ends that is shown.
+    // A frame never extends beyond the visible length.
     ['abKKK', 3, 4, 4, 4],
   ];
   for (const [text, from, length, bytesMax, end] of table) {

@@ -10,7 +10,7 @@ it('a frame for one of very many readers lingers for a second at most', () => {
 });
 
 describe('Master: frames that linger', () => {
-  /** A secondary that has acked one message, sent at 0. */
+  /** A master whose secondary has acked one message, sent at 1000. */
   const begun = (more: Partial<StageOptions> = { linger: LINGER }) => {
     const stage = new Stage({ names: ['s1'], frameBytesMax: 12, ...more }).allUp().at(1000);
     stage.append('a').did('open s1#1', 'send s1 1..1').ack('s1', 1);

@@ -6,7 +6,7 @@ import { Dice, seeds } from '../../support.ts';
 /** The length of the master's log. */
 const OWN_LENGTH = 7;
 
-/** A secondary of which incarnation A is known to show `length` messages. */
+/** A secondary whose incarnation A is known to have `length` messages. */
 function met(length: number): Progress {
   const progress = new Progress(() => OWN_LENGTH);
   assert.equal(progress.learn('A', length, true, progress.asking(0)), 'met');
@@ -14,7 +14,10 @@ function met(length: number): Progress {
 }
 
 describe('Progress: what a statement teaches', () => {
-  /** What is known, as lengths of incarnation A: when the question was asked, and when the answer came. */
+  /**
+   * Lengths of incarnation A: known when the request was sent, known when the response arrived, and
+   * reported.
+   */
   const lengths: [what: string, atQuestion: number, now: number, said: number, then: string][] = [
     ['raises the length, however old the question is', 4, 6, 9, 'raised to 9'],
     ['changes nothing that is known', 4, 4, 4, 'nothing to 4'],
@@ -57,8 +60,9 @@ describe('Progress: what a statement teaches', () => {
 });
 
 /**
- * A secondary grows and restarts (which loses what it had), is asked at random moments, answers at
- * later ones, and the answers arrive in any order. The reference model keeps every statement and searches.
+ * A secondary grows and restarts empty. Requests are sent at random times and handled later, and
+ * the responses arrive in any order. The acked length is compared with a reference model after each
+ * response.
  */
 function overtake(dice: Dice): void {
   const progress = new Progress(() => OWN_LENGTH);

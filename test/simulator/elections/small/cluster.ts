@@ -1,51 +1,52 @@
 /**
- * A small cluster: three members, what is on its way between them, and all that can happen next within the bounds.
+ * The model checker's cluster: three members, the messages in flight, and all transitions allowed
+ * within the bounds.
  *
- * The schedule is delay-bounded (Emmi, Qadeer and Rakamaric, "Delay-bounded scheduling", POPL 2011): messages arrive in the
- * order in which they were sent, and then what is due is done, but for as many messages as the bounds allow. Those are
- * slow: they arrive at any time later, or never. Faults happen at any time. They are repaired, and people act, whenever
- * nothing but slow messages is on its way.
+ * The schedule is delay-bounded (Emmi, Qadeer and Rakamaric, "Delay-bounded scheduling", POPL
+ * 2011). Messages arrive in the order sent, and then due timers fire. A bounded number of messages
+ * is exempt: these are slow, and arrive at any later time or never. Faults can occur at any time.
+ * Repairs and client requests occur only when all messages in flight are slow ones.
  */
 import type { Happened } from './judge.ts';
 import type { View } from './member.ts';
 import { Events, MemberStates } from './member-states.ts';
 import { type Event, IDS, type Message } from './messages.ts';
 
-/** How often things may happen in a world. */
+/** The bounds: how often each kind of event may occur. All are zero here. */
 export const NONE = {
-  /** Members that stand for election. */
+  /** Election campaigns. */
   candidacies: 0,
-  /** Members that crash and start again, on their disks. */
+  /** Crashes followed by a restart with the same disk. */
   restarts: 0,
-  /** Members that crash and start again on an empty disk. */
+  /** Crashes followed by a restart with an empty disk. */
   wipes: 0,
-  /** Messages that are slow. */
+  /** Slow messages. */
   slow: 0,
-  /** Members that are cut off from the others, one at a time. */
+  /** Partitions, each of which isolates one member; only one at a time. */
   cuts: 0,
   appends: 0,
   reads: 0,
   handovers: 0,
-  /** How much time passes, in ms. */
+  /** Elapsed time, in ms. */
   ms: 0,
 };
 
 export type Bounds = Readonly<typeof NONE>;
 
 export interface State {
-  /** By member: the number of its state. */
+  /** By member: the id of its state. */
   readonly members: readonly number[];
-  /** The numbers of the messages that are on their way, in order. */
+  /** The ids of the messages in flight, in order. */
   readonly prompt: readonly number[];
-  /** Those that are slow, ascending. */
+  /** The ids of the slow messages, ascending. */
   readonly slow: readonly number[];
   readonly left: Bounds;
-  /** Who is cut off from the others, by place; -1 if nobody is. */
+  /** The index of the isolated member; -1 if there is none. */
   readonly apart: number;
 }
 
 export interface Outcome {
-  /** What has happened to a member; in words if only the network or the time has changed. */
+  /** The transition of a member, or a description if only the network or the time changed. */
   readonly happened: Happened | string;
   readonly state: State;
 }
@@ -56,16 +57,17 @@ export class Cluster {
   readonly #texts: readonly string[];
 
   /**
-   * @param texts what clients append, in this order, each under a key of the same name: two that are alike are one append
-   *   and its retry
-   * @param hasSlowDisks whether syncs take time, so that members crash before they are done
+   * @param texts the messages that clients append, in order. Each is its own idempotency key, so a
+   *   repeated text is a retry
+   * @param hasSlowDisks whether a sync is a separate step, so that a member can crash before it
+   *   completes
    */
   constructor(texts: readonly string[], hasSlowDisks: boolean) {
     this.members = IDS.map((id) => new MemberStates(this.events, id, hasSlowDisks));
     this.#texts = texts;
   }
 
-  /** Before anything has happened: no member runs, and all disks are empty. */
+  /** The initial state: no member is running and all disks are empty. */
   begin(left: Bounds): State {
     return { members: IDS.map(() => 0), prompt: [], slow: [], left, apart: -1 };
   }
@@ -74,7 +76,7 @@ export class Cluster {
     return this.members.map((states, i) => states.view(members[i] as number));
   }
 
-  /** All that can happen in this state, and what follows from it. What would happen without a fault comes first. */
+  /** All successors of this state. The fault-free successor comes first. */
   next(state: State): Outcome[] {
     const views = this.views(state);
     return [
@@ -93,7 +95,10 @@ export class Cluster {
     ];
   }
 
-  /** The first message arrives; without one, what is due is done, in any order; without that, time passes. */
+  /**
+   * Delivers the first message. If there is none, runs the due steps in any order; if there are
+   * none, advances time.
+   */
   #proceed(state: State, views: readonly View[]): Outcome[] {
     const { left } = state;
     const [first, ...prompt] = state.prompt;
@@ -114,7 +119,7 @@ export class Cluster {
       });
     });
     const ms = Math.ceil(Math.min(...views.map(({ wakesInMs }) => wakesInMs)));
-    // A member that would stand and may not ends this branch.
+    // The branch ends here if a member is due to campaign but the bound is used up.
     if (due.length > 0 || ms === 0 || ms > left.ms) return due;
     const event = this.events.numberOf({ kind: 'pass', ms });
     const members = this.members.map((states, i) => {
@@ -124,7 +129,7 @@ export class Cluster {
     return [{ happened: `${ms} ms pass`, state: passed }];
   }
 
-  /** What people and faults may do to a member, and of what that is one. */
+  /** The client requests and faults possible at this member, each with the bound that it uses. */
   #choices({ left, prompt }: State, view: View): (readonly [keyof Bounds, Event])[] {
     const { isUp, role, isSyncing } = view;
     const crash = { kind: 'crash', isWiped: false, isTorn: false } as const;
@@ -162,7 +167,9 @@ export class Cluster {
     return this.#happen(state, IDS.indexOf(to), message);
   }
 
-  /** Lets an event happen to a member; nothing if more members would stand than may. */
+  /**
+   * Applies an event to a member. There is no successor if it would exceed the bound on campaigns.
+   */
   #happen(state: State, member: number, number: number): Outcome[] {
     const states = this.members[member] as MemberStates;
     const before = state.members[member] as number;
@@ -186,7 +193,7 @@ export class Cluster {
     return [{ happened, state: after }];
   }
 
-  /** Whether no path is cut between the two ends of a message. */
+  /** Whether the sender and the receiver of a message are on the same side of the partition. */
   #passes({ apart }: State, message: number): boolean {
     const { from, to } = this.events.at(message) as Message;
     return apart < 0 || (IDS[apart] !== from && IDS[apart] !== to);

@@ -1,7 +1,8 @@
 /**
- * The search runs the core once for all states with the same fingerprint, and goes back and forth between them. Here
- * members live through random ways of small worlds from the beginning, on the core as it is, with nobody who looks into
- * them; they must do the same. So states with the same fingerprint behave alike, and nothing that decides is left out.
+ * The search runs the core once per state fingerprint, and jumps between states by restoring
+ * snapshots. This test replays random paths from the start on the unmodified core, without
+ * snapshots, and expects the same results. That shows that states with the same fingerprint behave
+ * alike, so the fingerprint omits nothing that matters.
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
@@ -35,7 +36,7 @@ it('members whose states have the same fingerprint behave alike', (t) => {
     let state = cluster.begin(BOUNDS);
     for (let step = 0; step < STEPS_MAX; step += 1) {
       const outcomes = cluster.next(state);
-      // What happens without a fault comes first, and mostly happens: else no master is ever elected.
+      // Prefer the first, fault-free successor; otherwise no master would ever be elected.
       const among = random() < 0.85 ? 1 : outcomes.length;
       const outcome = outcomes[Math.floor(random() * among)];
       if (outcome === undefined) break;
@@ -52,7 +53,7 @@ it('members whose states have the same fingerprint behave alike', (t) => {
       const messages = sent.map((message) => cluster.events.at(message));
       const member = lives[place] as Member;
       const lived = { ...member.happen(event), view: member.view() };
-      // As through the network: an absent field and one that is undefined are the same.
+      // A JSON round trip treats absent and undefined fields alike, as the network does.
       const [one, other] = [lived, { sent: messages, told, view }].map((seen) => {
         return JSON.parse(JSON.stringify(seen));
       });

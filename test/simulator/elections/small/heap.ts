@@ -1,19 +1,21 @@
 /**
- * What an object and all that it leads to are now: taken down, told apart, and put back. It knows no class and no field by
- * name, so nothing that a node remembers can be forgotten here. (What only a closure knows cannot be seen; the search
- * compares what follows from states that look alike, and so notices it.)
+ * Snapshots, fingerprints and restores an object graph. The code is generic and names no class or
+ * field, so it cannot miss any state of a node. State captured in closures is invisible to it;
+ * `fingerprints.test.ts` detects that by comparing the successors of states with equal
+ * fingerprints.
  *
- * Times are numbers near `NOW`, which is what every clock shows whenever something happens. So a state is the same
- * whenever it is reached, and time passes by moving all times back.
+ * Timestamps are numbers near `NOW`, which is what every clock reads whenever an event occurs. A
+ * state therefore has the same fingerprint whenever it is reached, and time advances by shifting
+ * all timestamps back.
  */
 import { createHash } from 'node:crypto';
 
-/** What every clock shows, in ms. */
+/** The reading of every clock, in ms. */
 export const NOW = 2 ** 40;
-/** A number that is this near to `NOW` is a time. */
+/** A number within this distance of `NOW` is treated as a timestamp. */
 const TIMES_MS = 2 ** 30;
 
-/** An object, and what was in it: the names of its fields or the keys of a map, and all values. */
+/** An object and its contents: its field names or map keys, and all values. */
 interface Cell {
   readonly target: object;
   readonly names: readonly unknown[];
@@ -21,12 +23,12 @@ interface Cell {
 }
 
 export interface Picture {
-  /** The same for states that are alike, and with all probability for no others. */
+  /** A hash that is equal for equal states and, barring collisions, differs otherwise. */
   readonly print: string;
   readonly cells: readonly Cell[];
 }
 
-/** Takes down what `root` leads to. */
+/** Snapshots everything reachable from `root`. */
 export function pictureOf(root: object): Picture {
   const places = new Map([[root, 0]]);
   const cells: Cell[] = [];
@@ -38,7 +40,7 @@ export function pictureOf(root: object): Picture {
     return `#${place}`;
   };
   const hash = createHash('sha1');
-  // It goes on with the objects that are found on the way.
+  // The iteration also visits the objects that are added during it.
   for (const target of places.keys()) {
     const cell = cellOf(target);
     cells.push(cell);
@@ -48,7 +50,7 @@ export function pictureOf(root: object): Picture {
   return { print: hash.digest('base64'), cells };
 }
 
-/** Makes everything as it was; all times are moved back by `passedMs`. */
+/** Restores the snapshot in place, and shifts all timestamps back by `passedMs`. */
 export function restore({ cells }: Picture, passedMs = 0): void {
   const moved = (value: unknown) => (isTime(value) ? value - passedMs : value);
   for (const { target, names, values } of cells) {

@@ -1,23 +1,33 @@
 /**
- * What must hold in a small world whatever happens in which order: what a client was told stays true. It is judged by what
- * members show and tell, and not by what they think of each other.
+ * The invariants of the model checker: whatever the order of events, a result returned to a client
+ * stays true. The checks use only what members expose and output, not their beliefs about each
+ * other.
  */
 import { type Ballot, compareBallots } from '../../../../src/lib/core/ballot.ts';
 import { must, mustEqual } from '../../invariant-ids.ts';
 import type { View } from './member.ts';
 import type { Event, Told } from './messages.ts';
 
-/** What was told so far. It is a part of the state of a world: other things may follow where other things were told. */
+/**
+ * What clients have observed so far. It is part of the search state, because it determines which
+ * later results are valid.
+ */
 export interface History {
-  /** By seq: the entry that was shown as committed or acknowledged at a majority, and under which ballot first. */
+  /**
+   * By seq: the entry that was committed or acknowledged at a majority, and the ballot under which
+   * that was first seen.
+   */
   readonly promised: readonly (Ballot & { readonly entry: string })[];
-  /** By linearizable read: how much was promised when it arrived; it must show that. */
+  /**
+   * By linearizable read: the committed length when it arrived, which is the least that it may
+   * return.
+   */
   readonly reads: { readonly [read: number]: number };
 }
 
 export const NOTHING_TOLD: History = { promised: [], reads: {} };
 
-/** Something that has happened to one member. */
+/** One step of one member. */
 export interface Happened {
   readonly id: string;
   readonly event: Event;
@@ -28,9 +38,9 @@ export interface Happened {
 }
 
 /**
- * Judges one event.
- * @returns what was told by then
- * @throws {AssertionError} that begins with the id of the invariant that does not hold
+ * Checks one transition.
+ * @returns the updated history
+ * @throws {AssertionError} whose message starts with the id of the violated invariant
  */
 export function judge(history: History, happened: Happened): History {
   const { id, event, before, after, told, others } = happened;
@@ -67,7 +77,10 @@ export function judge(history: History, happened: Happened): History {
   return promised === history.promised && reads === history.reads ? history : { promised, reads };
 }
 
-/** Logs that have one entry of a ballot in common are the same before it (Raft, 5.3). */
+/**
+ * Raft's Log Matching Property: logs that share an entry's seq and ballot are identical up to that
+ * entry.
+ */
 function mustMatch(id: string, log: readonly string[], other: readonly string[]): void {
   const last = log.findLastIndex((entry, i) => ballotOf(entry) === ballotOf(other[i] ?? ''));
   const [ours, theirs] = [log.slice(0, last + 1), other.slice(0, last + 1)];
@@ -78,7 +91,7 @@ function ballotOf(entry: string): string {
   return entry.slice(entry.indexOf('@'));
 }
 
-/** A new master has all that was promised before it, and nothing twice. */
+/** A new master has every entry committed before its ballot, and no duplicates. */
 function mustHaveAll(id: string, { log, ballot }: View, promised: History['promised']): void {
   const texts = log.map((entry) => entry.split('@')[0]);
   must('once-each', new Set(texts).size === texts.length, `${id} has ${log}`);

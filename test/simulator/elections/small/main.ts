@@ -1,8 +1,8 @@
 /**
- * `make worlds`: searches one small world whole, with the bounds that are given.
- *   CANDIDACIES=2 RESTARTS=2 WIPES=1 MS=300   these are the defaults
- *   SLOW=1 CUTS=1 APPENDS=1 READS=1 HANDOVERS=1 SLOW_DISKS=1 NEW=1   what else may happen
- *   STATES=1000000   gives up after so many states
+ * `make worlds`: exhaustively model-checks a three-member cluster within the given bounds.
+ *   CANDIDACIES=2 RESTARTS=2 WIPES=1 MS=300   the defaults
+ *   SLOW=1 CUTS=1 APPENDS=1 READS=1 HANDOVERS=1 SLOW_DISKS=1 NEW=1   further events to allow
+ *   STATES=1000000   gives up after this many states
  */
 import { integerIn, isOn } from '../../../support/settings.ts';
 import { NONE } from './cluster.ts';

@@ -1,21 +1,21 @@
 /**
- * The states that one member can be in, each once, and what follows when something happens in one. The core runs only the
- * first time: the states of a whole cluster are many, but they are made of few states of members.
+ * Interns the states of one member and memoizes its transitions, so that the core runs once per
+ * state and event. A cluster has many states, but they are combinations of few member states.
  */
 import { type Picture, pictureOf, restore } from './heap.ts';
 import type { View } from './member.ts';
 import type { Event, Told } from './messages.ts';
 import { Member } from './open-core.ts';
 
-/** What followed from an event in a state. */
+/** The result of an event in a state. */
 export interface Step {
   readonly next: number;
-  /** The numbers of the messages that were sent. */
+  /** The ids of the messages sent. */
   readonly sent: readonly number[];
   readonly told: readonly Told[];
 }
 
-/** Events by number, each once. */
+/** Interns events: equal events get the same id. */
 export class Events {
   readonly #events: Event[] = [];
   readonly #numbers = new Map<string, number>();
@@ -58,7 +58,7 @@ export class MemberStates {
     return this.#views[state] as View;
   }
 
-  /** Lets something happen in a state. */
+  /** Applies an event to a state. */
   step(state: number, event: number): Step {
     const steps = this.#steps[state] as Map<number, Step>;
     let step = steps.get(event);
@@ -79,7 +79,7 @@ export class MemberStates {
     return { next: this.#number(), sent, told: done.flatMap(({ told }) => told) };
   }
 
-  /** The number of the state that the member is in now. */
+  /** The id of the member's current state. */
   #number(): number {
     const picture = pictureOf(this.#member);
     let number = this.#numbers.get(picture.print);

@@ -1,7 +1,7 @@
 /**
- * A member of a small world: the core that runs in the nodes, on a simulated disk, with its end of the network. Whatever
- * happens to it is one plain event, and what it sends and tells is plain data, so that one member can be looked at
- * without the others. All that it remembers is in its fields.
+ * A member in the model checker: the production core on a simulated disk, with its end of the
+ * network. Every input is one plain event and every output is plain data, so a member can be
+ * stepped in isolation. All its state is in its fields.
  */
 
 import { type Ballot, NO_BALLOT } from '../../../../src/lib/core/ballot.ts';
@@ -27,7 +27,10 @@ import { SimDisk, SimJournal } from '../../sim-disk.ts';
 import { NOW } from './heap.ts';
 import { type Event, IDS, type Message, type Outcome, type Told } from './messages.ts';
 
-/** Round numbers, for time passes in whole milliseconds; and short ones, for of that there is little. */
+/**
+ * Round numbers, because time advances in whole milliseconds, and short, because the time bound is
+ * small.
+ */
 const TIMES = {
   ...USUAL_TIMES,
   electionTimeoutMs: 800,
@@ -37,34 +40,37 @@ const TIMES = {
   replicationTimeoutMs: 1000,
 };
 
-/** All that is drawn is the mean, so members that wait for the same do so equally long; every order of them is played. */
+/**
+ * Jitter is always the mean, so equal timers expire together and the search explores every order of
+ * them.
+ */
 const random = () => 0.5;
 
-/** What others can see of a member, and what it waits for. */
+/** The observable state of a member, and its pending work. */
 export interface View {
   readonly isUp: boolean;
   readonly role: Node['role'];
-  /** The newest that it has promised. */
+  /** The newest ballot that it has promised. */
   readonly ballot: Ballot;
   readonly isComplete: boolean;
   readonly committed: number;
   /** Its entries, as `text@seq/epoch/writer`. */
   readonly log: readonly string[];
-  /** In so many ms something is due. */
+  /** The time until its next timer, in ms. */
   readonly wakesInMs: number;
   readonly isSyncing: boolean;
 }
 
-/** What is on a new disk. */
+/** The contents of a new disk. */
 const EMPTY = { ballot: NO_BALLOT, log: new Log(), isComplete: false };
 
-/** A question that has no outcome yet: who asked it, and until when it waits. */
+/** A request in flight, with its sender and its deadline. */
 type Asked = { readonly until: number } & (
   | { readonly kind: 'heartbeat' | 'fetch'; readonly master: Master; readonly number: number }
   | { readonly kind: 'probe'; readonly member: string }
 );
 
-/** A stream that is open to another member. */
+/** An open stream to another member. */
 interface Outgoing {
   readonly name: string;
   readonly to: string;
@@ -73,7 +79,7 @@ interface Outgoing {
   sent: number;
 }
 
-/** A stream of another member, as far as it has come. */
+/** A stream from another member, and its progress. */
 interface Incoming {
   readonly from: string;
   taken: number;
@@ -94,7 +100,7 @@ export class Member implements NodeEffects {
   readonly #asked = new Map<string, Asked>();
   readonly #outgoing = new Map<number, Outgoing>();
   readonly #incoming = new Map<string, Incoming>();
-  /** Ends the sync that is under way; null if there is none. */
+  /** Completes the sync in progress; null if there is none. */
   #endSync: (() => void) | null = null;
 
   constructor(id: string) {
@@ -102,7 +108,7 @@ export class Member implements NodeEffects {
     this.#others = IDS.filter((one) => one !== id);
   }
 
-  /** Lets this happen; returns what it sends and tells. */
+  /** Applies the event. Returns the messages sent and the outputs. */
   happen(event: Event): { readonly sent: readonly Message[]; readonly told: readonly Told[] } {
     if (event.kind === 'pass') this.#now += event.ms;
     else if (event.kind === 'start') this.#start();
@@ -112,12 +118,12 @@ export class Member implements NodeEffects {
       this.#node?.activeMaster?.flush(this.#now);
     }
     const [sent, told] = [this.#sent, this.#told];
-    // It does not remember them.
+    // Clear both, so that they do not become part of the member's state.
     [this.#sent, this.#told] = [[], []];
     return { sent, told };
   }
 
-  /** Whether a sync of its disk is under way. */
+  /** Whether a disk sync is in progress. */
   get isSyncing(): boolean {
     return this.#endSync !== null;
   }
@@ -146,7 +152,8 @@ export class Member implements NodeEffects {
     return Math.max(this.#now, Math.min(this.#node.nextWakeAt(), ...until));
   }
 
-  // --- what happens --------------------------------------------------------------------------------
+  // --- events
+  // --------------------------------------------------------------------------------------
 
   #start(): void {
     this.#runs += 1;
@@ -191,7 +198,7 @@ export class Member implements NodeEffects {
     this.#incoming.clear();
   }
 
-  /** Nobody is there who could answer. */
+  /** The member is down, so the connection is refused. */
   #refuse(event: Event): void {
     if (!('from' in event)) return;
     const back = { from: this.id, to: event.from, of: event.of };
@@ -263,7 +270,8 @@ export class Member implements NodeEffects {
     activeMaster?.confirmRead(Number.POSITIVE_INFINITY, this.#now, asked);
   }
 
-  // --- questions -----------------------------------------------------------------------------------
+  // --- requests
+  // ------------------------------------------------------------------------------------
 
   #ask(to: string, asked: Asked, request: HeartbeatRequest | number): void {
     this.#questions += 1;
@@ -357,7 +365,7 @@ export class Member implements NodeEffects {
 
   #receive(node: Node, { from, of, nr, frame }: Message & { kind: 'frame' }): void {
     const stream = this.#incoming.get(of) ?? { from, taken: 0, answered: 0 };
-    // It was opened to an earlier run of this member, or what came before was lost.
+    // The stream was opened to an earlier incarnation, or a previous frame was lost.
     if (stream.taken !== nr - 1) return;
     stream.taken = nr;
     this.#incoming.set(of, stream);
@@ -395,7 +403,8 @@ export class Member implements NodeEffects {
     }
   }
 
-  // --- what it is ----------------------------------------------------------------------------------
+  // --- state
+  // ---------------------------------------------------------------------------------------
 
   get #run(): string {
     return `${this.id}${this.#runs}`;
@@ -414,7 +423,7 @@ function seenOf({ epoch, secondary, log, isComplete }: Node) {
   return { ballot: { epoch, writer: secondary.writer }, log, isComplete };
 }
 
-/** What the line of a frame says. */
+/** The frame as JSON, as it is sent on the wire. */
 function lineOf(outgoing: OutgoingFrame): object {
   return JSON.parse(Buffer.concat(encodeFrame(outgoing)).toString());
 }

@@ -1,4 +1,4 @@
-/** What members of small worlds send each other, and what else can happen to one. All of it is plain data. */
+/** The messages, events and outputs of the model checker's members. All are plain data. */
 import type { Heartbeat, HeartbeatRequest } from '../../../../src/lib/core/protocol.ts';
 import type { FrameAnswer } from '../../../../src/lib/core/secondary.ts';
 
@@ -10,16 +10,16 @@ export type Outcome = Heartbeat | { readonly reason: string; readonly isDown: bo
 interface Way {
   readonly from: string;
   readonly to: string;
-  /** The question or the stream that it belongs to; no other has its name. */
+  /** The unique id of the request or stream that the message belongs to. */
   readonly of: string;
 }
 
-/** The `nr`-th message of a stream in its direction: none overtakes the one before. */
+/** The `nr`-th message of a stream in one direction. Stream messages are never reordered. */
 interface InStream extends Way {
   readonly nr: number;
 }
 
-/** Frames are as in their lines. */
+/** Frames are in their wire format. */
 export type Message =
   | (Way & { readonly kind: 'ask'; readonly request: HeartbeatRequest })
   | (Way & { readonly kind: 'answer'; readonly outcome: Outcome })
@@ -33,26 +33,26 @@ export type Message =
 export type Event =
   | Message
   | { readonly kind: 'start' }
-  /** `isTorn`: what was not synced is lost. */
+  /** `isTorn`: unsynced writes are lost. */
   | { readonly kind: 'crash'; readonly isWiped: boolean; readonly isTorn: boolean }
-  /** Does what is due. */
+  /** Fires the due timers. */
   | { readonly kind: 'tick' }
-  /** A sync of the disk is done. */
+  /** A disk sync completes. */
   | { readonly kind: 'sync' }
   | { readonly kind: 'pass'; readonly ms: number }
-  /** A client appends this text with a key of the same name, at `majority`. */
+  /** A client appends this text at `majority`, with the text as its idempotency key. */
   | { readonly kind: 'append'; readonly text: string }
-  /** A client reads linearizably; no other read has this number. */
+  /** A linearizable read; `read` is its unique id. */
   | { readonly kind: 'read'; readonly read: number }
   | { readonly kind: 'handover' };
 
-/** What clients and people are told while something happens. */
+/** What clients and operators can observe during a step. */
 export type Told =
   | { readonly kind: 'appended'; readonly text: string; readonly seq: number }
   | { readonly kind: 'acked'; readonly text: string; readonly seq: number }
   /** A linearizable read has arrived. */
   | { readonly kind: 'reads'; readonly read: number }
-  /** It is answered with so many entries. */
+  /** The read returns this many entries. */
   | { readonly kind: 'shown'; readonly read: number; readonly length: number }
   | { readonly kind: 'stands' }
   | { readonly kind: 'logged'; readonly event: string };

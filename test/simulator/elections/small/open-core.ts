@@ -1,13 +1,14 @@
 /**
- * Loads the members of small worlds with the private fields of the core as plain properties, so that `heap.ts` can see all
- * that a node is. The sources are the same; only `#name` is written `name$file`.
+ * Loads the model checker's `Member` with the core's private fields turned into plain properties,
+ * so that `snapshot.ts` can see all of a node's state. The bundler rewrites each private name to
+ * `name$file`.
  */
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 
-/** Logs take memory in pieces of this; those of the core are larger, and would have to be copied for every state. */
+/** The log's chunk size. Production chunks are too large to copy for every state. */
 const CHUNK_BYTES = 64;
 
 const { outputFiles } = await build({
@@ -34,7 +35,7 @@ const { outputFiles } = await build({
     },
   ],
 });
-// Without a map to the sources, because c8 fails on one of a module that is no file.
+// No source map, because c8 fails on the source map of a module that is not a file.
 const code = Buffer.from(outputFiles[0]?.contents ?? []).toString('base64');
 
 export const { Member }: typeof import('./member.ts') = await import(

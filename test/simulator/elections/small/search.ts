@@ -1,16 +1,16 @@
-/** Visits all states that a small world can get into, nearest first, and judges every step. */
+/** Breadth-first search over all reachable states, checking the invariants at every step. */
 import type { Cluster, Outcome, State } from './cluster.ts';
 import { type Happened, type History, judge, NOTHING_TOLD } from './judge.ts';
 
 export interface Found {
   readonly states: number;
-  /** What does not hold, and the shortest way there; null if all holds. */
+  /** The violated invariant and the shortest path to it; null if there is no violation. */
   readonly problem: string | null;
   /** Whether all states were visited. */
   readonly isWhole: boolean;
 }
 
-/** A state, with the one that it was reached from. */
+/** A state with its predecessor. */
 interface Visited {
   readonly state: State;
   readonly history: History;
@@ -19,8 +19,8 @@ interface Visited {
 }
 
 /**
- * @param statesMax it gives up after so many states
- * @param onStep sees everything that happens to members
+ * @param statesMax the search gives up after this many states
+ * @param onStep is called for every member transition
  */
 export function search(
   cluster: Cluster,
@@ -45,7 +45,6 @@ export function search(
           }
           onStep(by);
         }
-        // The same for equal states, and for no others.
         const key = JSON.stringify([state, history]);
         if (keys.has(key)) continue;
         keys.add(key);

@@ -1,4 +1,7 @@
-/** Situations in which clusters that elect their master have lost entries. The small worlds must get into each of them. */
+/**
+ * Coverage goals: situations in which clusters with elections have lost entries. The search must
+ * reach each of them.
+ */
 import type { Happened } from './judge.ts';
 
 type Situation = (happened: Happened) => boolean;

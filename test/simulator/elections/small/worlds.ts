@@ -1,4 +1,4 @@
-/** The small worlds that are searched whole: where they begin, and how often what may happen. */
+/** The small worlds: the initial state and the bounds of each exhaustive search. */
 import { must } from '../../invariant-ids.ts';
 import { type Bounds, Cluster, NONE, type State } from './cluster.ts';
 import type { Happened } from './judge.ts';
@@ -7,11 +7,11 @@ import { type Found, search } from './search.ts';
 export interface World extends Partial<Bounds> {
   readonly name: string;
   readonly hasSlowDisks?: boolean;
-  /** Begins before there is a log; else with a master and one entry. */
+  /** Starts before any log exists. By default a world starts with a master and one entry. */
   readonly isNew?: boolean;
 }
 
-/** Those that are searched in every run of the tests. */
+/** The worlds that the tests search. */
 export const WORLDS: readonly World[] = [
   { name: 'two members crash', candidacies: 2, restarts: 2, ms: 300 },
   { name: 'a disk is lost', candidacies: 2, restarts: 1, wipes: 1, ms: 300 },
@@ -23,7 +23,10 @@ export const WORLDS: readonly World[] = [
   { name: 'the birth of a log', isNew: true, candidacies: 2, wipes: 1, appends: 1, ms: 300 },
 ];
 
-/** Searches a world whole, as other simulators play a seed; `number` counts from 1. */
+/**
+ * Searches one world exhaustively. `number` counts from 1, and takes the place of the other
+ * simulators' seed.
+ */
 export function simulate(number: number, onStep?: (happened: Happened) => void): Found {
   const { cluster, begin } = prepare(WORLDS[number - 1] as World);
   const found = search(cluster, begin, onStep);
@@ -31,7 +34,7 @@ export function simulate(number: number, onStep?: (happened: Happened) => void):
   return found;
 }
 
-/** A cluster, and the state in which this world begins. */
+/** Creates the cluster and the initial state of this world. */
 export function prepare({ name, hasSlowDisks = false, isNew, ...bounds }: World) {
   const cluster = new Cluster(['old', 'x', 'x'], hasSlowDisks);
   const left = { ...NONE, ...bounds };
@@ -43,7 +46,10 @@ export function prepare({ name, hasSlowDisks = false, isNew, ...bounds }: World)
   return { cluster, begin: { ...settle(cluster, (appended as { state: State }).state), left } };
 }
 
-/** Plays without a fault until there is a master, all members are complete and agree, and nothing is on its way. */
+/**
+ * Runs without faults until there is a master, all members are complete and in sync, and no message
+ * is in flight.
+ */
 function settle(cluster: Cluster, state: State): State {
   let settled = state;
   for (let steps = 0; ; steps += 1) {
