@@ -20,7 +20,7 @@ const nobodyHasAName: Day = (world, random) => {
     for (const { id } of world.cluster.members)
       if (random() < share) nameless.set(id, world.now + ms);
   }
-  world.say(`no name server answers for ${ms.toFixed(0)} ms`);
+  world.say(`DNS is down for ${ms.toFixed(0)} ms`);
   world.reached('no-name-server');
   for (const machine of world.cluster.members) {
     if (random() < 0.4) restart(world, machine, random() < 0.7, random() * 500);
@@ -35,7 +35,7 @@ const aSyncFails: Day = (world, random) => {
   if (world.weather.disk !== 'always') return;
   for (const machine of world.cluster.members) {
     if (!machine.isUp || random() < 0.4) continue;
-    world.say(`${machine.id}: a sync fails`);
+    world.say(`${machine.id}: fsync fails`);
     world.reached('sync-failed');
     machine.disk.failSync();
     restart(world, machine, false, random() * 300);
@@ -91,7 +91,7 @@ const nobodyReachesTheMaster: Day = (world, random) => {
   if (master === undefined) return;
   const ms = 3000 + random() * 9000;
   for (const { nameless } of world.machines) nameless.set(master.id, world.now + ms);
-  world.say(`${master.id}: nobody can call it for ${ms.toFixed(0)} ms`);
+  world.say(`${master.id}: unreachable for ${ms.toFixed(0)} ms`);
 };
 
 const DAYS: readonly Day[] = [

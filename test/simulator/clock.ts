@@ -38,7 +38,11 @@ export class Clock {
     while ((this.#queue.at(-1)?.at ?? Number.POSITIVE_INFINITY) <= until) {
       const next = this.#queue.pop() as Event;
       atOnce = next.at === this.now ? atOnce + 1 : 0;
-      must('time-passes', atOnce < EVENTS_AT_ONCE_MAX, 'things happen, and no time passes');
+      must(
+        'time-passes',
+        atOnce < EVENTS_AT_ONCE_MAX,
+        'livelock: events keep running while no time passes',
+      );
       this.now = next.at;
       this.events += 1;
       next.run();

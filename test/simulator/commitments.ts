@@ -77,7 +77,7 @@ export class Commitments implements Rules {
     for (const [logId, tracked] of this.#logs) {
       if (tracked.state === 'void') continue;
       tracked.state = 'void';
-      this.#world.say(`the promise for ${logId} is void: ${why}`);
+      this.#world.say(`the durability guarantee for ${logId} is void: ${why}`);
     }
   }
 
@@ -106,7 +106,9 @@ export class Commitments implements Rules {
         // Entries that are already committed are covered too, so check all logs again.
         this.#seen = new Map();
       } else if (!isWithin && tracked.state === 'holds') {
-        this.#world.say(`the promise for ${logId} is void: too many have lost their memory`);
+        this.#world.say(
+          `the durability guarantee for ${logId} is void: too many nodes lost their data`,
+        );
         tracked.state = 'void';
       }
     }
@@ -119,7 +121,11 @@ export class Commitments implements Rules {
     this.#mark(machine);
     const { node, id } = machine;
     const { log, committed, length, logId } = node;
-    must('committed-is-final', committed <= length, `${id}: what is committed is shown`);
+    must(
+      'committed-is-final',
+      committed <= length,
+      `${id}: the commit index exceeds the visible length`,
+    );
     let seen = this.#seen.get(node);
     if (seen === undefined) {
       seen = { start: 1, cuts: log.cuts, committed: 0 };
@@ -134,7 +140,7 @@ export class Commitments implements Rules {
     tracked.most = Math.max(tracked.most, committed);
     if (log.start !== seen.start) {
       const isTrimmed = log.start <= tracked.most + 1 && log.start >= seen.start;
-      const what = `${id} begins at ${log.start} after ${seen.start}; ${tracked.most} are committed`;
+      const what = `${id}: the log start moved to ${log.start} from ${seen.start} with commit index ${tracked.most}`;
       must('trims-committed', isTrimmed || tracked.state !== 'holds', what);
       seen.start = log.start;
       seen.committed = Math.max(seen.committed, log.start - 1);
@@ -150,7 +156,7 @@ export class Commitments implements Rules {
     const known = tracked.committed.get(seq);
     if (known === undefined) tracked.committed.set(seq, { id, ballot });
     else {
-      const what = `${who}: ${id} is committed where somebody has shown ${known.id}`;
+      const what = `${who}: committed ${id}, but ${known.id} was already committed at that seq`;
       must('committed-is-final', id === known.id, what);
       if (compareBallots(ballot, known.ballot) < 0) known.ballot = ballot;
     }
@@ -165,16 +171,25 @@ export class Commitments implements Rules {
     for (const [i, text] of texts.entries()) {
       if (seq + i < log.start) continue;
       const found = seq + i <= log.length ? textAt(log, seq + i) : null;
-      mustEqual('receipt-is-exact', found, text, `${who}: what is at ${seq + i}`);
+      mustEqual(
+        'receipt-is-exact',
+        found,
+        text,
+        `${who}: the acknowledged message is not at seq ${seq + i}`,
+      );
       if (tracked?.state !== 'holds' || !leadership) continue;
       const id = idAt(log, seq + i);
       const known = tracked.committed.get(seq + i)?.id ?? id;
-      must('one-acknowledges', known === id, `${who} acknowledges ${id}, and ${known} is shown`);
+      must(
+        'one-acknowledges',
+        known === id,
+        `${who} acknowledged ${id}, but ${known} is committed`,
+      );
       for (const other of this.#world.running) {
         const newer = other.node.master?.leadership;
         // Ballots of different logs are not comparable.
         if (newer?.logId !== logId || compareBallots(newer, leadership) <= 0) continue;
-        const what = `${who} acknowledges ${id}, which the newer master ${other.id} lacks`;
+        const what = `${who} acknowledged ${id}, which the newer master ${other.id} lacks`;
         must('one-acknowledges', holdsEntry(other.node.log, id), what);
       }
       this.#record(tracked, seq + i, id, leadership, who);
@@ -199,11 +214,11 @@ export class Commitments implements Rules {
     for (const [other, { state, committed }] of this.#logs) {
       if (state !== 'holds' || committed.size === 0) continue;
       const isSame = other === logId;
-      must('majority-survives', isSame, `${id}: no log takes the place of one with a promise`);
+      must('majority-survives', isSame, `${id} replaced a log that has committed entries`);
       this.#world.reached('promise-kept');
       for (const { id: entry, ballot } of committed.values()) {
         if (compareBallots(ballot, own) > 0) continue;
-        const what = `${entry} was promised, and ${id} goes on without it`;
+        const what = `${entry} was committed, but ${id} took over without it`;
         must('majority-survives', holdsEntry(log, entry), what);
       }
     }

@@ -154,7 +154,7 @@ class ElectedCluster extends Cluster {
     const isHelpless = master === undefined || master.node.activeMaster?.isStuck === true;
     if (!world.judge.commitments.isBroken || !isHelpless) return false;
     const machine = master ?? world.pick(world.machines);
-    world.say(`${machine.id}: is told to accept the loss of entries`);
+    world.say(`${machine.id}: the operator runs accept-loss`);
     machine.lossesAccepted += 1;
     machine.now(() => {
       machine.node.acceptLoss(machine.clock, world.random, (end) => {

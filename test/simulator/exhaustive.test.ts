@@ -96,7 +96,10 @@ function crashes(disk: Weather['disk']): Fault[] {
             if (!machine.isUp) machine.start();
           });
         };
-        return { name: `${id} ${isWiped ? 'loses all' : 'keeps its disk'} for ${ms} ms`, happens };
+        return {
+          name: `${id} ${isWiped ? 'loses its data' : 'keeps its disk'} and is down for ${ms} ms`,
+          happens,
+        };
       }),
     ),
   );
@@ -112,13 +115,13 @@ function checkKept({ judge, master }: World, nodes: number, name: string): numbe
   const kept = takeovers.acknowledged.filter(({ holders }) => holders.length >= nodes);
   for (const { ids, name: text, holders } of kept) {
     const isThere = ids.every((id) => holdsEntry(master.node.log, id));
-    assert(isThere, `${name}: ${text} was on ${holders.length} nodes, and is lost`);
+    assert(isThere, `${name}: ${text} was on ${holders.length} nodes, but is lost`);
   }
   return kept.length;
 }
 
-describe('every small simulation', () => {
-  it('loses nothing that two nodes held when any node crashes at any event', (t) => {
+describe('exhaustive fault injection', () => {
+  it('loses no entry stored on two nodes when any node crashes after any event', (t) => {
     let visited = 0;
     let checked = 0;
     for (const disk of ['none', 'always'] as const) {
@@ -133,11 +136,11 @@ describe('every small simulation', () => {
     }
     t.diagnostic(`${visited} simulations visited`);
     assert(visited > 1000);
-    assert(checked > visited, `${checked} acknowledged appends were looked for`);
+    assert(checked > visited, `only ${checked} acknowledged appends were checked`);
   });
 
   for (const secondaries of [1, 2]) {
-    it(`keeps what was acknowledged when a second master starts over ${secondaries}`, (t) => {
+    it(`keeps acknowledged entries when a second master starts in a cluster of ${secondaries + 1}`, (t) => {
       let visited = 0;
       const happens = ({ machines: [, second] }: World) => (second as Machine).start();
       for (const event of eventsOf(secondaries, 'none')) {

@@ -69,7 +69,7 @@ class FixedCluster extends Cluster {
     const isOther = this.#last !== null && this.#last !== machine;
     if (isOther && machine.disk.load() !== null) commitments.void('a replaced disk came back');
     if (this.doors.length > 1) {
-      commitments.void('two masters run');
+      commitments.void('two masters are running');
       this.world.reached('two-masters');
     }
     this.#last = machine;

@@ -6,58 +6,68 @@ import { AssertionError } from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 
 export const INVARIANTS = {
-  'total-order': 'an entry has one place, one text, one time and one predecessor, on every node',
-  'once-each': 'no message is in a log twice',
-  'keys-travel': 'every node has the key of every entry, and finds the entry by it',
-  'keyed-append-is-whole': 'an append with a key is there whole, or not at all',
-  'epochs-in-order': 'the list of epochs is in order and ends with the log',
-  'epoch-never-falls': 'a node never goes back to a lower epoch of its log',
-  'shown-never-shrinks': 'a node shows what it has, and no less than before, but for a cut',
-  'shown-is-durable': 'what a node with a disk has shown is there after a crash',
-  'gap-closes': 'what was held back is shown as soon as the gap before it closes',
-  'cut-only-what-differs': 'nothing is cut off that the master has',
-  bounded: 'buffers, windows, backoffs and queues have a bound',
-  'ack-is-a-fact': 'an ack tells what the node shows, and counts entries of its sender only',
-  'acked-length-is-told': 'a master knows of a secondary what that has told, no more and no less',
-  'w-is-held': 'who is answered at w has w nodes that hold the entry',
-  'receipt-is-exact': 'an append gets one place for each message, and w means so many nodes',
-  'waiters-are-answered': 'who waits does so for a reason, and no longer than he asked to',
-  'refused-is-not-appended': 'what is refused changes nothing',
-  'quorum-decides': 'a master appends if, and only if, it may',
-  'fenced-for-good': 'a master that met a newer one is fenced',
-  'retried-in-time': 'who is back is written to at once, and an ack that is lost is repaired',
-  'meant-for-one-run': 'what is said to another incarnation of a node changes nothing',
+  'total-order': 'an entry has the same seq, text, timestamp and predecessor on every node',
+  'once-each': 'no message appears in a log twice',
+  'keys-travel':
+    'every node stores the idempotency key of every entry, and can look the entry up by it',
+  'keyed-append-is-whole': 'an append with an idempotency key is stored atomically',
+  'epochs-in-order': 'the epoch list is ordered and does not extend beyond the log',
+  'epoch-never-falls': 'a node never goes back to an older ballot unless it loses its data',
+  'shown-never-shrinks': 'the visible length never exceeds the log, and shrinks only by truncation',
+  'shown-is-durable': 'on a node with a synced disk, visible entries survive a crash',
+  'gap-closes': 'buffered entries become visible as soon as the gap before them closes',
+  'cut-only-what-differs': 'a node never truncates an entry that its master has',
+  bounded: 'buffers, windows, backoffs and queues are bounded',
+  'ack-is-a-fact':
+    "an ack reports the visible length, and covers only entries that are in the master's log",
+  'acked-length-is-told':
+    "the master's acked length for a secondary is what the secondary reported, no more and no less",
+  'w-is-held': 'an append is acknowledged only when w nodes have stored it',
+  'receipt-is-exact':
+    'a receipt has the exact seq of each message, and the number of nodes that w stands for',
+  'waiters-are-answered':
+    'a client waits only while its write concern is unmet, and not beyond its deadline',
+  'refused-is-not-appended': 'a rejected append changes nothing',
+  'quorum-decides': 'a master accepts appends if and only if it has a quorum',
+  'fenced-for-good': 'a master that has seen a newer ballot is fenced permanently',
+  'retried-in-time':
+    'replication resumes as soon as a secondary is back, and a heartbeat repairs a lost ack',
+  'meant-for-one-run': 'a request addressed to another incarnation of a node changes nothing',
   'complete-is-earned':
-    'who begins a log is not complete; who takes over is; and it survives a crash',
-  'takeover-by-rule': 'a master takes over by one of the three rules, on answers that it was given',
-  'waits-only-if-it-must': 'a master that could take over does not wait',
-  'best-log-wins': 'a recovery goes on with the best log it was told of',
-  'epoch-is-new': 'every attempt to recover prepares an epoch above all it was told of',
+    'a node is incomplete when it starts a log and complete when it takes over, and completeness survives a crash',
+  'takeover-by-rule':
+    'a master takes over only if the responses it received satisfy one of the three rules',
+  'waits-only-if-it-must': 'a master does not wait if the responses allow it to take over',
+  'best-log-wins': 'recovery adopts the best log that was reported',
+  'epoch-is-new': 'every recovery attempt prepares an epoch above all reported epochs',
   'promised-before-asked':
-    'a candidate has promised its ballot, on its disk if it has one, before it asks others',
+    'a candidate promises its own ballot, on disk if it has one, before it sends a prepare',
   'fetched-log-is-compared':
-    'a fetched log is gone on with only once it was compared with the own one, and its source promised no newer ballot',
-  'no-second-log': 'a log is begun only where nobody has one, and takes the place of no other',
-  'no-loss': 'an acknowledged entry is there unless all that held it lost it or did not answer',
-  'majority-survives': 'what was acknowledged at a majority is in the log of every later master',
-  'ready-has-the-log':
-    'who restarts one node after the other, each when the one before is ready, loses nothing',
-  'committed-is-final': 'what a node shows as committed stays, on all nodes, at its place',
-  'trims-committed': 'only what is committed is trimmed, and no log begins earlier than before',
-  'tail-is-true': 'who follows the log has what the node has, or is told what to forget',
-  'one-acknowledges': 'who was deposed acknowledges nothing at a majority that its successor lacks',
-  'one-seat-at-a-time': 'any majority of a list shares a disk with any of the next one',
-  'electable-list': 'a master writes no list of which too few disks have answered to elect one',
+    'a fetched log is adopted only after comparison with the local log, and only if its source promised no newer ballot',
+  'no-second-log': 'a new log starts only if no node has one, and never replaces another',
+  'no-loss':
+    'an acknowledged entry survives unless every node that stored it lost its data or did not respond',
+  'majority-survives': 'an entry acknowledged at a majority is in the log of every later master',
+  'ready-has-the-log': 'a rolling restart that waits for each node to be ready loses nothing',
+  'committed-is-final': 'a committed entry stays at its seq on all nodes',
+  'trims-committed': 'only committed entries are trimmed, and the log start never moves back',
+  'tail-is-true': 'a live tail matches the log of its node, or receives a reset',
+  'one-acknowledges':
+    'a deposed master acknowledges nothing at a majority that its successor lacks',
+  'one-seat-at-a-time':
+    'any majority of a member list shares a disk with any majority of the next list',
+  'electable-list': 'a master writes a member list only if a majority of its disks have responded',
   'admitted-by-rule':
-    'a list of members changes once a majority has the one before, and all that is committed',
-  sticky: 'who hears a master promises no other and does not stand, unless it hands over',
-  'steps-down': 'a master that no majority, or not its own disk, answers in time is none any more',
+    'a member list changes only once a majority has the previous list and all committed entries',
+  sticky:
+    'a member with a live master neither votes nor campaigns, except in a leadership transfer',
+  'steps-down': 'a master steps down if a majority or its own disk does not respond in time',
   'handover-to-the-whole':
-    'a master hands over to a complete member that has all of its log, until it gives that up',
-  linearizable: 'appends at majority and linearizable reads agree with real time',
-  'works-again': 'once all faults end, appends at majority work again in time',
-  convergence: 'once all faults end, all nodes agree, and nobody waits',
-  'time-passes': 'nothing happens for ever without time passing',
+    'leadership is offered only to a complete member that is in sync, and only while the transfer is active',
+  linearizable: 'appends at majority and linearizable reads are consistent with real time',
+  'works-again': 'after all faults end, appends at majority succeed within a time limit',
+  convergence: 'after all faults end, all nodes converge and no client is left waiting',
+  'time-passes': 'there is no livelock: time always advances',
 } as const;
 
 export type InvariantId = keyof typeof INVARIANTS;

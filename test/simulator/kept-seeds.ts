@@ -8,25 +8,22 @@ export const KEPT_SEEDS: Readonly<Record<Kind['name'], ReadonlyMap<number, strin
   '': new Map([
     [
       20_004_706,
-      'a master of four nodes lost its disk, took an epoch that was older than one that it had forgotten, and what it wrote was lost',
+      'a master of four nodes lost its disk and chose an epoch below one that it had forgotten, so its writes were lost',
     ],
     [
       761_630_821,
-      'all was trimmed, so a new master with a slow clock gave a message an earlier time than those before it had',
+      'after the whole log was trimmed, a new master with a slow clock gave a message an earlier timestamp than its predecessors',
     ],
     [
       1_790_000_535,
-      'the last node of an old log came back, and its log won over the one that the others had begun since',
+      'the last node of an old log returned, and its log won over the one that the others had started since',
     ],
   ]),
   elections: new Map([
     [
       1_720_006_670,
-      'a member had lost its disk, heard an old list that named it alone, and began another log',
+      'a member that had lost its disk received an old member list naming only itself, and bootstrapped a second log',
     ],
-    [
-      1_770_012_264,
-      'whoever took over after an accepted loss met a newer list of members, and stepped down',
-    ],
+    [1_770_012_264, 'after accept-loss, the new master saw a newer member list and stepped down'],
   ]),
 };

@@ -23,14 +23,22 @@ export class Linearizer {
   /** Records an acknowledged append with these first and last seqs. */
   appended(operation: Operation, logId: string, first: number, last: number): void {
     const floor = operation.get(logId) ?? 0;
-    must('linearizable', first > floor, `an append that began after ${floor} is at ${first}`);
+    must(
+      'linearizable',
+      first > floor,
+      `an append that began after seq ${floor} was acknowledged got seq ${first}`,
+    );
     this.#raise(logId, last);
   }
 
   /** Records a read that returned the log up to `length`. */
   read(operation: Operation, logId: string, length: number, who: string): void {
     const floor = operation.get(logId) ?? 0;
-    must('linearizable', length >= floor, `a read at ${who} shows ${length}, and not ${floor}`);
+    must(
+      'linearizable',
+      length >= floor,
+      `a read at ${who} returned ${length} entries, but ${floor} were already visible`,
+    );
     this.#raise(logId, length);
   }
 

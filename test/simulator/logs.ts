@@ -101,11 +101,15 @@ export class Logs implements Rules {
       const key = writer.keyAt(index);
       if (key !== null) this.#counts.set(key, writer.isGroup ? 1 : count);
       const id = idAt(log, seq + index);
-      must('total-order', !this.#placed.has(id), `no place is given twice; ${id} is`);
+      must('total-order', !this.#placed.has(id), `${id} was assigned twice`);
       const time = log.timeAt(seq + index);
       const before = idAt(log, seq + index - 1);
       const earlier = this.#placed.get(before)?.time ?? 0;
-      must('total-order', time > 0 && time >= earlier, `${id} has a time, and no earlier one`);
+      must(
+        'total-order',
+        time > 0 && time >= earlier,
+        `${id} has no timestamp, or an earlier one than its predecessor`,
+      );
       this.#placed.set(id, { text, key, before, time });
     }
   }
@@ -133,22 +137,27 @@ export class Logs implements Rules {
     if (answer.kind === 'refused') return;
     const { ack } = answer;
     const { length, log } = node.secondary;
-    mustEqual('ack-is-a-fact', ack.length, length, `${id}: an ack tells what the node shows`);
+    mustEqual(
+      'ack-is-a-fact',
+      ack.length,
+      length,
+      `${id}: the ack differs from the visible length`,
+    );
     const sent = this.#logOf(frame.writer);
     // The logs are not compared until the whole epoch list has arrived, so the length does not
     // count yet.
     if (sent === undefined || frame.part?.hasMore) return;
     const isWithin = ack.length <= sent.length;
-    must('ack-is-a-fact', isWithin, `${id}: an ack is never beyond the sender's log`);
+    must('ack-is-a-fact', isWithin, `${id}: the ack is beyond the end of the master's log`);
     // The master may have trimmed further in the meantime.
     if (ack.length < sent.start - 1) return;
     const [its, ours] = [idAt(log, ack.length), idAt(sent, ack.length)];
-    mustEqual('ack-is-a-fact', its, ours, `${id}: what an ack counts is the sender's log`);
+    mustEqual('ack-is-a-fact', its, ours, `${id}: the acked entry is not in the master's log`);
     const start = sent.epochs.at(-1);
     if (start === undefined || ack.length < start.firstSeq - 1) return;
     const newest = log.epochs.at(-1);
     const isAsNew = newest?.epoch === start.epoch && newest.writer === start.writer;
-    const what = `${id}: who has all that a master took over is as new as that master`;
+    const what = `${id}: acked everything that the master took over, but lacks its epoch start marker`;
     must('ack-is-a-fact', isAsNew, what);
   }
 
@@ -176,16 +185,16 @@ export class Logs implements Rules {
     seen.revision = log.revision;
     seen.length = log.length;
     const { length: shown, held } = secondary;
-    must('shown-never-shrinks', shown <= log.length, `${id}: nothing is shown that is not there`);
+    must('shown-never-shrinks', shown <= log.length, `${id}: the visible length exceeds the log`);
     const isMore = shown >= seen.shown;
-    must('shown-never-shrinks', isMore, `${id}: no less is shown than before, but for a cut`);
+    must('shown-never-shrinks', isMore, `${id}: the visible length shrank without a truncation`);
     seen.shown = shown;
     // A recovering master may adopt a different log and set its own aside.
     const isSameLog = seen.logId === logId || !seen.hasLog || node.master !== null;
-    must('no-second-log', isSameLog, `${id}: who has a log takes no frame of another one`);
+    must('no-second-log', isSameLog, `${id}: switched to a different log although it had one`);
     seen.logId = logId;
     seen.hasLog = log.length > 0 || node.logEpoch > 0;
-    must('bounded', held <= HELD_MESSAGES_MAX, `${id}: what is held back is bounded`);
+    must('bounded', held <= HELD_MESSAGES_MAX, `${id}: the hold-back buffer exceeds its limit`);
   }
 
   /** A node truncates only entries that its master does not have. */
@@ -197,7 +206,7 @@ export class Logs implements Rules {
     if (this.#restartedAt.get(node) === log.cuts) return;
     for (const entry of seen.ids) {
       const isKept = holdsEntry(log, entry) || !this.wasIn(written, entry);
-      must('cut-only-what-differs', isKept, `${id} cuts off ${entry}, which the master has`);
+      must('cut-only-what-differs', isKept, `${id} truncated ${entry}, which the master has`);
     }
   }
 
@@ -205,23 +214,28 @@ export class Logs implements Rules {
     const text = textAt(log, seq);
     const entry = idAt(log, seq);
     const placed = this.#placed.get(entry);
-    must('total-order', placed !== undefined, `${id}: ${entry} was placed by the master it names`);
-    mustEqual('total-order', text, placed.text, `${id}: ${entry} says what was placed there`);
-    mustEqual('total-order', log.timeAt(seq), placed.time, `${id}: ${entry} has the same time`);
+    must('total-order', placed !== undefined, `${id}: no master wrote ${entry}`);
+    mustEqual('total-order', text, placed.text, `${id}: ${entry} has the wrong text`);
+    mustEqual(
+      'total-order',
+      log.timeAt(seq),
+      placed.time,
+      `${id}: ${entry} has the wrong timestamp`,
+    );
     const before = idAt(log, seq - 1);
-    mustEqual('total-order', before, placed.before, `${id}: ${entry} follows another entry`);
+    mustEqual('total-order', before, placed.before, `${id}: ${entry} has the wrong predecessor`);
     // A key is trimmed with its entry, after which the message may be appended again.
     const isTwice = (texts.get(text) ?? 0) >= this.startMost;
-    must('once-each', !isTwice, `${id}: every message is there once; ${text} is not`);
+    must('once-each', !isTwice, `${id}: ${text} is in the log twice`);
     texts.set(text, seq);
     ids.push(entry);
     const key = keys.within(seq, seq)[0]?.[1] ?? null;
-    mustEqual('keys-travel', key, placed.key, `${id}: entry ${entry} carries its key`);
+    mustEqual('keys-travel', key, placed.key, `${id}: ${entry} has the wrong key`);
     if (key === null) return;
     const run = keys.find(key);
     const isEarlier = run !== undefined && run.seq < this.startMost;
     const isIn = isEarlier || (run !== undefined && run.seq <= seq && seq < run.seq + run.count);
-    must('keys-travel', isIn, `${id}: the key ${key} leads to its entries`);
+    must('keys-travel', isIn, `${id}: looking up key ${key} does not find its entries`);
   }
 
   #checkEnd({ id, node: { log, keys } }: Machine): void {
@@ -232,19 +246,19 @@ export class Logs implements Rules {
     // have appended it again.
     const isTrimmed = run !== undefined && (run.seq === log.start || run.seq < this.startMost);
     const isWhole = run?.count === whole || isTrimmed;
-    must('keyed-append-is-whole', isWhole, `${id}: an append with a key is there whole, or not`);
+    must('keyed-append-is-whole', isWhole, `${id}: the log ends inside an append with a key`);
   }
 
   #checkEpochs({ id, node: { log } }: Machine): void {
     for (const [i, start] of log.epochs.entries()) {
       const before = log.epochs[i - 1];
       const isBehind = !before || (start.firstSeq > before.firstSeq && isNewer(start, before));
-      must('epochs-in-order', isBehind, `${id}: epochs are in order`);
+      must('epochs-in-order', isBehind, `${id}: the epochs are out of order`);
       const length = this.#tookOverAt.get(start.writer) ?? start.firstSeq - 1;
-      const what = `${id}: epoch ${start.epoch} begins where its master took over`;
+      const what = `${id}: epoch ${start.epoch} does not start where its master took over`;
       mustEqual('epochs-in-order', start.firstSeq, length + 1, what);
     }
     const isIn = (log.epochs.at(-1)?.firstSeq ?? 1) <= log.length + 1;
-    must('epochs-in-order', isIn, `${id}: epochs end with the log`);
+    must('epochs-in-order', isIn, `${id}: an epoch starts beyond the end of the log`);
   }
 }

@@ -67,7 +67,7 @@ async function playAll(seeds: readonly number[], onOutcome: (one: Outcome) => vo
       env: { ...process.env, WORKER: '1' },
     });
     const ended = new Promise<never>((_, reject) => {
-      child.once('exit', (code) => reject(new Error(`a simulator process ended with ${code}`)));
+      child.once('exit', (code) => reject(new Error(`a simulator process exited with ${code}`)));
     });
     ended.catch(() => {});
     while (next < seeds.length && performance.now() < MS_MAX) {
@@ -86,8 +86,10 @@ async function playAll(seeds: readonly number[], onOutcome: (one: Outcome) => vo
 
 async function playMany(from: number, count: number): Promise<number> {
   const [once, again] = [playSeed(kind.name, from), playSeed(kind.name, from)];
-  assert.deepEqual(once.trace, again.trace, 'the same seed, the same story');
-  console.log(`the same seed tells the same story; ${keptSeeds.length} kept seeds come first`);
+  assert.deepEqual(once.trace, again.trace, 'the same seed produced two different traces');
+  console.log(
+    `the same seed produces the same trace; ${keptSeeds.length} regression seeds run first`,
+  );
   console.log(`FROM=${from} SEEDS=${count}`);
   const seeds = [...keptSeeds, ...Array.from({ length: count }, (_, i) => from + i)];
   const states = new Map<string, number>();
@@ -100,13 +102,13 @@ async function playMany(from: number, count: number): Promise<number> {
       failed.add(outcome.seed);
       console.log(`seed ${outcome.seed}: ${outcome.problem}`);
     }
-    if (played % PROGRESS_EVERY === 0) console.log(`${played} of ${seeds.length} played`);
+    if (played % PROGRESS_EVERY === 0) console.log(`${played} of ${seeds.length} done`);
   });
   const reached = [...states].sort(([a], [b]) => (a < b ? -1 : 1));
   console.log(`reached: ${reached.map(([state, times]) => `${state} ${times}`).join(', ')}`);
   const missed = kind.states.filter((state) => !states.has(state));
   if (missed.length > 0 && played >= SEEDS_FOR_ALL_STATES) {
-    console.log(`never reached, though the simulator must: ${missed.join(', ')}`);
+    console.log(`required states that were never reached: ${missed.join(', ')}`);
     return 1;
   }
   const passed = Math.max(0, played - keptSeeds.length - failed.size);

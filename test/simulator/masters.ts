@@ -163,10 +163,14 @@ export class Masters implements Rules {
     if (known === undefined) return;
     const isRetried = known.lag === 0 || (known.nextAttemptInMs ?? 0) === 0;
     const isBack = !told.wasHealthy && known.status === 'Healthy';
-    must('retried-in-time', !isBack || isRetried, `${machine.id}: who is back is sent to at once`);
+    must(
+      'retried-in-time',
+      !isBack || isRetried,
+      `${machine.id}: a secondary is back, but replication did not resume at once`,
+    );
     const isKnown = isLogMatched(prepare, answer) && told.bootId === answer.bootId;
     const isRepaired = !isKnown || known.length >= answer.length;
-    must('retried-in-time', isRepaired, `${machine.id}: a heartbeat repairs a lost ack`);
+    must('retried-in-time', isRepaired, `${machine.id}: a heartbeat did not repair a lost ack`);
   }
 
   ackComes({ master, index, runs }: Call, { part }: Frame, ack: Ack, isOpen: boolean): void {
@@ -185,7 +189,11 @@ export class Masters implements Rules {
     // A new incarnation gets an immediate attempt instead of a backoff.
     if (!hasLanded || restarts !== restartsBefore || !isOpen) return;
     const { failures = 0 } = healthOf(machine, master, peer) ?? {};
-    must('retried-in-time', failures === 0, `${machine.id}: an ack ends the count of failures`);
+    must(
+      'retried-in-time',
+      failures === 0,
+      `${machine.id}: an ack did not reset the failure count`,
+    );
   }
 
   // --- acknowledged lengths ----------------------------------------------------------------------
@@ -207,7 +215,7 @@ export class Masters implements Rules {
   #becameComplete({ id, node: { epoch, secondary } }: Machine): void {
     for (const [bootId, length] of this.#held.get(`${epoch}/${secondary.writer}`) ?? []) {
       const isThere = nodeOf(bootId) !== id || secondary.length >= length;
-      const what = `${id} is complete with ${secondary.length}, and ${bootId} had ${length}`;
+      const what = `${id} is complete with ${secondary.length} entries, but ${bootId} acknowledged ${length}`;
       must('complete-is-earned', isThere, what);
     }
   }
@@ -246,7 +254,7 @@ export class Masters implements Rules {
   answered(machine: Machine, { texts }: Writer, { seq: first, w }: Accepted): void {
     const seq = first + texts.length - 1;
     const holders = this.holdersOf(machine, seq);
-    const what = `${machine.id}: ${seq} is on ${holders}, and ${w} are said to hold it`;
+    const what = `${machine.id}: seq ${seq} is on ${holders}, but was acknowledged with w=${w}`;
     // The master itself must always be one of the holders.
     const isHere = holders.includes(machine.node.bootId);
     must('w-is-held', isHere && this.#countNodes(machine, holders) >= w, what);
@@ -268,20 +276,24 @@ export class Masters implements Rules {
     if (master === null) return;
     const book = this.#bookOf(master);
     const isFenced = master.fencedBy !== null;
-    must('fenced-for-good', isFenced || !book.hasMetNewer, `${id}: who met a newer one is fenced`);
+    must(
+      'fenced-for-good',
+      isFenced || !book.hasMetNewer,
+      `${id}: saw a newer ballot, but is not fenced`,
+    );
     must(
       'waiters-are-answered',
       !isFenced || master.waiting === 0,
-      `${id}: nobody waits if fenced`,
+      `${id}: fenced, but clients are still waiting`,
     );
-    must('bounded', master.waiting <= WAITING_MAX, `${id}: who waits is bounded`);
+    must('bounded', master.waiting <= WAITING_MAX, `${id}: the waiting clients exceed the limit`);
     for (const waiter of book.waiters) this.#checkWaiter(machine, master, waiter);
     this.#checkAcked(machine, book, [...master.secondaries(clock), ...master.readers(clock)]);
     if (master.leadership === null) return;
     if (node.committed > book.committed) {
       book.committed = node.committed;
       const count = this.#countNodes(machine, this.holdersOf(machine, node.committed));
-      const what = `${id} commits ${node.committed}, and ${count} nodes hold what it took over`;
+      const what = `${id} committed seq ${node.committed}, but only ${count} nodes have acknowledged it in this epoch`;
       must('committed-is-final', count >= majorityOf(master.nodes), what);
     }
     // Only for a fixed master: an elected master without a majority steps down instead.
@@ -293,9 +305,13 @@ export class Masters implements Rules {
     const { seq, w, deadline } = waiter;
     const { acked } = master.holders(seq);
     const isHeld = acked.length >= w && acked.includes(id);
-    must('waiters-are-answered', !isHeld, `${id}: nobody waits for w=${w} at ${seq} any more`);
+    must(
+      'waiters-are-answered',
+      !isHeld,
+      `${id}: w=${w} is met at seq ${seq}, but the client still waits`,
+    );
     const isLate = clock > deadline + 1 && this.#world.now >= excusedUntil;
-    must('waiters-are-answered', !isLate, `${id}: nobody waits longer than he wanted to`);
+    must('waiters-are-answered', !isLate, `${id}: a client is waiting past its deadline`);
   }
 
   /** An acked length never exceeds what was reported, and never decreases within an incarnation. */
@@ -304,9 +320,13 @@ export class Masters implements Rules {
     const { hasMetNewer, wasAstray, acked: before } = book;
     book.acked = book.told.map(({ peer: other, bootId, length: told }) => {
       const { length = 0, nextAttemptInMs } = known.find((one) => one.id === other?.id) ?? {};
-      must('acked-length-is-told', length <= told, `${id}: no acked length is more than was told`);
+      must(
+        'acked-length-is-told',
+        length <= told,
+        `${id}: an acked length exceeds the reported length`,
+      );
       const isBounded = (nextAttemptInMs ?? 0) <= TIMES.backoffMaxMs;
-      must('bounded', isBounded, `${id}: the backoff is bounded`);
+      must('bounded', isBounded, `${id}: the backoff exceeds its limit`);
       const peer = other?.node;
       const isIt = !hasMetNewer && peer?.bootId === bootId && peer.logId === node.logId;
       return { bootId: isIt ? bootId : '', length };
@@ -315,7 +335,7 @@ export class Masters implements Rules {
       const last = before[index];
       if (bootId === '' || wasAstray || last?.bootId !== bootId) continue;
       const isThere = length >= last.length;
-      must('acked-length-is-told', isThere, `${id}: what ${bootId} has acked is not forgotten`);
+      must('acked-length-is-told', isThere, `${id}: the acked length of ${bootId} decreased`);
     }
   }
 
@@ -329,14 +349,14 @@ export class Masters implements Rules {
     const answering = told.filter(({ misses }) => misses < TIMES.unhealthyAfterMisses).length;
     const status = master.status();
     if (!wasAstray && 1 + answering >= majority) {
-      must('quorum-decides', status !== 'read-only', `${id}: with a quorum it is not read-only`);
+      must('quorum-decides', status !== 'read-only', `${id}: read-only despite a quorum`);
     }
     const heard = told.filter(({ answeredAt }) => answeredAt >= now - DETECTION_MS).length;
     if (1 + heard >= majority) return;
     this.#world.reached('read-only');
-    must('quorum-decides', status === 'read-only', `${id}: without a quorum it is read-only`);
+    must('quorum-decides', status === 'read-only', `${id}: not read-only without a quorum`);
     const isRefusing = master.writeRefusal() !== null;
-    must('quorum-decides', isRefusing, `${id}: without a quorum it appends nothing`);
+    must('quorum-decides', isRefusing, `${id}: accepts appends without a quorum`);
   }
 }
 

@@ -87,8 +87,8 @@ export function pause(
   const wasMaster = machine.node.role === 'master';
   const { incarnation } = machine;
   const forMs = Math.min(ms, untilMs - world.now);
-  const how = isSuspended ? ', its clock too' : '';
-  world.say(`${machine.id}: stands still for ${forMs.toFixed(0)} ms${how}`);
+  const how = isSuspended ? ', with its clock stopped' : '';
+  world.say(`${machine.id}: paused for ${forMs.toFixed(0)} ms${how}`);
   world.reached('pause');
   machine.pause(forMs, isSuspended);
   world.after(forMs, () => {
@@ -186,7 +186,9 @@ function changeMembers(world: World, master: Machine): void {
     const { activeMaster } = master.node;
     const request = { id: machine.id, isMember, onEnd: () => {} };
     const refusal = activeMaster?.changeMembers(request, master.clock);
-    world.say(`${master.id}: ${machine.id} is to be a ${isMember ? 'member' : 'reader'}`);
+    world.say(
+      `${master.id}: asked to make ${machine.id} a ${isMember ? 'member' : 'read replica'}`,
+    );
     if (refusal) world.reached(refusal.problem);
     else master.later(world.random() * 3000, () => activeMaster?.giveUpChange(request));
     master.tick();

@@ -48,7 +48,11 @@ export class Nodes implements Rules {
     const ballot = { ...machine.ballot, since };
     const before = this.#ballots.get(machine);
     const isFall = before?.since === since && isNewer(before, ballot);
-    must('epoch-never-falls', !isFall, `${id} goes from epoch ${before?.epoch} to ${node.epoch}`);
+    must(
+      'epoch-never-falls',
+      !isFall,
+      `${id} went back from epoch ${before?.epoch} to ${node.epoch}`,
+    );
     this.#ballots.set(machine, ballot);
   }
 
@@ -65,25 +69,25 @@ export class Nodes implements Rules {
     this.#complete.set(node, { logId, isComplete, list });
     // A new member list may have removed it.
     const isLost = before?.isComplete && !isComplete && isKnown;
-    must('complete-is-earned', !isLost, `${id}: who is complete stays so with the same log`);
+    must('complete-is-earned', !isLost, `${id}: became incomplete with the same log`);
     if (before === undefined || !isComplete) return;
     // A secondary may accept its first frame, and a master may take over, in the same step that
     // starts the log.
     const isRecovering = node.members === null && master !== null && master.leadership === null;
     const hasBegun = before.logId !== logId && isRecovering;
-    must('complete-is-earned', !hasBegun, `${id}: who begins a log is not complete`);
+    must('complete-is-earned', !hasBegun, `${id}: complete right after starting a log`);
     if (before.isComplete || this.#world.weather.disk === 'none') return;
     const isKept = this.#world.cluster.countsOnDisk(machine);
-    must('complete-is-earned', isKept, `${id}: its disk says that it is complete`);
+    must('complete-is-earned', isKept, `${id}: complete in memory, but not on disk`);
   }
 
   leaves({ id }: Machine, shown: number, left: number): void {
     const isKept = this.#world.weather.disk !== 'always' || left >= shown;
-    must('shown-is-durable', isKept, `${id}: what a node has shown is there after a crash`);
+    must('shown-is-durable', isKept, `${id}: visible entries were lost in a crash`);
   }
 
   tookOver({ id, node }: Machine): void {
-    must('complete-is-earned', node.isComplete, `${id}: whoever takes over is complete`);
+    must('complete-is-earned', node.isComplete, `${id}: incomplete after taking over`);
   }
 
   // --- requests for other incarnations
@@ -96,7 +100,7 @@ export class Nodes implements Rules {
 
   frameAnswered({ id, node }: Machine, { bootId }: Frame, { kind }: FrameAnswer): void {
     const isMeant = bootId === undefined || bootId === node.bootId;
-    const what = `${id}: a stream for another incarnation is refused`;
+    const what = `${id}: accepted a stream for another incarnation`;
     must('meant-for-one-run', isMeant || kind === 'refused', what);
   }
 
@@ -116,7 +120,7 @@ export class Nodes implements Rules {
   }
 
   #mustBeAsBefore(to: Machine): void {
-    const what = `${to.id}: a poll, and what is said to another incarnation, changes nothing`;
+    const what = `${to.id}: a poll or a request for another incarnation changed the state`;
     mustEqual('meant-for-one-run', stateOf(to), this.#before, what);
   }
 }

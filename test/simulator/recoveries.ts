@@ -81,14 +81,14 @@ export class Recoveries implements Rules {
   #prepares({ id, disk }: Machine, attempt: Attempt, prepare: Prepare): void {
     if (this.#world.weather.disk !== 'none') {
       const isPromised = !isNewer(prepare, disk.load()?.ballot ?? NO_BALLOT);
-      must('promised-before-asked', isPromised, `${id} asks for what its disk has not promised`);
+      must('promised-before-asked', isPromised, `${id} sent a prepare before promising it on disk`);
     }
     const { polled, prepared } = attempt;
     const seen = polled.map((said) => (said?.logId === prepare.logId ? said.epoch : 0));
     const isNext = prepare.epoch > Math.max(0, ...seen);
-    must('epoch-is-new', isNext, `${id} prepares an epoch above all that it was told of`);
+    must('epoch-is-new', isNext, `${id} prepared an epoch that is not above all reported epochs`);
     const isHigher = prepare.epoch > (prepared?.epoch ?? 0);
-    must('epoch-is-new', isHigher, `${id} prepares ${prepare.epoch} in two attempts`);
+    must('epoch-is-new', isHigher, `${id} prepared epoch ${prepare.epoch} in two attempts`);
     attempt.prepared = prepare;
     attempt.isCompared = false;
   }
@@ -105,7 +105,11 @@ export class Recoveries implements Rules {
   fetched({ id }: Machine, master: Master, frame: Frame): void {
     const attempt = this.attemptOf(master);
     const isOutbid = isNewer(frame, attempt.prepared as Prepare);
-    must('fetched-log-is-compared', !isOutbid, `${id} goes on with a fetch though it is outbid`);
+    must(
+      'fetched-log-is-compared',
+      !isOutbid,
+      `${id} continued a fetch whose source has promised a newer ballot`,
+    );
     if (frame.epochs !== null && !frame.part?.hasMore) attempt.isCompared = true;
   }
 
@@ -113,7 +117,7 @@ export class Recoveries implements Rules {
     const { id } = machine;
     const attempt = this.attemptOf(master);
     const isCompared = from === null || from === id || attempt.isCompared;
-    must('fetched-log-is-compared', isCompared, `${id} takes over a log it has not seen`);
+    must('fetched-log-is-compared', isCompared, `${id} adopted a log without comparing it`);
     const said = attempt.peers.flatMap((peer, index) => {
       const answer = attempt.polled[index];
       return answer !== undefined && answered.includes(peer.id) ? [{ peer, answer }] : [];
@@ -138,7 +142,7 @@ export class Recoveries implements Rules {
     }
     if (isNewer(best, newest)) return;
     const last = idAt(peer.node.log, length);
-    const what = `${id} goes on with the best log it was told of; ${peer.id} has ${last}`;
+    const what = `${id} did not adopt the best reported log; ${peer.id} has ${last}`;
     must('best-log-wins', holdsEntry(node.log, last), what);
   }
 }

@@ -51,10 +51,18 @@ function trimAt(world: World, machine: Machine, before: number): void {
   const deadline = machine.clock + 1000;
   const start = master.askTrim(before, deadline, machine.clock, () => {
     const isOver = log.start >= before || machine.clock >= deadline || master.fencedBy !== null;
-    must('waiters-are-answered', isOver || log.start > committed, 'who trims is answered in time');
+    must(
+      'waiters-are-answered',
+      isOver || log.start > committed,
+      'a trim request ended before the trim and before its deadline',
+    );
     if (log.start >= before) world.reached('trimmed-by-client');
   });
   if (typeof start !== 'number') return;
-  must('trims-committed', start <= committed + 1, `${machine.id} trims up to ${start}`);
-  world.say(`${machine.id}: a client lets the messages before ${before} go`);
+  must(
+    'trims-committed',
+    start <= committed + 1,
+    `${machine.id} trims uncommitted entries, up to ${start}`,
+  );
+  world.say(`${machine.id}: a client trims before seq ${before}`);
 }

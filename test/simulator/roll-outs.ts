@@ -37,7 +37,7 @@ export function restartAll(world: World): void {
   const { cluster, machines } = world;
   if (!cluster.promises) return;
   const writers = [world.addWriter('all')];
-  until(world, () => writers.every(isAnswered), 'all acknowledge an append');
+  until(world, () => writers.every(isAnswered), 'an append at w=all is acknowledged');
   const waitsForAll = world.happens(0.5);
   // A member that was removed while it was down may not know that, so it is not waited for.
   const isPart = (one: Machine) =>
@@ -57,7 +57,7 @@ export function restartAll(world: World): void {
   for (const { texts, seq } of writers) {
     const isThere =
       seq < node.log.start || (seq <= node.length && textAt(node.log, seq) === texts[0]);
-    must('ready-has-the-log', isThere, `${id} lacks ${texts[0]} at ${seq}, which was acknowledged`);
+    must('ready-has-the-log', isThere, `${id} lost the acknowledged ${texts[0]} at seq ${seq}`);
   }
   for (const one of world.running) one.now(() => one.node.secondary.setFaults(world.faults));
 }
@@ -78,7 +78,11 @@ function restart(world: World, machine: Machine): void {
 function until(world: World, isSo: () => boolean, what: string): void {
   const deadline = world.now + READY_MS_MAX;
   while (!isSo()) {
-    must('works-again', world.now < deadline, `${what} within ${READY_MS_MAX} ms`);
+    must(
+      'works-again',
+      world.now < deadline,
+      `timed out after ${READY_MS_MAX} ms waiting until ${what}`,
+    );
     world.clock.runUntil(world.now + 1);
   }
 }

@@ -86,32 +86,50 @@ export function checkConverged(world: World): void {
   must('convergence', masters.length === 1, `there are ${masters.length} masters`);
   const [machine] = masters as [Machine];
   const { log, keys, master, length } = machine.node;
-  mustEqual('convergence', master?.status(), 'ok', 'the cluster is ok');
-  mustEqual('convergence', master?.waiting, 0, 'nobody waits any more');
+  mustEqual('convergence', master?.status(), 'ok', 'the cluster status is not ok');
+  mustEqual('convergence', master?.waiting, 0, 'clients are still waiting');
   const isWithin = retention.messages === 0 || length + 1 - log.start <= retention.messages;
-  must('convergence', isWithin, `${log.start} to ${length} are kept, not ${retention.messages}`);
+  must(
+    'convergence',
+    isWithin,
+    `seqs ${log.start} to ${length} are kept, above the limit of ${retention.messages}`,
+  );
   const start = judge.logs.startMost;
   const texts = messagesOf(log, start);
   for (const one of cluster.members) {
     const { node, id } = one;
-    mustEqual('convergence', messagesOf(node.log, start), texts, `${id} has the master's log`);
-    mustEqual('convergence', node.length, length, `${id} shows all of it`);
+    mustEqual(
+      'convergence',
+      messagesOf(node.log, start),
+      texts,
+      `the log of ${id} differs from the master's`,
+    );
+    mustEqual('convergence', node.length, length, `${id} has a different visible length`);
     const itsKeys = node.keys.within(start, length);
-    mustEqual('convergence', itsKeys, keys.within(start, length), `${id} has every key`);
-    mustEqual('convergence', node.secondary.held, 0, `${id} holds nothing back`);
-    must('convergence', node.isComplete, `${id} is complete`);
-    mustEqual('convergence', node.epoch, machine.node.epoch, `${id} knows the epoch`);
-    must('convergence', node.committed === length, `${id} knows that all is committed`);
-    must('convergence', !node.isHandingOver, `${id} hands over`);
+    mustEqual(
+      'convergence',
+      itsKeys,
+      keys.within(start, length),
+      `the keys of ${id} differ from the master's`,
+    );
+    mustEqual('convergence', node.secondary.held, 0, `${id} still buffers messages`);
+    must('convergence', node.isComplete, `${id} is incomplete`);
+    mustEqual('convergence', node.epoch, machine.node.epoch, `${id} has a different epoch`);
+    must('convergence', node.committed === length, `the commit index of ${id} lags`);
+    must('convergence', !node.isHandingOver, `${id} is still in a leadership transfer`);
     // With a time limit trimming never stops, so the starts may differ.
     const isTrimmed = retention.ms > 0 || node.log.start === log.start;
-    must('convergence', isTrimmed, `${id} begins at ${node.log.start}, not at ${log.start}`);
+    must(
+      'convergence',
+      isTrimmed,
+      `the log of ${id} starts at ${node.log.start}, not at ${log.start}`,
+    );
     if (node.members === null) continue;
     const known = node.masterAt(one.clock)?.id;
-    must('convergence', known === machine.id, `${id} takes ${known} for the master`);
+    must('convergence', known === machine.id, `${id} considers ${known} the master`);
   }
   for (const { texts: own, isOver } of writers) {
-    must('convergence', isOver, `the client of ${own[0]} waits`);
+    must('convergence', isOver, `the client of ${own[0]} is still waiting`);
   }
   judge.tell('converged', machine);
 }
@@ -132,6 +150,6 @@ function letReturn(world: World): void {
   if (world.happens(0.5)) trimAll(world, master);
   world.clock.runUntil(world.now + AWAY_MS - TRIMMED_AFTER_MS + BACK_MS);
   const isSame = world.master === master && master.node.epoch === epoch;
-  must('sticky', isSame, `${away.id} was cut off and is back, and there is a new epoch`);
+  must('sticky', isSame, `the return of the isolated ${away.id} caused a new epoch`);
   checkConverged(world);
 }

@@ -9,21 +9,21 @@ for (const [name, title] of [
   ['', 'a cluster with a fixed master'],
   ['elections', 'a cluster that elects its master'],
 ] as const) {
-  describe(`${title}, under a virtual clock, a seeded network and seeded disks`, () => {
+  describe(`${title}, with a virtual clock, a simulated network and simulated disks`, () => {
     const { states } = KINDS[name];
 
-    it('tells the same story for the same seed, byte for byte', () => {
+    it('produces the same trace for the same seed, byte for byte', () => {
       for (const seed of [7, 8]) assert.deepEqual(play(name, seed).trace, play(name, seed).trace);
     });
 
-    it(`keeps every invariant in ${SEEDS} simulations, converges, and reaches the interesting states`, () => {
+    it(`keeps every invariant in ${SEEDS} simulations, converges, and reaches all required states`, () => {
       const reached = new Set<string>();
       const seeds = Array.from({ length: SEEDS }, (_, i) => i + 1);
       for (const seed of [...KEPT_SEEDS[name].keys(), ...seeds]) {
         for (const state of play(name, seed).states) reached.add(state);
       }
       const missed = states.filter((state) => !reached.has(state));
-      assert.deepEqual(missed, [], 'every interesting state was reached by some simulation');
+      assert.deepEqual(missed, [], 'required states that no simulation reached');
     });
   });
 }

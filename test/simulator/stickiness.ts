@@ -76,11 +76,11 @@ export class Stickiness implements Rules {
     const isListening = isMaster
       ? isSameBallot(handover, ballot)
       : heard === null || isSameBallot(handover, heard);
-    const who = isMaster ? 'is the master' : `hears ${heard?.id}`;
+    const who = isMaster ? 'is the master' : `follows ${heard?.id}`;
     must(
       'sticky',
       isListening,
-      `${to.id} ${who}, and promises ${sender.id} epoch ${prepare.epoch}`,
+      `${to.id} ${who}, but promised ${sender.id} epoch ${prepare.epoch}`,
     );
     this.#heard.delete(to);
   }
@@ -93,7 +93,7 @@ export class Stickiness implements Rules {
     if (!isCandidate || prepare === null || machine.lossesAccepted > 0) return;
     const heard = this.heardBy(machine);
     const mayStand = heard === null || isSameBallot(handover, heard);
-    must('sticky', mayStand, `${machine.id} prepares, and hears ${heard?.id}`);
+    must('sticky', mayStand, `${machine.id} sent a prepare while following ${heard?.id}`);
   }
 
   frameCame(to: Machine, frame: Frame): void {

@@ -21,7 +21,7 @@ const strayFrame: Forgery = (_world, machine) => {
   // A manual frame, which has no writer.
   const frame = { logId, epoch, writer: '', from, messages: packMessages(['stray']), keys: [] };
   machine.receive({ ...frame, epochs: null }, ({ kind }) => {
-    must('bounded', kind === 'refused', `${machine.id}: a frame far ahead is refused`);
+    must('bounded', kind === 'refused', `${machine.id}: accepted a frame beyond the buffer limit`);
   });
 };
 
@@ -32,7 +32,7 @@ const contradict: Forgery = (_world, machine) => {
   const frame = { logId, epoch, writer: secondary.writer, from: log.length, keys: [] };
   const messages = packMessages(['something else']);
   machine.receive({ ...frame, messages, epochs: null }, ({ kind }) => {
-    const what = `${machine.id}: another text at a place that is taken is refused`;
+    const what = `${machine.id}: accepted a conflicting message for an existing seq`;
     mustEqual('total-order', kind, 'refused', what);
   });
 };
@@ -50,7 +50,7 @@ const skipEpochs: Forgery = (world, machine) => {
   // The offset must not accidentally continue a part that the master has just sent.
   const part = { offset: offset + 1_000_000, hasMore: false };
   machine.receive({ ...frame, epochs: log.epochs.slice(offset), part }, ({ kind }) => {
-    const what = `${machine.id}: a list of epochs that begins too late is refused`;
+    const what = `${machine.id}: accepted an epoch list with a missing prefix`;
     mustEqual('total-order', kind, 'refused', what);
   });
   world.reached('epochs-skipped');
@@ -82,7 +82,11 @@ const openGap: Forgery = (world, machine) => {
     if (answer.kind === 'refused' || machine.node !== node || node.log.cuts !== cuts) return;
     world.reached('gap-closed');
     const isShown = node.log.length > first || disk.isFull;
-    must('gap-closes', isShown, `${machine.id}: what was held back appears`);
+    must(
+      'gap-closes',
+      isShown,
+      `${machine.id}: buffered entries were not applied when the gap closed`,
+    );
   });
 };
 

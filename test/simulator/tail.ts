@@ -71,14 +71,14 @@ export class Tail implements Rules {
       // entries may still be replaced, so a tail of committed entries is not reset yet.
       const isBegun = length > 0 || this.#concern === 'local';
       const isWaiting = isBegun && this.#world.judge.commitments.holds(logId);
-      must('tail-is-true', !isWaiting, `a tail does not wait for what is lost at ${id}`);
+      must('tail-is-true', !isWaiting, `a tail waits for lost entries at ${id}`);
       return;
     }
     // It never received the entries that were trimmed before it connected.
     const from = Math.max(log.start, this.#told.lastIndexOf(undefined) + 2);
     const ids = Array.from({ length: length + 1 - from }, (_, index) => idAt(log, from + index));
     const told = this.#told.slice(from - 1, length);
-    mustEqual('tail-is-true', told, ids, `a tail ends with the log of ${id}`);
+    mustEqual('tail-is-true', told, ids, `a tail differs from the final log of ${id}`);
   }
 
   #goTo(machine: Machine): void {
@@ -96,7 +96,7 @@ export class Tail implements Rules {
     const { next, last } = follower;
     const to = Math.min(last, next + entriesMax - 1);
     if (to < next) return;
-    mustEqual('tail-is-true', next, this.#told.length + 1, 'a tail goes on where it was');
+    mustEqual('tail-is-true', next, this.#told.length + 1, 'a tail skipped or repeated entries');
     for (let seq = next; seq <= to; seq += 1) this.#told.push(idAt(node.log, seq));
     follower.told(to);
     this.#check(node.log, reset !== null);
@@ -111,11 +111,15 @@ export class Tail implements Rules {
     this.#world.reached(`tail-${reason}`);
     const isPromised = this.#concern === 'majority' && reason === 'cut' && from <= this.#promised;
     const isBroken = isPromised && this.#world.judge.commitments.holds(this.#logId);
-    const what = `a tail of what is committed is reset to ${from} by ${id}`;
+    const what = `a tail of committed entries was reset to ${from} by ${id}`;
     must('committed-is-final', !isBroken, what);
     const got = this.#told.length;
     const isBack = from >= 1 && (from <= got || from === node.log.start);
-    must('tail-is-true', isBack, `a reset to ${from} takes something back`);
+    must(
+      'tail-is-true',
+      isBack,
+      `a reset to ${from} neither revokes entries nor skips to the log start`,
+    );
     this.#told.length = from - 1;
     // A reset to a different log revokes everything, including entries before its start.
     this.#told.fill(undefined, reason === 'other-log' ? 0 : got);
@@ -139,7 +143,7 @@ export class Tail implements Rules {
     for (const index of seqs) {
       const id = told[index];
       const isThere = id === undefined || holdsEntry(log, id);
-      must('tail-is-true', isThere, `a tail is not left with ${id}, which the log has not`);
+      must('tail-is-true', isThere, `a tail kept ${id}, which is not in the log`);
     }
   }
 }

@@ -66,7 +66,7 @@ export class Takeovers implements Rules {
     const { id, node } = machine;
     const heard = this.#heardBy(machine, attempt);
     const isEnough = !this.#world.weather.quorumAppend || mayTakeOver(heard);
-    const what = `${id} prepares what it may take over; ${JSON.stringify(heard)}`;
+    const what = `${id} sent a prepare without enough responses: ${JSON.stringify(heard)}`;
     must('takeover-by-rule', isEnough, what);
     // It may have started the log in an earlier attempt, and now find it on a node that learned of
     // it.
@@ -74,7 +74,7 @@ export class Takeovers implements Rules {
     const isOld = attempt.prepared?.logId === prepare.logId || found.includes(prepare.logId);
     const isBegun = prepare.logId === `log-of-${node.bootId}` && !isOld;
     const isNobodys = found.length === 0;
-    must('no-second-log', !isBegun || isNobodys, `${id} begins a log, and somebody has one`);
+    must('no-second-log', !isBegun || isNobodys, `${id} started a new log although a node has one`);
   }
 
   /**
@@ -90,7 +90,7 @@ export class Takeovers implements Rules {
     const attempt = this.#recoveries.attemptOf(machine.node.master as Master);
     if (!attempt.isPolling) return;
     const heard = this.#heardBy(machine, attempt);
-    const what = `${machine.id} waits for nobody by whom it could gain; ${JSON.stringify(heard)}`;
+    const what = `${machine.id} waits although it could take over: ${JSON.stringify(heard)}`;
     must('waits-only-if-it-must', !mayTakeOver(heard), what);
     this.#world.reached('waits-for-memory');
   }
@@ -154,7 +154,7 @@ export class Takeovers implements Rules {
       if (hasLog(said) && said.logId !== node.logId) continue;
       const heard = `${said?.logId} ${said?.epoch} ${said?.prepareReply?.writer}`;
       const { logId, epoch, writer } = leadership;
-      const what = `${id} counts ${peer.id}, which has promised this ballot and no newer one`;
+      const what = `${id} counted ${peer.id}, whose promise is for a different ballot`;
       mustEqual('takeover-by-rule', heard, `${logId} ${epoch} ${writer}`, what);
       if (hasLog(said) && said.prepareReply?.isComplete) complete += 1;
     }
@@ -162,7 +162,11 @@ export class Takeovers implements Rules {
     const nodes = peers.length + 1;
     const heard = { nodes, answered: 1 + answered.length, complete, hasAnybodyLog, silent };
     const isEnough = !this.#world.weather.quorumAppend || mayTakeOver(heard);
-    must('takeover-by-rule', isEnough, `${id} takes over by a rule; ${JSON.stringify(heard)}`);
+    must(
+      'takeover-by-rule',
+      isEnough,
+      `${id} took over without enough promises: ${JSON.stringify(heard)}`,
+    );
   }
 
   // --- acknowledged entries ----------------------------------------------------------------------
@@ -204,8 +208,8 @@ export class Takeovers implements Rules {
     // An older master that finishes recovery late need not have a newer master's entries.
     if (keeper !== undefined && isNewer(ack.ballot, recovered)) return;
     const what =
-      `${ack.name}, acknowledged at ${ack.ids[0]}, is missing from what the master of epoch ` +
-      `${epoch} on ${machine.id} goes on with, though ${keeper?.machine.id} had it`;
+      `${ack.name}, acknowledged as ${ack.ids[0]}, is missing from the log that the master of epoch ` +
+      `${epoch} on ${machine.id} adopted, although ${keeper?.machine.id} had it`;
     // A trimmed entry is not lost, even if a crash undid the trim.
     const { startMost } = this.#world.judge.logs;
     const wasTrimmed = ack.ids.some((id) => Number.parseInt(id, 10) < startMost);
@@ -240,7 +244,7 @@ export class Takeovers implements Rules {
       );
       if (its !== logId || isExcused || isGivenUp) continue;
       const isThere = ids.every((id) => holdsEntry(log, id));
-      must('no-loss', isThere, `${name}, which was acknowledged, is there`);
+      must('no-loss', isThere, `the acknowledged ${name} is missing from the final log`);
     }
   }
 }

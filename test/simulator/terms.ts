@@ -135,7 +135,11 @@ export class Terms implements Rules {
     const mayReplace = isVacancy || before.members.length % 2 === 0;
     const isOne =
       gone.length <= 1 && come.length <= 1 && (gone.length + come.length < 2 || mayReplace);
-    must('one-seat-at-a-time', isOne, `${id}: ${seats(before)} becomes ${seats(after)}`);
+    must(
+      'one-seat-at-a-time',
+      isOne,
+      `${id}: ${seats(before)} changed to ${seats(after)} in one step`,
+    );
     const own = node.secondary.length;
     const needed = Math.max(term.committed, (node.log.epochs.at(-1)?.firstSeq ?? 1) - 1);
     const majority = majorityOf(before.members.length);
@@ -147,7 +151,7 @@ export class Terms implements Rules {
       const list = term.lists.get(disk);
       return list !== undefined && compareLists(list, before) >= 0;
     });
-    const what = `${id} changes ${seats(before)}; ${informed} have it, ${holders} all of the log`;
+    const what = `${id} changed ${seats(before)}, but only ${informed} have that list and ${holders} have the committed log`;
     must('admitted-by-rule', Math.min(informed, holders) >= majority, what);
     const there = after.members.filter(({ id: one, disk }) => {
       return one === id || (disk !== null && term.told.get(one)?.disk === disk);
@@ -156,7 +160,7 @@ export class Terms implements Rules {
     must(
       'electable-list',
       electable,
-      `${id} writes ${seats(after)}, and ${there.length} are there`,
+      `${id} wrote ${seats(after)}, but only ${there.length} of those disks have responded`,
     );
     const more = after.members.length - before.members.length;
     if (more !== 0) this.#world.reached(more > 0 ? 'members-more' : 'members-less');
@@ -169,22 +173,38 @@ export class Terms implements Rules {
     term.machine = machine;
     const isFirst = machine === this.#world.machines[0];
     const mayStand = node.log.epochs.length > 0 || isFirst || machine.lossesAccepted > 0;
-    must('no-second-log', mayStand, `${machine.id} stands without a log, and is not the first`);
+    must(
+      'no-second-log',
+      mayStand,
+      `${machine.id} campaigns without a log, but is not the first member`,
+    );
     if (request.isBirth) {
       const others = this.#world.cluster.members.filter((one) => one !== machine);
       const isTold = others.every(({ id }) => term.empty.has(id));
       const isSameRun = [null, term.empty.get(peer.id)].includes(request.bootId);
       const isBirth = isTold && isSameRun && node.log.epochs.length === 0;
-      must('no-second-log', isBirth, `${machine.id} begins a log, and somebody may have one`);
+      must(
+        'no-second-log',
+        isBirth,
+        `${machine.id} bootstraps a log, but another member may have one`,
+      );
     }
     if (request.isCandidate || request.handover === undefined) return;
     const isOpen = node.isHandingOver;
-    must('handover-to-the-whole', isOpen, `${machine.id} offers a handover that is over`);
+    must(
+      'handover-to-the-whole',
+      isOpen,
+      `${machine.id} offers a leadership transfer that has ended`,
+    );
     if (!peer.isUp || request.bootId !== peer.node.bootId) return;
     // Use the master's list: the peer may learn from this very request that it is a member.
     const isMember = names(this.#listOf(master), peer.id, diskOf(peer));
     const isWhole = isMember && peer.node.secondary.length >= node.length;
-    must('handover-to-the-whole', isWhole, `${machine.id} hands over to ${peer.id}`);
+    must(
+      'handover-to-the-whole',
+      isWhole,
+      `${machine.id} offers leadership to ${peer.id}, which is not an in-sync member`,
+    );
   }
 
   answerComes(call: Call, request: HeartbeatRequest, answer: Heartbeat): void {
@@ -238,7 +258,7 @@ export class Terms implements Rules {
       return answered.number > asked && names(list, id, disk);
     });
     const isMajority = 1 + since.length >= majorityOf(list.members.length);
-    const what = `${machine.id} answers a read, and ${since.length} others have confirmed it`;
+    const what = `${machine.id} served a read that only ${since.length} other members confirmed`;
     must('linearizable', isMajority, what);
   }
 
@@ -291,7 +311,11 @@ export class Terms implements Rules {
     term.list = list;
     const { leadership } = master;
     const isOwn = leadership !== null && isSameBallot(leadership, list);
-    must('admitted-by-rule', isOwn, `${machine.id} takes over, and writes the list again`);
+    must(
+      'admitted-by-rule',
+      isOwn,
+      `${machine.id} took over without rewriting the member list under its ballot`,
+    );
     if (machine.lossesAccepted > 0) return;
     const nodes = list.members.length;
     const promises = [...term.promises.values()];
@@ -301,10 +325,10 @@ export class Terms implements Rules {
     const isNewest = votes.every(([, one]) => {
       return !hasLog(one) || one.list === undefined || compareLists(one.list, list) <= 0;
     });
-    must('takeover-by-rule', isNewest, `${machine.id} is elected by an outdated list`);
+    must('takeover-by-rule', isNewest, `${machine.id} was elected with an outdated member list`);
     const isElected = term.wasComplete && 1 + votes.length >= majorityOf(nodes);
     const isBirth = promises.length === nodes - 1 && !promises.some(hasLog) && !term.wasComplete;
-    const what = `${machine.id} takes over with ${promises.length} promises, ${votes.length} votes`;
+    const what = `${machine.id} took over with only ${promises.length} promises and ${votes.length} votes`;
     must('takeover-by-rule', isElected || isBirth, what);
     if (isElected && votes.length < promises.length) this.#world.reached('incomplete-no-vote');
   }
@@ -326,8 +350,12 @@ export class Terms implements Rules {
     // elected.
     const heard = told.filter(({ answered }) => answered.at >= since);
     const hasMajority = heard.length >= mustHave || term.tookOverAt >= since;
-    must('steps-down', hasMajority, `${machine.id} is the master, and no majority answers it`);
+    must(
+      'steps-down',
+      hasMajority,
+      `${machine.id} is still the master without a responding majority`,
+    );
     const isSynced = (this.#syncedAt.get(machine) ?? clock) >= since;
-    must('steps-down', isSynced, `${machine.id} is the master, and its disk hangs`);
+    must('steps-down', isSynced, `${machine.id} is still the master although its disk hangs`);
   }
 }

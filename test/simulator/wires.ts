@@ -116,7 +116,7 @@ export class Wires implements NodeEffects {
     const call = this.#call(index);
     link.unanswered += 1;
     const isWithin = link.unanswered <= WINDOW_FRAMES_MAX;
-    must('bounded', isWithin, `${this.#machine.id}: the window is bounded`);
+    must('bounded', isWithin, `${this.#machine.id}: the frames in flight exceed the window`);
     if (world.chance('breakRate')) this.#reset(link);
     if (link.isBroken || link.isHung) return;
     const at = world.arrival(this.#machine, link.to);
@@ -170,7 +170,7 @@ export class Wires implements NodeEffects {
       { ...ack, length: length + 1 },
     ];
     const lie = this.#world.pick(lies);
-    this.#world.say(`${this.#machine.id}: told otherwise ${JSON.stringify(lie)}`);
+    this.#world.say(`${this.#machine.id}: false ack ${JSON.stringify(lie)}`);
     this.#world.reached('told-otherwise');
     master.acked(index, stream, lie, this.#machine.clock, 0.5);
   }
@@ -312,7 +312,7 @@ export class Wires implements NodeEffects {
     };
     const part = (frames: readonly Frame[]) => {
       if (world.chance('breakRate')) this.#later(world.latency(), () => end('reset'));
-      this.#later(machine.spanMs(TIMES.recoveryTimeoutMs), () => end('nothing came in time'));
+      this.#later(machine.spanMs(TIMES.recoveryTimeoutMs), () => end('the fetch timed out'));
       const at = world.arrival(to, machine);
       if (at === null) return;
       this.#runAt(at, () => {
@@ -325,7 +325,7 @@ export class Wires implements NodeEffects {
         } else isOver = true;
       });
     };
-    this.#later(machine.spanMs(TIMES.recoveryTimeoutMs), () => end('nothing came in time'));
+    this.#later(machine.spanMs(TIMES.recoveryTimeoutMs), () => end('the fetch timed out'));
     const at = world.finds(machine, to) ? world.arrival(machine, to) : null;
     if (at === null) return;
     world.clock.runAt(at, () => {

@@ -162,7 +162,7 @@ export class World {
 
   block(from: Machine, to: Machine, forMs: number): void {
     this.#blocked.set(`${from.id}>${to.id}`, this.now + forMs);
-    this.say(`nothing passes from ${from.id} to ${to.id} for ${forMs.toFixed(0)} ms`);
+    this.say(`the link from ${from.id} to ${to.id} is blocked for ${forMs.toFixed(0)} ms`);
   }
 
   cut(a: Machine, b: Machine, forMs: number): void {
@@ -184,7 +184,7 @@ export class World {
   lead(from: Machine, named: Machine, to: Machine, forMs: number): void {
     this.#astray.set(`${from.id}>${named.id}`, { to, until: this.now + forMs });
     this.reached('two-names');
-    this.say(`at ${from.id} ${named.id} leads to ${to.id} for ${forMs.toFixed(0)} ms`);
+    this.say(`requests from ${from.id} for ${named.id} go to ${to.id} for ${forMs.toFixed(0)} ms`);
   }
 
   crashed(machine: Machine): void {
@@ -213,7 +213,7 @@ export class World {
    * Ends all faults: opens all links, resets clock rates, and starts the machines that must run.
    */
   heal(): void {
-    this.say('--- calm ---');
+    this.say('--- all faults end ---');
     this.isCalm = true;
     for (const paths of [this.#blocked, this.#gray, this.#astray]) paths.clear();
     for (const machine of this.machines) {

@@ -162,7 +162,7 @@ export class Writer {
     }
     accepted = outcome;
     const isReady = status === 'ok' || status === 'degraded' || outcome.isDuplicate;
-    must('quorum-decides', isReady, `${machine.id}: nothing is appended while it is ${status}`);
+    must('quorum-decides', isReady, `${machine.id}: accepted an append while ${status}`);
     this.#stored(machine, outcome, epoch);
     if (this.#world.happens(0.02)) this.#useKeyAgain(machine, master);
     machine.later(0, () => master.flush(machine.clock));
@@ -178,7 +178,7 @@ export class Writer {
     // An elected master acknowledges a duplicate only once a majority has the entry.
     const least = isDuplicate && node.members !== null ? nodesAskedFor('majority', nodes) : 1;
     const asked = [this.texts.length, Math.max(least, nodesAskedFor(this.w, nodes))];
-    const what = `${id}: a place for each message, and ${this.w} means so many nodes`;
+    const what = `${id}: the receipt has the wrong message count, or the wrong node count for w=${this.w}`;
     mustEqual('receipt-is-exact', [count, w], asked, what);
     this.#world.say(`${id}: append ${this.texts[0]} w=${this.w} -> ${seq}`);
     const { log } = node;
@@ -186,7 +186,11 @@ export class Writer {
     const isThere = this.texts.every(
       (text, i) => seq + i < log.start || textAt(log, seq + i) === text,
     );
-    must('receipt-is-exact', isThere, `${id}: ${this.texts} is said to be at ${seq}`);
+    must(
+      'receipt-is-exact',
+      isThere,
+      `${id}: ${this.texts} is not at seq ${seq}, as the receipt claims`,
+    );
     const before = this.#storedUnder;
     if (before !== null && before < epoch && !isDuplicate) {
       this.#world.reached('lost-key-appended');
@@ -204,7 +208,7 @@ export class Writer {
     const { length } = log;
     const messages = packMessages([...(this.isGroup ? [] : texts.slice(1)), `not ${texts[0]}`]);
     const { kind } = master.append({ messages, key, w, deadline: clock }, clock, () => {});
-    const what = `${id}: a key is refused for another message, which is not appended`;
+    const what = `${id}: a key reused for a different message was not rejected cleanly`;
     mustEqual('refused-is-not-appended', [kind, log.length], ['refused', length], what);
     this.#world.reached('key-reused');
   }
@@ -212,7 +216,11 @@ export class Writer {
   #waits(machine: Machine, master: Master, waiter: Waiter, attempt: number): void {
     const { judge, weather } = this.#world;
     const mayWait = waiter.w > 1 || weather.disk === 'always';
-    must('waiters-are-answered', mayWait, `${this.texts[0]}: no w=1 ever waits`);
+    must(
+      'waiters-are-answered',
+      mayWait,
+      `${this.texts[0]}: w=1 waits although the disk needs no sync`,
+    );
     judge.masters.waits(master, waiter);
     if (!this.#world.happens(0.05) || this.#world.isCalm) return;
     machine.later(this.#world.random() * 2000, () => {
@@ -220,7 +228,7 @@ export class Writer {
       master.cancel(waiter);
       judge.masters.ended(master, waiter);
       this.isOver = true;
-      this.#world.say(`client ${this.texts[0]}: leaves`);
+      this.#world.say(`client ${this.texts[0]}: disconnects`);
     });
   }
 

@@ -16,7 +16,7 @@ import { ballotOf } from './frames.ts';
 const ballot = (epoch: number, writer: string): Ballot => ({ epoch, writer });
 
 describe('compareBallots', () => {
-  it('goes by the epoch, then by the writer; who has no name is the oldest', () => {
+  it('orders by epoch, then by writer, with an unnamed writer first', () => {
     const sorted = ['0', '1', '1A', '1Z', '2', '2A', '2B'].map(ballotOf);
     for (const [i, a] of sorted.entries()) {
       for (const [k, b] of sorted.entries()) {
@@ -26,7 +26,7 @@ describe('compareBallots', () => {
   });
 });
 
-describe('goesWith', () => {
+describe('ballotMatches', () => {
   const table: [told: Ballot, known: Ballot, doesIt: boolean, doesOther: boolean][] = [
     [ballot(2, 'A'), ballot(2, 'A'), true, true],
     [ballot(2, 'A'), ballot(2, 'B'), false, false],
@@ -37,9 +37,9 @@ describe('goesWith', () => {
     [ballot(2, 'A'), ballot(3, 'A'), false, false],
   ];
   for (const [told, known, doesIt, doesOther] of table) {
-    it(`says ${doesIt} of ${JSON.stringify(told)} told and ${JSON.stringify(known)} known`, () => {
+    it(`returns ${doesIt} for reported ${JSON.stringify(told)} and known ${JSON.stringify(known)}`, () => {
       assert.equal(goesWith(told, known), doesIt);
-      assert.equal(goesWith(known, told), doesOther, 'and the other way round');
+      assert.equal(goesWith(known, told), doesOther, 'with the arguments swapped');
       assert.equal(goTogether(told, known), doesIt || doesOther);
       assert.equal(goTogether(known, told), doesIt || doesOther);
     });
@@ -47,33 +47,33 @@ describe('goesWith', () => {
 });
 
 describe('newerBallot', () => {
-  it('is, of equal ones, the first', () => {
+  it('returns the first of two equal ballots', () => {
     const first = ballot(2, 'A');
     assert.equal(newerBallot(first, ballot(2, 'A')), first);
   });
 });
 
 describe('nextBallot', () => {
-  it('is of the next epoch, up to the last one', () => {
+  it('increments the epoch up to EPOCH_MAX', () => {
     assert.deepEqual(nextBallot(NO_BALLOT, 'W'), ballot(1, 'W'));
     assert.deepEqual(nextBallot(ballot(7, 'Z'), 'W'), ballot(8, 'W'));
     assert.deepEqual(nextBallot(ballot(EPOCH_MAX - 1, 'Z'), 'W'), ballot(EPOCH_MAX, 'W'));
   });
 
-  it('is of the last epoch again behind it, under a name that comes behind the one before', () => {
+  it('stays at EPOCH_MAX and picks a writer name that sorts after the previous one', () => {
     const next = (writer: string, own = 'W') => nextBallot(ballot(EPOCH_MAX, writer), own);
     assert.deepEqual(next(''), ballot(EPOCH_MAX, 'W'));
     assert.deepEqual(next('A'), ballot(EPOCH_MAX, 'W'));
     assert.deepEqual(next('X'), ballot(EPOCH_MAX, 'YW'));
-    assert.deepEqual(next('W'), ballot(EPOCH_MAX, 'XW'), 'also behind its own');
+    assert.deepEqual(next('W'), ballot(EPOCH_MAX, 'XW'), 'also sorts after its own name');
     assert.deepEqual(next('\ud7fe!'), ballot(EPOCH_MAX, '\ud7ffW'));
-    assert.deepEqual(next('🦔b'), ballot(EPOCH_MAX, '🦔cW'), 'no surrogate is torn apart');
+    assert.deepEqual(next('🦔b'), ballot(EPOCH_MAX, '🦔cW'), 'surrogate pairs are not split');
     assert.deepEqual(next('\uffff'), ballot(EPOCH_MAX, '\uffffW'));
   });
 });
 
 describe('isEpoch', () => {
-  it('takes integers from 1 to 2^48', () => {
+  it('accepts integers from 1 to 2^48', () => {
     assert.equal(EPOCH_MAX, 281_474_976_710_656);
     const good = [1, 2 ** 48];
     const bad = [0, -1, 1.5, 2 ** 48 + 1, 2 ** 53 - 1, 2 ** 53, Number.NaN, '1', null, undefined];

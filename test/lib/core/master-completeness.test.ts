@@ -6,14 +6,14 @@ import { ROUND_MS, Stage, threeEntries } from './stage.ts';
 
 const anew = { bootId: 'restarted' };
 
-describe('Master: from where a secondary is complete', () => {
+describe('Master: completeFrom', () => {
   /** The bootId and completeFrom in the first frame of the newest stream. */
   const told = (stage: Stage, name = 's1') => {
     const { bootId, completeFrom } = stage.starts.get(name) ?? {};
     return [bootId, completeFrom];
   };
 
-  it('is the length that the log had when the master took over, for whom it had met before', () => {
+  it('is the log length at takeover, for a secondary seen during recovery', () => {
     const stage = new Stage().tick(0);
     for (const epoch of [1, 2]) stage.beat('s1', 2, { epoch }).speak('s2', 0, { epoch });
     stage.fetched(frameOf('2W', 1, [], { epochs: '1A@1' }), ['a', 'b']);
@@ -22,7 +22,7 @@ describe('Master: from where a secondary is complete', () => {
     assert.deepEqual(told(stage.tick(25), 's2'), ['s2/1', 2]);
   });
 
-  it('is the length of the log when it is met, in every stream with this incarnation of it', () => {
+  it('is the log length at first contact, on every stream to that incarnation', () => {
     const stage = threeEntries().speak('s1', 0, anew).did('open s1#2', 'send s1 1..0');
     assert.deepEqual(told(stage), ['restarted', 3]);
     stage.append(['d', 'e']).fail('s1').starts.clear();
@@ -39,16 +39,16 @@ describe('Master: a secondary that becomes complete', () => {
     return stage.beat('s2', 3).sees('s1', { complete: false });
   };
 
-  it('is asked once, as soon as it has what it lacked, and shown then', () => {
+  it('gets one extra heartbeat as soon as it has caught up, and is then reported as complete', () => {
     const stage = catchingUp().tick(ROUND_MS + 1);
     stage.did();
-    stage.ack('s1', 3, anew).tick(stage.now).did('ask s1');
+    stage.ack('s1', 3, anew).tick(stage.now).did('heartbeat s1');
     stage.speak('s1', 3, { ...anew, isComplete: true }).sees('s1', { complete: true });
     stage.append('d').ack('s1', 4, anew).tick(stage.now);
     stage.did('send s1 4..4', 'open s2#2', 'send s2 4..4');
   });
 
-  it('is asked once only, though its disk is full and it stays incomplete', () => {
+  it('gets only one extra heartbeat, even if a full disk keeps it incomplete', () => {
     const stage = catchingUp().ack('s1', 3, anew).tick(ROUND_MS).skip().speak('s1', 3, anew);
     for (const length of [4, 5]) stage.append('x').ack('s1', length, anew).tick(stage.now);
     stage.did('send s1 4..4', 'open s2#2', 'send s2 4..4', 'send s1 5..5');
@@ -56,18 +56,22 @@ describe('Master: a secondary that becomes complete', () => {
   });
 
   const table: [what: string, act: (stage: Stage) => Stage, complete: boolean][] = [
-    ['not after it has said otherwise', (stage) => stage.speak('s1', 3), false],
-    ['not when it speaks no more of it', (stage) => stage.beat('s1', 3), false],
-    ['still when it says nothing', (stage) => stage.miss('s1'), true],
-    ['not in another incarnation', (stage) => stage.append('d').ack('s1', 4, anew), false],
+    ['is incomplete after it reports that', (stage) => stage.speak('s1', 3), false],
     [
-      'not under another name',
+      'is incomplete after a heartbeat without a prepare reply',
+      (stage) => stage.beat('s1', 3),
+      false,
+    ],
+    ['stays complete after a missed heartbeat', (stage) => stage.miss('s1'), true],
+    ['is incomplete after a restart', (stage) => stage.append('d').ack('s1', 4, anew), false],
+    [
+      'is incomplete if another node responds at its address',
       (stage) => stage.beat('s1', 3, { nodeId: 's2', bootId: 's2/1' }),
       false,
     ],
   ];
   for (const [what, act, complete] of table) {
-    it(`is so by its last word, and ${what}`, () => {
+    it(`${what}`, () => {
       const stage = threeEntries().speak('s1', 3, { isComplete: true });
       stage.sees('s1', { complete: true });
       act(stage.tick(2 * ROUND_MS)).sees('s1', { complete });
@@ -75,8 +79,8 @@ describe('Master: a secondary that becomes complete', () => {
   }
 });
 
-describe('Master: what it says of itself', () => {
-  it('is why it has not recovered, and that it is complete once it has', () => {
+describe('Master: its own status', () => {
+  it('reports why recovery is unfinished, and is complete after recovery', () => {
     const stage = new Stage();
     const { master } = stage;
     assert.equal(master.recoveryReason, 'the secondaries are being asked what they hold');

@@ -18,13 +18,13 @@ function onDisk(options: StageOptions = {}) {
 }
 
 describe('Master: with a disk', () => {
-  it('appends nothing for which there is no room, uses up no seq, and recovers', () => {
+  it('rejects appends with disk-full without using up a seq, and resumes when there is space', () => {
     const { stage, disk, sync } = onDisk();
     stage.append('a', { key: 'k' });
     sync().skip();
     disk.isFull = true;
-    stage.told('refused {"problem":"disk-full"}', 'b', { key: 'l' });
-    stage.told('refused {"problem":"disk-full"}', ['b', 'c'], { w: 3 });
+    stage.told('rejected {"problem":"disk-full"}', 'b', { key: 'l' });
+    stage.told('rejected {"problem":"disk-full"}', ['b', 'c'], { w: 3 });
     const { log, waiting, keys } = stage.did().master;
     assert.deepEqual([messagesOf(log), waiting, keys.find('l')], [['a'], 0, undefined]);
     stage.told('seq 1 holds, a duplicate', 'a', { key: 'k' });
@@ -34,11 +34,11 @@ describe('Master: with a disk', () => {
   });
 
   const full: [what: string, options: StageOptions, told: string[]][] = [
-    ['without a log there', {}, ['begin L', 'promise 2/W', 'epoch 2/W', 'complete']],
-    ['with one', { restored: keptOf('', '1A') }, ['promise 3/W', 'epoch 3/W']],
+    ['without an existing log', {}, ['begin L', 'promise 2/W', 'epoch 2/W', 'complete']],
+    ['with an existing log', { restored: keptOf('', '1A') }, ['promise 3/W', 'epoch 3/W']],
   ];
   for (const [what, options, told] of full) {
-    it(`does not begin while its disk is full, ${what}`, () => {
+    it(`stays in recovery while its disk is full, ${what}`, () => {
       const journal = new SlowDisk();
       journal.isFull = true;
       const stage = new Stage({ names: [], journal, ...options }).tick(0);
@@ -50,7 +50,7 @@ describe('Master: with a disk', () => {
     });
   }
 
-  it('counts itself for nothing before all is durable that it had when it took over', () => {
+  it('does not count itself toward w until the log that it took over is durable', () => {
     const journal = new SlowDisk(2);
     journal.durableLength = 1;
     const stage = new Stage({ names: [], journal, restored: keptOf('1A:ab', '1A') }).tick(0);

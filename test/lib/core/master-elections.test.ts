@@ -20,16 +20,16 @@ describe('Master: a linearizable read', () => {
     return { ends, wait };
   }
 
-  it('is confirmed by a majority that answers a question asked after it came', () => {
+  it('is confirmed when a majority responds to a heartbeat sent after the read arrived', () => {
     const stage = elected();
     const { ends } = read(stage);
     stage.answers('a', 0);
-    assert.deepEqual(ends, [], 'this question was asked before');
-    stage.tick(3000).did('ask a').answers('a', 0);
+    assert.deepEqual(ends, [], 'this heartbeat was sent before the read');
+    stage.tick(3000).did('heartbeat a').answers('a', 0);
     assert.deepEqual(ends, ['confirmed']);
   });
 
-  it('waits until all is committed that the log had when it came', () => {
+  it('waits until all entries present on arrival are committed', () => {
     const stage = elected().answers('a', 0);
     const before = read(stage);
     stage.append('x', 1);
@@ -40,7 +40,7 @@ describe('Master: a linearizable read', () => {
     assert.deepEqual(after.ends, ['confirmed']);
   });
 
-  it('ends when its time is up, the master stops, or the reader goes away', () => {
+  it('ends on its deadline, on shutdown or on cancellation', () => {
     const stage = elected();
     const [late, gone] = [read(stage, 3100), read(stage)];
     const refused = read(stage);
@@ -56,7 +56,7 @@ describe('Master: a linearizable read', () => {
     assert.deepEqual(last.ends, ['stopping']);
   });
 
-  it('is refused by a candidate, and needs nobody else in a cluster of one', () => {
+  it('is rejected by a candidate, and confirmed immediately in a single-node cluster', () => {
     const candidate = new NodeStage().tick(0).tick(3000);
     const { wait } = read(candidate);
     assert.ok('kind' in wait && wait.problem === 'recovering');
@@ -67,8 +67,8 @@ describe('Master: a linearizable read', () => {
   });
 });
 
-describe('Master: what may be wrong where a newer master is at work', () => {
-  it('is answered once a majority has it: a repeat, and what expects a length', () => {
+describe('Master: responses that a newer master could invalidate', () => {
+  it('wait for a majority on duplicate and conditional appends', () => {
     const stage = elected();
     assert.deepEqual(stage.append('x', 1, { key: 'k' }), ['holds']);
     const repeat = stage.append('x', 1, { key: 'k' });
@@ -81,7 +81,7 @@ describe('Master: what may be wrong where a newer master is at work', () => {
     assert.deepEqual(stage.append('z', 1, { expectedLength: 1 }), ['length-differs']);
   });
 
-  it('is asked for, though nothing is committed meanwhile', () => {
+  it('trigger a leadership check, which succeeds without a commit', () => {
     const stage = elected();
     stage.append('x');
     const ends: string[] = [];
@@ -105,24 +105,28 @@ describe('Master: a member whose disk was lost', () => {
   const seats = ({ node }: NodeStage) =>
     node.memberList?.members.map(({ disk }) => disk?.replace('first:', '') ?? '-').join(' ');
 
-  it('counts for nothing until a list names its new disk', () => {
+  it('does not count toward w until the member list names its new disk', () => {
     const stage = elected().answers('a', 0).tick(3000);
     const ends = stage.append('x');
     stage.answers('c', 0, LOST).tick(3000).ack('c', 1, { bootId: 'c/2' }).answers('c', 1, LOST);
     assert.deepEqual([ends, stage.requests.get('c')?.completeFrom], [[], null]);
     assert.deepEqual(stage.master.holders(1), { acked: ['b'], pending: ['a', 'c'] });
-    assert.equal(seats(stage), 'a b c', 'a majority must answer');
+    assert.equal(seats(stage), 'a b c', 'a majority must respond first');
     stage.answers('a', 0).tick(3000).answers('a', 0).tick(3000);
-    assert.equal(seats(stage), 'a b -', 'first the seat is vacant');
+    assert.equal(seats(stage), 'a b -', 'the slot is vacated first');
     stage.answers('a', 0).tick(4000).answers('a', 0);
-    assert.equal(seats(stage), 'a b -', 'the disk that gets it must answer');
+    assert.equal(seats(stage), 'a b -', 'the new disk must respond first');
     stage.answers('c', 1, LOST).tick(4000).answers('c', 1, LOST);
-    assert.equal(seats(stage), 'a b disk c/2', 'a majority has that list');
+    assert.equal(
+      seats(stage),
+      'a b disk c/2',
+      'a majority has stored the list with the vacant slot',
+    );
     assert.deepEqual(ends, ['holds']);
     assert.deepEqual(stage.master.holders(1), { acked: ['b', 'c'], pending: ['a'] });
   });
 
-  it('gets no seat before it has all that is committed', () => {
+  it('gets no voter slot until it has all committed entries', () => {
     const stage = elected();
     stage.append('x');
     stage.tick(3000).ack('a', 1).answers('a', 1).answers('c', 0, LOST);
@@ -133,9 +137,9 @@ describe('Master: a member whose disk was lost', () => {
     assert.equal(seats(stage), 'a b -');
   });
 
-  it('makes a master of an older list step down when its list is met', () => {
+  it('makes the master step down if it reports a newer member list', () => {
     const stage = elected();
-    const list = stage.node.memberList ?? assert.fail('a member has one');
+    const list = stage.node.memberList ?? assert.fail('a member always has a member list');
     stage.answers('a', 0, { list: { ...list, version: 1 } });
     assert.equal(stage.node.role, 'secondary');
     assert.equal(stage.node.memberList?.version, 1);
@@ -143,8 +147,8 @@ describe('Master: a member whose disk was lost', () => {
   });
 });
 
-describe('Master: the answer of a member', () => {
-  it('counts for nothing if another node answers, or one with another list', () => {
+describe('Master: a heartbeat response', () => {
+  it('is treated as an error if it comes from another node or has a different member list', () => {
     const unlisted = { members: 'another list', list: undefined } as never;
     for (const other of [{ nodeId: 'z' }, unlisted]) {
       const stage = elected().answers('a', 0, other);

@@ -28,8 +28,8 @@ function part(stage: Stage, length: number, bootId = 's1/1'): Stage {
   return stage.ack('s1', length, { epoch: 8, bootId, isLogMatched: false });
 }
 
-describe('Master: a list of epochs that does not fit one frame', () => {
-  it('is told in parts before anything else, where nothing is known of the secondary', () => {
+describe('Master: an epoch list that does not fit one frame', () => {
+  it("is sent in parts before any entry if the secondary's epochs are unknown", () => {
     const stage = goesOn(3, 0).did();
     assert.deepEqual(stage.parts, ['s1 1..2 more', 's1 3..4 more', 's1 5..6 more']);
     part(part(stage, 3), 9).sees('s1', { length: 0 }); // The logs are not matched yet.
@@ -39,18 +39,18 @@ describe('Master: a list of epochs that does not fit one frame', () => {
     assert.equal(stage.parts.length, 4);
   });
 
-  it('is told from the newest epoch on that the secondary names, or that it was seen to have', () => {
+  it('starts at the newest epoch that the secondary reported or acknowledged', () => {
     const stage = part(goesOn(6, 6), 6).ack('s1', 7, { epoch: 8 }).tick(60_000).append('8');
     assert.deepEqual(stage.parts, ['s1 6..7 more', 's1 8', 's1 7..8']);
   });
 
-  it('is told whole in every other attempt that follows a failure: what is known may be outdated', () => {
+  it('is sent in full on every other retry, because the known epochs may be stale', () => {
     const stage = goesOn(7, 7).fail('s1').tick(1000);
     assert.deepEqual(stage.parts.splice(0).slice(1, 2), ['s1 1..2 more']);
     assert.deepEqual(stage.fail('s1').tick(10_000).parts, ['s1 7..8']);
   });
 
-  it('goes on where another incarnation of the secondary answers, which is met then', () => {
+  it('continues if a new incarnation of the secondary responds, and logs the restart', () => {
     const stage = goesOn(3, 0);
     for (let i = 0; i < 3; i += 1) part(stage, 0, 'another');
     assert(stage.events().includes('secondary-restarted'));
@@ -58,7 +58,7 @@ describe('Master: a list of epochs that does not fit one frame', () => {
     stage.ack('s1', 7, { epoch: 8, bootId: 'another' }).sees('s1', { length: 7 });
   });
 
-  it('is told whole to an incarnation of which nothing is known, whatever another one has said', () => {
+  it('is sent in full to a new incarnation, whatever the previous one reported', () => {
     const stage = part(goesOn(6, 6), 6, 'another');
     for (const now of [1000, 10_000]) {
       stage.parts.length = 0;
@@ -68,12 +68,12 @@ describe('Master: a list of epochs that does not fit one frame', () => {
     assert.equal(stage.starts.get('s1')?.bootId, 'another');
   });
 
-  it('tells with every part where a log begins that was trimmed', () => {
+  it('carries the start of a trimmed log in every part', () => {
     const stage = goesOn(0, 0, '', 7, 3);
     assert.deepEqual(stage.starts.get('s1')?.part, { offset: 4, hasMore: true, start: 3 });
   });
 
-  it('fills the window, and no more', () => {
+  it('is limited to the window of 8 frames in flight', () => {
     const stage = goesOn(0, 0, '', 40);
     assert.equal(stage.parts.length, 8);
     stage.ack('s1', 0, { epoch: 41, isLogMatched: false });

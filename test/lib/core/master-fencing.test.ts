@@ -16,21 +16,29 @@ const heard = (epoch: number, writer: string) => {
 
 describe('Master: fenced', () => {
   const ways: [how: string, act: (stage: Stage) => Stage, by: number][] = [
-    ['a heartbeat of a higher epoch', (stage) => stage.beat('s1', 0, { logId: 'L', epoch: 3 }), 3],
-    ['one of another writer of its epoch', (stage) => stage.beat('s1', 0, heard(1, 'X')), 1],
-    ['an ack of a higher epoch', (stage) => stage.ack('s1', 0, { epoch: 2 }), 2],
-    ['a stream refused for a newer master', (stage) => stage.refuse('s1', 4), 4],
-    ['one refused for another master of its epoch', (stage) => stage.refuse('s1', 1), 1],
-    ['one refused for a newer master of an unknown epoch', (stage) => stage.refuse('s1', 0), 0],
+    [
+      'a heartbeat with a higher epoch',
+      (stage) => stage.beat('s1', 0, { logId: 'L', epoch: 3 }),
+      3,
+    ],
+    [
+      'a heartbeat with a greater writer in its epoch',
+      (stage) => stage.beat('s1', 0, heard(1, 'X')),
+      1,
+    ],
+    ['an ack with a higher epoch', (stage) => stage.ack('s1', 0, { epoch: 2 }), 2],
+    ['a stream rejected with a higher epoch', (stage) => stage.refuse('s1', 4), 4],
+    ['a stream rejected with its own epoch', (stage) => stage.refuse('s1', 1), 1],
+    ['a stream rejected as stale without an epoch', (stage) => stage.refuse('s1', 0), 0],
   ];
   for (const [how, act, by] of ways) {
-    it(`by ${how} it answers all who wait, takes nothing any more, and can still be read`, () => {
+    it(`by ${how} ends all waits, rejects appends and still serves reads`, () => {
       const stage = act(usual()).did('abort s1', 'abort s2', 'bob fenced', 'alice fenced');
       const { master } = stage;
       assert.deepEqual([master.waiting, master.fencedBy], [0, by]);
       const event = { level: 'error', event: 'fenced', fields: { epoch: 1, by } };
       assert.deepEqual(stage.logEvents.at(-1), event);
-      const refused = `refused {"problem":"fenced","epoch":${by}}`;
+      const refused = `rejected {"problem":"fenced","epoch":${by}}`;
       assert.deepEqual([stage.answerTo('c'), stage.await(1, 1)], [refused, refused]);
       assert.deepEqual(master.writeRefusal(), { kind: 'refused', problem: 'fenced', epoch: by });
       assert.deepEqual([master.status(), master.epoch], ['read-only', 1]);
@@ -38,7 +46,7 @@ describe('Master: fenced', () => {
       stage.heldBy(1, 'master');
     });
 
-    it(`by ${how} it does nothing any more, whatever it hears`, () => {
+    it(`by ${how} ignores all later responses and timers`, () => {
       const stage = act(usual()).skip();
       stage.logEvents.length = 0;
       stage.ack('s1', 2).ack('s2', 2).fail('s2').refuse('s2', 9).beat('s1', 2, { epoch: 9 });
@@ -53,11 +61,11 @@ describe('Master: fenced', () => {
 describe('Master: not fenced', () => {
   const other = { logId: 'M', epoch: 9 };
   const table: [why: string, act: (stage: Stage) => Stage][] = [
-    ['by a heartbeat of another log', (stage) => stage.beat('s1', 0, other)],
-    ['by an ack of another log', (stage) => stage.ack('s1', 0, other)],
-    ['by a smaller writer of its epoch', (stage) => stage.beat('s1', 0, heard(1, 'A'))],
+    ['by a heartbeat for a different log', (stage) => stage.beat('s1', 0, other)],
+    ['by an ack for a different log', (stage) => stage.ack('s1', 0, other)],
+    ['by a smaller writer in its epoch', (stage) => stage.beat('s1', 0, heard(1, 'A'))],
     [
-      'by a stream that is over',
+      'by a response on a stream that has ended',
       (stage) => stage.fail('s1').ack('s1', 0, { epoch: 9 }).refuse('s1', 9),
     ],
   ];
@@ -68,7 +76,7 @@ describe('Master: not fenced', () => {
     });
   }
 
-  it('by a refusal for an epoch that is below its own: that is no answer', () => {
+  it('by a rejection with a lower epoch, which counts as a plain failure', () => {
     const restored = keptOf('', '4A');
     const stage = usual(new Stage({ heartbeatMs: 1000, restored }).allUp()).refuse('s1', 4);
     const { master } = stage.sees('s1', { failures: 1, lastError: 'HTTP 409' });

@@ -9,8 +9,8 @@ import { NEVER, ROUND_MS, Stage, type StageOptions, threeEntries } from './stage
 
 const POLL = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
 
-describe('Master: what it asks with a heartbeat', () => {
-  it('is a poll at first, then its prepare to each incarnation that has answered, and to no other', () => {
+describe('Master: a heartbeat request', () => {
+  it('is a poll first, then a prepare addressed only to incarnations that have responded', () => {
     const stage = new Stage({ names: ['s1', 's2', 's3'] }).tick(0);
     for (const name of ['s1', 's2', 's3']) assert.deepEqual(stage.requests.get(name), POLL);
     stage.requests.clear();
@@ -22,10 +22,14 @@ describe('Master: what it asks with a heartbeat', () => {
     ]);
     assert.deepEqual([...stage.requests], prepares);
     stage.beat('s1', 0, { bootId: boots.s1 }).beat('s2', 0).tick(ROUND_MS);
-    assert.deepEqual(stage.requests.get('s3'), POLL, 'who was never met is only polled');
+    assert.deepEqual(
+      stage.requests.get('s3'),
+      POLL,
+      'a secondary that never responded is only polled',
+    );
   });
 
-  it('is also where a secondary is complete, and what is committed', () => {
+  it('carries completeFrom and the commit index', () => {
     const stage = threeEntries();
     const told = { bootId: 's1/1', completeFrom: 0, committed: 3 };
     assert.deepEqual(stage.requests.get('s1'), requestOf('1W', told));
@@ -34,28 +38,28 @@ describe('Master: what it asks with a heartbeat', () => {
     assert.deepEqual(stage.requests.get('s1'), requestOf('1W', anew));
   });
 
-  it('is a poll of who has turned out to be another node', () => {
+  it('goes back to a poll after another node responded at that address', () => {
     const stage = threeEntries().beat('s1', 3, { nodeId: 's2', bootId: 's2/1' });
     assert.deepEqual(stage.tick(2 * ROUND_MS).requests.get('s1'), POLL);
   });
 });
 
-describe('Master: who was never met', () => {
+describe('Master: a secondary that has never responded', () => {
   const unmet = (options: StageOptions = {}) =>
     new Stage({ names: ['s1'], quorumAppend: false, backoffMaxMs: 300, ...options }).noneUp();
 
-  it('is sent nothing: a stream is for one incarnation; it is asked who it is instead', () => {
-    const stage = unmet().append('a').did().wakesAt(0).tick(0).did('ask s1').wakesAt(NEVER);
+  it('is polled for its bootId before any stream is opened', () => {
+    const stage = unmet().append('a').did().wakesAt(0).tick(0).did('heartbeat s1').wakesAt(NEVER);
     assert.deepEqual(stage.requests.get('s1'), POLL);
     stage.sees('s1', { nextAttemptInMs: null }); // The poll is in flight.
     stage.tick(500).did().beat('s1', 0).did('open s1#1', 'send s1 1..1');
     assert.equal(stage.starts.get('s1')?.bootId, 's1/1');
   });
 
-  it('is asked again by the backoff, for ever; only the first failure warns', () => {
+  it('is polled indefinitely with backoff, and only the first failure logs a warning', () => {
     const stage = unmet().append('a');
     for (const [index, nextAttemptInMs] of [25, 50, 100, 150, 150, 150].entries()) {
-      stage.tick(stage.now).did('ask s1').miss('s1', false, 'refused');
+      stage.tick(stage.now).did('heartbeat s1').miss('s1', false, 'refused');
       stage.sees('s1', { failures: index + 1, lastError: 'refused', nextAttemptInMs });
       const next = stage.now + nextAttemptInMs;
       stage.tick(next - 1);
@@ -68,33 +72,33 @@ describe('Master: who was never met', () => {
   });
 });
 
-describe('Master: a stream that was for an incarnation which is over', () => {
-  it('makes it ask at once whom it speaks to now, whatever has failed before', () => {
+describe('Master: a stream rejected with boot-mismatch', () => {
+  it('triggers an immediate heartbeat for the new bootId, regardless of earlier failures', () => {
     const stage = new Stage({ names: ['s1'] }).allUp().append('a');
     for (const failures of [1, 2]) {
       stage.skip().restarted('s1').sees('s1', { failures, lastError: 'HTTP 409 boot-mismatch' });
       stage.tick(stage.now + 1);
-      stage.did('abort s1', 'ask s1').miss('s1');
+      stage.did('abort s1', 'heartbeat s1').miss('s1');
       stage.tick(stage.now + 100);
     }
     stage.skip().restarted('s1');
     stage.tick(stage.now + 1);
     stage.speak('s1', 0, { bootId: 'restarted' });
-    stage.did('abort s1', 'ask s1', 'open s1#4', 'send s1 1..0');
+    stage.did('abort s1', 'heartbeat s1', 'open s1#4', 'send s1 1..0');
     assert.equal(stage.starts.get('s1')?.bootId, 'restarted');
   });
 });
 
-describe('Master: who has only heard of another log', () => {
+describe('Master: a secondary with a different log id', () => {
   const other = { logId: 'OTHER', epoch: 7, bootId: 'restarted' };
 
-  it('is sent this one, whatever epoch that was of', () => {
+  it('receives this log if the other one is empty, whatever its epoch', () => {
     const stage = threeEntries().beat('s1', 0, { ...other, prepareReply: replyOf('X') });
     stage.did('open s1#2', 'send s1 1..0').sees('s1', { status: 'Healthy', lastError: null });
     assert.equal(stage.master.fencedBy, null);
   });
 
-  it('is not if it holds any of it, or does not say', () => {
+  it('is a log-mismatch if it has entries or an epoch of that log, or sends no prepare reply', () => {
     for (const [length, prepareReply] of [
       [1, replyOf('X')],
       [0, replyOf('X', { lastEpoch: 7 })],

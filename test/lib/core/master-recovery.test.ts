@@ -40,8 +40,8 @@ function recovered(): Stage {
 const recovery = (stage: Stage) => stage.logEvents.find(({ event }) => event === 'recovered');
 
 describe('Master: recovering', () => {
-  it('asks everybody, makes its prepare, fetches the best log, and pushes it on', () => {
-    const stage = new Stage().wakesAt(0).tick(0).did('ask s1', 'ask s2').wakesAt(NEVER);
+  it('polls all secondaries, prepares, fetches the best log and replicates it', () => {
+    const stage = new Stage().wakesAt(0).tick(0).did('heartbeat s1', 'heartbeat s2').wakesAt(NEVER);
     stage.tick(5000).did(); // One poll at a time.
     stage.beat('s1', 2, says('poll', 2)).did().beat('s2', 0);
     stage.did('prepare s1 L/2', 'prepare s2 L/2');
@@ -54,7 +54,7 @@ describe('Master: recovering', () => {
     stage.told('seq 2 holds, a duplicate', 'b', { key: 'k' });
   });
 
-  it('says in one line what it adopted, from whom, and who did not answer', () => {
+  it('logs one recovered event with the adopted log, its source and the unresponsive nodes', () => {
     const stage = fetches(
       asked(new Stage({ names: ['s1', 's2', 's3'] }), { s1: 2, s2: 2, s3: null }),
     );
@@ -67,7 +67,7 @@ describe('Master: recovering', () => {
     assert.equal(recovery(new Stage({ names: [] }).tick(0))?.fields.adoptedFrom, null);
   });
 
-  it('takes who holds another log for one that answered without this one, and leaves it out', () => {
+  it('counts a secondary with a different log as responding but incomplete, and excludes it', () => {
     const stage = new Stage().tick(0);
     for (const to of ['poll', '2W'] as const) {
       stage.beat('s1', 2, says(to, 2)).beat('s2', 1, { logId: 'OTHER', epoch: 1 });
@@ -80,11 +80,11 @@ describe('Master: recovering', () => {
     stage.sees('s2', { status: 'Unhealthy', lastError: 'log-mismatch: it holds another log' });
   });
 
-  it('polls again with backoff, for ever, while no quorum answers; only what is news warns', () => {
+  it('polls indefinitely with backoff while it has no quorum, and warns only once per reason', () => {
     const stage = new Stage({ backoffMaxMs: 300, heartbeatMs: 200 });
     // Half of 50, 100 and 200, then half of the cap, which is the heartbeat interval.
     for (const delay of [25, 50, 100, 100]) {
-      stage.tick(stage.now).did('ask s1', 'ask s2');
+      stage.tick(stage.now).did('heartbeat s1', 'heartbeat s2');
       for (const name of ['s1', 's2']) stage.miss(name, true, 'refused');
       const next = stage.now + delay;
       stage.wakesAt(next).tick(next - 1);
@@ -100,7 +100,7 @@ describe('Master: recovering', () => {
     assert.equal(stage.master.status(), 'degraded');
   });
 
-  it('shows how the secondaries are that have answered what they were asked', () => {
+  it('reports secondaries as Healthy only after a solicited response', () => {
     const stage = new Stage().beat('s1', 2);
     stage.sees('s1', { status: 'Unhealthy', lastSeenMsAgo: null });
     stage.tick(0).at(10).beat('s1', 2, says('poll', 2)).at(15);
@@ -109,26 +109,26 @@ describe('Master: recovering', () => {
     assert.equal(stage.logEvents.at(-1)?.fields.cluster, 'recovering');
   });
 
-  it('counts one node once, whatever names it goes by', () => {
+  it('counts a node once even if two names lead to it', () => {
     const stage = new Stage({ names: ['s1', 's2', 's3'] }).tick(0).miss('s3');
     for (const name of ['s1', 's2']) stage.beat(name, 0, { nodeId: 'n', bootId: 'same' });
     assert.equal(stage.master.status(), 'recovering', '2 of 4 nodes are no quorum');
     stage.sees('s2', { lastError: 'it is the same node as s1' });
   });
 
-  it('retries later when the fetch breaks, and goes on from what it has', () => {
+  it('retries a broken fetch and resumes after the entries already fetched', () => {
     const stage = asked(new Stage({ names: ['s1'] }), { s1: 2 });
     const { messages: _, ...frame } = frameOf('2W', 1, [], { epochs: '1A@1' });
     stage.fetched(frame, ['a']);
     stage.at(100).fetchOver('reset').wakesAt(125).skip().tick(125);
     assert.equal(stage.master.status(), 'recovering');
     stage.beat('s1', 2, says('2W', 2)).beat('s1', 2, { ...says('2W', 2), epoch: 3 });
-    stage.did('ask s1', 'prepare s1 L/3', 'fetch s1 2..');
+    stage.did('heartbeat s1', 'prepare s1 L/3', 'fetch s1 2..');
   });
 });
 
-describe('Master: a secondary whose log was not compared yet', () => {
-  it('counts for nothing, however much it says it holds, until its first ack', () => {
+describe('Master: a secondary whose log is not matched yet', () => {
+  it('does not count toward w until its first ack, whatever length it reports', () => {
     const stage = recovered().did('open s1#1', 'send s1 1..0', 'open s2#1', 'send s2 1..0');
     assert.deepEqual(stage.starts.get('s2')?.epochs, epochsOf('1A@1 2W@3'));
     assert.equal(stage.await(2, 2, { as: 'alice' }), 'seq 2 waits');
@@ -137,14 +137,14 @@ describe('Master: a secondary whose log was not compared yet', () => {
     stage.heldBy(2, 'master', 's1');
   });
 
-  it('is probed also where there is nothing to send at all', () => {
+  it('is probed with an empty frame even if there is nothing to send', () => {
     const stage = new Stage({ names: ['s1'] }).allUp().tick(1_000_000).skip();
     stage.beat('s1', 3, { ...says('2W', 3), epoch: 1, bootId: 'new' });
     stage.did('open s1#1', 'send s1 1..0').ack('s1', 0, { bootId: 'new' }).did();
     stage.sees('s1', { failures: 0 }).tick(2_000_000).sees('s1', { nextAttemptInMs: null });
   });
 
-  it('that says nothing of prepares counts once it has heard this epoch, and not before', () => {
+  it('counts without a prepare reply only once it reports the current epoch', () => {
     const stage = recovered().tick(1000).beat('s1', 2, { epoch: 1 }).sees('s1', { length: 0 });
     stage.tick(2000).beat('s1', 2, { epoch: 2 }).sees('s1', { length: 2 });
   });

@@ -8,7 +8,7 @@ const IDLE = { failures: 0, nextAttemptInMs: null, lastError: null };
 function afterServerError(options: StageOptions = {}): Stage {
   const stage = new Stage({ names: ['s1'], ...options }).allUp().append('a').ack('s1', 1);
   stage.append('b', { w: 2, as: 'alice' }).skip();
-  return stage.serverError('s1').tick(0).did('abort s1', 'ask s1');
+  return stage.serverError('s1').tick(0).did('abort s1', 'heartbeat s1');
 }
 
 describe('Master: a frame that fails with a server error', () => {
@@ -25,7 +25,7 @@ describe('Master: a frame that fails with a server error', () => {
     stage.serverError('s1').tick(10_000).did('abort s1').sees('s1', IDLE);
     // The next failure is a first failure again, so its heartbeat is sent at once.
     stage.append('c').did('open s1#3', 'send s1 3..3');
-    stage.serverError('s1').tick(10_000).did('abort s1', 'ask s1');
+    stage.serverError('s1').tick(10_000).did('abort s1', 'heartbeat s1');
   });
 
   it('is not retried again if the heartbeat arrives while the retry is in flight', () => {
@@ -46,14 +46,14 @@ describe('Master: a frame that fails with a server error', () => {
   it('shares its retry with newer entries, which then get their own retry', () => {
     const stage = afterServerError().append('c').beat('s1', 2);
     stage.did('open s1#2', 'send s1 2..3', 'alice holds');
-    stage.serverError('s1').tick(1).did('abort s1', 'ask s1');
+    stage.serverError('s1').tick(1).did('abort s1', 'heartbeat s1');
     stage.beat('s1', 3).did('open s1#3', 'send s1 3..3');
   });
 
   it('is retried if a heartbeat acknowledged it before the error arrived', () => {
     const stage = afterServerError({ heartbeatMs: 1000 }).beat('s1', 2).ack('s1', 2);
     stage.append('c').tick(1000).beat('s1', 3).skip();
-    stage.serverError('s1').tick(1025).did('abort s1', 'ask s1', 'open s1#3', 'send s1 3..3');
+    stage.serverError('s1').tick(1025).did('abort s1', 'heartbeat s1', 'open s1#3', 'send s1 3..3');
   });
 
   it('does not skip earlier entries that a restarted secondary has lost', () => {
@@ -65,7 +65,7 @@ describe('Master: a frame that fails with a server error', () => {
     const stage = new Stage({ names: ['s1'], retention, heartbeatMs: 1000 }).allUp();
     stage.append(['a', 'b']).tick(1000).beat('s1', 2).tick(1200).skip();
     assert.equal(stage.master.log.start, 2);
-    stage.serverError('s1').tick(1300).did('abort s1', 'ask s1');
+    stage.serverError('s1').tick(1300).did('abort s1', 'heartbeat s1');
   });
 
   it('causes no retry if it has no entries', () => {
@@ -75,6 +75,6 @@ describe('Master: a frame that fails with a server error', () => {
     stage
       .serverError('s1')
       .tick(ROUND_MS + 1000)
-      .did('abort s1', 'ask s1');
+      .did('abort s1', 'heartbeat s1');
   });
 });

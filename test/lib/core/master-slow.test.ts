@@ -17,7 +17,7 @@ function says(stage: Stage, now: number, receivedBytes?: number): void {
 }
 
 describe('Master: a frame on a slow link', () => {
-  it('may take as long as the secondary says that it arrives', () => {
+  it('does not time out while heartbeats report more received bytes', () => {
     const stage = sending();
     for (let second = 1; second <= 60; second += 1) says(stage, second * 1000, second * 500_000);
     assert.equal(stage.health('s1').failures, 0);
@@ -25,16 +25,16 @@ describe('Master: a frame on a slow link', () => {
     assert.equal(stage.health('s1').length, 1);
   });
 
-  it('may take as long as the connection takes what waits, and then as long again', () => {
+  it('does not time out while the connection drains, nor for as long again afterwards', () => {
     const stage = sending();
     for (let now = 100; now <= 22_000; now += 100) stage.advance('s1', now);
     stage.tick(43_900).beat('s1', 0);
-    assert.equal(stage.health('s1').failures, 0, 'what was taken may be in buffers on the way');
+    assert.equal(stage.health('s1').failures, 0, 'drained bytes may still be in network buffers');
     stage.tick(44_000);
     assert.equal(stage.health('s1').lastError, 'no ack within 22000 ms');
   });
 
-  it('is not aborted for a heartbeat that was late, while it arrives', () => {
+  it('survives a missed heartbeat while its bytes are arriving', () => {
     const dropped: boolean[] = [];
     for (const receivedBytes of [500_000, undefined]) {
       const stage = sending().tick(1000).miss('s1');
@@ -46,7 +46,7 @@ describe('Master: a frame on a slow link', () => {
     assert.deepEqual(dropped, [false, true]);
   });
 
-  it('is not what came when nothing was on its way', () => {
+  it('gets no credit for bytes received before it was sent', () => {
     const stage = new Stage({ names: ['s1'], heartbeatMs: 1000 }).allUp();
     says(stage, 1000, 500_000);
     stage.append('a').did('open s1#1', 'send s1 1..1');
@@ -55,7 +55,7 @@ describe('Master: a frame on a slow link', () => {
     assert.equal(stage.health('s1').lastError, 'no ack within 10000 ms');
   });
 
-  it('is not what another incarnation has received, nor what a stream before took', () => {
+  it('gets no credit for the progress of another incarnation or an earlier stream', () => {
     const stage = sending();
     says(stage, 1000, 500_000);
     says(stage, 2000, 500_000);

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { SlowDisk } from './log/slow-disk.ts';
 import { ROUND_MS, Stage } from './stage.ts';
 
-it('tells who waits for a trimmed message at once that it is trimmed, not when nodes have what follows', () => {
+it('ends a wait with "trimmed" as soon as the trim of its entry is durable', () => {
   const disk = new SlowDisk();
   const retention = { messages: 1, bytes: 0, ms: 0 };
   const stage = new Stage({ journal: disk, retention }).allUp();

@@ -15,14 +15,14 @@ const one = (options: StageOptions = {}) => new Stage({ names: ['s1'], ...option
 const asking = (options: StageOptions = {}) => new Stage({ heartbeatMs: 1000, ...options }).allUp();
 const askingOne = () => asking({ names: ['s1'] });
 
-describe('Master: a wait', () => {
-  it('is refused for an entry as for an append, where too many wait', () => {
+describe('Master: waiting for an existing entry', () => {
+  it('is rejected as overloaded at the waiter limit, like an append', () => {
     const stage = new Stage({ waitingMax: 1 }).allUp().append('a', { w: 2 }).skip();
-    assert.equal(stage.await(1, 2), 'refused {"problem":"overloaded","limit":1}');
+    assert.equal(stage.await(1, 2), 'rejected {"problem":"overloaded","limit":1}');
   });
 });
 
-describe('Master: a refused append', () => {
+describe('Master: a rejected append', () => {
   const full = (limit: number) => ({ problem: 'log-full', limit, used: 37 });
   /** Room for one more letter, but for only part of its key. */
   const tight = 37 + 8 + 28;
@@ -38,33 +38,33 @@ describe('Master: a refused append', () => {
     options?: StageOptions,
     before?: (stage: Stage) => void,
   ][] = [
-    ['wants more nodes than there are', ['x', { w: 4 }], { problem: 'w-exceeds-cluster', n: 3 }],
+    ['has a w above the cluster size', ['x', { w: 4 }], { problem: 'w-exceeds-cluster', n: 3 }],
     ['finds no quorum', ['x'], { problem: 'read-only', ...quorum }, { heartbeatMs: 1000 }, loseAll],
     [
-      'would wait where too many wait',
+      'would exceed the waiter limit',
       ['x', { w: 2 }],
       { problem: 'overloaded', limit: 1 },
       { waitingMax: 1 },
       wait,
     ],
     [
-      'repeats one that is in the log, where too many wait',
+      'is a duplicate that would exceed the waiter limit',
       ['a', { w: 2, key: 'k' }],
       { problem: 'overloaded', limit: 1, appended: true },
       { waitingMax: 1 },
       wait,
     ],
-    ['would make the log too large', ['12345'], full(48), { logBytesMax: 48 }],
+    ['would exceed the log size limit', ['12345'], full(48), { logBytesMax: 48 }],
     [
-      'would make it too large by its key',
+      'would exceed the log size limit because of its key',
       ['a', { key: 'l' }],
       full(tight),
       { logBytesMax: tight },
     ],
-    ['comes when the node stops', ['x'], { problem: 'shutting-down' }, {}, stop],
-    ['uses the key of another message', ['x', { key: 'k' }], reused],
+    ['arrives during shutdown', ['x'], { problem: 'shutting-down' }, {}, stop],
+    ['reuses the key of a different message', ['x', { key: 'k' }], reused],
     [
-      'uses the key of a message for a batch that begins with it',
+      'reuses the key of a message for a batch that starts with that message',
       [['a', 'a'], { key: 'k' }],
       reused,
     ],
@@ -77,32 +77,32 @@ describe('Master: a refused append', () => {
       const { master } = stage;
       const state = () => [messagesOf(master.log), master.keys.within(1, 9), master.waiting];
       const stateBefore = state();
-      assert.equal(stage.answerTo(...append), `refused ${JSON.stringify(answer)}`);
+      assert.equal(stage.answerTo(...append), `rejected ${JSON.stringify(answer)}`);
       assert.deepEqual(state(), stateBefore);
       stage.did();
     });
   }
 
-  it('is not one that fills the log exactly', () => {
+  it('excludes an append that fills the log exactly', () => {
     const stage = new Stage({ logBytesMax: 12 + 41 }).allUp().told('seq 1 holds', '12345');
     stage.told('seq 2 holds', '12345', { key: 'k' });
     assert.match(stage.answerTo(''), /log-full/);
   });
 
-  it('is not one that need not wait, where too many wait', () => {
+  it('excludes an append that need not wait, even at the waiter limit', () => {
     const stage = new Stage({ waitingMax: 0 }).allUp().told('seq 1 holds', 'a', { w: 1 });
     stage.told('seq 2 time-is-up', 'b', { w: 2, waitMs: 0 });
     assert.equal(stage.master.waiting, 0);
   });
 
-  it('for want of a quorum needs `quorumAppend`', () => {
+  it('excludes an append without a quorum if `quorumAppend` is off', () => {
     const stage = new Stage({ quorumAppend: false }).noneUp().told('seq 1 holds', 'a');
     assert.deepEqual([stage.master.writeRefusal(), stage.master.status()], [null, 'degraded']);
   });
 });
 
-describe('Master: a repeated append', () => {
-  it('gets the same seq, joins the unfinished first attempt, and appends nothing', () => {
+describe('Master: a retried append', () => {
+  it('returns the same seq, waits alongside the first attempt and appends nothing', () => {
     const stage = new Stage().allUp().append('a', { w: 2, key: 'k', as: 'alice' }).skip();
     const again = (w: number, waitMs = NEVER) =>
       stage.answerTo('a', { w, key: 'k', as: 'again', waitMs });
@@ -115,15 +115,15 @@ describe('Master: a repeated append', () => {
   });
 });
 
-describe('Master: pushing frames', () => {
-  it('ends a frame before it has too many bytes; a larger message travels alone', () => {
+describe('Master: sending frames', () => {
+  it('splits frames at the byte limit, and sends an oversized message alone', () => {
     const half = 'x'.repeat(FRAME_MESSAGE_BYTES_MAX / 2 - 3);
     const stage = one().append([half, half, half, 'y'.repeat(FRAME_MESSAGE_BYTES_MAX), 'z']);
     stage.did('open s1#1', 'send s1 1..2').ack('s1', 2);
     stage.did('send s1 3..3', 'send s1 4..4', 'send s1 5..5');
   });
 
-  it('closes a stream that was idle for long, and opens another for the next append', () => {
+  it('closes an idle stream and opens a new one for the next append', () => {
     const stage = one().append('a').at(200).ack('s1', 1).skip();
     const idleAt = 200 + STREAM_IDLE_MS;
     stage.wakesAt(idleAt).advance('s1', 300).wakesAt(idleAt); // Progress on a fully acked stream does not reset the idle timer.
@@ -132,14 +132,14 @@ describe('Master: pushing frames', () => {
     stage.append('b').did('open s1#2', 'send s1 2..2');
   });
 
-  it('takes the first ack of a stream as news of where the secondary is: further, or less far', () => {
+  it('resumes from the length in the first ack of a stream, whether ahead or behind', () => {
     const stage = one().append('a').append('b').append('c').skip().ack('s1', 2).did('send s1 3..3');
     stage.ack('s1', 3).fail('s1').skip().at(1000).append('d').did('open s1#2', 'send s1 4..4');
     stage.ack('s1', 1).did('send s1 2..4').sees('s1', { length: 1, failures: 1 });
     stage.ack('s1', 4).sees('s1', { failures: 0 });
   });
 
-  it('or where it was before; who falls short again does not answer, and is retried as drawn', () => {
+  it('resends after a short first ack, and treats a second short ack as a failure', () => {
     const stage = one().append('a').skip().ack('s1', 0).did('send s1 1..1');
     stage.random = 0;
     stage.ack('s1', 0).did('abort s1', 'open s1#2', 'send s1 1..1');
@@ -147,41 +147,45 @@ describe('Master: pushing frames', () => {
   });
 });
 
-describe('Master: an ack that is no good', () => {
+describe('Master: an invalid ack', () => {
   const table: [why: string, ack: Parameters<Stage['ack']>, error: string][] = [
-    ['of another log', ['s1', 2, { logId: 'M' }], 'an ack for another log'],
-    ['of a lower epoch', ['s1', 2, { epoch: 0 }], 'an ack for epoch 0, not 1'],
-    ['beyond the log', ['s1', 3], 'it says it has 3 messages of a log of 2'],
+    ['for a different log', ['s1', 2, { logId: 'M' }], 'an ack for another log'],
+    ['with a lower epoch', ['s1', 2, { epoch: 0 }], 'an ack for epoch 0, not 1'],
+    ['beyond the end of the log', ['s1', 3], 'it says it has 3 messages of a log of 2'],
     ['short of its frame', ['s1', 1], 'ack of length 1 for a frame up to 2'],
   ];
   for (const [why, ack, lastError] of table) {
-    it(`${why} ends the stream, with a frame up to seq 2 in flight, and is retried with backoff`, () => {
+    it(`${why} aborts the stream, and seq 2 is retried with backoff`, () => {
       const stage = one().append('a').ack('s1', 1).append('b', { w: 2, as: 'alice' }).skip();
       stage.ack(...ack).did('abort s1');
       stage.sees('s1', { length: 1, failures: 1, nextAttemptInMs: 25, lastError });
       const [{ level, event, fields } = assert.fail(), ...others] = stage.logEvents;
       assert.deepEqual([level, event, others], ['warn', 'replication-failed', []]);
       assert.deepEqual([fields.secondary, fields.reason], ['s1', lastError]);
-      stage.tick(25).did('ask s1', 'open s1#2', 'send s1 2..2').ack('s1', 2).did('alice holds');
+      stage
+        .tick(25)
+        .did('heartbeat s1', 'open s1#2', 'send s1 2..2')
+        .ack('s1', 2)
+        .did('alice holds');
       stage.sees('s1', { failures: 0, lastError: null });
     });
   }
 
-  it('without a frame ends the stream', () => {
+  it('without a frame in flight aborts the stream', () => {
     const stage = one().append('a').ack('s1', 1).skip().ack('s1', 1).did('abort s1');
     stage.sees('s1', { lastError: 'an ack without a frame' });
   });
 });
 
-describe('Master: no answer', () => {
-  it('is retried at the moment the backoff says; the heartbeat of one that seemed healthy is hastened', () => {
+describe('Master: a missing ack', () => {
+  it('is retried when the backoff ends, and triggers an early heartbeat to a Healthy secondary', () => {
     const stage = one().append('a').skip().at(100).fail('s1').wakesAt(100).tick(100);
-    stage.did('abort s1', 'ask s1').wakesAt(125).tick(124).did();
+    stage.did('abort s1', 'heartbeat s1').wakesAt(125).tick(124).did();
     stage.tick(125).did('open s1#2', 'send s1 1..1');
     stage.beat('s1', 0).fail('s1').tick(130).did('abort s1'); // Consecutive failures trigger no further early heartbeat.
   });
 
-  it('may be a lost ack, which the heartbeat repairs without sending anything again', () => {
+  it('is repaired by a heartbeat without resending, if only the ack was lost', () => {
     const stage = one({ isVerbose: true }).append('a', { w: 2, as: 'alice' }).fail('s1').tick(1);
     stage.skip().beat('s1', 1).did('alice holds').tick(1000).did();
     assert(stage.events().includes('acked-by-heartbeat'));
@@ -190,7 +194,7 @@ describe('Master: no answer', () => {
     assert.equal(stage.events().at(-1), 'acked');
   });
 
-  it('is what silence becomes when the oldest frame has waited for too long', () => {
+  it('times out once the oldest frame has waited 10,000 ms', () => {
     const stage = one().append('a').ack('s1', 1).at(100).append('b').skip().wakesAt(10_100);
     stage.tick(10_099).did();
     stage.tick(10_100).did('abort s1');
@@ -200,7 +204,7 @@ describe('Master: no answer', () => {
     other.wakesAt(19_000);
   });
 
-  it('is said to be a proxy, perhaps, when heartbeats are answered and frames never are', () => {
+  it('suggests a buffering proxy if heartbeats succeed but frames never do', () => {
     const stage = askingOne();
     const warnings = () => stage.events().filter((event) => event === 'frames-not-answered').length;
     /** Runs until `untilMs`. Every heartbeat reports `length`, or is missed if that is null. */
@@ -214,20 +218,24 @@ describe('Master: no answer', () => {
     };
     const told = /no ack within 10000 ms, again, .* does a proxy buffer request bodies\?/;
     stage.append('a');
-    assert.equal(goOn(10_100, 0), 'no ack within 10000 ms', 'once may be a slow disk');
+    assert.equal(goOn(10_100, 0), 'no ack within 10000 ms', 'a single timeout may be a slow disk');
     assert.equal(warnings(), 0);
     for (const untilMs of [25_000, 60_000]) assert.match(goOn(untilMs, 0), told);
     assert.equal(warnings(), 1, 'once');
     stage.ack('s1', 1).sees('s1', { lastError: null }).append('b');
-    assert.equal(goOn(71_000, 1), 'no ack within 10000 ms', 'this stream has had an answer');
-    assert.equal(goOn(82_000, 1), 'no ack within 10000 ms', 'and the next one is the first');
+    assert.equal(goOn(71_000, 1), 'no ack within 10000 ms', 'this stream has had an ack');
+    assert.equal(
+      goOn(82_000, 1),
+      'no ack within 10000 ms',
+      'the next stream is the first without an ack',
+    );
     assert.match(goOn(95_000, 1), told);
     stage.ack('s1', 2).append('c');
     goOn(150_000, null);
-    assert.equal(warnings(), 2, 'a node that says nothing at all is no such case');
+    assert.equal(warnings(), 2, 'a fully unresponsive node does not trigger the warning');
   });
 
-  it('is not what a pause of the master itself looks like, unless it is always late', () => {
+  it('does not time out because of a pause of the master, unless the pauses repeat', () => {
     const late = 10_000 + PAUSE_MS + 1;
     const waiting = () => one().append('a').skip();
     const stage = waiting().tick(late).did();
@@ -240,7 +248,7 @@ describe('Master: no answer', () => {
   });
 });
 
-describe('Master: a secondary that lost what it had', () => {
+describe('Master: a secondary that lost entries', () => {
   const anew = { bootId: 'restarted' };
   /** s1 and s2 have seq 1. s1 also has seq 2, for which alice waits at w=3. */
   const twoHeld = () => {
@@ -248,7 +256,7 @@ describe('Master: a secondary that lost what it had', () => {
     return stage.append('b', { w: 3, as: 'alice' }).ack('s1', 2).skip();
   };
 
-  it('is found by the heartbeat of its new incarnation, and sent everything anew at once', () => {
+  it('is detected by a heartbeat with a new bootId, and is resent everything immediately', () => {
     const stage = twoHeld().tick(1000).skip().beat('s1', 0, anew);
     stage.did('abort s1', 'open s1#2', 'send s1 1..2').sees('s1', { failures: 0 });
     assert.deepEqual(stage.events(), ['secondary-restarted', 'catching-up']);
@@ -257,18 +265,18 @@ describe('Master: a secondary that lost what it had', () => {
     stage.heldBy(1, 'master', 's2').ack('s2', 2).did().ack('s1', 2, anew).did('alice holds');
   });
 
-  it('is tried at once, though its backoff was not over: it is another incarnation', () => {
+  it('is retried immediately after a restart, even during a backoff', () => {
     const stage = twoHeld().append('c').at(1000).fail('s1').tick(1000).skip().beat('s1', 1, anew);
     stage.did('open s1#2', 'send s1 2..3').sees('s1', { failures: 1, lastSeenMsAgo: 0 });
   });
 
-  it('is found by an ack of its new incarnation, which the frames in flight do not fit', () => {
+  it('is detected by an ack with a new bootId, which aborts the frames in flight', () => {
     const stage = twoHeld().append('c').skip().ack('s1', 0, anew).did('abort s1');
     assert.deepEqual(stage.events(), ['secondary-restarted', 'replication-failed']);
-    stage.sees('s1', { length: 0 }).tick(25).did('ask s1', 'open s1#2', 'send s1 1..3');
+    stage.sees('s1', { length: 0 }).tick(25).did('heartbeat s1', 'open s1#2', 'send s1 1..3');
   });
 
-  it('in the same incarnation, is found by a heartbeat that shows less than it was known to have', () => {
+  it('without a restart is detected by a heartbeat with a lower length', () => {
     const stage = twoHeld().tick(1000).skip().beat('s1', 1);
     stage.did('abort s1', 'open s1#2', 'send s1 2..2');
     assert.deepEqual(stage.events(), []);
@@ -281,7 +289,7 @@ describe('Master: one node under two names', () => {
   /** A master that has had no response yet and has just sent its next heartbeats. */
   const unmet = () => new Stage({ quorumAppend: false, heartbeatMs: 1000 }).noneUp().tick(1000);
 
-  it('is told apart from the one that was asked, as is one that answers at the address of another', () => {
+  it('is detected, as is a node that responds at the address of another', () => {
     const stage = unmet();
     const answers: [name: string, nodeId: string, bootId: string, isItself: boolean][] = [
       ['s1', 'secondary-8081', 'one', true],
@@ -298,25 +306,25 @@ describe('Master: one node under two names', () => {
     }
   });
 
-  it('is known by an ack alone, of an incarnation that has answered no heartbeat by the second name', () => {
+  it('is detected from an ack alone, without a heartbeat response under the second name', () => {
     const stage = unmet().beat('s1', 0, same).beat('s2', 0).append('a').ack('s2', 1, same);
     stage.sees('s2', { lastError }).heldBy(1, 'master');
   });
 
-  it('is told from another node that chose the same bootId by their heartbeats', () => {
+  it('is distinguished by nodeId from another node with the same bootId', () => {
     const stage = unmet().beat('s1', 0, same).beat('s2', 0, same);
     stage.append('a', { as: 'alice', w: 3 }).skip();
     stage.ack('s1', 1, same).ack('s2', 1, same).did('alice holds');
   });
 
-  it('counts once though it has restarted since it answered by the second name', () => {
+  it('counts once even if it restarted after responding under the second name', () => {
     const [before, since] = ['one', 'two'].map((bootId) => ({ nodeId: 's1', bootId }));
     const stage = unmet().beat('s2', 0, before).append('a').ack('s2', 1, before);
     stage.heldBy(1, 'master', 's2').tick(2000).beat('s1', 1, since).ack('s1', 1, since);
     stage.heldBy(1, 'master', 's1');
   });
 
-  it('takes back, by a heartbeat, what counted while the second name led elsewhere', () => {
+  it('loses the acks of the second name once a heartbeat reveals the alias', () => {
     const stage = asking().append('a').ack('s2', 1).heldBy(1, 'master', 's2').tick(1000).skip();
     stage.beat('s2', 0, { nodeId: 's1', bootId: 's1/1' }).did('abort s2').heldBy(1, 'master');
     assert.equal(stage.await(1, 2), 'seq 1 waits');
@@ -325,7 +333,7 @@ describe('Master: one node under two names', () => {
 });
 
 describe('Master: heartbeats', () => {
-  it('make a secondary Suspected, then Unhealthy, and one answer makes it Healthy', () => {
+  it('mark a secondary Suspected after 1 miss, Unhealthy after 3, and Healthy after 1 response', () => {
     const stage = askingOne();
     const statuses = [{}, {}, {}, {}, { s1: 0 }].map(
       (beats) => stage.round(stage.now + 1000, beats).health('s1').status,
@@ -343,26 +351,26 @@ describe('Master: heartbeats', () => {
 
   const mismatch = 'log-mismatch: it holds another log';
   const strangers: [what: string, answer: Parameters<Stage['beat']>, error: string][] = [
-    ['another log', ['s1', 1, { logId: 'M' }], mismatch],
-    ['another log, still empty', ['s1', 0, { logId: 'M', epoch: 1 }], mismatch],
+    ['a different log', ['s1', 1, { logId: 'M' }], mismatch],
+    ['a different, empty log', ['s1', 0, { logId: 'M', epoch: 1 }], mismatch],
     ['no log, but messages', ['s1', 1, { logId: null }], mismatch],
     ['no log, but an epoch', ['s1', 0, { epoch: 1 }], mismatch],
     ['no log and no epoch, but messages', ['s1', 1, { logId: null, epoch: 0 }], mismatch],
-    ['more than the log has', ['s1', 9], 'it says it has 9 messages of a log of 1'],
+    ["a length beyond the master's log", ['s1', 9], 'it says it has 9 messages of a log of 1'],
   ];
   for (const [what, answer, lastError] of strangers) {
-    it(`that tell of ${what} are misses`, () => {
+    it(`that report ${what} count as misses`, () => {
       const stage = askingOne().append('a').tick(1000);
       stage.beat(...answer).sees('s1', { status: 'Suspected', length: 0, lastError });
     });
   }
 
-  it('that nobody asked for change nothing', () => {
+  it('ignore unsolicited responses and misses', () => {
     const stage = one().append('a').skip().beat('s1', 1).miss('s1').did();
     stage.sees('s1', { status: 'Healthy', length: 0, lastError: null });
   });
 
-  it("missed in the master's own pause are excused, and asked again at once", () => {
+  it('missed during a pause of the master are not counted, and are resent immediately', () => {
     const stage = askingOne();
     for (const askedAt of [1000, 10_000]) {
       const noticedAt = askedAt + 1000 + PAUSE_MS + 1;
@@ -372,7 +380,7 @@ describe('Master: heartbeats', () => {
     }
   });
 
-  it('of a secondary that never seemed gone leave its backoff alone', () => {
+  it('do not reset the backoff of a secondary that stayed Healthy', () => {
     const stage = one().append('a').fail('s1').tick(1).skip().beat('s1', 0).did();
     stage.sees('s1', { failures: 1, nextAttemptInMs: 24, lastError: 'reset' });
   });
@@ -383,20 +391,20 @@ describe('Master: heartbeats', () => {
     return stage.sees('s1', { status: 'Unhealthy' }).skip();
   };
 
-  it('begin anew a stream without an ack so far, when one heartbeat was missed', () => {
+  it('restart a stream that has had no ack, when a response follows a miss', () => {
     const stage = askingOne().append('a').round(1000, {}).skip();
-    stage.round(2000, { s1: 0 }).did('ask s1', 'abort s1', 'open s1#2', 'send s1 1..1');
+    stage.round(2000, { s1: 0 }).did('heartbeat s1', 'abort s1', 'open s1#2', 'send s1 1..1');
   });
 
-  it('leave a stream alone that has acked, when one was missed, or has nothing in flight', () => {
+  it('do not restart a stream that has had an ack or has nothing in flight', () => {
     const acked = () => askingOne().append('a').ack('s1', 1);
-    acked().append('b').round(1000, {}).skip().round(2000, { s1: 1 }).did('ask s1');
-    gone(acked()).round(4000, { s1: 1 }).did('ask s1');
+    acked().append('b').round(1000, {}).skip().round(2000, { s1: 1 }).did('heartbeat s1');
+    gone(acked()).round(4000, { s1: 1 }).did('heartbeat s1');
   });
 });
 
-describe('Master: stopping', () => {
-  it('keeps replicating for those who wait, and sends them away when the grace is over', () => {
+describe('Master: shutdown', () => {
+  it('keeps replicating for waiting clients, and ends their waits after the grace period', () => {
     const stage = new Stage().allUp().append('a', { w: 2, as: 'alice' });
     stage.append('b', { w: 3, as: 'bob' }).skip().at(100);
     stage.master.stop(100, 5000);
@@ -415,14 +423,14 @@ describe('Master: stopping', () => {
     return stage.did('send s1 2..2', 'send s2 2..2').wakesAt(FLUSH_ON_STOP_MS_MAX);
   };
 
-  it('does not wait for long, nor for those who are not well', () => {
+  it('flushes lingering entries for a limited time, and does not wait for failed secondaries', () => {
     assert.equal(stopping().tick(FLUSH_ON_STOP_MS_MAX).master.isDrained, true);
     assert.equal(stopping().ack('s1', 2).fail('s2').master.isDrained, true);
   });
 });
 
 describe('Master: health', () => {
-  it('tells how long the first client has waited', () => {
+  it('reports the age of the oldest wait', () => {
     const stage = new Stage().allUp();
     assert.equal(stage.master.oldestWaitMs(100), 0);
     stage.at(10).append(['a'], { w: 3 }).at(20).append(['b'], { w: 2 });
@@ -431,7 +439,7 @@ describe('Master: health', () => {
     assert.equal(stage.master.oldestWaitMs(100), 0);
   });
 
-  it('shows each secondary as it is, and no attempt in the past', () => {
+  it('reports the state of each secondary, and never a negative time to the next attempt', () => {
     const stage = new Stage().allUp().append(['a', 'b', 'c']).at(40).ack('s1', 2).fail('s2').at(50);
     const common = { status: 'Healthy', complete: false, held: null } as const;
     const s1: SecondaryHealth = {
@@ -446,7 +454,7 @@ describe('Master: health', () => {
     stage.at(1000).sees('s2', { nextAttemptInMs: 0 });
   });
 
-  it('tells how many messages a secondary held at its last heartbeat', () => {
+  it('reports how many messages a secondary had buffered at its last heartbeat', () => {
     const stage = asking().append('a');
     stage.tick(1000).beat('s1', 0, { held: 1 }).sees('s1', { held: 1 });
     stage.tick(2000).beat('s1', 1).sees('s1', { held: null });

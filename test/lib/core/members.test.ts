@@ -41,8 +41,8 @@ function miss(stage: NodeStage, away: readonly string[], ...others: string[]): v
 
 const seats = ({ node }: NodeStage) => node.memberList?.members.map(({ id }) => id).join('');
 
-describe('Master: a reader', () => {
-  it('has the log, and counts for nothing', () => {
+describe('Master: a read replica', () => {
+  it('receives the log but counts toward neither w nor the quorum', () => {
     const stage = settled(['x']).joined('d');
     const readers = stage.master.readers(3000).map(({ id, length }) => `${id} ${length}`);
     assert.deepEqual(readers, ['d 1']);
@@ -53,17 +53,17 @@ describe('Master: a reader', () => {
     assert.deepEqual(ends, []);
   });
 
-  it('joins who has recovered', () => {
+  it('cannot join while the master is recovering', () => {
     const { master } = new Stage();
     assert.equal(master.join({ id: 'd', url: 'http://d' }, 0)?.problem, 'recovering');
   });
 
-  it('does not take the name of a node that lives, and may come from another address', () => {
+  it('cannot take the name of a live node, but can replace an unreachable one at a new address', () => {
     const stage = settled().joined('d');
     const at = (id: string, url: string) => stage.master.join({ id, url }, stage.now);
     const taken = { kind: 'refused', problem: 'name-taken' };
     for (const id of ['b', 'd', 'a']) assert.deepEqual(at(id, 'http://x'), taken);
-    assert.equal(at('d', 'http://d'), null, 'it says so again');
+    assert.equal(at('d', 'http://d'), null, 'joining again is idempotent');
     miss(stage, ['d'], 'a', 'c');
     assert.equal(at('d', 'http://x'), null);
     assert.deepEqual(
@@ -72,7 +72,7 @@ describe('Master: a reader', () => {
     );
   });
 
-  it('comes from another address without being told to only if it was away for long', () => {
+  it('changes its address without an explicit request only after a long absence', () => {
     const stage = settled().joined('d');
     const at = () => stage.master.join({ id: 'd', url: 'http://x' }, stage.now, false)?.problem;
     miss(stage, ['d'], 'a', 'c');
@@ -81,7 +81,7 @@ describe('Master: a reader', () => {
     assert.equal(at(), undefined);
   });
 
-  it('is forgotten when it was away for long, and what it says then changes nothing', () => {
+  it('is removed after a long absence, and its late responses are ignored', () => {
     const stage = settled().joined('d');
     for (let now = 4000; now < 10_000; now += 1000) {
       stage.tick(now).miss('d');
@@ -94,11 +94,12 @@ describe('Master: a reader', () => {
   });
 });
 
-describe('Node: a list of members', () => {
+describe('Node: a member list', () => {
   const stage = () => new NodeStage({ texts: ['x'] }).tick(0);
-  const listOf = ({ node }: NodeStage) => node.memberList ?? assert.fail('a member has one');
+  const listOf = ({ node }: NodeStage) =>
+    node.memberList ?? assert.fail('a member always has a member list');
 
-  it('keeps a member from promising anything to a candidate that has an older one', () => {
+  it('prevents a promise to a candidate with an older list', () => {
     const member = stage();
     const old = listOf(member);
     member.hears(2, { list: { ...old, logId: 'L', epoch: 2, writer: 'a2' } }).tick(9000);
@@ -108,10 +109,14 @@ describe('Node: a list of members', () => {
       { isCandidate: true, list: old },
     );
     assert.ok(!('kind' in answer));
-    assert.deepEqual([answer.epoch < 7, answer.list?.epoch], [true, 2], 'it is told the newer one');
+    assert.deepEqual(
+      [answer.epoch < 7, answer.list?.epoch],
+      [true, 2],
+      'the candidate receives the newer list',
+    );
   });
 
-  it('without one of the first members says that a log had begun, so no other one is', () => {
+  it('that lacks an initial member proves that a log exists, so no new log is bootstrapped', () => {
     const member = new NodeStage({ isComplete: false, id: 'a' }).tick(0).did('poll b', 'poll c');
     const first = listOf(member);
     const members = first.members.filter(({ id }) => id !== 'b');
@@ -120,7 +125,7 @@ describe('Node: a list of members', () => {
     member.tick(9000).did();
   });
 
-  it('of another log is no news', () => {
+  it('of a different log is ignored', () => {
     const member = stage();
     const before = listOf(member);
     member.hears(2, { list: { ...before, logId: 'another', epoch: 9 } });
@@ -128,12 +133,12 @@ describe('Node: a list of members', () => {
   });
 });
 
-describe('Master: its members', () => {
-  it('are one more when an operator wants it, and it is told once a majority has the list', () => {
+describe('Master: a membership change', () => {
+  it('adds a member, and succeeds once a majority has the new list', () => {
     const stage = settled(['x']).joined('d');
     const { ends } = stage.changes('d', true);
     answerAnew(stage, 'a', 'c');
-    assert.equal(seats(stage), 'abc', 'd may have lost its disk since it was heard last');
+    assert.equal(seats(stage), 'abc', 'd may have lost its disk since its last response');
     answer(stage, 'd');
     assert.deepEqual([seats(stage), ends, stage.master.nodes], ['abcd', [], 4]);
     answer(stage, 'a');
@@ -143,39 +148,39 @@ describe('Master: its members', () => {
     const again = stage.changes('d', true);
     assert.deepEqual(again.ends, []);
     answerAnew(stage, 'd');
-    assert.deepEqual(again.ends, ['abcd'], 'a repeat is the same');
+    assert.deepEqual(again.ends, ['abcd'], 'a retry has the same result');
   });
 
-  it('are one less, and who was one is a reader', () => {
+  it('removes a member, which becomes a read replica', () => {
     const stage = settled();
     const { ends } = stage.changes('a', false);
-    assert.equal(seats(stage), 'abc', 'c may be gone since it was heard last');
+    assert.equal(seats(stage), 'abc', 'c may have gone down since its last response');
     answer(stage, 'c');
     assert.deepEqual([seats(stage), stage.master.readers(0)[0]?.id], ['bc', 'a']);
     answer(stage, 'c');
     assert.deepEqual(ends, ['bc']);
-    assert.deepEqual(stage.changes('z', false).ends, ['bc'], 'who is none need not be removed');
+    assert.deepEqual(stage.changes('z', false).ends, ['bc'], 'removing a non-member is a no-op');
   });
 
-  it('do not change twice before a majority has the list', () => {
+  it('does not start until a majority has the previous list', () => {
     const stage = settled().joined('d').joined('e');
     const first = stage.changes('d', true);
     assert.deepEqual(stage.changes('e', true).ends, ['change-under-way']);
     const again = stage.changes('d', true);
-    assert.deepEqual(again.ends, [], 'who wants the same waits as well');
+    assert.deepEqual(again.ends, [], 'an identical request also waits');
     answerUntil(stage, 'abcd', 'a', 'd');
     assert.equal(stage.master.giveUpChange(again.request), null);
-    assert.equal(stage.master.giveUpChange(first.request), null, 'it is written');
+    assert.equal(stage.master.giveUpChange(first.request), null, 'the new list is already written');
     const second = stage.changes('e', true);
     answerAnew(stage, 'd', 'e');
     assert.equal(seats(stage), 'abcd');
     const refusal = stage.master.giveUpChange(second.request);
     assert.equal(refusal?.problem, 'change-under-way');
     answer(stage, 'a', 'c');
-    assert.equal(seats(stage), 'abcd', 'nobody waits for it any more');
+    assert.equal(seats(stage), 'abcd', 'the cancelled change is not applied');
   });
 
-  it('do not change while some have the list, and listen to another master', () => {
+  it('does not count members that have the list but follow another master', () => {
     const stage = settled(['x']).joined('d');
     stage.changes('d', true);
     answerUntil(stage, 'abcd', 'a', 'd');
@@ -184,7 +189,7 @@ describe('Master: its members', () => {
     assert.equal(seats(stage), 'abcd');
   });
 
-  it('give the seat of a lost disk to the new one, for what the lost one has said stays true', () => {
+  it('gives the slot of a lost disk to the new disk, because the old acks remain valid', () => {
     const stage = settled(['x']);
     stage.changes('a', false);
     answerUntil(stage, 'bc', 'c');
@@ -195,18 +200,18 @@ describe('Master: its members', () => {
       .tick(stage.now + 1000)
       .answers('c', 0, isNew)
       .tick(stage.now);
-    assert.deepEqual(disks(), ['first:b', 'first:c'], 'it does not have the log yet');
+    assert.deepEqual(disks(), ['first:b', 'first:c'], 'the new disk does not have the log yet');
     stage.ack('c', 1, { bootId: 'c/2' });
     stage
       .tick(stage.now + 1000)
       .answers('c', 1, isNew)
       .tick(stage.now);
-    assert.deepEqual(disks(), ['first:b', 'first:c'], 'it may be lost as well by now');
+    assert.deepEqual(disks(), ['first:b', 'first:c'], 'the new disk may have been lost since');
     stage.answers('c', 1, isNew).tick(stage.now);
     assert.deepEqual(disks(), ['first:b', 'disk c/2']);
   });
 
-  it('are joined by who has all that is committed', () => {
+  it('admits a node only once it has all committed entries', () => {
     const stage = settled(['x']).joined('d', false);
     const { ends, request } = stage.changes('d', true);
     assert.deepEqual([seats(stage), ends], ['abc', []]);
@@ -219,12 +224,16 @@ describe('Master: its members', () => {
     assert.deepEqual(again.ends, ['abcd']);
   });
 
-  it('are joined by the disk that is there, not by that of an earlier run', () => {
+  it('admits the current disk of a node, not that of an earlier incarnation', () => {
     const stage = settled(['x']).joined('d');
     const { ends, request } = stage.changes('d', true);
     const isNew = { bootId: 'd/2', isComplete: false };
     const behind = { kind: 'refused', problem: 'reader-behind', length: 0, needed: 1 };
-    assert.deepEqual(stage.master.giveUpChange(request), behind, 'nothing is known of this run');
+    assert.deepEqual(
+      stage.master.giveUpChange(request),
+      behind,
+      'the progress of this incarnation is unknown',
+    );
     const again = stage.changes('d', true);
     answerAnew(stage, 'a', 'c');
     for (let round = 0; round < 2; round += 1) stage.tick(stage.now).answers('d', 0, isNew);
@@ -238,7 +247,7 @@ describe('Master: its members', () => {
     assert.deepEqual([seat?.disk, ends, again.ends], ['disk d/2', [], ['abcd']]);
   });
 
-  it('are not said to be as wanted while one of them has lost its disk', () => {
+  it('does not succeed for an existing member until its lost disk is replaced', () => {
     const stage = settled(['x']);
     const { ends } = stage.changes('a', true);
     const isNew = { bootId: 'a/2', isComplete: false };
@@ -254,7 +263,7 @@ describe('Master: its members', () => {
     assert.deepEqual(disks, ['disk a/2', 'first:b', 'first:c']);
   });
 
-  it('are told what is not possible', () => {
+  it('is rejected with is-master, no-such-reader or too-few-members', () => {
     const stage = settled().joined('d');
     assert.deepEqual(stage.changes('b', false).ends, ['is-master']);
     assert.deepEqual(stage.changes('z', true).ends, ['no-such-reader']);
@@ -264,25 +273,29 @@ describe('Master: its members', () => {
     assert.equal(seats(stage), 'abc');
   });
 
-  it('do not change while one answers that knows no lists', () => {
+  it('is rejected with old-member while a member does not support member lists', () => {
     const stage = settled().joined('d');
     stage.tick(stage.now + 1000).answers('a', 0, { knowsLists: false });
     stage.answers('c', 0, { knowsLists: false, isComplete: false });
     assert.deepEqual(stage.changes('d', true).ends, ['old-member']);
   });
 
-  it('are those of the configuration where the master is fixed', () => {
+  it('is rejected with fixed-members if the master is fixed', () => {
     const stage = new NodeStage({ id: 'a', config: { election: null } });
     const names = (node: NodeStage['node']) => node.fixedMembers.map(({ id }) => id);
     assert.deepEqual(names(stage.node), ['a', 'b', 'c']);
     assert.deepEqual(names(new NodeStage({ config: { election: null, master: null } }).node), []);
-    const request = { id: 's1', isMember: false, onEnd: () => assert.fail('it does not change') };
+    const request = {
+      id: 's1',
+      isMember: false,
+      onEnd: () => assert.fail('fixed members must not change'),
+    };
     const { master } = new Stage().allUp();
     assert.equal(master.changeMembers(request, 0)?.problem, 'fixed-members');
     assert.equal(master.giveUpChange(request)?.problem, 'fixed-members');
   });
 
-  it('end a wait for more nodes than there are, and answer a repeat of it', () => {
+  it('times out a wait whose w now exceeds the cluster size', () => {
     const stage = settled();
     const ends = stage.append('x', 3);
     stage.changes('a', false);
@@ -290,7 +303,7 @@ describe('Master: its members', () => {
     assert.deepEqual(ends, ['time-is-up']);
   });
 
-  it('are told where one is that has moved', () => {
+  it('updates the address of a member that has moved', () => {
     const stage = settled();
     miss(stage, ['a'], 'c');
     assert.equal(stage.master.join({ id: 'a', url: 'http://new' }, stage.now), null);
@@ -299,10 +312,10 @@ describe('Master: its members', () => {
     assert.deepEqual(urls, ['http://new', 'http://b', 'http://c']);
   });
 
-  it('are waited for in vain by who asked, if this node is the master no more', () => {
+  it('ends with fenced if the master is deposed', () => {
     const stage = settled().joined('d');
     const { ends } = stage.changes('d', true);
-    const list = stage.node.memberList ?? assert.fail('a member has one');
+    const list = stage.node.memberList ?? assert.fail('a member always has a member list');
     stage.hears(9, { list: { ...list, epoch: 9 } });
     assert.deepEqual(ends, ['fenced']);
   });

@@ -6,8 +6,8 @@ import { NodeStage } from './node-stage.ts';
 
 const member = (options = {}) => new NodeStage({ isComplete: false, ...options });
 
-describe('a member that has promised the ballot of a candidate', () => {
-  it('gives it the time to take over, and does not take the former master for the present one', () => {
+describe("a member that has promised a candidate's ballot", () => {
+  it('forgets the former master and waits a full election timeout', () => {
     const stage = new NodeStage().tick(0).hears(1).follows('a').at(1000);
     assert.equal(stage.isAskedBy('c', 2, { handover: { epoch: 1, writer: 'a1' } }), null);
     assert.equal(stage.follows(null).node.epoch, 2);
@@ -17,10 +17,10 @@ describe('a member that has promised the ballot of a candidate', () => {
   });
 });
 
-describe('a member that has promised the birth of a log', () => {
+describe('a member that has promised to bootstrap a log', () => {
   const birth = { isBirth: true, bootId: 'b/1' };
 
-  it('is complete, and waits for the log before it stands', () => {
+  it('is complete, and does not campaign until it has received the log', () => {
     const stage = member().tick(0);
     assert.equal(stage.isAskedBy('a', 1, birth), null);
     assert.equal(stage.node.isComplete, true);
@@ -35,11 +35,11 @@ describe('a member that has promised the birth of a log', () => {
   const roomForPromise = member({ hasDisk: true });
   roomForPromise.disk.complete = () => false;
   const table: [what: string, stage: NodeStage, more: Partial<HeartbeatRequest>, kept: number][] = [
-    ['the prepare begins no log', member(), { bootId: 'b/1' }, 2],
-    ['it was for another run', member(), { isBirth: true, bootId: 'b/0' }, 0],
-    ['it was for nobody in particular', member(), { isBirth: true, bootId: null }, 2],
-    ['it has a log, of which it may lack a part', member({ texts: ['x'] }), birth, 2],
-    ['its disk has room for the promise alone', roomForPromise, birth, 2],
+    ['the prepare is not a bootstrap', member(), { bootId: 'b/1' }, 2],
+    ['the prepare was for another incarnation', member(), { isBirth: true, bootId: 'b/0' }, 0],
+    ['the prepare has no bootId', member(), { isBirth: true, bootId: null }, 2],
+    ['it already has a log, which may be partial', member({ texts: ['x'] }), birth, 2],
+    ['its disk has room only for the promise', roomForPromise, birth, 2],
     ['its disk has no room for the promise', noRoom, birth, 0],
   ];
   for (const [what, stage, more, kept] of table) {

@@ -9,10 +9,10 @@ import { MASTER } from './stage.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-describe('Node: a member that hears no master', () => {
+describe('Node: a member without a master', () => {
   const standing = () => new NodeStage().tick(0).tick(3000).skip();
 
-  it('polls when the time-out is over, prepares if enough answer, and is the master then', () => {
+  it('polls after the election timeout, prepares once a quorum responds, and becomes the master', () => {
     const stage = new NodeStage({ texts: ['x'] }).tick(0).is('secondary');
     assert.equal(stage.node.nextWakeAt(), 3000);
     stage.tick(3000).did('poll a', 'poll c').is('candidate').answers('a', 1).did('prepare a L/2');
@@ -23,7 +23,7 @@ describe('Node: a member that hears no master', () => {
     assert.deepEqual([node.tally.lastFailure, node.tally.elections], [null, { won: 1, lost: 0 }]);
   });
 
-  it('is not elected when too few answer, says why, and polls again', () => {
+  it('loses without a quorum, reports the reason and polls again', () => {
     const stage = standing().miss('a').miss('c', true).is('secondary');
     const reason = '1 of 2 required complete members have answered; not a and c';
     assert.equal(stage.node.tally.lastFailure, reason);
@@ -35,12 +35,12 @@ describe('Node: a member that hears no master', () => {
     assert.equal(stage.node.withoutMasterMs(4000), 4000);
   });
 
-  it('does not stand while it is incomplete, but for the first member without a log', () => {
+  it('does not campaign while incomplete, unless it is the first member and has no log', () => {
     new NodeStage({ isComplete: false }).tick(0).tick(9000).tick(20_000).did();
     new NodeStage({ isComplete: false, id: 'a' }).tick(0).did('poll b', 'poll c');
   });
 
-  it('says why it does not stand, unless there is a master or no log yet', () => {
+  it('reports why it does not campaign, unless there is a master or no log yet', () => {
     const stage = new NodeStage({ isComplete: false, texts: ['x'] }).tick(0).tick(9000).did();
     const reason = 'this node may lack acknowledged messages';
     const refusal = { kind: 'refused', problem: 'no-master', reason };
@@ -51,7 +51,7 @@ describe('Node: a member that hears no master', () => {
 
   const empty = { logId: null, epoch: 0, isComplete: false, prepareReply: null };
 
-  it('begins a log when all have answered and nobody has one', () => {
+  it('bootstraps a log when all members have responded and none has one', () => {
     const stage = new NodeStage({ isComplete: false, id: 'a' }).tick(0).skip();
     stage.answers('b', 0, empty).is('candidate').did();
     stage.answers('c', 0, empty).did('prepare b a1/1', 'prepare c a1/1');
@@ -62,7 +62,7 @@ describe('Node: a member that hears no master', () => {
     assert.equal(stage.is('master').node.logId, 'a1');
   });
 
-  it('begins none if one has not answered, and logs nothing of how each member is', () => {
+  it('does not bootstrap while a member is unreachable, and logs no health changes', () => {
     const stage = new NodeStage({ isComplete: false, id: 'a' }).tick(0).answers('b', 0, empty);
     assert.equal(stage.master.secondaries(0)[0]?.status, 'Healthy');
     stage.miss('c', true).is('secondary');
@@ -71,7 +71,7 @@ describe('Node: a member that hears no master', () => {
     assert.deepEqual(stage.said(), ['not-elected']);
   });
 
-  it('gives each attempt to begin a log a name of its own', () => {
+  it('uses a new log id for each bootstrap attempt', () => {
     const stage = new NodeStage({ isComplete: false, id: 'a' });
     for (const name of ['a1/1', 'a2/2']) {
       stage.tick(stage.now + 9000).skip();
@@ -81,7 +81,7 @@ describe('Node: a member that hears no master', () => {
     }
   });
 
-  it('stands no more once it stops, and says so to clients', () => {
+  it('stops campaigning on shutdown and rejects appends with shutting-down', () => {
     const stage = new NodeStage().tick(0);
     const { node } = stage;
     node.stop(1, 5000);
@@ -93,7 +93,7 @@ describe('Node: a member that hears no master', () => {
 });
 
 describe('Node: a master that steps down', () => {
-  it('stands again under a newer ballot than the one that it has met', () => {
+  it('campaigns again with a ballot above the one that deposed it', () => {
     const stage = new NodeStage({ texts: ['x'] }).elected().tick(3000);
     stage.answers('a', 1, { epoch: 9 }).is('secondary');
     assert.equal(stage.node.epoch, 9);
@@ -101,10 +101,10 @@ describe('Node: a master that steps down', () => {
   });
 });
 
-describe('Node: a member that hears a master', () => {
+describe('Node: a member with a live master', () => {
   const heard = () => new NodeStage({ texts: ['x'] }).tick(0).hears(2);
 
-  it('knows it, tells clients, and stands a time-out later', () => {
+  it('points clients to the master, and campaigns one election timeout after the last contact', () => {
     const stage = heard();
     const master = { id: 'a', url: 'http://a', epoch: 2 };
     const refusal = { kind: 'refused', problem: 'not-master', master };
@@ -114,7 +114,7 @@ describe('Node: a member that hears a master', () => {
     stage.tick(1500).did('probe a').tick(2999).is('secondary').tick(3000).is('candidate');
   });
 
-  it('promises no candidate anything, but the successor of that master', () => {
+  it('promises only to the successor that the master has named', () => {
     const stage = heard();
     const promises = (more?: object) => [stage.isAskedBy('c', 3, more), stage.node.epoch];
     assert.deepEqual(promises(), ['a', 2]);
@@ -122,7 +122,7 @@ describe('Node: a member that hears a master', () => {
     assert.deepEqual(promises({ handover: { epoch: 2, writer: 'a2' } }), [null, 3]);
   });
 
-  it('tells who looks of it, and answers who knows no member with the list', () => {
+  it('reports the master and the members digest to anonymous polls', () => {
     const stage = heard();
     assert.deepEqual(stage.names(), { id: 'a', epoch: 2 });
     const stranger = stage.node.heartbeat(null, 0, () => 0);
@@ -130,7 +130,7 @@ describe('Node: a member that hears a master', () => {
     assert.equal(stranger.members, MEMBERS);
   });
 
-  it('asks it when another run of it asks, which may be one before it: that may have come late', () => {
+  it('probes the master on a request from another incarnation of it, which may be a delayed one', () => {
     const stage = heard();
     assert.equal(stage.isAskedBy('a', 1), 'a');
     stage.tick(10).did();
@@ -138,7 +138,7 @@ describe('Node: a member that hears a master', () => {
     stage.follows('a').tick(10).did('probe a');
   });
 
-  it('refuses a member with another list or of an unknown name, and a master without a list', () => {
+  it('rejects a different member list, an unknown sender or no sender with members-mismatch', () => {
     const stage = heard();
     const prepare = { logId: 'L', epoch: 9, writer: 'z' };
     const members = 'a=http://a,b=http://b,c=http://c';
@@ -149,7 +149,7 @@ describe('Node: a member that hears a master', () => {
     assert.equal(stage.follows('a').node.epoch, 2);
   });
 
-  it('logs a member with another list once, and again when it has met too many to remember', () => {
+  it('logs members-mismatch once per list, and again after 100 other lists', () => {
     const stage = heard();
     stage.said();
     const asks = (members: string) => {
@@ -161,12 +161,12 @@ describe('Node: a member that hears a master', () => {
     assert.equal([asks('more'), asks('other')].flat().length, 2);
   });
 
-  it('hears nobody by what is said to another run of it', () => {
+  it('does not count a heartbeat for another incarnation as contact', () => {
     const stage = new NodeStage().tick(0).hears(1).tick(2000).hears(1, { bootId: 'b/0' });
     stage.at(2999).follows('a').at(3000).follows(null);
   });
 
-  it('hears it by its frames, but not by those of other masters or for other runs', () => {
+  it("counts the master's frames as contact, but not stale ones or those for another incarnation", () => {
     const stage = heard().tick(2000);
     assert.equal(stage.receives(2, { bootId: 'b/0' }), 'boot-mismatch');
     assert.equal(stage.receives(1), 'stale-epoch');
@@ -182,13 +182,13 @@ describe('Node: a member that hears a master', () => {
     outcome: { bootId: string } | { isDown: boolean },
     isGone: boolean,
   ][] = [
-    ['stays if it is the same run', { bootId: 'a/1' }, false],
-    ['stands soon if it is another run', { bootId: 'a/2' }, true],
-    ['stands soon if nobody is there', { isDown: true }, true],
-    ['stays if it does not answer', { isDown: false }, false],
+    ['keeps following the same incarnation', { bootId: 'a/1' }, false],
+    ['campaigns early if the master has restarted', { bootId: 'a/2' }, true],
+    ['campaigns early if the master is down', { isDown: true }, true],
+    ['keeps following if the probe times out', { isDown: false }, false],
   ];
   for (const [what, outcome, isGone] of probes) {
-    it(`asks it when its stream ends, and ${what}`, () => {
+    it(`probes the master when its stream ends, and ${what}`, () => {
       const stage = heard();
       stage.node.streamEnded(10);
       stage.tick(10).did('probe a').at(20).node.probed('c', { isDown: true }, 20, 0);
@@ -198,7 +198,7 @@ describe('Node: a member that hears a master', () => {
     });
   }
 
-  it('stands no more when it hears one, by a heartbeat or a frame', () => {
+  it('abandons its campaign on a heartbeat or a frame from a master', () => {
     const stands = () =>
       new NodeStage({ texts: ['x'] }).tick(0).hears(1).tick(3000).is('candidate');
     stands().hears(1).is('secondary').follows('a');
@@ -209,7 +209,7 @@ describe('Node: a member that hears a master', () => {
 });
 
 describe('Node: a candidate or a master', () => {
-  it('is a secondary when a newer ballot comes that it listens to', () => {
+  it('becomes a secondary when it accepts a newer ballot', () => {
     const candidate = new NodeStage().tick(0).tick(3000);
     assert.equal(candidate.isAskedBy('c', 5), null);
     assert.equal(candidate.is('secondary').node.epoch, 5);
@@ -217,13 +217,13 @@ describe('Node: a candidate or a master', () => {
     assert.ok(master.said().includes('stepped-down'));
   });
 
-  it('is not when the ballot is older, for another run, or of another log', () => {
+  it('keeps its role if the ballot is older, for another incarnation or for a different log', () => {
     const stage = new NodeStage().elected().hears(1).hears(9, { bootId: 'b/0' });
     stage.asked({}, { logId: 'M', epoch: 9, writer: 'z' });
     stage.is('master');
   });
 
-  it('answers its clients and readers when it steps down, for want of a majority', () => {
+  it('ends pending appends and reads with fenced when it steps down without a majority', () => {
     const stage = new NodeStage().elected();
     const ends = stage.append('x');
     stage.master.confirmRead(NEVER, 3000, (end) => ends.push(`read ${end}`));
@@ -233,20 +233,20 @@ describe('Node: a candidate or a master', () => {
     stage.tick(8999).is('secondary').tick(9000).is('candidate');
   });
 
-  it('goes on while a majority answers, and looks four times a second', () => {
+  it('stays the master while a majority responds, and checks the quorum every 250 ms', () => {
     const stage = new NodeStage().elected().answers('a', 0);
     for (let now = 4000; now < 12_000; now += 1000) stage.tick(now).answers('a', 0).miss('c');
     assert.ok(stage.is('master').node.nextWakeAt() <= 11_250);
   });
 
-  it('asks a member that it has just met at once again, so that it learns who the master is', () => {
+  it('sends a new incarnation a second heartbeat immediately, so that it learns the master', () => {
     const stage = new NodeStage().elected().answers('a', 0).answers('c', 0).tick(4000);
     stage.answers('c', 0, { bootId: 'c/2' }).tick(4000);
     const { prepare, bootId } = stage.requests.get('c') ?? {};
     assert.deepEqual([prepare?.epoch, bootId], [2, 'c/2']);
   });
 
-  it('steps down when its disk hangs, and is not woken without pause meanwhile', () => {
+  it('steps down when its disk hangs, without busy-waiting in the meantime', () => {
     // The disk either syncs once, after the quorum check at 4000, or never.
     for (const [goesOnAt, downAt] of [
       [4500, 7000],
@@ -264,7 +264,7 @@ describe('Node: a candidate or a master', () => {
     }
   });
 
-  it('counts what is synced, as a secondary and as a master', () => {
+  it('handles a disk sync both as a master and as a secondary', () => {
     const stage = new NodeStage({ hasDisk: true }).elected();
     const ends = stage.append('x', 1);
     stage.disk.sync();
@@ -276,7 +276,7 @@ describe('Node: a candidate or a master', () => {
   });
 });
 
-describe('Node: a master that steps down before its disk has all that it showed', () => {
+describe('Node: a master that steps down with visible entries that are not durable', () => {
   /** x, a and b are visible, but only x is durable. */
   function steppedDown(): NodeStage {
     const stage = new NodeStage({ texts: ['x'], hasDisk: true }).elected();
@@ -291,7 +291,7 @@ describe('Node: a master that steps down before its disk has all that it showed'
     return stage.receives(9, { from, epochs, messages: packMessages([text]) });
   };
 
-  it('goes on showing it, and tells other nodes only what is durable', () => {
+  it('keeps them visible, but reports only the durable length to other nodes', () => {
     const stage = steppedDown();
     const { node, disk } = stage;
     assert.deepEqual([node.length, node.held], [3, 0]);
@@ -303,14 +303,14 @@ describe('Node: a master that steps down before its disk has all that it showed'
     assert.deepEqual([node.length, node.held], [4, 0]);
   });
 
-  it('does not show what is cut off', () => {
+  it('hides the entries that are truncated', () => {
     const stage = steppedDown();
     sends(stage, 3, 'c');
     assert.deepEqual([stage.node.length, stage.node.held], [2, 1]);
   });
 });
 
-describe('Node: a handover', () => {
+describe('Node: a leadership transfer', () => {
   /** The master of an empty log, with a and c in sync. */
   function ready(): NodeStage {
     const stage = new NodeStage().elected();
@@ -318,7 +318,7 @@ describe('Node: a handover', () => {
     return stage.tick(4000).answers('a', 0).answers('c', 0).skip();
   }
 
-  it('is offered to the named member, listened to for it alone, and ends with the new master', () => {
+  it('is offered to the named member, accepts only its prepare, and ends with the new master', () => {
     const stage = ready();
     const { node } = stage;
     assert.equal(node.mayHandOver, true);
@@ -336,7 +336,7 @@ describe('Node: a handover', () => {
     assert.deepEqual([node.isHandingOver, node.tally.handovers], [false, { done: 1, failed: 0 }]);
   });
 
-  it('is told no member any more once it is over', () => {
+  it('is no longer offered after it has timed out', () => {
     const stage = ready();
     const ends = stage.handsOver('c');
     for (const now of [4999, 5000, 6000]) stage.tick(now).answers('a', 0);
@@ -348,7 +348,7 @@ describe('Node: a handover', () => {
     assert.deepEqual(stage.node.tally.handovers, { done: 0, failed: 1 });
   });
 
-  it('is offered to no other run of the member', () => {
+  it('is not offered to a new incarnation of the member', () => {
     const stage = ready().tick(5000);
     stage.handsOver('c');
     // The heartbeat sent at 5000 is still in flight.
@@ -357,7 +357,7 @@ describe('Node: a handover', () => {
     assert.deepEqual([bootId, handover], ['c/2', undefined]);
   });
 
-  it('is one at a time, and only the master hands over, while it is that', () => {
+  it('fails if one is in progress, or if the node is not the master or is stopping', () => {
     const stage = ready();
     const ends = stage.handsOver('a');
     assert.deepEqual(stage.handsOver(null), ['it is handing over already']);
@@ -374,21 +374,21 @@ describe('Node: a handover', () => {
   const offered = (isComplete = true) =>
     new NodeStage({ isComplete }).tick(0).hears(2).hears(2, { handover });
 
-  it('lets a complete secondary stand at once, which tells those it asks', () => {
+  it('makes a complete secondary campaign immediately and cite the offer in its requests', () => {
     const stage = offered().is('candidate').did('poll a', 'poll c');
     assert.deepEqual(stage.requests.get('a')?.handover, { logId: 'L', ...handover });
     stage.hears(2).is('candidate'); // Heartbeats from the outgoing master do not end the campaign.
     offered(false).is('secondary');
   });
 
-  it('changes nothing if it comes late: the master goes on, whoever else would elect the member', () => {
+  it('is abandoned if the offer arrives late, even if other members would vote', () => {
     const stage = offered().skip().answers('c', 0).did();
     stage.answers('a', 0, { master: { id: 'a', epoch: 2 } }).did();
     stage.is('secondary').follows('a');
     assert.equal(stage.tick(2999).is('secondary').node.epoch, 2);
   });
 
-  it('is taken if the master listens or is gone, but not while it is silent, which may go on', () => {
+  it('proceeds if the old master agrees or is down, but not if it is merely unresponsive', () => {
     assert.equal(offered().answers('c', 0).miss('a').is('secondary').node.epoch, 2);
     const listening = offered().answers('c', 0).answers('a', 0);
     const gone = offered().answers('c', 0).miss('a', true);
@@ -397,8 +397,8 @@ describe('Node: a handover', () => {
   });
 });
 
-describe('Node: the loss of entries is accepted', () => {
-  it('takes over with those who answer: they are the members then, and the other seats are vacant', () => {
+describe('Node: accept-loss', () => {
+  it('takes over with the responding members and vacates the other voter slots', () => {
     const stage = new NodeStage({ isComplete: false, texts: ['x'] }).tick(0);
     const ends = stage.acceptsLoss();
     for (let round = 0; round < 2; round += 1)
@@ -409,7 +409,7 @@ describe('Node: the loss of entries is accepted', () => {
     assert.deepEqual(seats, ['a disk a/1', 'b b/1', 'c null']);
   });
 
-  it('is under an epoch after that of the newest list, which others would take for newer', () => {
+  it('uses an epoch above that of the newest member list, so that its own list wins', () => {
     const stage = new NodeStage({ isComplete: false, texts: ['x'] }).tick(0);
     const list = stage.node.memberList as MemberList;
     stage.asked({ id: 'a' }, null, { list: { ...list, logId: 'L', epoch: 7, writer: 'A' } });
@@ -419,7 +419,7 @@ describe('Node: the loss of entries is accepted', () => {
     assert.deepEqual(ends, [{ id: 'b', url: 'http://b', epoch: 8 }]);
   });
 
-  it('helps a master whose members have lost their disks, and that can give them no seat', () => {
+  it('unblocks a master whose members have all lost their disks', () => {
     const stage = new NodeStage({ texts: ['x'] }).elected();
     const answerAnew = () => {
       stage.tick(stage.now);
@@ -435,25 +435,25 @@ describe('Node: the loss of entries is accepted', () => {
     assert.equal(stage.master.isStuck, false);
   });
 
-  it('needs a majority, for nobody could be elected afterwards', () => {
+  it('requires a majority, without which no later election could succeed', () => {
     const stage = new NodeStage({ isComplete: false, texts: ['x'] }).tick(0);
     const ends = stage.acceptsLoss();
     stage.miss('a').miss('c');
     assert.match(`${ends}`, /^1 of 2 required members answer; start nodes without data as a and c/);
   });
 
-  it('is refused while there is a master', () => {
+  it('is rejected while there is a master', () => {
     assert.deepEqual(new NodeStage().tick(0).hears(2).acceptsLoss(), ['there is a master: a']);
   });
 
-  it('is refused while another member hears one, for the log of that one would be left behind', () => {
+  it('is rejected while another member has a master, whose log would be abandoned', () => {
     const stage = new NodeStage({ isComplete: false, texts: ['x'] }).tick(0);
     const ends = stage.acceptsLoss();
     stage.answers('a', 0, { isComplete: false }).answers('c', 1, { master: { id: 'a', epoch: 1 } });
     assert.deepEqual(ends, ['c hears a master: a']);
   });
 
-  it('is answered by a node that stops, whether it was asked before or after', () => {
+  it('fails on a node that is stopping, whether requested before or after the stop', () => {
     const stage = new NodeStage({ texts: ['x'] }).tick(0);
     const ends = stage.acceptsLoss();
     assert.deepEqual(ends, []);
@@ -463,7 +463,7 @@ describe('Node: the loss of entries is accepted', () => {
     assert.equal(stage.said().filter((event) => event === 'loss-accepted').length, 1);
   });
 
-  it('ends a candidacy, and says why it could not take over', () => {
+  it('replaces a running campaign, and reports why the takeover failed', () => {
     const stage = new NodeStage({ texts: ['x'] }).tick(0).tick(3000);
     const ends = stage.acceptsLoss();
     stage.hears(9);
@@ -471,12 +471,12 @@ describe('Node: the loss of entries is accepted', () => {
   });
 });
 
-describe('Node: without members', () => {
+describe('Node: without a member list', () => {
   const ignore = () => {};
   const nodeWith = (config: Partial<NodeConfig>) =>
     new NodeStage({ id: 's', isComplete: false, config: { election: null, ...config } }).node;
 
-  it('is a secondary for good', () => {
+  it('stays a secondary if no master is configured', () => {
     const node = nodeWith({ master: null });
     node.heartbeat(requestOf('1x'), 0, () => 0);
     node.receive({ ...frameOf('1x', 1, []), epochs: [] }, [1, 1], 0, ignore);
@@ -487,7 +487,7 @@ describe('Node: without members', () => {
     assert.deepEqual([node.nextWakeAt(), node.withoutMasterMs(10)], [NEVER, 0]);
   });
 
-  it('is a reader that has heard a master once that sends it heartbeats, not when it looks', () => {
+  it("is a read replica that counts only a master's heartbeat as contact, not a poll", () => {
     const times = { timeoutMs: 3000, heartbeatIntervalMs: 1000 };
     const election = { members: [], membersDigest: '', ...times };
     const node = nodeWith({ master: { ...MASTER, secondaries: [] }, election });
@@ -502,7 +502,7 @@ describe('Node: without members', () => {
     assert.deepEqual([node.role, node.members, node.hasHeardMaster], ['reader', null, true]);
   });
 
-  it('is a master for good', () => {
+  it('stays the master if configured as one', () => {
     const master = { ...MASTER, nodeId: 'm', secondaries: [] };
     const node = nodeWith({ master });
     node.tick(0, () => 0);

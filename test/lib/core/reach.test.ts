@@ -25,23 +25,23 @@ function told(stage: NodeStage, bootId = 'a/1'): Pick<Heartbeat, 'calledAt' | 'c
   return { ...(calledAt && { calledAt }), ...(cannotCall && { cannotCall }) };
 }
 
-describe('Node: a member that calls its master', () => {
-  it('says nothing of it while the master is where its list names it', () => {
+describe('Node: a member that connects to its master', () => {
+  it('reports nothing while the master is reachable at its listed address', () => {
     const stage = heard();
     assert.deepEqual(told(stage), {});
     stage.node.called({ ...A, problem: null });
     assert.deepEqual([told(stage), stage.node.noMasterReason(0)], [{}, null]);
   });
 
-  it('looks for it where it was reached, and says where that is', () => {
+  it('uses and reports the address at which it reached the master', () => {
     const stage = heard();
     stage.node.called({ ...A, url: 'http://moved', problem: null });
     assert.equal(stage.node.masterAt(0)?.url, 'http://moved');
     assert.deepEqual(told(stage), { calledAt: 'http://moved' });
-    assert.deepEqual(told(stage, 'a/2'), {}, 'another run may be elsewhere');
+    assert.deepEqual(told(stage, 'a/2'), {}, 'another incarnation may have another address');
   });
 
-  it('says why it cannot call it, to the master, to people, and once in its log', () => {
+  it('reports a connection failure to the master and to clients, and logs it once', () => {
     const stage = heard();
     stage.said();
     for (const _ of [1, 2]) stage.node.called({ ...A, problem: 'refused' });
@@ -53,7 +53,7 @@ describe('Node: a member that calls its master', () => {
     assert.notEqual(stage.node.noMasterReason(3000), reason);
   });
 
-  it('stands soon when the stream ends of a master that it cannot call', () => {
+  it('campaigns immediately when the stream of an unreachable master ends', () => {
     const stage = heard();
     stage.node.called({ ...A, problem: 'refused' });
     stage.node.streamEnded(10);
@@ -72,10 +72,10 @@ function beat(stage: NodeStage, a: Partial<Heartbeat>, c: Partial<Heartbeat>): N
   return stage.answers('a', 1, a).answers('c', 1, c);
 }
 
-describe('Node: a master that members call', () => {
+describe('Node: a master that members connect to', () => {
   const refused = { cannotCall: 'http://b: refused' };
 
-  it('is at the address in its list if all that answer reach it there', () => {
+  it('updates its listed address only if all responding members reach it there', () => {
     const listed = (a: Partial<Heartbeat>, c: Partial<Heartbeat>) => {
       // The list changes only after a fresh round of responses.
       const { node } = beat(master(a, c), a, c);
@@ -87,12 +87,12 @@ describe('Node: a master that members call', () => {
     assert.equal(listed({ calledAt }, { calledAt: 'http://other' }), 'http://b');
   });
 
-  it('stays if one of two others can call it, and says which one cannot', () => {
+  it('stays the master if one of two members can reach it, and reports the other', () => {
     const stage = master(refused, {}).is('master').tick(7000).is('master');
     assert.equal(stage.master.uncalledReason, 'a cannot call b at http://b: refused');
   });
 
-  it('leaves its office if too few can, but not again at once', () => {
+  it('steps down if too few members can reach it, but not again right after re-election', () => {
     const stage = master(refused, refused);
     stage.tick(stage.now).is('secondary');
     const reason = /^too few members can call it: a cannot call b at .*; c cannot call b at/;

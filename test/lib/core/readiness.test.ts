@@ -54,7 +54,7 @@ describe('Node: a secondary is ready', () => {
   /** The first frame of a stream to this incarnation. */
   const first = { bootId: 's/1', epochs: '1A@1' };
 
-  it('once it has all that the master had committed when they met, and later lag does not end that', () => {
+  it('once it has everything committed at first contact, and stays ready despite later lag', () => {
     const secondary = new Secondary().lacks(NOT_HEARD).hears('1A').lacks(NOT_COMPARED);
     secondary.hears('1A', { committed: 1200 }).lacks('this node has 0 of 1,200 messages');
     secondary.takes('1A', 1, 'ab', { ...first, committed: 4 });
@@ -67,17 +67,17 @@ describe('Node: a secondary is ready', () => {
     secondary.takes('1A', 5, '', { committed: 9 }).lacks(null);
   });
 
-  it('with as much as makes it complete, for recovery counts on those who are', () => {
+  it('only once it is complete, because recovery relies on complete nodes', () => {
     const secondary = new Secondary().takes('1A', 1, 'a', { ...first, completeFrom: 2 });
     assert.equal(secondary.lacks('this node has 1 of 2 messages').node.isComplete, false);
     assert.equal(secondary.takes('1A', 2, 'b').lacks(null).node.isComplete, true);
   });
 
-  it('of an empty log', () => {
+  it('immediately if the log is empty', () => {
     new Secondary().takes('1A', 1, '', first).lacks(null);
   });
 
-  it('with what is on its disk', () => {
+  it('only once the entries are durable', () => {
     const secondary = new Secondary();
     secondary.node.receive(
       frameOf('1A', 1, ['a', 'b'], { ...first, committed: 2 }),
@@ -88,7 +88,7 @@ describe('Node: a secondary is ready', () => {
     secondary.syncs(1).lacks('this node has 1 of 2 messages').syncs().lacks(null);
   });
 
-  it('after a restart with its log once it has heard what else there is', () => {
+  it('after a restart with its log, once it has caught up with the master', () => {
     const secondary = new Secondary(keptOf('1A:ab', '1A')).lacks(NOT_HEARD).hears('1A');
     secondary
       .takes('1A', 3, 'c', { ...first, committed: 4 })
@@ -96,7 +96,7 @@ describe('Node: a secondary is ready', () => {
     secondary.takes('1A', 4, 'd').lacks(null);
   });
 
-  it('only with all that the present master took over, and goes on so under the next one', () => {
+  it('only with all entries that the current master took over, and stays ready after a failover', () => {
     const secondary = new Secondary().takes('1A', 1, 'a', { ...first, committed: 2 });
     secondary.takes('2B', 2, 'b', { ...first, epochs: '1A@1 2B@4' }).lacks(NOT_COMPARED);
     secondary.takes('2B', 3, 'c').lacks(null);
@@ -104,33 +104,33 @@ describe('Node: a secondary is ready', () => {
     secondary.takes('3C', 4, '', { ...first, epochs: '1A@1 2B@4 3C@7', committed: 9 }).lacks(null);
   });
 
-  it('no more when its log is dropped because what comes next is trimmed', () => {
+  it('only after catching up again if a trim forced it to restart its log', () => {
     const secondary = new Secondary().takes('1A', 1, 'a', first).lacks(null);
     secondary.takes('1A', 5, 'e', { ...first, start: 5, committed: 6 });
     secondary.lacks('this node has 5 of 6 messages').takes('1A', 6, 'f').lacks(null);
   });
 
-  it('not by what was sent to its run before', () => {
+  it('only on requests addressed to its current incarnation', () => {
     const before = { ...first, bootId: 's/0' };
     new Secondary().hears('1A', { bootId: 's/0' }).takes('1A', 1, 'a', before).lacks(NOT_HEARD);
   });
 });
 
-describe('Node: how long the log of the cluster is', () => {
-  it('is known once a master has told it, however little of it is here', () => {
+describe("Node: the master's log length", () => {
+  it('is known once a master has reported it, however far this node lags', () => {
     const secondary = new Secondary().hears('1A', { committed: 4 });
     const { node } = secondary;
-    assert.equal(node.toldLength, null, 'it may be a master that knows no more');
+    assert.equal(node.toldLength, null, 'the heartbeat may come from a stale master');
     secondary.takes('1A', 1, 'a', { bootId: 's/1', epochs: '1A@1', committed: 4 });
     assert.equal(node.toldLength, 4);
     assert.equal(secondary.hears('1A', { committed: 6 }).node.toldLength, 6);
     assert.equal(secondary.hears('2B').node.toldLength, null);
     secondary.takes('2B', 2, 'b', { bootId: 's/1', epochs: '1A@1 2B@9' });
-    assert.equal(node.toldLength, 8, 'so much the new master has taken over');
-    assert.equal(new Secondary().takes('1', 1, 'a').node.toldLength, 0, 'a frame by hand');
+    assert.equal(node.toldLength, 8, 'the new master took over 8 entries');
+    assert.equal(new Secondary().takes('1', 1, 'a').node.toldLength, 0, 'a frame without a writer');
   });
 
-  it('is known to the master, and not to one that was it', () => {
+  it('is known to the master, but not after it steps down', () => {
     const stage = new NodeStage({ texts: ['x', 'y'] }).tick(0).tick(3000).is('candidate');
     assert.equal(stage.node.toldLength, null);
     const master = new NodeStage({ texts: ['x', 'y'] }).elected();
@@ -143,7 +143,7 @@ describe('Node: how long the log of the cluster is', () => {
     assert.equal(master.node.toldLength, 3);
   });
 
-  it('is not known to a fixed master that has not recovered', () => {
+  it('is unknown to a fixed master that has not recovered', () => {
     const stage = new NodeStage({ config: { election: null } });
     assert.equal(stage.is('master').node.toldLength, null);
   });
@@ -192,24 +192,28 @@ describe('Node: reads of the newest entries without a master', () => {
 });
 
 describe('Node: a member is ready', () => {
-  it('when it has been the master, as long as it has its log', () => {
+  it('after being the master, as long as it keeps its log', () => {
     const stage = new NodeStage({ texts: ['x'] }).elected().hears(9);
     assert.equal(stage.is('secondary').node.lack, null);
   });
 
-  it('with a new disk once the list names that, for until then it elects nobody', () => {
+  it('with a new disk only once the member list names that disk, because it cannot vote before', () => {
     const stage = new NodeStage({ isComplete: false }).tick(0).hears(2, { bootId: 'b/1' });
     assert.equal(stage.receives(2, { bootId: 'b/1' }), 'ack');
     const lack = 'the list of members does not name the new disk of this node yet';
     assert.equal(stage.node.lack, lack);
     const { memberList } = stage.node;
-    const list = { ...(memberList ?? assert.fail('a member has one')), logId: 'L', epoch: 2 };
+    const list = {
+      ...(memberList ?? assert.fail('a member always has a member list')),
+      logId: 'L',
+      epoch: 2,
+    };
     const seats = (disk: string) =>
       list.members.map((one) => (one.id === 'b' ? { ...one, disk } : one));
     stage.hears(2, { list: { ...list, version: 1, members: seats('b/1') } });
     assert.equal(stage.node.lack, null);
     const others = list.members.filter(({ id }) => id !== 'b');
     stage.hears(2, { list: { ...list, version: 2, members: others } });
-    assert.equal(stage.is('reader').node.lack, null, 'a reader needs no seat');
+    assert.equal(stage.is('reader').node.lack, null, 'a read replica needs no voter slot');
   });
 });

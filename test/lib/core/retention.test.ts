@@ -50,24 +50,24 @@ class Stage {
 }
 
 describe('Retention: the limits', () => {
-  it('keep everything by default, and nothing is ever due', () => {
+  it('keep everything by default, and schedule no check', () => {
     const stage = new Stage().append('abcdef');
     assert.deepEqual([stage.retention.nextAt, stage.look(1e9)], [NEVER, 'abcdef']);
   });
 
-  it('keep so many messages', () => {
+  it('keep the configured number of messages', () => {
     const stage = new Stage({ messages: 3 }).append('ab').keeps('ab', 0).append('cdef');
     assert.equal(stage.retention.nextAt, LOOK_AGAIN_MS);
     stage.keeps('abcdef', LOOK_AGAIN_MS - 1).keeps('def', LOOK_AGAIN_MS);
     assert.equal(stage.retention.nextAt, NEVER);
   });
 
-  it('keep at least so many bytes', () => {
+  it('keep at least the configured number of bytes', () => {
     // A letter takes 8 bytes: its JSON text, a comma and a 4-byte end offset.
     new Stage({ bytes: 17 }).append('abcdef').keeps('def', 0);
   });
 
-  it('keep messages for at least so long', () => {
+  it('keep messages for at least the configured time', () => {
     const stage = new Stage({ ms: 1000 }).append('ab').keeps('ab', 0).append('c').keeps('abc', 500);
     assert.equal(stage.retention.nextAt, 1000);
     stage.keeps('c', 1000);
@@ -76,7 +76,7 @@ describe('Retention: the limits', () => {
     assert.equal(stage.retention.nextAt, NEVER);
   });
 
-  it('lets the time be noted once a minute, where messages are kept for long', () => {
+  it('record the time once a minute if the time limit is long', () => {
     const noted: number[] = [];
     const disk = Object.assign(new SlowDisk(), {
       noteTime: (openMs: number) => noted.push(openMs),
@@ -87,20 +87,20 @@ describe('Retention: the limits', () => {
     assert.deepEqual(noted, [0, 60_000, 120_000, 180_000]);
   });
 
-  it('let go what any of them lets go', () => {
+  it('trim whatever exceeds any one of them', () => {
     const stage = new Stage({ messages: 2, bytes: 33, ms: 1000 }).append('abcdef').keeps('ef', 0);
     stage.keeps('', 1000);
   });
 });
 
-describe('Retention: what may not go yet', () => {
-  it('is what is not committed', () => {
+describe('Retention: entries that are still needed', () => {
+  it('include uncommitted entries', () => {
     const stage = new Stage({ messages: 1 }).append('abc').append('def', false).keeps('def', 0);
     stage.replica.commit(6);
     stage.keeps('f', LOOK_AGAIN_MS);
   });
 
-  it('is not what only one needs that is not available, or gets no further for long', () => {
+  it('exclude those needed only by an unavailable or stuck secondary', () => {
     const stage = new Stage({ messages: 1 }).append('abcdef').keeps('bcdef', 0, 2);
     stage.keeps('bcdef', STUCK_MS - 1, 2).keeps('cdef', STUCK_MS + LOOK_AGAIN_MS, 3);
     stage.keeps('cdef', 2 * STUCK_MS, 3).keeps('f', 3 * STUCK_MS, 3);
@@ -108,7 +108,7 @@ describe('Retention: what may not go yet', () => {
   });
 });
 
-describe('Retention: what a client asks for', () => {
+describe("Retention: a client's trim request", () => {
   /** Requests a trim before `seq`. The returned `isOver` becomes true when the wait ends. */
   const ask = ({ retention }: Stage, seq: number, now: number, deadline = NEVER) => {
     const wait = { isOver: false };
@@ -119,7 +119,7 @@ describe('Retention: what a client asks for', () => {
     return wait;
   };
 
-  it('goes at once, as far as it is committed', () => {
+  it('is applied immediately, up to the commit index', () => {
     const stage = new Stage().append('abcd').append('ef', false);
     const first = ask(stage, 3, 7);
     assert.deepEqual([stage.retention.nextAt, first.isOver], [7, false]);
@@ -131,7 +131,7 @@ describe('Retention: what a client asks for', () => {
     assert.equal(stage.retention.nextAt, NEVER);
   });
 
-  it('waits for the secondaries as well, and goes also when the client waits no more', () => {
+  it("waits for the secondaries, and still applies after the client's deadline", () => {
     const stage = new Stage().append('abcd');
     const patient = ask(stage, 4, 0);
     const hasty = ask(stage, 4, 0, LOOK_AGAIN_MS);
@@ -141,7 +141,7 @@ describe('Retention: what a client asks for', () => {
     assert.equal(patient.isOver, true);
   });
 
-  it('is answered when this is the master no more', () => {
+  it('ends when the node stops being the master', () => {
     const stage = new Stage().append('abcd');
     const wait = ask(stage, 4, 0);
     stage.retention.end();

@@ -121,18 +121,22 @@ function short(answer: FrameAnswer): string {
   return `${problem} ${JSON.stringify(facts)}`;
 }
 
-describe('Secondary: the order of what it shows', () => {
+describe('Secondary: the visible log', () => {
   // The frame `3cd@2` carries c and d from seq 3 in epoch 2. The state `ab+2` means that a and b
   // are visible and two messages are buffered.
   const table: [what: string, frames: string, shown: string][] = [
     ['has no gap', '1a 3c 4d 2b', 'a+0 a+1 a+2 abcd+0'],
-    ['begins with the first message, however many came before', '2bc 1a', '+2 abc+0'],
-    ['goes on to the next of two gaps', '2b 4d 1a 3c', '+1 +2 ab+1 abcd+0'],
-    ['has once what was held and comes again', '3c 3c 2b 1abc', '+1 +1 +2 abc+0'],
-    ['has once what was shown and comes again', '1ab 1ab 1a 2bc', 'ab+0 ab+0 ab+0 abc+0'],
-    ['stays at a frame without messages', '1a 1 2', 'a+0 a+0 a+0'],
-    ['has nothing that was held under a lower epoch', '1a 3x 2b@2 3c@2', 'a+0 a+1 ab+0 abc+0'],
-    ['has the text of the higher epoch where one was only held', '2x 2b@2 1a@2', '+1 +1 ab+0'],
+    ['starts with seq 1, however many later messages arrived first', '2bc 1a', '+2 abc+0'],
+    ['advances to the second of two gaps', '2b 4d 1a 3c', '+1 +2 ab+1 abcd+0'],
+    ['deduplicates buffered messages', '3c 3c 2b 1abc', '+1 +1 +2 abc+0'],
+    ['deduplicates visible messages', '1ab 1ab 1a 2bc', 'ab+0 ab+0 ab+0 abc+0'],
+    ['is unchanged by an empty frame', '1a 1 2', 'a+0 a+0 a+0'],
+    ['excludes messages buffered under a lower epoch', '1a 3x 2b@2 3c@2', 'a+0 a+1 ab+0 abc+0'],
+    [
+      'has the message of the higher epoch if the other was only buffered',
+      '2x 2b@2 1a@2',
+      '+1 +1 ab+0',
+    ],
   ];
   for (const [what, frames, shown] of table) {
     it(what, () => {
@@ -147,7 +151,7 @@ describe('Secondary: the order of what it shows', () => {
     });
   }
 
-  it('ends with the whole log, however it is cut, mixed and repeated, in 300 random histories', () => {
+  it('ends up whole however frames are split, reordered and repeated, in 300 random histories', () => {
     for (const seed of seeds(300)) {
       const dice = new Dice(seed);
       const node = new Node();
@@ -177,7 +181,7 @@ describe('Secondary: the order of what it shows', () => {
   });
 });
 
-describe('Secondary: a refused frame changes nothing', () => {
+describe('Secondary: a rejected frame changes nothing', () => {
   /** A node with a and b visible and d buffered, all in epoch 2. */
   const usual = () => {
     const node = new Node().receive(1, 'ab', { by: '2', keys: [[2, 'k']] });
@@ -187,17 +191,17 @@ describe('Secondary: a refused frame changes nothing', () => {
   const diverged = (seq: number) => ({ problem: 'diverged', seq, length: 2 });
   const gap = { problem: 'gap', length: 2 };
   const table: [why: string, frame: Parameters<Node['receive']>, refusal: object][] = [
-    ['another text where it shows one', [2, 'x'], diverged(2)],
-    ['the same with a new message behind it', [2, 'xc'], diverged(2)],
-    ['two other texts, of which the first is named', [1, 'xy'], diverged(1)],
-    ['another text behind one that is the same', [1, 'ax'], diverged(2)],
-    ['another text where it holds one', [4, 'x'], diverged(4)],
-    ['the same behind a message that fits', [3, 'cx'], diverged(4)],
-    ['another text where it shows one, at a higher epoch', [1, 'x', { by: '3' }], diverged(1)],
+    ['a conflict with a visible message', [2, 'x'], diverged(2)],
+    ['a conflict followed by a new message', [2, 'xc'], diverged(2)],
+    ['two conflicts, of which the first is reported', [1, 'xy'], diverged(1)],
+    ['a conflict after a matching message', [1, 'ax'], diverged(2)],
+    ['a conflict with a buffered message', [4, 'x'], diverged(4)],
+    ['a conflict with a buffered message after a new one', [3, 'cx'], diverged(4)],
+    ['a conflict with a visible message, in a higher epoch', [1, 'x', { by: '3' }], diverged(1)],
     ['a lower epoch', [3, 'c', { by: '1' }], { problem: 'stale-epoch', epoch: 2 }],
-    ['another log', [3, 'c', { logId: 'M' }], { problem: 'log-mismatch', logId: 'L' }],
+    ['a different log', [3, 'c', { logId: 'M' }], { problem: 'log-mismatch', logId: 'L' }],
     ['a seq too far ahead', [3 + HELD_MESSAGES_MAX, 'x'], gap],
-    ['too many bytes ahead', [5, ['x'.repeat(HELD_BYTES_MAX)]], gap],
+    ['too many bytes to buffer', [5, ['x'.repeat(HELD_BYTES_MAX)]], gap],
   ];
   for (const [why, [from, texts, more], refusal] of table) {
     it(`for ${why}`, () => {
@@ -212,22 +216,22 @@ describe('Secondary: a refused frame changes nothing', () => {
     });
   }
 
-  it('but takes the farthest seq it may hold, and a frame of any size when it is the next one', () => {
+  it('but the last bufferable seq is accepted, as is an in-order frame of any size', () => {
     const farthest = 2 + HELD_MESSAGES_MAX;
     usual().receive(farthest, 'x', { by: '2' }).did('ack 2');
     const whole = ['x'.repeat(HELD_BYTES_MAX)];
     usual().receive(3, whole, { by: '2' }).did('ack 4');
   });
 
-  it('but what is held needs no room to come again, nor what makes it forget the rest', () => {
+  it('but a duplicate or a frame that clears the buffer needs no buffer space', () => {
     const node = new Node().receive(3, [large]).receive(3, [large]).did('ack 0', 'ack 0');
     node.receive(4, [large]).did('gap {"length":0}');
     node.receive(5, [large], { by: '2' }).did('ack 0').shows('', 1);
   });
 });
 
-describe('Secondary: what it notes', () => {
-  it('is the log it joined and the epoch it saw, once', () => {
+describe('Secondary: log events', () => {
+  it('report the joined log and the new epoch once', () => {
     const node = new Node().receive(1, 'a').receive(2, 'b');
     assert.deepEqual(node.logEvents, [
       { level: 'info', event: 'joined-log', fields: { logId: 'L' } },
@@ -235,7 +239,7 @@ describe('Secondary: what it notes', () => {
     ]);
   });
 
-  it('is the trace of an entry that has come, by what somebody records', () => {
+  it('report a traced entry, at info level if sampled and at debug level otherwise', () => {
     const traces = [
       { seq: 2, parent: 'p2', isSampled: true },
       { seq: 3, parent: 'p3', isSampled: false },
@@ -254,7 +258,7 @@ describe('Secondary: what it notes', () => {
 
   const aboutFrames = /^(frame|gap|fault)/;
 
-  it('is that a frame came and was applied, or was here already, though its ack was lost', () => {
+  it('report a frame as applied or repeated, even if its ack is lost', () => {
     const node = new Node({ isVerbose: true, errorAfterApplyRate: 1 }).receive(1, 'a');
     const came = 'frame {"seq":1,"from":1,"count":1}';
     const fault = 'fault-after-apply {"seq":1,"from":1}';
@@ -269,10 +273,10 @@ describe('Secondary: what it notes', () => {
       'frame-repeated {"seq":1,"length":3}',
       'frame-applied {"from":1,"to":3,"length":3}',
     ]);
-    assert.deepEqual(node.receive(1, '').said(), [], 'there is no message in it');
+    assert.deepEqual(node.receive(1, '').said(), [], 'an empty frame logs nothing');
   });
 
-  it('includes dropped duplicates at the default level, with their seqs', () => {
+  it('include dropped duplicates at the default level, with their seqs', () => {
     const node = new Node({ errorAfterApplyRate: 1 }).receive(1, 'a');
     node.receive(1, 'a').receive(1, 'abc').receive(2, 'bcd').receive(5, 'e').shows('abcde');
     const event = 'frame-repeated';
@@ -287,7 +291,7 @@ describe('Secondary: what it notes', () => {
     assert.equal(node.secondary.counts.duplicates, 4);
   });
 
-  it('is which message is missing, and when the gap is closed', () => {
+  it('report which message is missing, and when the gap closes', () => {
     const node = new Node({ isVerbose: true, reorder: true }).receive(1, 'a').receive(2, 'bc');
     assert.deepEqual(node.said(aboutFrames), [
       'frame {"seq":1,"from":1,"count":1}',
@@ -300,33 +304,33 @@ describe('Secondary: what it notes', () => {
   });
 });
 
-describe('Secondary: the delay', () => {
+describe('Secondary: the injected delay', () => {
   it('is counted from the arrival of each frame', () => {
     const node = new Node({ delayMs: 100 }).wakesAt(Number.POSITIVE_INFINITY);
     node.at(10).receive(1, 'a').at(60).receive(2, 'b').wakesAt(110).tick(109).did().shows('', 2);
     node.tick(110).did('ack 1').wakesAt(160).tick(1000).did('ack 2').shows('ab');
   });
 
-  it('that is changed holds for waiting frames as well, which keep their order', () => {
+  it('applies to waiting frames when changed, and preserves their order', () => {
     const node = new Node({ delayMs: 100 }).receive(1, 'a').receive(2, 'b');
     node.set({ delayMs: 300 }).wakesAt(300).set({ delayMs: 0 }).at(1).receive(3, 'c');
     node.did('ack 1', 'ack 2', 'ack 3').shows('abc');
   });
 
-  it('leaves messages received but not visible, each counted once', () => {
+  it('counts each delayed message once as buffered', () => {
     const node = new Node().receive(1, 'a').receive(5, 'ef').set({ delayMs: 100 }).shows('a', 2);
     node.receive(1, 'xxx').receive(2, 'xx').receive(6, 'xxx').receive(2, '');
     node.shows('a', 2 + 2 + 2); // Seqs 2 and 3, 5 and 6, 7 and 8.
   });
 
-  it('holds only so many bytes; a frame beyond them is refused, and not applied later', () => {
+  it('rejects frames beyond its byte limit as overloaded, and never applies them', () => {
     const half = ['x'.repeat(DELAYED_BYTES_MAX / 2 - 3 - FRAME_OVERHEAD_BYTES)];
     const node = new Node({ delayMs: 100 }).receive(1, half).receive(2, half).did();
     node.receive(3, ['']).did(`overloaded {"limit":${DELAYED_BYTES_MAX}}`);
     node.tick(100).did('ack 1', 'ack 2').receive(3, half).receive(4, half).did();
   });
 
-  it('counts frames that bring nothing, too, and takes one frame of any size', () => {
+  it('counts empty frames toward the limit, and accepts a single frame of any size', () => {
     const node = new Node({ delayMs: 100 });
     for (let i = 0; i < DELAYED_BYTES_MAX / FRAME_OVERHEAD_BYTES; i += 1) node.receive(1, '');
     node.did().receive(1, '').did(`overloaded {"limit":${DELAYED_BYTES_MAX}}`);
@@ -352,7 +356,7 @@ describe('Secondary: injected errors', () => {
     });
   }
 
-  it('are noted, and so is a change of them, which replaces only what it names', () => {
+  it('are logged, as is a change of settings, which replaces only the given fields', () => {
     const node = new Node({ delayMs: 0, errorRate: 1 }).receive(1, 'a').set({ errorRate: 0 });
     node.set({ errorAfterApplyRate: 1 }).receive(1, 'a');
     const events = node.logEvents.map(({ event }) => event);
@@ -364,25 +368,25 @@ describe('Secondary: injected errors', () => {
   });
 });
 
-describe('Secondary: frames out of order', () => {
-  it('are every other one and the next, which is applied first; answers keep their order', () => {
+describe('Secondary: the reorder fault', () => {
+  it('swaps each pair of frames, and keeps the acks in order', () => {
     const node = new Node({ reorder: true }).receive(1, 'a').did().shows('', 1);
     node.receive(2, 'b').did('ack 2', 'ack 2').shows('ab').receive(3, 'c').did().shows('ab', 1);
     node.receive(4, 'd').did('ack 4', 'ack 4').shows('abcd');
   });
 
-  it('leave a gap for as long as the delay says', () => {
+  it('leaves the gap open for the configured delay', () => {
     const node = new Node({ reorder: true, delayMs: 300 }).receive(1, 'a').at(100).receive(2, 'b');
     node.did().shows('', 2).wakesAt(400).tick(400).did('ack 2', 'ack 2').shows('ab');
   });
 
-  it('wait for the next one only so long; then the next one waits again', () => {
+  it('releases an unpaired frame after 8000 ms, and then delays the next one', () => {
     const node = new Node({ reorder: true, delayMs: 300 }).at(100).receive(1, 'a');
     node.wakesAt(100 + OVERTAKEN_MS_MAX).tick(100 + OVERTAKEN_MS_MAX);
     node.did('ack 1').receive(2, 'b').shows('a', 1);
   });
 
-  it('begin behind the first one of a stream, which is taken without its messages, once', () => {
+  it('accepts the first frame of a stream without its messages, but only once', () => {
     const first = { by: '1A', epochs: '1A@1' };
     const node = new Node({ reorder: true }).receive(1, 'a', first).did('ack 0');
     node.receive(1, 'a', { by: '1A' }).did().receive(2, 'b', { by: '1A' }).did('ack 2', 'ack 2');
@@ -390,15 +394,15 @@ describe('Secondary: frames out of order', () => {
     new Node({ reorder: true }).receive(1, 'a', first).receive(1, 'a', first).did('ack 0', 'ack 1');
   });
 
-  it('come as usual when that ends, also the one that waits', () => {
+  it('releases the waiting frame when it is turned off', () => {
     const node = new Node().set({ reorder: true }).receive(1, 'a').set({ reorder: false });
-    assert.deepEqual(node.secondary.faults, NO_FAULTS, 'the field is gone');
+    assert.deepEqual(node.secondary.faults, NO_FAULTS, 'the field is removed');
     node.tick(0).did('ack 1').receive(2, 'b').did('ack 2');
   });
 });
 
-describe('Secondary: a heartbeat', () => {
-  it('tells who it is, and what it shows, not what it holds', () => {
+describe('Secondary: a heartbeat response', () => {
+  it('reports the identity and the visible length, without buffered messages', () => {
     const node = new Node();
     const empty = { logId: null, epoch: 0, length: 0, prepareReply: null };
     assert.deepEqual(node.secondary.heartbeat(), { nodeId: 's1', bootId: 'B', ...empty });
@@ -407,7 +411,7 @@ describe('Secondary: a heartbeat', () => {
     assert.deepEqual([logId, epoch, length], ['L', 4, 1]);
   });
 
-  it('tells a master how much is here besides: of frames that are not whole, and held', () => {
+  it('reports received bytes and buffered messages only to a master', () => {
     const named = { by: '1A', epochs: '1A@1' };
     const { secondary } = new Node().receive(2, 'bc').receive(2, 'bc', named);
     const besides = (request?: ReturnType<typeof requestOf>) => {
@@ -429,7 +433,7 @@ describe('Secondary: a heartbeat', () => {
     ['9Z', 'M', 2, replyOf('A', A)],
   ];
   for (const [by, log, newEpoch, reply] of table) {
-    it(`answers the prepare ${by} of log ${log} after frames of 2A with epoch ${newEpoch}`, () => {
+    it(`to prepare ${by} for log ${log}, after frames of 2A, has epoch ${newEpoch}`, () => {
       const node = new Node().receive(1, 'ab', { by: '2A', epochs: '2A@1' });
       const { logId, epoch, length, prepareReply } = node.secondary.heartbeat(
         requestOf(by, { logId: log }),
@@ -440,8 +444,8 @@ describe('Secondary: a heartbeat', () => {
   }
 });
 
-describe('Secondary: the epoch of its log', () => {
-  it('is that of who wrote what it shows, not of who only asked; what a newer one lacks is cut', () => {
+describe('Secondary: logEpoch', () => {
+  it('advances on a frame but not on a prepare, and divergent entries are truncated', () => {
     const node = new Node();
     const is = (epoch: number, logEpoch: number, discarded: number) => {
       const { secondary } = node;
@@ -462,24 +466,24 @@ describe('Secondary: with a disk', () => {
     return { disk, node: new Node({ disk }) };
   };
 
-  it('shows, states in heartbeats and counts as held only what is durable', () => {
+  it('exposes and reports only durable entries, and counts the rest as buffered', () => {
     const { node } = onDisk();
     node.receive(1, 'abc').receive(5, 'e').shows('', 4).sync(2).shows('ab', 2);
     assert.equal(node.secondary.heartbeat().length, 2);
     node.sync().shows('abc', 1);
   });
 
-  it('counts once what is neither durable nor out of its delay', () => {
+  it('counts a message once if it is both unsynced and delayed', () => {
     onDisk().node.receive(1, 'ab').set({ delayMs: 100 }).receive(2, 'bc').shows('', 3);
   });
 
-  it('refuses the frames of an older master that waited for the disk, but has what they brought', () => {
+  it("rejects an older master's frames that were waiting for a sync, but keeps their entries", () => {
     const { node } = onDisk();
     node.receive(1, 'a').receive(2, 'b').sync(1).hears('2A');
     node.did('ack 1', 'stale-epoch {"epoch":2}').sync().did().shows('ab');
   });
 
-  it('answers others though there was no memory for one, which gets no answer', () => {
+  it('keeps acknowledging frames after one failed with an out-of-memory error', () => {
     const { node, disk } = onDisk();
     const outOfMemory = new RangeError('Array buffer allocation failed');
     const { append } = disk;
@@ -491,7 +495,7 @@ describe('Secondary: with a disk', () => {
     node.receive(2, '').did('ack 0');
   });
 
-  it('does not say that it listens to a new master before that is on its disk', () => {
+  it('does not report a promise until it is on disk', () => {
     const { node, disk } = onDisk();
     node.receive(1, 'a').sync().did('ack 1');
     const told = () => {
@@ -499,21 +503,21 @@ describe('Secondary: with a disk', () => {
       return [epoch, prepareReply?.writer];
     };
     disk.isFull = true;
-    assert.deepEqual(told(), [1, ''], 'after a crash it would listen to the old one again');
+    assert.deepEqual(told(), [1, ''], 'after a crash it would accept the old master again');
     node.receive(2, 'b').did('stale-epoch {"epoch":2}'); // This incarnation already rejects it.
     disk.isFull = false;
     assert.deepEqual(told(), [2, 'B']);
     const count = disk.told.length;
     told();
-    assert.equal(disk.told.length, count, 'it is written once');
+    assert.equal(disk.told.length, count, 'the promise is written once');
   });
 });
 
-describe('Secondary: what it tells of itself', () => {
+describe('Secondary: its reported state', () => {
   const onDisk = () => new Node({ disk: new SlowDisk() });
   const stateOf = ({ secondary }: Node) => [secondary.isComplete, secondary.committed];
 
-  it('is not compared by a part of a list of epochs, and acks it as such', () => {
+  it('acks a partial epoch list with isLogMatched false, and stays incomplete', () => {
     const node = onDisk();
     const acks: unknown[] = [];
     const told = { bootId: 'B', completeFrom: 1, committed: 1 };

@@ -136,7 +136,7 @@ export abstract class MasterStage extends Transcript {
       const { prepare, isCandidate } = request;
       if (prepare !== null && this.master.leadership === null) {
         this.note(`prepare ${name} ${prepare.logId}/${prepare.epoch}`);
-      } else this.note(`${isCandidate ? 'poll' : 'ask'} ${name}`);
+      } else this.note(`${isCandidate ? 'poll' : 'heartbeat'} ${name}`);
     },
     fetchLog: (index, fetch, from) => {
       this.fetch = fetch;
@@ -386,7 +386,7 @@ export class Stage extends MasterStage {
   #told(outcome: Accepted | Refusal, client: string): string {
     if (outcome.kind === 'refused') {
       const { kind: _, ...refusal } = outcome;
-      return `refused ${JSON.stringify(refusal)}`;
+      return `rejected ${JSON.stringify(refusal)}`;
     }
     const { seq, count, isDuplicate, wait } = outcome;
     if (typeof wait !== 'string') this.#waiters.set(client, wait);

@@ -40,8 +40,8 @@ class Node {
   }
 }
 
-describe('a follower', () => {
-  it('waits where a log was emptied until it knows what comes instead', () => {
+describe('a tail cursor', () => {
+  it('waits on an emptied log and resets only once the new log has an epoch', () => {
     const node = new Node('a', 'b');
     const follower = node.follow(1);
     follower.look();
@@ -55,27 +55,27 @@ describe('a follower', () => {
     assert.deepEqual([follower.look(), follower.next, follower.last], [null, 1, 1]);
   });
 
-  it('takes a seq alone for a position as soon as the log has reached it', () => {
+  it('detects a truncation from a bare seq only within the entries that were visible', () => {
     const node = new Node('a', 'b', 'c', 'd');
     const follower = node.follow(7);
     assert.deepEqual([follower.look(), follower.awaited, follower.last], [null, 7, 4]);
     node.log.truncate(3);
     assert.deepEqual(follower.look(), { from: 4, reason: 'cut' });
     const longer = node.follow(7, () => 2);
-    assert.equal(longer.look(), null, 'it is not shown more');
+    assert.equal(longer.look(), null, 'only 2 entries are visible');
     node.log.truncate(2);
     assert.equal(longer.look(), null);
     node.log.truncate(1);
     assert.deepEqual(longer.look(), { from: 2, reason: 'cut' });
   });
 
-  it('is reset to where a trimmed log begins', () => {
+  it('resets to the start of a trimmed log', () => {
     const node = new Node('a', 'b', 'c');
     node.log.trim(3);
     assert.deepEqual(node.follow(1).look(), { from: 3, reason: 'trimmed' });
   });
 
-  it('of committed entries is not reset by what a deposed master wrote alone', () => {
+  it('at majority does not reset for entries that only a deposed master wrote', () => {
     const node = new Node('x');
     node.write('L', 'y', 'z');
     const tail = (concern: ReadConcern) =>
@@ -85,7 +85,7 @@ describe('a follower', () => {
     assert.deepEqual([tail('majority').awaited, tail('local').awaited], [2, 2]);
   });
 
-  it('of committed entries looks at the next one for another log', () => {
+  it('at majority detects a different log at the next committed entry', () => {
     const node = new Node();
     const told = new Node('a', 'b', 'c').position();
     const tail = node.follow(told, () => node.log.length, 'majority');

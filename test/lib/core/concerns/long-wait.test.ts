@@ -17,8 +17,8 @@ function rounds(stage: Stage, count: number, lengths: Record<string, number>): S
   return stage;
 }
 
-describe('a long wait', () => {
-  it('is told once for all clients, and again when the node was there meanwhile', () => {
+describe('a stalled write concern', () => {
+  it('is logged once for all clients, and again if the node acked in between', () => {
     const stage = new Stage().allUp();
     stage.append('a', { w: 'all' }).append('b', { w: 'all' }).ack('s1', 2);
     rounds(stage, 2, { s1: 2 });
@@ -30,7 +30,7 @@ describe('a long wait', () => {
     assert.deepEqual(told(stage), [['s2'], ['s2']]);
   });
 
-  it('is that of an entry, also if its clients ask again and again', () => {
+  it('is timed per entry, so it is logged although clients time out and retry', () => {
     const stage = new Stage().allUp().append('a', { w: 'all', waitMs: 900 }).ack('s1', 1);
     for (let time = 1; time <= 5; time += 1) {
       rounds(stage, 1, { s1: 1 });
@@ -39,7 +39,7 @@ describe('a long wait', () => {
     assert.deepEqual(told(stage), [['s2']]);
   });
 
-  it('is none while entries come and are held', () => {
+  it('is not logged while entries keep being acknowledged', () => {
     const stage = new Stage().allUp();
     for (let length = 1; length <= 10; length += 1) {
       stage.append('a', { w: 'all' }).ack('s1', length);

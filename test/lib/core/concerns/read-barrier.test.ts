@@ -23,7 +23,7 @@ class Room extends Transcript {
 }
 
 describe('ReadBarrier', () => {
-  it('wakes them when their time is up', () => {
+  it('wakes a waiter at its deadline', () => {
     const room = new Room();
     room.await('a', 2, 'local', 100);
     assert.equal(room.barrier.nextDeadline, 100);
@@ -32,7 +32,7 @@ describe('ReadBarrier', () => {
     assert.deepEqual([room.done(), room.barrier.nextDeadline], [['a time-is-up'], NEVER]);
   });
 
-  it('makes everybody look again when the log is shorter, or of another revision', () => {
+  it('wakes all waiters when the log shrinks or its revision changes', () => {
     const room = new Room().shows(5);
     room.await('a', 6);
     room.shows(3).did('a time-is-up');
@@ -44,7 +44,7 @@ describe('ReadBarrier', () => {
     room.shows(7, 2).did('d holds');
   });
 
-  it('wakes readers of what is committed when that has come so far', () => {
+  it('wakes a majority read once its seq is committed', () => {
     const room = new Room();
     room.await('a', 2, 'majority');
     room.await('b', 2);

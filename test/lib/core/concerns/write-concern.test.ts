@@ -33,7 +33,7 @@ class Desk {
 }
 
 describe('WriteConcernTracker', () => {
-  it('tells those who wait for one w in the order of their seqs', () => {
+  it('releases waiters with the same w in seq order', () => {
     const desk = new Desk(2);
     desk.wait('c', 3, 2);
     desk.wait('a', 1, 2);
@@ -44,7 +44,7 @@ describe('WriteConcernTracker', () => {
     assert.deepEqual(desk.told, ['a holds', 'b holds', 'c holds']);
   });
 
-  it('lets a majority and all follow the size of the cluster', () => {
+  it('adjusts majority and all when the cluster is resized', () => {
     const desk = new Desk(3);
     desk.wait('majority', 1, 2, NEVER, 0, 'majority');
     desk.wait('all', 1, 3, NEVER, 0, 'all');
@@ -53,13 +53,13 @@ describe('WriteConcernTracker', () => {
     desk.tracker.update([1, 1, 0, 0]);
     assert.deepEqual(desk.told, [], 'a majority of four is three');
     desk.tracker.resize(2);
-    assert.deepEqual(desk.told.splice(0), ['three time-is-up'], 'there are no three any more');
+    assert.deepEqual(desk.told.splice(0), ['three time-is-up'], 'w=3 cannot be met by 2 nodes');
     assert.deepEqual([desk.tracker.nodes, desk.tracker.nextDeadline], [2, NEVER]);
     desk.tracker.update([1, 1]);
     assert.deepEqual(desk.told, ['majority holds', 'all holds']);
   });
 
-  it('does what counting the holders of every entry does, in 300 random histories', () => {
+  it('matches a model that counts the acks of every entry, in 300 random histories', () => {
     for (const seed of seeds(300)) countNaively(new Dice(seed));
   });
 });

@@ -12,29 +12,44 @@ function heard(): ElectionTimer {
   return one;
 }
 
-describe('ElectionTimer: when to stand', () => {
+describe('ElectionTimer: the next campaign', () => {
   const draw = (random: number) => () => random;
   const table: [what: string, act: (one: ElectionTimer) => void, random: number, at: number][] = [
-    ['a time-out after it was heard', () => {}, 0, 4000],
-    ['half as much later with the largest draw', () => {}, 1, 5500],
-    ['at once when the master is gone', (one) => one.gone(2000, 0), 0, 2000],
-    ['a part of the time-out later', (one) => one.gone(2000, 1), 0, 2300],
-    ['soon after it has lost', (one) => one.lost(2000, 0, false), 0, 2500],
-    ['or a little later', (one) => one.lost(2000, 1, false), 0, 3500],
-    ['sooner where no log was begun', (one) => one.lost(2000, 0, true), 0, 2050],
-    ['a time-out after it was the master', (one) => one.giveWay(2000, 0), 0, 5000],
-    ['and half as much later', (one) => one.giveWay(2000, 1), 0, 6500],
-    ['never while it is the master', (one) => one.won(), 0, NEVER],
+    ['one election timeout after the last contact', () => {}, 0, 4000],
+    ['1.5 timeouts after the last contact with maximum jitter', () => {}, 1, 5500],
+    ['immediately when the master is down', (one) => one.gone(2000, 0), 0, 2000],
+    [
+      'a tenth of the timeout after the master is down, with maximum jitter',
+      (one) => one.gone(2000, 1),
+      0,
+      2300,
+    ],
+    ['500 ms after a lost election', (one) => one.lost(2000, 0, false), 0, 2500],
+    [
+      '1500 ms after a lost election, with maximum jitter',
+      (one) => one.lost(2000, 1, false),
+      0,
+      3500,
+    ],
+    ['50 ms after a lost election if no log exists yet', (one) => one.lost(2000, 0, true), 0, 2050],
+    ['one timeout after stepping down', (one) => one.giveWay(2000, 0), 0, 5000],
+    [
+      '1.5 timeouts after stepping down, with maximum jitter',
+      (one) => one.giveWay(2000, 1),
+      0,
+      6500,
+    ],
+    ['at no time while this node is the master', (one) => one.won(), 0, NEVER],
   ];
   for (const [what, act, random, at] of table) {
-    it(`is ${what}`, () => {
+    it(`starts ${what}`, () => {
       const one = heard();
       act(one);
       assert.equal(one.standAt(2000, draw(random)), at);
     });
   }
 
-  it('is put off when the master is heard again', () => {
+  it('is postponed by new contact with the master', () => {
     const one = heard();
     one.gone(1500, 0);
     one.heard(MASTER, 1600);
@@ -42,8 +57,8 @@ describe('ElectionTimer: when to stand', () => {
   });
 });
 
-describe('ElectionTimer: when to probe the master', () => {
-  it('is when it was not heard for one and a half intervals, and then each interval', () => {
+describe('ElectionTimer: probing the master', () => {
+  it('starts after 1.5 heartbeat intervals without contact and repeats every interval', () => {
     const one = heard();
     assert.equal(one.nextWakeAt, 2500);
     assert.equal(one.takeProbe(2499), null);

@@ -44,7 +44,7 @@ function isOfferedTo(one: Handover, id: string, epoch = 2): boolean {
 }
 
 describe('Handover', () => {
-  it('is offered as soon as somebody has all, and again after a while', () => {
+  it('is offered as soon as a member is in sync, and offered again after 250 ms', () => {
     let ready = false;
     const { one, asked } = handover(null, () => (ready ? 'b' : null));
     one.tick(0);
@@ -59,7 +59,7 @@ describe('Handover', () => {
     assert.deepEqual(asked, ['null at 0', 'null at 5', 'b at 255']);
   });
 
-  it('ends with the master that is heard when this one has stepped down', () => {
+  it('ends with the new master only after this node has stepped down', () => {
     const { one, ends } = handover('b', () => 'b');
     one.tick(0);
     one.heard(NEW);
@@ -83,12 +83,18 @@ describe('Handover', () => {
     act: (one: Handover) => void,
     reason: string,
   ][] = [
-    ['nobody has all', null, null, tick, 'no other member is complete and has all messages'],
-    ['the named one lacks some', 'b', null, tick, 'b is not complete, or has not all messages'],
-    ['the successor does not stand', 'b', 'b', tick, 'b did not stand in time'],
-    ['the successor loses', 'b', 'b', steppedDown, 'b was to become the master and is not'],
+    ['no member is in sync', null, null, tick, 'no other member is complete and has all messages'],
+    ['the named member lags', 'b', null, tick, 'b is not complete, or has not all messages'],
+    ['the successor does not campaign', 'b', 'b', tick, 'b did not stand in time'],
+    [
+      'the successor loses the election',
+      'b',
+      'b',
+      steppedDown,
+      'b was to become the master and is not',
+    ],
   ];
-  it('ends at once where no member could take over, unless one was named', () => {
+  it('fails immediately if no member is eligible, unless a target was named', () => {
     const { one, ends } = handover(null, () => null, false);
     one.tick(0);
     assert.deepEqual(ends, ['no other member is available and complete']);
@@ -98,7 +104,7 @@ describe('Handover', () => {
   });
 
   for (const [what, to, mayTake, act, reason] of failures) {
-    it(`ends with a reason if ${what}`, () => {
+    it(`fails with a reason if ${what}`, () => {
       const { one, ends } = handover(to, () => mayTake);
       one.tick(0);
       act(one);

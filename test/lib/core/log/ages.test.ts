@@ -4,7 +4,7 @@ import { Ages, NOTES_MAX } from '../../../../src/lib/core/log/ages.ts';
 import { Dice, seeds } from '../../support.ts';
 
 describe('Ages', () => {
-  it('tells how long the log was at a time', () => {
+  it('returns the log length at a given time, and the time of a seq', () => {
     const ages = new Ages();
     ages.note(2, -50);
     ages.note(5, 100);
@@ -16,7 +16,7 @@ describe('Ages', () => {
     assert.deepEqual(times, [-50, -50, 100, 100, 300, Number.POSITIVE_INFINITY]);
   });
 
-  it('takes what comes in the place of entries that were cut off for younger', () => {
+  it('gives entries that replace truncated ones the newer time', () => {
     const ages = new Ages();
     ages.note(3, 1);
     ages.note(9, 2);
@@ -25,7 +25,7 @@ describe('Ages', () => {
     assert.deepEqual([ages.timeOf(3), ages.timeOf(4), ages.timeOf(9)], [1, 50, 50]);
   });
 
-  it('forgets what was noted of entries that are trimmed', () => {
+  it('drops the samples of trimmed entries', () => {
     const ages = new Ages();
     for (const length of [3, 6, 9]) ages.note(length, length);
     ages.trim(7);
@@ -34,7 +34,7 @@ describe('Ages', () => {
     assert.deepEqual(ages.notes, []);
   });
 
-  it('goes on with the times of earlier runs, and counts none between the runs', () => {
+  it('continues from restored samples and does not count downtime', () => {
     const ages = new Ages([
       { length: 3, at: 100 },
       { length: 5, at: 400 },
@@ -44,7 +44,7 @@ describe('Ages', () => {
     assert.deepEqual([...times, ages.openMs(10_050)], [9700, 10_000, 10_000, 450]);
   });
 
-  it('keeps few notes, never makes an entry older, and is wrong by a small part of its age', () => {
+  it('bounds its samples, never overestimates an age, and errs by at most 1% of the elapsed time', () => {
     for (const seed of seeds(5)) {
       const dice = new Dice(seed);
       const ages = new Ages();
@@ -58,7 +58,7 @@ describe('Ages', () => {
       }
       for (let seq = 1; seq < 19_000; seq += 100) {
         const late = ages.timeOf(seq) - (written[seq] as number);
-        assert.ok(late >= 0 && late <= now / 100, `seq ${seq} is ${late} ms younger`);
+        assert.ok(late >= 0 && late <= now / 100, `seq ${seq} appears ${late} ms too young`);
       }
     }
   });

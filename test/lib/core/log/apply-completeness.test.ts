@@ -6,14 +6,14 @@ import { Node, type Told } from './apply-node.ts';
 describe('Applier: becoming complete', () => {
   const complete = ({ replica }: Node) => replica.isComplete;
 
-  it('takes the mark of the master and the length it has told, both on the disk; then it is logged', () => {
+  it('requires the epoch start marker and completeFrom entries on disk, and is logged once', () => {
     const node = new Node();
     const epochs = '1A@1 2B@4';
     node.takes('2B', 1, 'ab', { epochs, bootId: 'B', completeFrom: 3 });
-    assert.equal(complete(node.sync()), false, 'too short, and without the mark');
+    assert.equal(complete(node.sync()), false, 'too short, and no epoch start marker');
     node.takes('2B', 3, 'c', { bootId: 'B' });
-    assert.equal(complete(node), false, 'not on the disk');
-    assert.equal(complete(node.sync(2)), false, 'not all of it');
+    assert.equal(complete(node), false, 'nothing is durable yet');
+    assert.equal(complete(node.sync(2)), false, 'only part of the log is durable');
     node.logEvents.length = 0;
     assert.equal(complete(node.sync()), true);
     assert.equal(node.disk.told.at(-1), 'complete');
@@ -24,17 +24,17 @@ describe('Applier: becoming complete', () => {
     assert.equal(node.disk.told.filter((step) => step === 'complete').length, 1);
   });
 
-  it('comes at once where there is nothing to catch up with', () => {
+  it('is immediate if completeFrom is 0', () => {
     const node = new Node().takes('1A', 1, '', { epochs: '1A@1', bootId: 'B', completeFrom: 0 });
     assert.equal(complete(node), true);
     assert.deepEqual(node.disk.told, ['begin L', 'promise 1/A', 'epoch 1/A', 'complete']);
   });
 
   const byHand: [what: string, act: (node: Node) => void][] = [
-    ['a frame that names no incarnation', (node) => node.take('1A', 3, 'c', { completeFrom: 0 })],
-    ['a prepare to no incarnation', (node) => node.hear('1A', { completeFrom: 0 })],
-    ['a frame that tells no length', (node) => node.take('1A', 3, 'c', { bootId: 'B' })],
-    ['a prepare that tells no length', (node) => node.hear('1A', { bootId: 'B' })],
+    ['a frame without a bootId', (node) => node.take('1A', 3, 'c', { completeFrom: 0 })],
+    ['a prepare without a bootId', (node) => node.hear('1A', { completeFrom: 0 })],
+    ['a frame without completeFrom', (node) => node.take('1A', 3, 'c', { bootId: 'B' })],
+    ['a prepare without completeFrom', (node) => node.hear('1A', { bootId: 'B' })],
     [
       'an older master',
       (node) => {
@@ -44,7 +44,7 @@ describe('Applier: becoming complete', () => {
     ],
   ];
   for (const [what, act] of byHand) {
-    it(`does not come of ${what}`, () => {
+    it(`is not triggered by ${what}`, () => {
       const node = new Node().takes('1A', 1, 'ab', { epochs: '1A@1' });
       act(node);
       assert.equal(complete(node.sync()), false);
@@ -53,10 +53,10 @@ describe('Applier: becoming complete', () => {
     });
   }
 
-  it('goes by what the newest master says alone', () => {
+  it('uses only the completeFrom of the newest master', () => {
     const node = new Node().takes('2B', 1, 'a', { epochs: '2B@1', bootId: 'B', completeFrom: 2 });
     node.hear('3C').takes('3C', 2, 'b', { epochs: '2B@1 3C@2', bootId: 'B' });
-    assert.equal(complete(node.sync()), false, 'the length was told by another');
+    assert.equal(complete(node.sync()), false, 'completeFrom came from an older master');
     assert.match(node.take('2B', 3, 'c', { bootId: 'B', completeFrom: 2 }), /^stale-epoch/);
     assert.equal(complete(node.sync()), false);
     node.takes('3C', 3, 'c', { bootId: 'B', completeFrom: 3 });
@@ -64,22 +64,34 @@ describe('Applier: becoming complete', () => {
   });
 });
 
-describe('Applier: a frame of another log, for this incarnation', () => {
+describe('Applier: a frame of a different log, addressed to this incarnation', () => {
   const heard = () => new Node().hear('7B', { logId: 'M' });
   const table: [what: string, node: () => Node, by: string, told: Told, answer: string][] = [
-    ['is followed by who has no log', heard, '7C', { bootId: 'B' }, 'ok'],
-    ['is followed also if it is of the same master', heard, '7B', { bootId: 'B' }, 'ok'],
-    ['is not followed by hand', heard, '7C', {}, 'log-mismatch {"logId":"M"}'],
-    ['is not followed to an older master', heard, '7A', { bootId: 'B' }, 'stale-epoch {"epoch":7}'],
+    ['is accepted by a node without a log', heard, '7C', { bootId: 'B' }, 'ok'],
+    ['is also accepted under the promised ballot', heard, '7B', { bootId: 'B' }, 'ok'],
     [
-      'is not followed by who has one',
+      'is rejected with log-mismatch if it has no bootId',
+      heard,
+      '7C',
+      {},
+      'log-mismatch {"logId":"M"}',
+    ],
+    [
+      'is rejected with stale-epoch if it is from an older master',
+      heard,
+      '7A',
+      { bootId: 'B' },
+      'stale-epoch {"epoch":7}',
+    ],
+    [
+      'is rejected with log-mismatch by a node that has a log',
       () => new Node().takes('1A', 1, '', { epochs: '1A@1', logId: 'M' }),
       '9Z',
       { bootId: 'B' },
       'log-mismatch {"logId":"M"}',
     ],
     [
-      'is not followed where there is no room',
+      'is rejected with disk-full if the disk is full',
       () => {
         const node = heard();
         node.disk.isFull = true;
@@ -101,16 +113,20 @@ describe('Applier: a frame of another log, for this incarnation', () => {
   }
 });
 
-describe('Applier: what is committed', () => {
+describe('Applier: the commit index', () => {
   const committed = ({ replica }: Node) => replica.committed;
 
-  it('is what the master says, up to the end of what is here', () => {
+  it("follows the master's commit index, capped at the local length", () => {
     const node = new Node().takes('1A', 1, 'ab', { epochs: '1A@1', committed: 1 });
     assert.equal(committed(node), 1);
     assert.equal(committed(node.hear('1A', { committed: 9 })), 2);
     node.takes('1A', 3, 'c');
-    assert.equal(committed(node), 3, 'it said so before');
-    assert.equal(committed(node.hear('1A', { committed: 2 })), 3, 'it never falls');
+    assert.equal(committed(node), 3, 'the master reported 9 earlier');
+    assert.equal(
+      committed(node.hear('1A', { committed: 2 })),
+      3,
+      'the commit index never decreases',
+    );
     assert.equal(committed(node.hear('1A')), 3);
   });
 });

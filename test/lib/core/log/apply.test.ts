@@ -20,30 +20,100 @@ describe('Applier: a frame', () => {
    * or the rejection.
    */
   const table: [what: string, string, number, string, string, then: string, told?: Told][] = [
-    ['of a newer master', '3C', 5, 'e', '1A@1 2B@4 3C@5', 'abcde'],
-    ['of one whose epochs are not known', '3C', 5, 'e', '', 'epochs-missing {}'],
-    ['of the same epoch, and a larger writer', '2C', 4, 'D', '1A@1 2C@4', 'abcD'],
-    ['of the same epoch, and a smaller writer', '2A', 5, 'e', '1A@1', 'stale-epoch {"epoch":2}'],
-    ['of another log', '9Z', 1, '', '9Z@1', 'log-mismatch {"logId":"L"}', { logId: 'M' }],
-    ['of a master that lacks some', '3C', 1, '', '1A@1 3C@3', 'ab'],
-    ['with what comes instead', '3C', 2, 'bCDE', '1A@1 3C@3', 'abCDE'],
-    ['ahead of a cut', '3C', 4, 'de', '1A@1 3C@3', 'ab+4+5'],
-    ['too far ahead of a cut', '3C', far, 'x', '1A@1 3C@3', 'gap {"length":4}'],
-    ['just as far, without a cut', '3C', far, 'x', '1A@1 2B@4 3C@5', `abcd+${far}`],
-    ['that differs before a cut', '3C', 2, 'X', '1A@1 3C@3', 'diverged {"seq":2,"length":4}'],
-    ['by hand', '2', 5, 'e', '', 'abcdef'],
-    ['by hand, of a newer epoch', '3', 5, 'e', '', 'abcde'],
-    ['by hand, that differs', '3', 4, 'x', '', 'diverged {"seq":4,"length":4}'],
-    ['by hand, with the same epochs', '2', 5, 'e', '1@1 2@4', 'abcdef'],
-    ['by hand, with other ones', '2', 4, '', '1@1 2@3', 'ab'],
-    ['with the end of the list', '5E', 5, 'E', '2B@4 5E@5', 'abcdE', { part }],
-    ['with an end that begins otherwise', '5E', 5, '', '2A@4 5E@9', 'epochs-missing {}', { part }],
-    ['with an end that begins later', '5E', 5, '', '4D@7 5E@9', 'epochs-missing {}', { part }],
-    ['of a log that begins right behind', '3C', 5, 'e', '1A@1 2B@4 3C@5', 'abcde', { start: 5 }],
-    ['of one that begins before a cut', '3C', 4, 'D', '1A@1 3C@4', 'abcD', { start: 3 }],
-    ['of one that begins behind a cut', '3C', 4, 'D', '1A@1 3C@2', 'D', { start: 4 }],
-    ['of one that begins later', '3C', 9, 'i', '2B@4 3C@8', 'i', { start: 9 }],
-    ['by hand, of such a log', '3', 9, 'i', '1@1 3@7', 'i', { start: 9 }],
+    ['from a newer master', '3C', 5, 'e', '1A@1 2B@4 3C@5', 'abcde'],
+    ['from a master whose epoch list is unknown', '3C', 5, 'e', '', 'epochs-missing {}'],
+    ['with the same epoch and a greater writer', '2C', 4, 'D', '1A@1 2C@4', 'abcD'],
+    ['with the same epoch and a smaller writer', '2A', 5, 'e', '1A@1', 'stale-epoch {"epoch":2}'],
+    ['of a different log', '9Z', 1, '', '9Z@1', 'log-mismatch {"logId":"L"}', { logId: 'M' }],
+    ['from a master with a shorter log', '3C', 1, '', '1A@1 3C@3', 'ab'],
+    ['that replaces truncated entries', '3C', 2, 'bCDE', '1A@1 3C@3', 'abCDE'],
+    ['beyond the truncation point', '3C', 4, 'de', '1A@1 3C@3', 'ab+4+5'],
+    ['too far beyond the truncation point', '3C', far, 'x', '1A@1 3C@3', 'gap {"length":4}'],
+    ['equally far ahead, without a truncation', '3C', far, 'x', '1A@1 2B@4 3C@5', `abcd+${far}`],
+    [
+      'that conflicts before the truncation point',
+      '3C',
+      2,
+      'X',
+      '1A@1 3C@3',
+      'diverged {"seq":2,"length":4}',
+    ],
+    ['without a writer', '2', 5, 'e', '', 'abcdef'],
+    ['without a writer, in a newer epoch', '3', 5, 'e', '', 'abcde'],
+    [
+      'without a writer, with a conflicting entry',
+      '3',
+      4,
+      'x',
+      '',
+      'diverged {"seq":4,"length":4}',
+    ],
+    ['without a writer, with the same epoch list', '2', 5, 'e', '1@1 2@4', 'abcdef'],
+    ['without a writer, with a different epoch list', '2', 4, '', '1@1 2@3', 'ab'],
+    ['with a suffix of the epoch list', '5E', 5, 'E', '2B@4 5E@5', 'abcdE', { part }],
+    [
+      'with a suffix whose first ballot differs',
+      '5E',
+      5,
+      '',
+      '2A@4 5E@9',
+      'epochs-missing {}',
+      { part },
+    ],
+    [
+      'with a suffix that starts beyond this log',
+      '5E',
+      5,
+      '',
+      '4D@7 5E@9',
+      'epochs-missing {}',
+      { part },
+    ],
+    [
+      'of a log that starts right after this one ends',
+      '3C',
+      5,
+      'e',
+      '1A@1 2B@4 3C@5',
+      'abcde',
+      { start: 5 },
+    ],
+    [
+      'of a log that starts before the truncation point',
+      '3C',
+      4,
+      'D',
+      '1A@1 3C@4',
+      'abcD',
+      { start: 3 },
+    ],
+    [
+      'of a log that starts after the truncation point',
+      '3C',
+      4,
+      'D',
+      '1A@1 3C@2',
+      'D',
+      { start: 4 },
+    ],
+    [
+      'of a log that starts beyond the end of this one',
+      '3C',
+      9,
+      'i',
+      '2B@4 3C@8',
+      'i',
+      { start: 9 },
+    ],
+    [
+      'without a writer, of a log that starts beyond the end of this one',
+      '3',
+      9,
+      'i',
+      '1@1 3@7',
+      'i',
+      { start: 9 },
+    ],
   ];
   for (const [what, by, from, texts, epochs, then, told] of table) {
     it(`${what}: ${then}`, () => {
@@ -60,7 +130,7 @@ describe('Applier: a frame', () => {
     });
   }
 
-  it('tells the log what it cut off, and of whom', () => {
+  it('logs log-cut with the truncated range and its epoch', () => {
     const node = usual().takes('3C', 1, '', { epochs: '1A@1 3C@3' });
     assert.equal(node.replica.discarded, 2);
     assert.deepEqual(node.logEvents, [
@@ -73,7 +143,7 @@ describe('Applier: a frame', () => {
     ]);
   });
 
-  it('begins an epoch once all is here that its master had then, without an entry of its own', () => {
+  it('starts an epoch without an entry once all entries before it are present', () => {
     const node = usual();
     const newest = () => `${node.replica.newest.epoch}@${node.replica.newest.firstSeq}`;
     const epochs = '1A@1 2B@4 3C@7';
@@ -87,13 +157,17 @@ describe('Applier: a frame', () => {
     assert.equal(newest(), '2@4');
     node.takes('3C', 6, 'f');
     assert.equal(newest(), '3@7');
-    assert.equal(node.disk.told.at(-1), 'append 6..6 under 2/B, from 7 under 3/C', 'in one step');
+    assert.equal(
+      node.disk.told.at(-1),
+      'append 6..6 under 2/B, from 7 under 3/C',
+      'in one journal write',
+    );
     node.takes('3C', 7, 'g');
-    assert.equal(node.disk.told.at(-1), 'append 7..7 under 3/C', 'it is said once');
+    assert.equal(node.disk.told.at(-1), 'append 7..7 under 3/C', 'the epoch start is written once');
     assert.equal(node.epochs(), epochs);
   });
 
-  it('of many epochs is kept in one step, with what was held, or not at all', () => {
+  it('that spans many epochs is written atomically, together with the buffered entries', () => {
     const epochs = '1A@1 2B@4 3C@6 4D@7 5E@8 6F@9';
     const node = usual().takes('6F', 8, 'h', { epochs, keys: [[8, 'k']] });
     node.takes('6F', 7, 'g');
@@ -101,7 +175,7 @@ describe('Applier: a frame', () => {
     node.disk.isFull = true;
     const keys = [[5, 'l']] as const;
     assert.equal(node.take('6F', 5, 'ef', { keys }), 'disk-full {}');
-    assert.deepEqual(node.state(), before, 'not a part of it');
+    assert.deepEqual(node.state(), before, 'nothing is partially applied');
     node.disk.isFull = false;
     node.disk.stepsLeft = 1;
     node.takes('6F', 5, 'ef', { keys });
@@ -112,12 +186,12 @@ describe('Applier: a frame', () => {
   });
 });
 
-describe('Applier: a list of epochs in parts', () => {
+describe('Applier: an epoch list sent in parts', () => {
   const more = (offset: number) => ({ offset, hasMore: true });
   const last = (offset: number) => ({ offset, hasMore: false });
   const EPOCHS = '1A@1 2B@4 3C@5 4D@7 5E@9';
 
-  it('counts when the last part is here, and not before: nothing is cut off meanwhile', () => {
+  it('takes effect with the last part, and truncates nothing before', () => {
     const node = usual().takes('3C', 1, '', { epochs: '1A@1 2B@4 3C@6' }).takes('3C', 5, 'eXY');
     const before = [node.shown(), node.epochs()];
     node.takes('5E', 1, '', { epochs: '1A@1 2B@4', part: more(0) });
@@ -130,14 +204,14 @@ describe('Applier: a list of epochs in parts', () => {
     assert.equal(node.replica.discarded, 2);
   });
 
-  it('may begin where this log has only the beginning of an epoch of the same master', () => {
+  it('may start at an epoch for which this log has only the start marker', () => {
     const node = usual().takes('3C', 5, '', { epochs: '1A@1 2B@4 3C@5' });
     node.takes('5E', 5, '', { epochs: '3C@5', part: more(2) });
     const rest = { epochs: '4D@7 5E@9', part: last(3) };
     node.takes('5E', 5, 'efghi', rest).shows('abcdefghi', EPOCHS);
   });
 
-  it('does not go on with a part of the list from before the log was trimmed', () => {
+  it('rejects a part that follows one sent before the log was trimmed', () => {
     const trimmed = { hasMore: false, start: 6 };
     const node = usual().takes('5E', 5, '', { epochs: '1A@1 2B@4', part: more(0) });
     const rest = { epochs: '4D@7 5E@9', part: { ...trimmed, offset: 2 } };
@@ -147,7 +221,7 @@ describe('Applier: a list of epochs in parts', () => {
     node.takes('5E', 5, 'efgh', rest).shows('abcdefgh', EPOCHS);
   });
 
-  it('is refused if it does not go on in order; the whole list is taken all the same', () => {
+  it('rejects an out-of-order part, and still accepts the whole list', () => {
     const node = usual().takes('5E', 5, '', { epochs: '1A@1 2B@4 3C@5', part: more(0) });
     for (const epochs of ['3C@7 5E@9', '4D@4 5E@9']) {
       assert.equal(node.take('5E', 5, '', { epochs, part: last(3) }), 'epochs-missing {}');
@@ -156,10 +230,14 @@ describe('Applier: a list of epochs in parts', () => {
     node.takes('5E', 5, 'e', { epochs: EPOCHS }).shows('abcde');
   });
 
-  it('begins anew with another master, and where a part comes twice', () => {
+  it('starts over for a different master, or when a part is repeated', () => {
     const node = usual().takes('4D', 5, '', { epochs: '1A@1 2B@4', part: more(0) });
     const rest = { epochs: '3C@5 5E@9', part: last(2) };
-    assert.equal(node.take('5E', 5, '', rest), 'epochs-missing {}', 'the rest of another list');
+    assert.equal(
+      node.take('5E', 5, '', rest),
+      'epochs-missing {}',
+      "the part continues another master's list",
+    );
     node.takes('5E', 5, '', { epochs: '1A@1 2B@4', part: more(0) });
     node.takes('5E', 5, '', { epochs: '1A@1 2B@4', part: more(0) }).takes('5E', 5, 'e', rest);
     node.shows('abcde', '1A@1 2B@4 3C@5');
@@ -167,14 +245,14 @@ describe('Applier: a list of epochs in parts', () => {
 });
 
 describe('Applier: a prepare', () => {
-  it('is taken under a master that has only prepared, but does not begin its epoch', () => {
+  it('lets a frame without a writer apply under the prepared epoch, without starting that epoch', () => {
     const node = usual().hear('3C').takes('3', 5, 'e').shows('abcde', '1A@1 2B@4 3@5');
     assert.equal(node.applier.isLogMatchedBy({ epoch: 3, writer: 'C' }), false);
     assert.equal(node.take('3C', 6, 'f'), 'epochs-missing {}');
     node.takes('3C', 6, 'f', { epochs: '1A@1 2B@4 3C@5' }).shows('abcdef', '1A@1 2B@4 3@5 3C@6');
   });
 
-  it('is older than a master that prepares its epoch: held messages and the agreement end', () => {
+  it('supersedes an unnamed writer of the same epoch, and clears the buffer and the log match', () => {
     const node = new Node().takes('1', 1, 'ab', { epochs: '1@1' }).takes('1', 4, 'd').hear('1A');
     assert.deepEqual(node.events(), ['joined-log', 'epoch-seen', 'epoch-seen']);
     assert.deepEqual(node.replica.ballot, { epoch: 1, writer: 'A' });
@@ -184,7 +262,7 @@ describe('Applier: a prepare', () => {
     assert.equal(node.replica.discarded, 0);
   });
 
-  it('of another log ends an empty one, if it is the newer: never to and fro', () => {
+  it('for a different log replaces an empty log only with a newer ballot, so it cannot flap', () => {
     const node = new Node().hear('7B', { logId: 'M' });
     node.hear('6Z', { logId: 'A' }).hear('7A', { logId: 'A' });
     assert.deepEqual([node.replica.logId, node.replica.ballot.epoch], ['M', 7]);
@@ -203,11 +281,11 @@ describe('Applier: a prepare', () => {
       'promise 8/B',
     ]);
     node.takes('8B', 1, 'a', { epochs: '8B@1', logId: 'K' }).hear('9A', { logId: 'L' });
-    assert.deepEqual([node.replica.logId, node.shown()], ['K', 'a'], 'it is not empty any more');
+    assert.deepEqual([node.replica.logId, node.shown()], ['K', 'a'], 'the log is no longer empty');
     assert.equal(node.replica.ballot.epoch, 8);
   });
 
-  it('begins no log while the disk is full, and promises for good once there is room', () => {
+  it('starts no log while the disk is full, and persists the promise once there is space', () => {
     const node = new Node();
     node.disk.isFull = true;
     node.hear('2B');
@@ -219,7 +297,7 @@ describe('Applier: a prepare', () => {
     assert.deepEqual([node.replica.logId, node.replica.durableBallot.epoch], ['M', 7]);
     node.disk.isFull = false;
     node.hear('6A');
-    assert.equal(node.replica.durableBallot.epoch, 8, 'also when an older master asks');
+    assert.equal(node.replica.durableBallot.epoch, 8, 'also on a prepare from an older master');
   });
 });
 
@@ -228,7 +306,7 @@ describe('Applier: a master whose log is trimmed', () => {
   const whole = () => usual().takes('2B', 5, 'e').sync();
   const spanOf = ({ replica: { log } }: Node) => [log.start, log.length];
 
-  it('lets the same entries go, once that is durable, whatever it says later', () => {
+  it('trims the same entries once the trim is durable, and ignores a lower start afterwards', () => {
     const node = whole().takes('2B', 7, 'g', { start: 7, committed: 7 });
     assert.deepEqual([node.shown(), node.replica.keys.find('k')?.seq], ['abcdefg', 6]);
     node.sync();
@@ -237,15 +315,15 @@ describe('Applier: a master whose log is trimmed', () => {
     assert.deepEqual([node.shown(), node.epochs(), node.events()], ['', '1A@1 2B@4', []]);
   });
 
-  it('lets nothing go before the logs were compared, nor beyond the end of this one', () => {
+  it('trims nothing before the logs are matched, or beyond the end of this log', () => {
     const node = usual().hear('3C', { committed: 99, start: 4 }).sync();
     assert.deepEqual(spanOf(node), [1, 4]);
     node.takes('3C', 5, '', { epochs: '1A@1 2B@4 3C@5' });
     node.hear('3C', { committed: 99, start: 9 }).sync();
-    assert.deepEqual(spanOf(node), [4, 4], 'it must begin anew, which the next stream tells');
+    assert.deepEqual(spanOf(node), [4, 4], 'the log must restart, which the next stream triggers');
   });
 
-  it('begins a log anew where its own begins, if this one ends before, and never calls it a cut', () => {
+  it("restarts a log that ends before the master's start, without counting a truncation", () => {
     const node = usual().takes('3C', 9, 'I', { epochs: '1A@1 2B@4 3C@60', start: 9 });
     assert.deepEqual([spanOf(node), node.shown(), node.epochs()], [[9, 9], 'I', '1A@1 2B@4']);
     assert.deepEqual(node.events(), ['epoch-seen', 'log-restarted']);
@@ -255,7 +333,7 @@ describe('Applier: a master whose log is trimmed', () => {
     assert.equal(empty.logEvents.at(-1)?.level, 'info', 'nothing is dropped');
   });
 
-  it('replaces one that parts from its own within what is being trimmed', () => {
+  it('restarts a log that diverges within the range being trimmed', () => {
     const node = whole().takes('2B', 7, '', { start: 5 });
     // The trim is not synced yet, so the entries are still present.
     node.takes('3C', 3, 'C', { epochs: '1A@1 3C@3' }).sync();
@@ -263,20 +341,20 @@ describe('Applier: a master whose log is trimmed', () => {
     node.takes('3C', 1, 'ab').shows('abC');
   });
 
-  it('may begin before this log does, as long as the rest can be compared', () => {
+  it('may start before this log, as long as the rest can be compared', () => {
     const node = whole().takes('2B', 7, '', { start: 6 });
     node.sync().takes('3C', 3, 'cdefg', { epochs: '1A@1 2B@4 3C@7', start: 2 });
     assert.deepEqual([spanOf(node), node.shown()], [[6, 7], 'fg']);
     const part = { offset: 1, hasMore: false, start: 2 };
     const answer = node.take('4D', 6, '', { epochs: '2B@4 4D@5', part, start: 2 });
-    assert.equal(answer, 'epochs-missing {}', 'a new log would be compared by the whole list');
+    assert.equal(answer, 'epochs-missing {}', 'restarting the log needs the whole epoch list');
     node.takes('4D', 6, 'F', { epochs: '1A@1 4D@5', start: 2 });
     assert.deepEqual([spanOf(node), node.events().at(-1)], [[2, 1], 'log-restarted']);
   });
 });
 
-describe('Applier: several masters, one after the other', () => {
-  it('leaves exactly the log of the last, in 300 random histories', () => {
+describe('Applier: a sequence of masters', () => {
+  it('ends with exactly the log of the last master, in 300 random histories', () => {
     for (const seed of seeds(300)) succession(new Dice(seed));
   });
 });

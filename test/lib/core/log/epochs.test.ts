@@ -12,8 +12,8 @@ import {
 } from '../../../../src/lib/core/log/epochs.ts';
 import { Dice, seeds } from '../../support.ts';
 
-describe('a list of epochs', () => {
-  it('is searched as if one by one, on 10,000 random lists', () => {
+describe('an epoch list', () => {
+  it('matches a linear search, on 10,000 random lists', () => {
     for (const seed of seeds(10_000)) {
       const dice = new Dice(seed);
       const list = randomList(dice, 12);
@@ -32,7 +32,7 @@ describe('a list of epochs', () => {
     }
   });
 
-  it('is not walked for each entry: a million epochs are as quick as three', () => {
+  it('is not scanned per lookup, so a million epochs stay fast', () => {
     const many = Array.from({ length: 1_000_000 }, (_, i) => ({
       epoch: i + 1,
       writer: '',
@@ -46,7 +46,7 @@ describe('a list of epochs', () => {
 });
 
 describe('sharedLength', () => {
-  it('is what comparing entry by entry gives, on 50,000 random pairs of lists', () => {
+  it('matches an entry-by-entry comparison, on 50,000 random pairs of lists', () => {
     let parted = 0;
     const drawn = seeds(50_000);
     for (const seed of drawn) {
@@ -61,7 +61,7 @@ describe('sharedLength', () => {
       assert.equal(sharedLength(ours, length, theirs, known + 1), expected, `seed ${seed}`);
       if (expected > 0 && expected < length) parted += 1;
     }
-    assert(parted > drawn.length / 10, `only ${parted} lists parted in the middle`);
+    assert(parted > drawn.length / 10, `only ${parted} lists diverged in the middle`);
   });
 });
 

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { halfSipHash } from '../../../../src/lib/core/log/half-sip-hash.ts';
 
 describe('halfSipHash', () => {
-  it('gives what the reference implementation gives: key 00..07, input 00, 00 01, ...', () => {
+  it('matches the reference vectors: key 00..07, input 00, 00 01, ...', () => {
     const expected = ['a9359f5b', '27475ab8', 'fa62a603', '8afee704', '2a6e4689'];
     expected.push('c5fab669', '5863fc23', '8bcf63c5');
     for (const [length, hex] of expected.entries()) {

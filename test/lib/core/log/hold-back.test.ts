@@ -9,7 +9,7 @@ import {
 import { Dice, seeds } from '../../support.ts';
 
 describe('HoldBack', () => {
-  it('holds a copy, which the bytes it came in cannot change any more', () => {
+  it('stores a copy, unaffected by later changes to the input bytes', () => {
     const holdBack = new HoldBack();
     const text = Uint8Array.of(1, 2, 3);
     holdBack.put([[2, { text, key: 'k', time: 5 }]]);
@@ -17,7 +17,7 @@ describe('HoldBack', () => {
     assert.deepEqual(holdBack.get(2), { text: Uint8Array.of(1, 2, 3), key: 'k', time: 5 });
   });
 
-  it('does what a map does, in 300 random histories', () => {
+  it('matches a Map, in 300 random histories', () => {
     for (const seed of seeds(300)) {
       const dice = new Dice(seed);
       const holdBack = new HoldBack();

@@ -11,7 +11,7 @@ import { Dice, seeds } from '../../support.ts';
 import { withoutMemory } from './no-memory.ts';
 
 describe('isIdempotencyKey', () => {
-  it('is 1 to 255 printable ASCII characters', () => {
+  it('accepts 1 to 255 printable ASCII characters', () => {
     const keys = [' ', '~', 'a'.repeat(255), '', 'a'.repeat(256), '\u007f', '\u001f', 'ä'];
     assert.deepEqual(keys.map(isIdempotencyKey), [true, true, true, ...Array(5).fill(false)]);
   });
@@ -86,7 +86,7 @@ class Pair {
   }
 }
 
-describe('KeyIndex: beside a list of entries', () => {
+describe('KeyIndex: against a reference model', () => {
   /** The real hash, a hash with one bucket, and a hash with four buckets. */
   const indices = {
     hashed: () => new KeyIndex([0x1234, 0xfedcba98]),
@@ -95,7 +95,7 @@ describe('KeyIndex: beside a list of entries', () => {
       new KeyIndex([0, 0], (bytes, start, end) => (end - start + (bytes[end - 1] ?? 0)) & 3),
   };
   for (const [name, newIndex] of Object.entries(indices)) {
-    it(`says the same after every step, ${name}`, () => {
+    it(`matches the model after every step, ${name}`, () => {
       for (const seed of seeds(600)) {
         const dice = new Dice(seed);
         const pair = new Pair(newIndex(), dice.pick([0, 2 ** 32 - 20, 2 ** 52]));
@@ -112,7 +112,7 @@ describe('KeyIndex: beside a list of entries', () => {
     });
   }
 
-  it('knows whether keys are all new, also where they hash alike', () => {
+  it('reports whether all keys are new, also with hash collisions', () => {
     for (const newIndex of Object.values(indices)) {
       const index = newIndex();
       index.record('used', 1);
@@ -128,7 +128,7 @@ describe('KeyIndex: beside a list of entries', () => {
     }
   });
 
-  it('says the same of 20,000 keys, while they come and while they go', () => {
+  it('matches the model while 20,000 keys are added and truncated', () => {
     const dice = new Dice(1);
     const pair = new Pair(new KeyIndex());
     for (const keep of [0.9, 0.5, 0.3, 0]) {
@@ -143,7 +143,7 @@ describe('KeyIndex: beside a list of entries', () => {
     }
   });
 
-  it('hashes no key again but the first few thousand, whatever comes and goes', () => {
+  it('rehashes only the first few thousand keys, across inserts, trims and truncations', () => {
     let hashes = 0;
     const index = new KeyIndex([1, 2], (...args) => {
       hashes += 1;
@@ -159,7 +159,7 @@ describe('KeyIndex: beside a list of entries', () => {
     assert(hashes < 50_000 + 2 ** 13, `${hashes}`);
   });
 
-  it('keeps its memory while as many keys come as go', () => {
+  it('uses bounded memory while keys are added and trimmed at the same rate', () => {
     const index = new KeyIndex();
     const kept = 20_000;
     for (let seq = 1; seq <= 10 * kept; seq += 1) {
@@ -179,11 +179,11 @@ describe('KeyIndex: beside a list of entries', () => {
   });
 });
 
-describe('KeyIndex: without memory', () => {
+describe('KeyIndex: out of memory', () => {
   const manyKeys = (from: number, count: number) =>
     Array.from({ length: count }, (_, i): Entry => [from + i, `key-${from + i}`]);
 
-  it('refuses to make room before anything is changed, and goes on when there is some', () => {
+  it('fails a reservation without side effects, and succeeds once memory is available', () => {
     // The allocations of two blocks and a table.
     for (const arrays of [0, 1, 2, 3, 4, 5, 6, 7, 8]) {
       const index = new KeyIndex();

@@ -29,36 +29,66 @@ function toldOf(starts: readonly EpochStart[], seq: number): LogPosition {
 const cutFrom = (from: number) => ({ from, reason: 'cut' });
 const OTHER = { from: 1, reason: 'other-log' };
 
-describe('a position', () => {
+describe('comparePosition: a position', () => {
   const table: [what: string, log: ComparedLog, theirs: string, seq: number, expected: unknown][] =
     [
-      ['where there is no log yet', logOf('', 0, null), '1a@1', 3, 'behind'],
-      ['where it has only a name', logOf('', 0, 'M'), '1a@1', 3, 'behind'],
-      ['in another log', logOf('1a@1', 9, 'M'), '1a@1', 3, OTHER],
-      ['in another log that is empty', logOf('1a@1', 0, 'M'), '1a@1', 3, OTHER],
-      ['whose entry is here', logOf('1a@1 2b@4', 5), '1a@1', 3, 'same'],
-      ['of one named here alone', logOf('1a@1', 5), '1@1', 4, 'same'],
-      ['of one named there alone', logOf('1@1', 5), '1a@1', 4, 'same'],
-      ['that a shorter log will have', logOf('1a@1', 3), '1a@1', 5, 'behind'],
-      ['of two ballots to come', logOf('1a@1', 3), '1a@1 2b@4 3c@5', 5, 'behind'],
-      ['that another ballot has cut off', logOf('1a@1 2b@3', 5), '1a@1', 5, cutFrom(3)],
-      ['cut off, and nothing written since', logOf('1a@1 2b@3', 2), '1a@1', 5, cutFrom(3)],
-      ['of a ballot that began later', logOf('1a@1 3c@3', 5), '1a@1 2b@5', 6, cutFrom(3)],
-      ['of a ballot that began earlier', logOf('1a@1 3c@9', 9), '1a@1 2b@5', 6, cutFrom(5)],
-      ['of two unknown ballots', logOf('1a@1 4d@3', 5), '1a@1 2b@4 3c@5', 5, cutFrom(1)],
-      ['of a branch, this one shorter', logOf('1a@1 2c@3', 3), '1a@1 2b@3', 4, cutFrom(3)],
-      ['of a branch, this one empty', logOf('1a@1 2c@3', 2), '1a@1 2b@3', 4, 'behind'],
-      ['where an older ballot goes on', logOf('1a@1 4b@3', 5), '1a@1 5c@4', 9, cutFrom(3)],
-      ['where one goes on later', logOf('1a@1 4b@6', 7), '1a@1 5c@4', 9, cutFrom(4)],
-      ['of the first ballot of another', logOf('1a@1', 2), '2b@1', 3, cutFrom(1)],
+      ['on a node without a log', logOf('', 0, null), '1a@1', 3, 'behind'],
+      ['on a node that has only a log id', logOf('', 0, 'M'), '1a@1', 3, 'behind'],
+      ['in a different log', logOf('1a@1', 9, 'M'), '1a@1', 3, OTHER],
+      ['in a different, empty log', logOf('1a@1', 0, 'M'), '1a@1', 3, OTHER],
+      ['whose entry is present', logOf('1a@1 2b@4', 5), '1a@1', 3, 'same'],
+      ['whose writer is named only in the log', logOf('1a@1', 5), '1@1', 4, 'same'],
+      ['whose writer is named only in the position', logOf('1@1', 5), '1a@1', 4, 'same'],
+      ['beyond the end of a shorter log', logOf('1a@1', 3), '1a@1', 5, 'behind'],
+      ['two ballots ahead of the log', logOf('1a@1', 3), '1a@1 2b@4 3c@5', 5, 'behind'],
+      ['truncated by another ballot', logOf('1a@1 2b@3', 5), '1a@1', 5, cutFrom(3)],
+      ['truncated, with nothing written since', logOf('1a@1 2b@3', 2), '1a@1', 5, cutFrom(3)],
       [
-        'trimmed here',
+        'whose ballot started after the divergence',
+        logOf('1a@1 3c@3', 5),
+        '1a@1 2b@5',
+        6,
+        cutFrom(3),
+      ],
+      [
+        'whose ballot started before the divergence',
+        logOf('1a@1 3c@9', 9),
+        '1a@1 2b@5',
+        6,
+        cutFrom(5),
+      ],
+      ['after two unknown ballots', logOf('1a@1 4d@3', 5), '1a@1 2b@4 3c@5', 5, cutFrom(1)],
+      [
+        'on another branch, where this branch is shorter',
+        logOf('1a@1 2c@3', 3),
+        '1a@1 2b@3',
+        4,
+        cutFrom(3),
+      ],
+      [
+        'on another branch, where this branch is empty',
+        logOf('1a@1 2c@3', 2),
+        '1a@1 2b@3',
+        4,
+        'behind',
+      ],
+      ['where an older ballot starts earlier', logOf('1a@1 4b@3', 5), '1a@1 5c@4', 9, cutFrom(3)],
+      ['where an older ballot starts later', logOf('1a@1 4b@6', 7), '1a@1 5c@4', 9, cutFrom(4)],
+      ['whose first ballot differs', logOf('1a@1', 2), '2b@1', 3, cutFrom(1)],
+      [
+        'that this log has trimmed',
         { ...logOf('1a@1', 9), start: 6 },
         '1a@1',
         3,
         { from: 6, reason: 'trimmed' },
       ],
-      ['of entries not shown yet', { ...logOf('1a@1', 5), shown: 3 }, '1a@1 2b@3', 4, 'behind'],
+      [
+        'of entries that are not visible yet',
+        { ...logOf('1a@1', 5), shown: 3 },
+        '1a@1 2b@3',
+        4,
+        'behind',
+      ],
     ];
   for (const [what, log, theirs, seq, expected] of table) {
     it(`${what}: ${JSON.stringify(expected)}`, () => {
@@ -96,7 +126,7 @@ class Logs {
 }
 
 describe('positions of random logs', () => {
-  it('are found where they are, and part where they may', () => {
+  it('match only within the shared prefix, and reset no later than the divergence', () => {
     const counts = { same: 0, behind: 0, cut: 0 };
     for (const seed of seeds(2000)) {
       const logs = new Logs(new Dice(seed));

@@ -168,19 +168,19 @@ function history(dice: Dice, rounds: number, longMessages: boolean): void {
 }
 
 describe('Log', () => {
-  it('does what an array of strings does, in 200 random histories', () => {
+  it('matches an array of strings, in 200 random histories', () => {
     for (const seed of seeds(200)) history(new Dice(seed), 5, false);
   });
 
-  it('does so with messages around and above the size of a segment', () => {
+  it('matches an array of strings with messages around and above the chunk size', () => {
     for (const seed of seeds(4)) history(new Dice(seed), 2, true);
   });
 
-  it('knows no epoch before the first message', () => {
+  it('throws a RangeError for the epoch of seq 0', () => {
     assert.throws(() => new Log().epochAt(0), RangeError);
   });
 
-  it('is as it was where memory ends in the middle of a batch, and reads the next seq right', () => {
+  it('is unchanged if memory runs out in the middle of a batch, and stays usable', () => {
     const log = new Log();
     log.append(packMessages(['a', 'b']), ONE);
     const large = ['in the room that is left', 'x'.repeat(CHUNK_BYTES), 'y'.repeat(CHUNK_BYTES)];
@@ -198,7 +198,7 @@ describe('Log', () => {
 });
 
 describe('Log: trimmed', () => {
-  it('gives memory back by whole segments', () => {
+  it('releases memory in whole chunks', () => {
     const log = new Log();
     const text = 'x'.repeat(CHUNK_BYTES / 2);
     for (let seq = 1; seq <= 100; seq += 1) {
@@ -209,7 +209,7 @@ describe('Log: trimmed', () => {
     assert.deepEqual([log.start, kept.size], [98, 3]);
   });
 
-  it('takes memory that the garbage collector counts once it has let messages go', () => {
+  it('switches from SharedArrayBuffer to ArrayBuffer, which the GC accounts for, after dropping messages', () => {
     const letGo: ((log: Log) => void)[] = [
       (log) => log.trim(2),
       (log) => log.truncate(1),
@@ -222,13 +222,13 @@ describe('Log: trimmed', () => {
         return log.textAt(seq).buffer;
       };
       assert(memoryOfNext() instanceof SharedArrayBuffer);
-      assert(memoryOfNext() instanceof SharedArrayBuffer, 'it only grows');
+      assert(memoryOfNext() instanceof SharedArrayBuffer, 'the log has only grown');
       how(log);
       assert(memoryOfNext() instanceof ArrayBuffer, String(how));
     }
   });
 
-  it('can begin anew at a later start, of which no reader has anything', () => {
+  it('can restart at a later seq, which invalidates all earlier entries', () => {
     const log = new Log();
     log.append(packMessages(['a', 'b', 'c']), ONE);
     log.trim(3);
@@ -242,7 +242,7 @@ describe('Log: trimmed', () => {
     assert.deepEqual([log.start, log.length, log.epochs, log.newestTime], [1, 0, [], 0]);
   });
 
-  it('has the times that the master gave, whatever was trimmed here', () => {
+  it("keeps the master's timestamps, regardless of local trims", () => {
     const log = new Log();
     const append = (text: string, time: number) => {
       return log.append({ ...packMessages([text]), times: [[0, time]] }, ONE);
@@ -256,8 +256,8 @@ describe('Log: trimmed', () => {
   });
 });
 
-describe('Log: its revision', () => {
-  it('is another one after a cut or another ballot, and not after more entries', () => {
+describe('Log: revision', () => {
+  it('changes on a truncation or a new ballot, but not on a plain append', () => {
     const log = new Log();
     const changes = (act: () => void) => {
       const before = log.revision;
@@ -277,8 +277,8 @@ describe('Log: its revision', () => {
   });
 });
 
-describe('Log: an epoch that wrote nothing', () => {
-  it('leaves no trace when entries of the epoch before it follow', () => {
+describe('Log: an epoch without entries', () => {
+  it('is dropped when entries of the previous epoch follow', () => {
     const log = new Log();
     const before = { epoch: 4, writer: 'b' };
     log.append(packMessages(['x']), before);

@@ -9,7 +9,7 @@ import {
 import { Dice, seeds, textOf } from '../../support.ts';
 
 describe('packMessages and sliceMessages', () => {
-  it('give what encoding each message alone would, whatever is cut off', () => {
+  it('match encoding each message separately, for any slice', () => {
     for (const seed of seeds(600)) {
       const dice = new Dice(seed);
       const messages = dice.list(dice.integer(0, 20), () => dice.text(8));
@@ -22,7 +22,7 @@ describe('packMessages and sliceMessages', () => {
       ] as const) {
         const alone = expected.map((message) => `${JSON.stringify(message)},`);
         assert.equal(textOf(part.bytes), alone.join(''));
-        assert.equal(part.bytes.buffer, packed.bytes.buffer, 'a view');
+        assert.equal(part.bytes.buffer, packed.bytes.buffer, 'a slice shares the buffer');
         const read = expected.map((_, index) => JSON.parse(textOf(messageText(part, index))));
         assert.deepEqual([read, part.ends.length], [expected, expected.length]);
       }

@@ -27,7 +27,7 @@ function stateOf(replica: Replica): unknown {
 }
 
 describe('Replica', () => {
-  it('begins a empty: no log, no ballot, nothing written', () => {
+  it('starts empty: no log, no ballot, no entries', () => {
     const replica = new Replica();
     assert.deepEqual([replica.logId, replica.ballot], [null, NO_BALLOT]);
     assert.deepEqual(replica.newest, { ...NO_BALLOT, firstSeq: 1 });
@@ -36,7 +36,7 @@ describe('Replica', () => {
     assert.equal(replica.isDurableAtOnce, true);
   });
 
-  it('tells the journal everything, before it changes anything itself', () => {
+  it('writes every change to the journal before applying it in memory', () => {
     const { replica, disk } = usual();
     replica.cut(1);
     replica.begin('M');
@@ -51,7 +51,7 @@ describe('Replica', () => {
     ]);
   });
 
-  it('does nothing that there is no memory for', () => {
+  it('changes nothing when memory runs out', () => {
     const { replica, disk } = usual();
     const [before, told] = [stateOf(replica), [...disk.told]];
     // More keys than fit in the memory that the index already has.
@@ -67,7 +67,7 @@ describe('Replica', () => {
     assert.equal(replica.keys.find('299'.padEnd(255, '-'))?.seq, 303);
   });
 
-  it('does nothing for which the disk has no room', () => {
+  it('changes nothing when the disk is full', () => {
     const { replica, disk } = usual();
     const before = stateOf(replica);
     disk.isFull = true;
@@ -78,7 +78,7 @@ describe('Replica', () => {
     assert.deepEqual(stateOf(replica), before);
   });
 
-  it('counts nothing before all is durable that there was when its newest epoch began', () => {
+  it('counts no entries until everything before its newest epoch is durable', () => {
     const { replica, disk } = usual();
     const counted = [0, 1, 2, 3].map((length) => {
       disk.sync(length);
@@ -88,10 +88,10 @@ describe('Replica', () => {
     replica.beginEpoch({ epoch: 3, writer: 'C' });
     assert.equal(replica.countedLength, 3);
     disk.sync(2);
-    assert.equal(replica.countedLength, 0, 'c belongs to what epoch 3 began with');
+    assert.equal(replica.countedLength, 0, 'c precedes epoch 3 and is not durable');
   });
 
-  it('cuts log, keys and epochs alike, and counts what it discards', () => {
+  it('truncates entries, keys and epochs together, and counts the discarded entries', () => {
     const { replica } = usual();
     replica.noteAge(7);
     assert.equal(replica.cut(1), true);
@@ -100,7 +100,7 @@ describe('Replica', () => {
     assert.deepEqual(replica.newest, { ...A1, firstSeq: 1 });
   });
 
-  it('forgets one log when it begins another, but not what it promised, and counts it', () => {
+  it('discards and counts the old entries when it starts another log, but keeps its promise', () => {
     const { replica } = usual();
     replica.becomeComplete();
     replica.commit(3);
@@ -109,7 +109,7 @@ describe('Replica', () => {
     assert.deepEqual([replica.isComplete, replica.committed, replica.hasLog], [false, 0, false]);
   });
 
-  it('keeps with the next log a promise for which the one before had no room', () => {
+  it('persists with the next log a promise that a full disk had kept in memory', () => {
     const { replica, disk } = usual();
     const third = { epoch: 3, writer: 'C' };
     disk.isFull = true;
@@ -123,7 +123,7 @@ describe('Replica', () => {
     assert.equal(disk.told.at(-1), 'begin M, promised 3/C');
   });
 
-  it('is complete once its journal has kept that, and writes it once', () => {
+  it('becomes complete only once the journal has stored that, and writes it once', () => {
     const { replica, disk } = usual();
     assert.equal(replica.isComplete, false);
     disk.isFull = true;
@@ -134,10 +134,14 @@ describe('Replica', () => {
       assert.deepEqual([replica.becomeComplete(), replica.isComplete], [true, true]);
     assert.deepEqual(disk.told, ['complete']);
     assert.equal(replica.cut(1), true);
-    assert.equal(replica.isComplete, true, 'what is cut off was never acknowledged by a majority');
+    assert.equal(
+      replica.isComplete,
+      true,
+      'truncated entries were never acknowledged by a majority',
+    );
   });
 
-  it('knows as committed what it was told, up to its own end; only a cut takes that back', () => {
+  it('caps the commit index at its length, and lowers it only on truncation', () => {
     const { replica } = usual();
     const steps: [act: () => unknown, committed: number][] = [
       [() => {}, 0],

@@ -16,7 +16,7 @@ function endIn(text: string | Uint8Array, before: number): number {
 }
 
 describe('TextScanner', () => {
-  it('finds the end of what JSON.stringify writes, wherever it stands', () => {
+  it('finds the end of JSON.stringify output at any alignment', () => {
     for (const seed of seeds(2000)) {
       const text = JSON.stringify(new Dice(seed).text(20));
       const bytes = Buffer.from(`${text},"`);
@@ -24,7 +24,7 @@ describe('TextScanner', () => {
     }
   });
 
-  it('takes each UTF-16 unit as JSON.stringify writes it, and escaped only if that does so', () => {
+  it('accepts each UTF-16 code unit only in the form that JSON.stringify writes', () => {
     for (let code = 0; code < 0x300; code += 1) {
       const written = JSON.stringify(String.fromCharCode(code));
       assert.equal(endIn(`${written} `, code % 4), Buffer.byteLength(written), written);
@@ -36,7 +36,7 @@ describe('TextScanner', () => {
     }
   });
 
-  it('knows no other escapes', () => {
+  it('rejects all other escapes', () => {
     for (let code = 0; code < 0x80; code += 1) {
       const escaped = `"\\${String.fromCharCode(code)}"`;
       const isOurs = '"\\bfnrt'.includes(String.fromCharCode(code));
@@ -44,7 +44,7 @@ describe('TextScanner', () => {
     }
   });
 
-  it('takes no control character as it is', () => {
+  it('rejects unescaped control characters', () => {
     for (let code = 0; code < 0x20; code += 1) {
       for (const place of [0, 1, 2, 3, 4, 5, 6, 7]) {
         const text = `"${'x'.repeat(place)}${String.fromCharCode(code)}xxxxxxxx"`;
@@ -53,7 +53,7 @@ describe('TextScanner', () => {
     }
   });
 
-  it('says no of what does not begin or does not end', () => {
+  it('rejects input without an opening or closing quote', () => {
     for (const text of ['', '"', 'a"', '"abc', '"abcdefghijkl', '"\\', '"\\"', '"\\u', '"\\u00']) {
       for (const before of [0, 1, 2, 3]) assert.equal(endIn(text, before), NO_TEXT, text);
     }

@@ -22,7 +22,7 @@ function membersOf(text: string): PolledMember[] {
 }
 
 describe('mayTakeOver', () => {
-  it('agrees with a reference model that looks at every majority, for all clusters of up to four', () => {
+  it('matches a model that enumerates every majority, for all clusters of up to 4 nodes', () => {
     const signs = ['C', 'I', '0', 'F', 'd', 's'];
     let clusters = ['C', 'I', '0', 'F'];
     let count = 0;
@@ -74,7 +74,7 @@ function model(members: readonly PolledMember[], logId: string | null): Verdict[
   return hasEmptyMajority && others.every(({ state }) => state === 'down') ? 'new-log' : null;
 }
 
-describe('the reason not to take over', () => {
+describe('the reason for not taking over', () => {
   const answered = 'required nodes have answered, the master included';
   const may = 'not answer and may hold messages that were acknowledged';
   const table: [members: string, reason: string][] = [
@@ -94,7 +94,7 @@ describe('the reason not to take over', () => {
     ['000ds', `s4 does ${may}; master, s1 and s2 may lack some of them`],
   ];
   for (const [members, reason] of table) {
-    it(`of ${members} names who is missing, and why they matter`, () => {
+    it(`for ${members} names the missing nodes and why they matter`, () => {
       const logId = /[CI]/.test(members) ? 'L' : null;
       assert.deepEqual(mayTakeOver(membersOf(members), logId, true), { rule: null, reason });
     });
@@ -121,13 +121,13 @@ describe('mayBeElected', () => {
     ['0sd', `${all} s1 and s2 have not`],
   ];
   for (const [members, expected] of table) {
-    it(`says of ${members}: ${expected}`, () => {
+    it(`for ${members} returns: ${expected}`, () => {
       const verdict = mayBeElected(membersOf(members), /[CI]/.test(members) ? 'L' : null);
       assert.equal(verdict.rule ?? (verdict as { reason: string }).reason, expected);
     });
   }
 
-  it('elects nobody where there are no members', () => {
+  it('fails for an empty member list', () => {
     assert.deepEqual(mayBeElected([], 'L'), { rule: null, reason: lost });
   });
 });

@@ -8,7 +8,7 @@ import type { Frame } from '../../../../src/lib/core/protocol.ts';
 import { missing, Start, tooFew } from './recovery-stage.ts';
 
 describe('Recovery: a poll', () => {
-  it('counts nobody as complete who does not say so, this node neither', () => {
+  it('counts a node as complete only if it reports so, including this node', () => {
     const start = new Start(2).hasSome('L', [3, 'a']).begin().skip();
     start.holds(0, 'L', 3, 1).fails(1).gaveUp(missing('s1', 'm'));
     start.begin().skip().holds(0, 'L', 3, 1, { isComplete: false }).holds(1, 'L', 3, 1);
@@ -20,69 +20,69 @@ describe('Recovery: a poll', () => {
 
 describe('Recovery: its own promise', () => {
   for (const hasLog of [true, false]) {
-    it(`is not asked of others where it has no room, ${hasLog ? 'with' : 'without'} a log`, () => {
+    it(`must be on disk before any prepare is sent, ${hasLog ? 'with' : 'without'} a log`, () => {
       const start = hasLog ? new Start(1).has('L', [3, 'a']) : new Start(1);
       for (const steps of hasLog ? [0] : [0, 1]) {
         start.disk.stepsLeft = steps;
-        start.begin().empty(0).did('ask of 0', 'retry later: the disk is full');
+        start.begin().empty(0).did('poll of 0', 'retry later: the disk is full');
       }
       start.disk.stepsLeft = Number.POSITIVE_INFINITY;
       start.begin().empty(0);
-      start.did('ask of 0', hasLog ? 'prepare L/5/W of 0' : 'prepare NEW/3/W of 0');
+      start.did('poll of 0', hasLog ? 'prepare L/5/W of 0' : 'prepare NEW/3/W of 0');
     });
   }
 
-  it('to a log of another name is made in its own, which is not given up before there is a better one', () => {
+  it('for a different log is stored in the local log, which is kept until the fetch starts', () => {
     const start = new Start(1).has('MINE', [3, 'a']).begin();
-    start.holds(0, 'L', 8, 2).did('ask of 0', 'prepare L/9/W of 0');
+    start.holds(0, 'L', 8, 2).did('poll of 0', 'prepare L/9/W of 0');
     assert.deepEqual([start.replica.logId, start.replica.ballot.epoch], ['MINE', 9]);
     start.disk.isFull = true;
     start.stands(0, 'L', 9, 2).gaveUp('the disk is full');
     assert.deepEqual([start.replica.logId, start.shown()], ['MINE', 'a']);
     start.disk.isFull = false;
-    start.begin().holds(0, 'L', 8, 2).did('ask of 0', 'prepare L/10/W of 0');
+    start.begin().holds(0, 'L', 8, 2).did('poll of 0', 'prepare L/10/W of 0');
     start.stands(0, 'L', 10, 2, { lastEpoch: 8 }).did('fetch #2 of 0 from 1');
     assert.equal(start.disk.told.at(-1), 'begin L, promised 10/W');
   });
 });
 
-describe('Recovery: who does not answer', () => {
-  it('is waited for also if it falls silent between poll and promise, and not if it goes down', () => {
+describe('Recovery: a node that does not respond', () => {
+  it('blocks recovery if it times out between poll and promise, but not if it goes down', () => {
     const start = new Start(2).begin().empty(0).empty(1).skip();
     start.stands(0, 'NEW', 1, 0).fails(1).gaveUp(missing('s1', 'm and s0'));
     start.begin().empty(0).empty(1).skip();
     start.stands(0, 'NEW', 2, 0).down(1).did('recovered NEW/2/W from null by new-log');
   });
 
-  it('is judged anew in every attempt', () => {
+  it('is re-evaluated in every attempt', () => {
     const start = new Start(2).begin().empty(0).down(1).skip();
     start.fails(0).gaveUp(tooFew('s0 and s1 do', 1, 2));
     start.begin().skip().empty(0).fails(1).gaveUp(missing('s1', 'm and s0'));
   });
 
-  it('had a log when it was polled: then no other one is born, though it is down now', () => {
+  it('prevents a new log if it reported a log in the poll, even if it is down now', () => {
     const start = new Start(2).begin().holds(0, 'L', 3, 5, { isComplete: false }).empty(1);
-    start.did('ask of 0', 'ask of 1', 'prepare L/4/W of 0', 'prepare L/4/W of 1');
+    start.did('poll of 0', 'poll of 1', 'prepare L/4/W of 0', 'prepare L/4/W of 1');
     start.down(0).stands(1, 'L', 4, 0);
-    assert.equal(start.adopted, null, 'nobody who answered may have a log');
+    assert.equal(start.adopted, null, 'a new log requires that no polled node has one');
   });
 });
 
-describe('Recovery: who holds another log', () => {
-  it('ends a candidacy, if it came to have a better one meanwhile', () => {
+describe('Recovery: a node with a different log', () => {
+  it('ends the attempt if it has acquired a better log since the poll', () => {
     const start = new Start(2).begin().holds(0, 'L', 3, 2).empty(1).skip();
     start.stands(0, 'L', 4, 2).stands(1, 'OTHER', 7, 9);
     start.gaveUp('another master is starting');
   });
 });
 
-describe('Recovery: the name of a log', () => {
+describe('Recovery: the log id', () => {
   const names: [what: string, own: string | null, heard: (string | null)[], name: string][] = [
-    ['of which somebody has heard is used again', null, ['HEARD', null], 'HEARD'],
-    ['of which it has heard itself is used again', 'OWN', [null, null], 'OWN'],
-    ['is the first of several that were heard', null, ['B', 'A'], 'A'],
-    ['is the first also where it has heard another one itself', 'C', ['B', null], 'B'],
-    ['is new where nobody has heard of one', null, [null, null], 'NEW'],
+    ['is reused if a secondary knows it', null, ['HEARD', null], 'HEARD'],
+    ['is reused if this node knows it', 'OWN', [null, null], 'OWN'],
+    ['is the smallest of several known ids', null, ['B', 'A'], 'A'],
+    ['is the smallest even if this node knows another', 'C', ['B', null], 'B'],
+    ['is new if no node knows one', null, [null, null], 'NEW'],
   ];
   for (const [what, own, heard, name] of names) {
     it(what, () => {
@@ -98,7 +98,7 @@ describe('Recovery: the name of a log', () => {
     });
   }
 
-  it('that has entries goes before one that was only heard of', () => {
+  it('of a log with entries wins over an id without entries', () => {
     const start = new Start(2).begin().skip();
     start.holds(0, 'A', 9, 0).holds(1, 'Z', 3, 2).did('prepare Z/10/W of 0', 'prepare Z/10/W of 1');
   });
@@ -113,17 +113,17 @@ describe('Recovery: the source of a fetch', () => {
   const other = 'another master is starting';
   const table: [what: string, told: Partial<Frame>, reason: string | null][] = [
     ['is the incarnation that promised', { bootId: 'boot-0' }, null],
-    ['does not say which incarnation it is', {}, null],
-    ['names no writer, and an older epoch', { epoch: 1, writer: '' }, null],
+    ['reports no bootId', {}, null],
+    ['reports an older epoch without a writer', { epoch: 1, writer: '' }, null],
     ['is another incarnation', { bootId: 'boot-1' }, 's0 has restarted'],
     ['has promised a newer epoch', { epoch: 10 }, other],
-    ['has promised a larger writer', { writer: 'X' }, other],
-    ['has promised a newer one of no name', { epoch: 10, writer: '' }, other],
+    ['has promised a greater writer', { writer: 'X' }, other],
+    ['has promised a newer epoch without a writer', { epoch: 10, writer: '' }, other],
     ['has forgotten its promise', { epoch: 8 }, `${cannot}: stale-epoch`],
-    ['has gone over to another log', { logId: 'M' }, `${cannot}: log-mismatch`],
+    ['has switched to a different log', { logId: 'M' }, `${cannot}: log-mismatch`],
   ];
   for (const [what, told, reason] of table) {
-    it(`${reason === null ? 'goes on' : 'ends it'} if it ${what}`, () => {
+    it(`${reason === null ? 'is accepted' : 'is rejected'} if it ${what}`, () => {
       const start = fetching();
       assert.equal(start.sends(1, 1, 'ab', '8@1', told), reason === null);
       if (reason === null) start.did().over(1).did('recovered L/9/W from s0 by complete-quorum');
@@ -134,10 +134,10 @@ describe('Recovery: the source of a fetch', () => {
   }
 });
 
-describe('Recovery: what it says of itself once it has recovered', () => {
+describe('Recovery: the recovered event', () => {
   const table: [what: string, start: () => Start, adopted: string][] = [
     [
-      'a log of its own, and some who did not answer',
+      'the local log, with unresponsive nodes',
       () => {
         const start = new Start(4).has('L', [3, 'a']).begin();
         start.holds(0, 'L', 3, 1).fails(1).down(2).holds(3, 'L', 3, 1);
@@ -146,7 +146,7 @@ describe('Recovery: what it says of itself once it has recovered', () => {
       'that of m by complete-quorum; answered: s0,s3; incomplete: ; unanswered: s1,s2',
     ],
     [
-      'a log that some had lost, this node among them',
+      'a log that this node and others had lost',
       () => {
         const start = new Start(3).begin();
         start.holds(0, 'L', 3, 1).empty(1).holds(2, 'L', 3, 1, { isComplete: false });
@@ -157,7 +157,7 @@ describe('Recovery: what it says of itself once it has recovered', () => {
       'that of s0 by all-answered; answered: s0,s1,s2; incomplete: m,s1,s2; unanswered: ',
     ],
     [
-      'a log that is new',
+      'a new log',
       () => new Start(2).begin().empty(0).down(1).stands(0, 'NEW', 1, 0),
       'that of null by new-log; answered: s0; incomplete: m,s0; unanswered: s1',
     ],
@@ -171,19 +171,19 @@ describe('Recovery: what it says of itself once it has recovered', () => {
       'that of null by complete-quorum; answered: s0; incomplete: m; unanswered: ',
     ],
     [
-      'whatever there was, without a quorum',
+      'the log adopted without a quorum',
       () => new Start(2, { needsQuorum: false }).has('L', [4, 'a']).begin().fails(0, 1),
       'that of m by whoever-answers; answered: ; incomplete: ; unanswered: s0,s1',
     ],
   ];
   for (const [what, start, adopted] of table) {
-    it(`tells of ${what}`, () => {
+    it(`reports ${what}`, () => {
       const done = start();
       const { adoptedFrom, rule, ...who } = done.adopted ?? assert.fail();
       const nodes = `answered: ${who.answered}; incomplete: ${who.incomplete}`;
       const told = `that of ${adoptedFrom} by ${rule}; ${nodes}; unanswered: ${who.unanswered}`;
       assert.equal(told, adopted);
-      assert.equal(done.replica.isComplete, true, 'whoever takes over is complete');
+      assert.equal(done.replica.isComplete, true, 'a node that takes over is complete');
       assert.equal(done.disk.told.filter((step) => step === 'complete').length, 1);
     });
   }

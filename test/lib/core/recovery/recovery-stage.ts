@@ -72,7 +72,7 @@ export class Start extends Transcript {
     const peers = Array.from({ length: count }, (_, index) => {
       const ask = ({ prepare }: Pick<HeartbeatRequest, 'prepare'>) => {
         const what = prepare && `prepare ${prepare.logId}/${prepare.epoch}/${prepare.writer}`;
-        this.note(`${what ?? 'ask'} of ${index}`);
+        this.note(`${what ?? 'poll'} of ${index}`);
       };
       return { id: `s${index}`, ask, pollAnswered() {}, begin() {} };
     });

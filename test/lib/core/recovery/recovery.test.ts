@@ -6,14 +6,14 @@ import type { PrepareReply } from '../../../../src/lib/core/protocol.ts';
 import { ballotOf } from '../frames.ts';
 import { missing, Start } from './recovery-stage.ts';
 
-describe('Recovery: where nobody has a log', () => {
+describe('Recovery: when no secondary has a log', () => {
   const steps: [own: boolean, steps: string[]][] = [
     [false, ['begin NEW', 'promise 1/W', 'epoch 1/W', 'complete']],
     [true, ['promise 2/W', 'epoch 2/W', 'complete']],
   ];
   for (const [isOwn, all] of steps) {
     for (const [room, step] of all.entries()) {
-      it(`retries later when its disk has no room for "${step}", and goes on when it has`, () => {
+      it(`retries if the disk is full at "${step}", and succeeds once there is space`, () => {
         const start = isOwn ? new Start(0).hasSome('L', [1, 'a']) : new Start(0);
         start.disk.told.length = 0;
         start.disk.stepsLeft = room;
@@ -33,7 +33,7 @@ describe('Recovery: where nobody has a log', () => {
 });
 
 describe('Recovery: the poll', () => {
-  it('counts no answer twice, and none that was not asked for', () => {
+  it('ignores duplicate and unsolicited responses', () => {
     const start = new Start(2).empty(0).fails(1).begin().skip();
     start.empty(0).empty(0).fails(0).did().down(1).did('prepare NEW/1/W of 0');
     start.empty(1).fails(1).did();
@@ -48,17 +48,17 @@ const CANNOT = 'the log of a secondary cannot be taken in';
 describe('Recovery: the prepare', () => {
   const outbid: [what: string, prepareReply: Partial<PrepareReply>, epoch: number][] = [
     ['a higher epoch', { writer: 'A' }, 9],
-    ['the same epoch, of a larger writer', { writer: 'X' }, 8],
+    ['the same epoch with a greater writer', { writer: 'X' }, 8],
   ];
   for (const [what, prepareReply, epoch] of outbid) {
-    it(`gives way to a master that prepares ${what}`, () => {
+    it(`yields to a master that prepares ${what}`, () => {
       const start = new Start(2).begin().says(0, 'L', 7, 5).says(1, 'L', 7, 5).skip();
       start.stands(0, 'L', 8, 5).stands(1, 'L', epoch, 5, prepareReply);
       start.gaveUp('another master is starting');
     });
   }
 
-  it('of the last epoch is made again under a name behind all that were met', () => {
+  it('at EPOCH_MAX is retried with a writer name above all names seen', () => {
     const last = EPOCH_MAX;
     const start = new Start(1).begin().skip();
     start.says(0, 'L', last, 5).did(`prepare L/${last}/W of 0`);
@@ -71,12 +71,12 @@ describe('Recovery: the prepare', () => {
   });
 
   const deaf: [what: string, logId: string | null, epoch: number, writer: string][] = [
-    ['has no room to join the log', null, 0, ''],
-    ['listens to an older master still', 'L', 7, 'A'],
-    ['listens to a master of a smaller name still', 'L', 8, 'A'],
+    ['has no disk space to join the log', null, 0, ''],
+    ['still follows an older master', 'L', 7, 'A'],
+    ['still follows a smaller writer', 'L', 8, 'A'],
   ];
   for (const [what, logId, epoch, writer] of deaf) {
-    it(`does not count who has heard it and ${what}: it may yet hear others`, () => {
+    it(`does not count a node that ${what}, since it has not promised`, () => {
       const start = new Start(2).hasSome('L', [7, 'a']).begin();
       start.says(0, logId, Math.min(epoch, 7), 0).says(1, 'L', 7, 1).skip();
       start.stands(0, logId, epoch, 0, { writer, lastEpoch: 0 });
@@ -89,10 +89,10 @@ describe('Recovery: the prepare', () => {
 describe('Recovery: the best log', () => {
   /** `9:3A` is a secondary with nine entries, the last one from epoch 3 and writer A. */
   const bests: [what: string, held: string, best: number][] = [
-    ['that with the highest epoch in its newest entry, however short', '9:1 4:3', 1],
-    ['the longest of one epoch, and the first of equals', '4:3 5:3 5:3', 1],
-    ['the longest if one does not say who wrote it', '9:3 4:3B', 0],
-    ['that of the master who won, of two of one epoch', '9:3A 4:3B', 1],
+    ['the one whose last entry has the highest epoch, however short', '9:1 4:3', 1],
+    ['the longest within an epoch, and the first on a tie', '4:3 5:3 5:3', 1],
+    ['the longest if one of the logs has no writer', '9:3 4:3B', 0],
+    ['the one with the greater writer within an epoch', '9:3A 4:3B', 1],
   ];
   for (const [what, held, best] of bests) {
     it(`is ${what}`, () => {
@@ -108,7 +108,7 @@ describe('Recovery: the best log', () => {
     });
   }
 
-  it('is our own, if none is better: nothing is fetched', () => {
+  it('is the local log if none is better, and nothing is fetched', () => {
     const start = new Start(2).has('L', [1, 'a'], [2, 'b']).begin();
     start.says(0, 'L', 2, 2).says(1, 'L', 2, 1).skip();
     start.stands(0, 'L', 3, 2, { lastEpoch: 2 }).stands(1, 'L', 3, 1, { lastEpoch: 1 });
@@ -116,7 +116,7 @@ describe('Recovery: the best log', () => {
     assert.deepEqual(start.replica.ballot, { epoch: 3, writer: 'W' });
   });
 
-  it('may be of another log than our own, which is set aside, with a warning', () => {
+  it('may have a different log id, and the local log is then set aside with a warning', () => {
     const start = new Start(1).has('MINE', [1, 'a'], [1, 'b']).begin().holds(0, 'L', 5, 1).skip();
     start.stands(0, 'L', 6, 1).did('fetch #1 of 0 from 1');
     assert.deepEqual(start.logEvents, [
@@ -129,7 +129,7 @@ describe('Recovery: the best log', () => {
     assert.deepEqual([start.replica.logId, start.replica.discarded], ['L', 2]);
   });
 
-  it('is one that enough complete nodes have, also if it began while those with another were away', () => {
+  it('is the one with a complete quorum, even if another log has a higher epoch', () => {
     const start = new Start(3).has('NEWER', [1, 'a']).begin();
     start.holds(0, 'L', 5, 9).holds(1, 'NEWER', 1, 1).holds(2, 'NEWER', 1, 1).skip();
     start.stands(0, 'L', 5, 9).stands(1, 'NEWER', 2, 1).stands(2, 'NEWER', 2, 1);
@@ -146,13 +146,13 @@ describe('Recovery: the fetch', () => {
     return start.stands(0, 'L', 9, length, { lastEpoch: 8 });
   }
 
-  it('compares the logs when a list of epochs in parts is complete', () => {
+  it('compares the logs once the last part of the epoch list has arrived', () => {
     const start = fetching(4, [1, 'a'], [2, 'x'], [2, 'y']).did('fetch #1 of 0 from 4');
     const [first, last] = ['1@1 3@2', '8@4'];
     const more = { part: { offset: 0, hasMore: true } };
     const rest = { part: { offset: 2, hasMore: false } };
     start.takes(1, 4, '', first, more);
-    assert.equal(start.shown(), 'axy', 'nothing is cut off before');
+    assert.equal(start.shown(), 'axy', 'nothing is truncated before the last part');
     start.refuses(1, 4, 'd', last, rest).did('fetch #2 of 0 from 2');
     start.takes(2, 2, '', first, more).over(2).gaveUp('the secondary has sent less than it holds');
     start.begin().says(0, 'L', 9, 4).skip().stands(0, 'L', 10, 4, { lastEpoch: 8 });
@@ -163,7 +163,7 @@ describe('Recovery: the fetch', () => {
     start.over(5).did('recovered L/10/W from s0 by complete-quorum').shows('abcd');
   });
 
-  it('takes such a list of a log that begins behind the end of our own', () => {
+  it('accepts a multi-part epoch list for a log that starts beyond the local one', () => {
     const start = new Start(1).has('L', [1, 'a']).begin().holds(0, 'L', 3, 9).stands(0, 'L', 4, 9);
     const told = { epoch: 4, start: 9 };
     start.skip().takes(1, 9, '', '2@3', { ...told, part: { offset: 0, hasMore: true, start: 9 } });
@@ -172,7 +172,7 @@ describe('Recovery: the fetch', () => {
     assert.deepEqual([start.replica.log.start, start.shown()], [9, 'i']);
   });
 
-  it('begins anew where the other log does, if they part before', () => {
+  it('restarts the local log at the start of the source if they diverge before it', () => {
     const start = new Start(1).has('L', [1, 'a'], [1, 'b']).begin().holds(0, 'L', 3, 3);
     start.skip().stands(0, 'L', 4, 3).did('fetch #1 of 0 from 3');
     start.takes(1, 3, 'c', '2@2', { epoch: 4, start: 3 });
@@ -180,7 +180,7 @@ describe('Recovery: the fetch', () => {
     assert.deepEqual([start.replica.log.start, start.shown()], [3, 'c']);
   });
 
-  it('cuts off a tail of our own that the best log does not have', () => {
+  it('truncates a local suffix that the best log does not have', () => {
     const start = fetching(2, [1, 'a'], [1, 'X'], [1, 'Y']).did('fetch #1 of 0 from 3');
     start.refuses(1, 3, '', '1@1 8@2').did('fetch #2 of 0 from 2');
     start.takes(2, 2, 'b', '1@1 8@2').over(1).did();
@@ -189,7 +189,7 @@ describe('Recovery: the fetch', () => {
     assert(start.logEvents.some(({ event }) => event === 'log-cut'));
   });
 
-  it('begins anew where the logs part, however far ahead the first frame was', () => {
+  it('restarts at the point of divergence, however far ahead the first frame was', () => {
     const count = HELD_MESSAGES_MAX + 1;
     const start = fetching(count + 3, [1, 'a'], [1, 'X'], [1, 'Y']).did('fetch #1 of 0 from 4');
     start.refuses(1, 4, 'c'.repeat(count), '1@1 8@2').did('fetch #2 of 0 from 2');
@@ -198,22 +198,22 @@ describe('Recovery: the fetch', () => {
     assert.equal(start.replica.log.length, count + 3);
   });
 
-  it('that breaks before anything was compared comes to nothing, though nothing is missing', () => {
+  it('fails if it breaks before the logs are compared, even if no entry is missing', () => {
     const start = fetching(2, [1, 'a'], [1, 'b']).did('fetch #1 of 0 from 3');
     start.over(1, 'reset').gaveUp('reset').begin().says(0, 'L', 9, 2).skip();
     start.stands(0, 'L', 10, 2, { lastEpoch: 8 }).did('fetch #3 of 0 from 3');
     start.refuses(3, 3, '', '1@1 8@2').did('fetch #4 of 0 from 2').over(4);
     start.gaveUp('the secondary has sent less than it holds');
-    assert.equal(start.shown(), 'ab', 'nothing is cut off before there is something better');
+    assert.equal(start.shown(), 'ab', 'nothing is truncated before its replacement arrives');
   });
 
   const refused: [what: string, from: number, texts: string, epochs: string, reason: string][] = [
-    ['says something else under the same epoch', 2, 'Xc', '1@1 8@3', 'diverged'],
-    ['leaves something out', 4, 'd', '1@1 8@3', 'left out'],
-    ['tells no epochs', 3, 'c', '', 'epochs-missing'],
+    ['has a conflicting entry in the same epoch', 2, 'Xc', '1@1 8@3', 'diverged'],
+    ['skips an entry', 4, 'd', '1@1 8@3', 'left out'],
+    ['sends no epoch list', 3, 'c', '', 'epochs-missing'],
   ];
   for (const [what, from, texts, epochs, reason] of refused) {
-    it(`comes to nothing where the other log ${what}`, () => {
+    it(`fails if the source ${what}`, () => {
       const start = fetching(4, [1, 'a'], [1, 'b']).skip().refuses(1, from, texts, epochs);
       const isGap = reason === 'left out';
       const why = isGap ? 'the secondary has left out a part of its log' : `${CANNOT}: ${reason}`;
@@ -221,13 +221,13 @@ describe('Recovery: the fetch', () => {
     });
   }
 
-  it('does not listen to one that is not under way', () => {
+  it('ignores frames of a fetch that is not in progress', () => {
     fetching(1).skip().refuses(7, 1, 'a', '8@1').over(7).did().shows('');
   });
 });
 
-describe('Recovery: of a member that elects its master', () => {
-  it('counts no answer of a prepare that may not stay true', () => {
+describe('Recovery: as a candidate in an election', () => {
+  it('does not count a promise from an incarnation other than the one polled', () => {
     const start = new Start(4, { isElection: true }).has('L', [1, 'a']).begin().skip();
     start.holds(0, 'L', 1, 1).holds(1, 'L', 1, 1).skip();
     start.stands(0, 'L', 2, 1, { bootId: 'reborn' }).did().stands(1, 'L', 2, 1);

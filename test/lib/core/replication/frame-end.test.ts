@@ -35,13 +35,13 @@ describe('frameEnd', () => {
     ['abKKK', 3, 4, 4, 4],
   ];
   for (const [text, from, length, bytesMax, end] of table) {
-    it(`of ${text} from ${from}, of ${length} entries with ${bytesMax} bytes, is ${end}`, () => {
+    it(`is ${end} for ${text} from seq ${from}, with length ${length} and a limit of ${bytesMax} bytes`, () => {
       const { log, keys } = logOf(text);
       assert.equal(frameEnd(log, keys, from, length, bytesMax), end);
     });
   }
 
-  it('comes after so many messages at the latest, unless they are one append', () => {
+  it('caps a frame at FRAME_MESSAGES_MAX messages, unless they are one keyed append', () => {
     const { log, keys } = logOf('a'.repeat(FRAME_MESSAGES_MAX + 1));
     assert.equal(frameEnd(log, keys, 1, log.length), FRAME_MESSAGES_MAX);
     const batch = logOf('K'.repeat(FRAME_MESSAGES_MAX + 1));

@@ -5,11 +5,11 @@ import { Stage, type StageOptions } from '../stage.ts';
 
 const { awaitedMs, unawaitedMs } = LINGER;
 
-it('a frame for one of very many readers lingers for a second at most', () => {
+it('a frame lingers for at most 1000 ms, even with 1000 read replicas', () => {
   assert.equal(lingerMs(LINGER, 1000, 0, false), 1000);
 });
 
-describe('Master: frames that linger', () => {
+describe('Master: lingering entries', () => {
   /** A master whose secondary has acked one message, sent at 1000. */
   const begun = (more: Partial<StageOptions> = { linger: LINGER }) => {
     const stage = new Stage({ names: ['s1'], frameBytesMax: 12, ...more }).allUp().at(1000);
@@ -17,39 +17,39 @@ describe('Master: frames that linger', () => {
     return stage;
   };
 
-  it('go together while nobody waits for them', () => {
+  it('are coalesced into one frame while no client waits for them', () => {
     const stage = begun().append('b').append('c').did();
     assert.equal(stage.master.nextWakeAt(), 1000 + unawaitedMs);
     stage.tick(1000 + unawaitedMs);
     stage.did('send s1 2..3');
   });
 
-  it('do so by default', () => {
+  it('are coalesced by default', () => {
     const stage = begun({ linger: undefined } as unknown as StageOptions).append('b');
     stage.did();
     assert.equal(stage.master.nextWakeAt(), 1000 + unawaitedMs);
   });
 
-  it('go with the ack of the one before when a client waits', () => {
+  it('are sent when the previous frame is acked if a client waits', () => {
     const stage = begun().append('b', { w: 2, as: 'alice' }).append('c', { w: 2, as: 'bob' });
     stage.did('send s1 2..2').ack('s1', 2).did('alice holds', 'send s1 3..3');
   });
 
-  it('or when that takes too long', () => {
+  it('are sent after awaitedMs if that ack is late', () => {
     const stage = begun().append('b', { w: 2 }).append('c', { w: 2 }).skip();
     assert.equal(stage.master.nextWakeAt(), 1000 + awaitedMs);
     stage.tick(1000 + awaitedMs);
     stage.did('send s1 3..3');
   });
 
-  it('go as soon as somebody asks for what they carry', () => {
+  it('are sent as soon as a client starts waiting for them', () => {
     const stage = begun().append('b').did();
     stage.await(2, 2);
     assert.equal(stage.master.nextWakeAt(), 1000);
     stage.tick(1000).did('send s1 2..2');
   });
 
-  it('go to readers the less often the more there are, though clients wait for members', () => {
+  it('wait longer the more read replicas there are, without delaying members', () => {
     const stage = new Stage({ names: ['s1'], readers: ['r', 'idle'], linger: LINGER }).allUp();
     for (const id of ['r', 'idle']) {
       assert.equal(stage.master.join({ id, url: `http://${id}:1` }, stage.now), null);

@@ -13,17 +13,23 @@ function met(length: number): Progress {
   return progress;
 }
 
-describe('Progress: what a statement teaches', () => {
+describe('Progress: a reported length', () => {
   /**
    * Lengths of incarnation A: known when the request was sent, known when the response arrived, and
    * reported.
    */
   const lengths: [what: string, atQuestion: number, now: number, said: number, then: string][] = [
-    ['raises the length, however old the question is', 4, 6, 9, 'raised to 9'],
-    ['changes nothing that is known', 4, 4, 4, 'nothing to 4'],
-    ['changes nothing that was known at the question', 4, 9, 4, 'nothing to 9'],
-    ['changes nothing that is lowered already', 9, 4, 4, 'nothing to 4'],
-    ['lowers the length below what was known at the question', 4, 4, 3, 'lowered to 3'],
+    ['raises the acked length, however old the request is', 4, 6, 9, 'raised to 9'],
+    ['changes nothing if it equals the acked length', 4, 4, 4, 'nothing to 4'],
+    ['changes nothing if it equals the acked length at send time', 4, 9, 4, 'nothing to 9'],
+    ['changes nothing if the acked length was already lowered to it', 9, 4, 4, 'nothing to 4'],
+    [
+      'lowers the acked length if it is below the acked length at send time',
+      4,
+      4,
+      3,
+      'lowered to 3',
+    ],
   ];
   for (const [what, atQuestion, now, said, then] of lengths) {
     it(what, () => {
@@ -34,7 +40,7 @@ describe('Progress: what a statement teaches', () => {
     });
   }
 
-  it('takes a new incarnation at its word, up or down', () => {
+  it('from a new incarnation replaces the acked length, up or down', () => {
     for (const length of [0, 4, 9]) {
       const progress = met(4);
       assert.equal(progress.learn('B', length, true, progress.asking(0)), 'new-incarnation');
@@ -42,7 +48,7 @@ describe('Progress: what a statement teaches', () => {
     }
   });
 
-  it('forgets with an incarnation what that had said of itself', () => {
+  it('from a new incarnation resets the state of the previous one', () => {
     const progress = met(4);
     progress.isComplete = true;
     progress.newest = { epoch: 1, writer: 'W' };
@@ -54,7 +60,7 @@ describe('Progress: what a statement teaches', () => {
     assert.equal(progress.received(1), true);
   });
 
-  it('ends at the truth after one more answer, however statements overtook each other', () => {
+  it('converges after one fresh response, however earlier responses were reordered', () => {
     for (const seed of seeds(500)) overtake(new Dice(seed));
   });
 });

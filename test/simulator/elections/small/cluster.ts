@@ -152,13 +152,13 @@ export class Cluster {
     const { apart, left, prompt } = state;
     if (apart >= 0) {
       const joined = { ...state, apart: -1 };
-      return prompt.length > 0 ? [] : [{ happened: 'all are joined', state: joined }];
+      return prompt.length > 0 ? [] : [{ happened: 'the partition heals', state: joined }];
     }
     if (left.cuts === 0) return [];
     return IDS.map((id, member) => {
       const cut = { ...state, apart: member, left: spend(left, 'cuts') };
       const arriving = prompt.filter((message) => this.#passes(cut, message));
-      return { happened: `${id} is cut off`, state: { ...cut, prompt: arriving } };
+      return { happened: `${id} is isolated`, state: { ...cut, prompt: arriving } };
     });
   }
 

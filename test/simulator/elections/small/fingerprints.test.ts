@@ -57,11 +57,11 @@ it('members whose states have the same fingerprint behave alike', (t) => {
       const [one, other] = [lived, { sent: messages, told, view }].map((seen) => {
         return JSON.parse(JSON.stringify(seen));
       });
-      assert.deepEqual(one, other, `way ${way}, step ${step}: ${JSON.stringify(event)}`);
+      assert.deepEqual(one, other, `path ${way}, step ${step}: ${JSON.stringify(event)}`);
       compared += 1;
       begun.add(`${id} ${from} ${number}`);
     }
   }
-  t.diagnostic(`${compared} steps, ${begun.size} of them new`);
-  assert(begun.size < compared, 'some steps were taken before, by another way');
+  t.diagnostic(`${compared} steps, ${begun.size} of them distinct`);
+  assert(begun.size < compared, 'no step was reached by two different paths');
 });

@@ -46,7 +46,7 @@ export function judge(history: History, happened: Happened): History {
   const { id, event, before, after, told, others } = happened;
   const isWiped = event.kind === 'crash' && event.isWiped;
   const isKept = isWiped || compareBallots(after.ballot, before.ballot) >= 0;
-  must('epoch-never-falls', isKept, `${id} forgets what it has promised`);
+  must('epoch-never-falls', isKept, `${id} went back to an older ballot`);
   if (after.log !== before.log) for (const other of others) mustMatch(id, after.log, other.log);
   let { promised, reads } = history;
   const promise = (length: number) => {
@@ -55,7 +55,11 @@ export function judge(history: History, happened: Happened): History {
       const known = promised[seq - 1]?.entry;
       if (known === undefined) promised = [...promised, { entry, ...after.ballot }];
       else
-        must('committed-is-final', entry === known, `${id} shows ${entry}, once it was ${known}`);
+        must(
+          'committed-is-final',
+          entry === known,
+          `${id} committed ${entry}, but ${known} was already committed`,
+        );
     }
   };
   promise(after.committed);
@@ -63,14 +67,23 @@ export function judge(history: History, happened: Happened): History {
     if (one.kind === 'acked') {
       const { seq, text } = one;
       const [found] = after.log[seq - 1]?.split('@') ?? [];
-      mustEqual('receipt-is-exact', found, text, `${id} acknowledges ${text} at ${seq}`);
+      mustEqual(
+        'receipt-is-exact',
+        found,
+        text,
+        `${id} acknowledged ${text} at seq ${seq}, where its log has another message`,
+      );
       promise(seq);
     }
     if (one.kind === 'logged' && one.event === 'elected') mustHaveAll(id, after, promised);
     if (one.kind === 'reads') reads = { ...reads, [one.read]: promised.length };
     if (one.kind === 'shown') {
       const from = reads[one.read] as number;
-      must('linearizable', one.length >= from, `${id} shows ${one.length} of ${from}`);
+      must(
+        'linearizable',
+        one.length >= from,
+        `${id} returned ${one.length} entries, but ${from} were committed`,
+      );
       promise(one.length);
     }
   }
@@ -84,7 +97,7 @@ export function judge(history: History, happened: Happened): History {
 function mustMatch(id: string, log: readonly string[], other: readonly string[]): void {
   const last = log.findLastIndex((entry, i) => ballotOf(entry) === ballotOf(other[i] ?? ''));
   const [ours, theirs] = [log.slice(0, last + 1), other.slice(0, last + 1)];
-  mustEqual('total-order', ours, theirs, `${id} has ${ours}, another ${theirs}`);
+  mustEqual('total-order', ours, theirs, `${id} has ${ours}, but another member has ${theirs}`);
 }
 
 function ballotOf(entry: string): string {
@@ -94,9 +107,9 @@ function ballotOf(entry: string): string {
 /** A new master has every entry committed before its ballot, and no duplicates. */
 function mustHaveAll(id: string, { log, ballot }: View, promised: History['promised']): void {
   const texts = log.map((entry) => entry.split('@')[0]);
-  must('once-each', new Set(texts).size === texts.length, `${id} has ${log}`);
+  must('once-each', new Set(texts).size === texts.length, `${id} has a duplicate in ${log}`);
   for (const [i, { entry, ...under }] of promised.entries()) {
     if (compareBallots(under, ballot) > 0) continue;
-    must('majority-survives', log[i] === entry, `${id} is elected without ${entry}`);
+    must('majority-survives', log[i] === entry, `${id} was elected without ${entry}`);
   }
 }

@@ -15,7 +15,7 @@ const bounds = Object.entries(defaults).map(([name, count]) => {
   return [name, integerIn(name.toUpperCase(), count, 0)] as const;
 });
 const { cluster, begin } = prepare({
-  name: 'the one that was asked for',
+  name: 'from the command line',
   hasSlowDisks: isOn('SLOW_DISKS'),
   isNew: isOn('NEW'),
   ...Object.fromEntries(bounds),
@@ -32,5 +32,10 @@ for (const [name, times] of reached) console.log(`${String(times).padStart(8)}  
 const seconds = ((performance.now() - since) / 1000).toFixed(1);
 console.log(`${states} states in ${seconds} s`);
 if (problem !== null) console.log(`FAILED: ${problem}`);
-else console.log(isWhole ? 'every state was visited, and all holds' : 'STATES were not enough');
+else
+  console.log(
+    isWhole
+      ? 'every state was visited, and all invariants hold'
+      : 'the search stopped at the STATES limit; raise it or lower the bounds',
+  );
 process.exitCode = problem === null && isWhole ? 0 : 1;

@@ -228,7 +228,7 @@ export class Member implements NodeEffects {
   #tick(node: Node): void {
     for (const [of, asked] of [...this.#asked]) {
       if (asked.until > this.#now) continue;
-      if (asked.kind === 'fetch') this.#fetchOver(of, 'nothing came in time');
+      if (asked.kind === 'fetch') this.#fetchOver(of, 'the fetch timed out');
       else this.#answered(node, of, { reason: 'timed out', isDown: false });
     }
     node.tick(this.#now, random);

@@ -7,35 +7,35 @@ import type { Happened } from './judge.ts';
 type Situation = (happened: Happened) => boolean;
 
 export const SITUATIONS: Readonly<Record<string, Situation>> = {
-  'a member is elected while an older master goes on': ({ told, others }) =>
+  'a member is elected while an older master is still active': ({ told, others }) =>
     hasLogged(told, 'elected') && others.some(({ role }) => role === 'master'),
   'a master steps down': ({ told }) => hasLogged(told, 'stepped-down'),
-  'a candidate is not elected': ({ told }) => hasLogged(told, 'not-elected'),
-  'a member without a complete log answers a candidate': ({ event, before }) =>
+  'a candidate loses an election': ({ told }) => hasLogged(told, 'not-elected'),
+  'an incomplete member responds to a candidate': ({ event, before }) =>
     event.kind === 'ask' && event.request.isCandidate === true && before.isUp && !before.isComplete,
-  'a member whose disk was lost is complete again': ({ told }) =>
+  'a member that lost its disk becomes complete again': ({ told }) =>
     hasLogged(told, 'became-complete'),
-  'a member that has refilled its log, and is not complete yet, crashes': ({ event, before }) =>
+  'a member crashes while catching up, before it is complete': ({ event, before }) =>
     event.kind === 'crash' && !before.isComplete && before.log.length > 0,
   'a promise is lost with a disk': ({ event, before, others }) =>
     event.kind === 'crash' &&
     event.isWiped &&
     others.some(({ role, ballot }) => role === 'candidate' && ballot.epoch === before.ballot.epoch),
-  'a crash takes entries that were not synced': ({ event, before, after }) =>
+  'a crash loses unsynced entries': ({ event, before, after }) =>
     event.kind === 'crash' && event.isTorn && after.log.length < before.log.length,
-  'entries are cut off that a deposed master had written': ({ event, before, after }) =>
+  'the entries of a deposed master are truncated': ({ event, before, after }) =>
     event.kind !== 'crash' && before.log.some((entry, i) => entry !== after.log[i]),
-  'an append is repeated whose entry only others have': ({ told, others }) =>
+  'an append is retried while only other members have its entry': ({ told, others }) =>
     told.some((one) => one.kind === 'appended' && others.some(({ log }) => has(log, one.text))),
-  'a linearizable read is answered': ({ told }) => told.some(({ kind }) => kind === 'shown'),
-  'a member is complete because it promises the birth of a log': ({ event, told }) =>
+  'a linearizable read completes': ({ told }) => told.some(({ kind }) => kind === 'shown'),
+  'a member becomes complete by promising a bootstrap': ({ event, told }) =>
     event.kind === 'ask' && event.request.isBirth === true && hasLogged(told, 'became-complete'),
   'the first master has lost its disk, and another member is elected': ({ told, before, others }) =>
     hasLogged(told, 'elected') &&
     before.ballot.epoch > 0 &&
     before.log.length === 0 &&
     others.some(({ isComplete }) => !isComplete),
-  'a master has handed over': ({ told }) => hasLogged(told, 'handover-over'),
+  'a leadership transfer ends': ({ told }) => hasLogged(told, 'handover-over'),
 };
 
 function hasLogged(told: Happened['told'], event: string): boolean {

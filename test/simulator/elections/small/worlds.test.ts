@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { SITUATIONS } from './situations.ts';
 import { simulate, WORLDS } from './worlds.ts';
 
-describe('every small world of members that elect their master, searched whole', () => {
+describe('exhaustive model check of elections among three members', () => {
   const missed = new Set(Object.keys(SITUATIONS));
 
   for (const [i, { name }] of WORLDS.entries()) {
@@ -18,7 +18,7 @@ describe('every small world of members that elect their master, searched whole',
     });
   }
 
-  it('gets into every situation that once cost entries', () => {
+  it('reaches every situation that has lost entries in the past', () => {
     assert.deepEqual([...missed], []);
   });
 });

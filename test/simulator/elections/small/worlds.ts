@@ -15,12 +15,12 @@ export interface World extends Partial<Bounds> {
 export const WORLDS: readonly World[] = [
   { name: 'two members crash', candidacies: 2, restarts: 2, ms: 300 },
   { name: 'a disk is lost', candidacies: 2, restarts: 1, wipes: 1, ms: 300 },
-  { name: 'an append is repeated', candidacies: 2, restarts: 1, appends: 2, ms: 300 },
-  { name: 'a member is cut off', candidacies: 1, cuts: 1, appends: 1, ms: 1100 },
+  { name: 'an append is retried', candidacies: 2, restarts: 1, appends: 2, ms: 300 },
+  { name: 'a member is partitioned', candidacies: 1, cuts: 1, appends: 1, ms: 1100 },
   { name: 'a linearizable read', candidacies: 2, restarts: 1, appends: 1, reads: 1, ms: 300 },
-  { name: 'a handover', candidacies: 2, restarts: 1, handovers: 1, ms: 300 },
+  { name: 'a leadership transfer', candidacies: 2, restarts: 1, handovers: 1, ms: 300 },
   { name: 'disks are slow', hasSlowDisks: true, candidacies: 1, restarts: 1, appends: 1, ms: 300 },
-  { name: 'the birth of a log', isNew: true, candidacies: 2, wipes: 1, appends: 1, ms: 300 },
+  { name: 'the bootstrap of a log', isNew: true, candidacies: 2, wipes: 1, appends: 1, ms: 300 },
 ];
 
 /**
@@ -60,7 +60,7 @@ function settle(cluster: Cluster, state: State): State {
     });
     if (agree && settled.prompt.length === 0) return settled;
     const [outcome] = steps < 1000 ? cluster.next(settled) : [];
-    must('works-again', outcome, 'the members do not agree without a fault');
+    must('works-again', outcome, 'the members do not converge, even without faults');
     settled = outcome.state;
   }
 }
