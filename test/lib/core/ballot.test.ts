@@ -27,7 +27,7 @@ describe('compareBallots', () => {
 });
 
 describe('ballotMatches', () => {
-  const table: [told: Ballot, known: Ballot, doesIt: boolean, doesOther: boolean][] = [
+  const table: [reported: Ballot, known: Ballot, matches: boolean, reversed: boolean][] = [
     [ballot(2, 'A'), ballot(2, 'A'), true, true],
     [ballot(2, 'A'), ballot(2, 'B'), false, false],
     [ballot(2, ''), ballot(2, 'A'), true, false],

@@ -33,7 +33,7 @@ describe('Master: with a disk', () => {
     assert.equal(disk.told.at(-1), 'append 2..2 under 1/W, keys 2,l');
   });
 
-  const full: [what: string, options: StageOptions, told: string[]][] = [
+  const full: [what: string, options: StageOptions, writes: string[]][] = [
     ['without an existing log', {}, ['begin L', 'promise 2/W', 'epoch 2/W', 'complete']],
     ['with an existing log', { restored: keptOf('', '1A') }, ['promise 3/W', 'epoch 3/W']],
   ];

@@ -34,7 +34,7 @@ describe('Master: a rejected append', () => {
   const table: [
     why: string,
     append: Parameters<Stage['answerTo']>,
-    answer: object,
+    result: object,
     options?: StageOptions,
     before?: (stage: Stage) => void,
   ][] = [
@@ -350,7 +350,7 @@ describe('Master: heartbeats', () => {
   });
 
   const mismatch = 'log-mismatch: it holds another log';
-  const strangers: [what: string, answer: Parameters<Stage['beat']>, error: string][] = [
+  const strangers: [what: string, response: Parameters<Stage['beat']>, error: string][] = [
     ['a different log', ['s1', 1, { logId: 'M' }], mismatch],
     ['a different, empty log', ['s1', 0, { logId: 'M', epoch: 1 }], mismatch],
     ['no log, but messages', ['s1', 1, { logId: null }], mismatch],

@@ -34,7 +34,12 @@ describe('a member that has promised to bootstrap a log', () => {
   noRoom.disk.isFull = true;
   const roomForPromise = member({ hasDisk: true });
   roomForPromise.disk.complete = () => false;
-  const table: [what: string, stage: NodeStage, more: Partial<HeartbeatRequest>, kept: number][] = [
+  const table: [
+    what: string,
+    harness: NodeStage,
+    more: Partial<HeartbeatRequest>,
+    epoch: number,
+  ][] = [
     ['the prepare is not a bootstrap', member(), { bootId: 'b/1' }, 2],
     ['the prepare was for another incarnation', member(), { isBirth: true, bootId: 'b/0' }, 0],
     ['the prepare has no bootId', member(), { isBirth: true, bootId: null }, 2],

@@ -190,7 +190,7 @@ describe('Secondary: a rejected frame changes nothing', () => {
   const large = 'x'.repeat(HELD_BYTES_MAX * 0.75);
   const diverged = (seq: number) => ({ problem: 'diverged', seq, length: 2 });
   const gap = { problem: 'gap', length: 2 };
-  const table: [why: string, frame: Parameters<Node['receive']>, refusal: object][] = [
+  const table: [why: string, frame: Parameters<Node['receive']>, rejection: object][] = [
     ['a conflict with a visible message', [2, 'x'], diverged(2)],
     ['a conflict followed by a new message', [2, 'xc'], diverged(2)],
     ['two conflicts, of which the first is reported', [1, 'xy'], diverged(1)],
@@ -341,7 +341,7 @@ describe('Secondary: the injected delay', () => {
 describe('Secondary: injected errors', () => {
   const before = 'injected-fault {"applied":false}';
   const after = 'injected-fault {"applied":true}';
-  const table: [faults: Partial<Faults>, draws: FaultDraws, answer: string, shown: string][] = [
+  const table: [faults: Partial<Faults>, draws: FaultDraws, response: string, shown: string][] = [
     [{ errorRate: 0.3 }, [0.29, 0], before, ''],
     [{ errorRate: 0.3 }, [0.3, 0], 'ack 1', 'a'],
     [{ errorRate: 1 }, [0.999, 0], before, ''],

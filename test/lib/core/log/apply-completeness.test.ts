@@ -66,7 +66,7 @@ describe('Applier: becoming complete', () => {
 
 describe('Applier: a frame of a different log, addressed to this incarnation', () => {
   const heard = () => new Node().hear('7B', { logId: 'M' });
-  const table: [what: string, node: () => Node, by: string, told: Told, answer: string][] = [
+  const table: [what: string, node: () => Node, by: string, options: Told, result: string][] = [
     ['is accepted by a node without a log', heard, '7C', { bootId: 'B' }, 'ok'],
     ['is also accepted under the promised ballot', heard, '7B', { bootId: 'B' }, 'ok'],
     [

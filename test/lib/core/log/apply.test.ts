@@ -19,7 +19,7 @@ describe('Applier: a frame', () => {
    * Columns: ballot, first seq, texts, epoch list, then the resulting log with its buffered seqs,
    * or the rejection.
    */
-  const table: [what: string, string, number, string, string, then: string, told?: Told][] = [
+  const table: [what: string, string, number, string, string, then: string, options?: Told][] = [
     ['from a newer master', '3C', 5, 'e', '1A@1 2B@4 3C@5', 'abcde'],
     ['from a master whose epoch list is unknown', '3C', 5, 'e', '', 'epochs-missing {}'],
     ['with the same epoch and a greater writer', '2C', 4, 'D', '1A@1 2C@4', 'abcD'],

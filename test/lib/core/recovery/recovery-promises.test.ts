@@ -77,7 +77,7 @@ describe('Recovery: a node with a different log', () => {
 });
 
 describe('Recovery: the log id', () => {
-  const names: [what: string, own: string | null, heard: (string | null)[], name: string][] = [
+  const names: [what: string, own: string | null, reported: (string | null)[], name: string][] = [
     ['is reused if a secondary knows it', null, ['HEARD', null], 'HEARD'],
     ['is reused if this node knows it', 'OWN', [null, null], 'OWN'],
     ['is the smallest of several known ids', null, ['B', 'A'], 'A'],
@@ -111,7 +111,7 @@ describe('Recovery: the source of a fetch', () => {
 
   const cannot = 'the log of a secondary cannot be taken in';
   const other = 'another master is starting';
-  const table: [what: string, told: Partial<Frame>, reason: string | null][] = [
+  const table: [what: string, overrides: Partial<Frame>, reason: string | null][] = [
     ['is the incarnation that promised', { bootId: 'boot-0' }, null],
     ['reports no bootId', {}, null],
     ['reports an older epoch without a writer', { epoch: 1, writer: '' }, null],
@@ -135,7 +135,7 @@ describe('Recovery: the source of a fetch', () => {
 });
 
 describe('Recovery: the recovered event', () => {
-  const table: [what: string, start: () => Start, adopted: string][] = [
+  const table: [what: string, create: () => Start, adopted: string][] = [
     [
       'the local log, with unresponsive nodes',
       () => {

@@ -88,7 +88,7 @@ describe('Recovery: the prepare', () => {
 
 describe('Recovery: the best log', () => {
   /** `9:3A` is a secondary with nine entries, the last one from epoch 3 and writer A. */
-  const bests: [what: string, held: string, best: number][] = [
+  const bests: [what: string, logs: string, best: number][] = [
     ['the one whose last entry has the highest epoch, however short', '9:1 4:3', 1],
     ['the longest within an epoch, and the first on a tie', '4:3 5:3 5:3', 1],
     ['the longest if one of the logs has no writer', '9:3 4:3B', 0],

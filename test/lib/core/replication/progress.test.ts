@@ -18,7 +18,7 @@ describe('Progress: a reported length', () => {
    * Lengths of incarnation A: known when the request was sent, known when the response arrived, and
    * reported.
    */
-  const lengths: [what: string, atQuestion: number, now: number, said: number, then: string][] = [
+  const lengths: [what: string, atSend: number, now: number, reported: number, then: string][] = [
     ['raises the acked length, however old the request is', 4, 6, 9, 'raised to 9'],
     ['changes nothing if it equals the acked length', 4, 4, 4, 'nothing to 4'],
     ['changes nothing if it equals the acked length at send time', 4, 9, 4, 'nothing to 9'],

@@ -174,7 +174,7 @@ export class Cluster {
     const states = this.members[member] as MemberStates;
     const before = state.members[member] as number;
     const { next, sent, told } = states.step(before, number);
-    const candidacies = told.filter(({ kind }) => kind === 'stands').length;
+    const candidacies = told.filter(({ kind }) => kind === 'campaigns').length;
     if (candidacies > state.left.candidacies) return [];
     const after = {
       ...state,

@@ -77,7 +77,7 @@ export function judge(history: History, happened: Happened): History {
     }
     if (one.kind === 'logged' && one.event === 'elected') mustHaveAll(id, after, promised);
     if (one.kind === 'reads') reads = { ...reads, [one.read]: promised.length };
-    if (one.kind === 'shown') {
+    if (one.kind === 'read-done') {
       const from = reads[one.read] as number;
       must(
         'linearizable',

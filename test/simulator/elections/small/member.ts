@@ -175,7 +175,7 @@ export class Member implements NodeEffects {
       faults: { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 },
       drawWriter: () => {
         this.#candidacies += 1;
-        this.#told.push({ kind: 'stands' });
+        this.#told.push({ kind: 'campaigns' });
         return `${this.#run}.${this.#candidacies}`;
       },
       master: { ...masterConfig(this.id, this.#run, this.#others, TIMES), commitNoticeMs: 0 },
@@ -203,7 +203,7 @@ export class Member implements NodeEffects {
     if (!('from' in event)) return;
     const back = { from: this.id, to: event.from, of: event.of };
     const outcome = { reason: 'refused', isDown: true };
-    if (event.kind === 'ask') this.#sent.push({ kind: 'answer', ...back, outcome });
+    if (event.kind === 'request') this.#sent.push({ kind: 'response', ...back, outcome });
     if (event.kind === 'fetch') this.#sent.push({ kind: 'log', ...back, frames: null });
     if (event.kind === 'frame') this.#sent.push({ kind: 'broken', ...back });
   }
@@ -215,8 +215,8 @@ export class Member implements NodeEffects {
     else if (event.kind === 'append') this.#append(node, event.text);
     else if (event.kind === 'read') this.#read(node, event.read);
     else if (event.kind === 'handover') node.handOver(null, this.#now, () => {});
-    else if (event.kind === 'ask') this.#answer(node, event);
-    else if (event.kind === 'answer') this.#answered(node, event.of, event.outcome);
+    else if (event.kind === 'request') this.#answer(node, event);
+    else if (event.kind === 'response') this.#answered(node, event.of, event.outcome);
     else if (event.kind === 'fetch') this.#export(node, event);
     else if (event.kind === 'log') this.#fetched(event);
     else if (event.kind === 'frame') this.#receive(node, event);
@@ -264,7 +264,7 @@ export class Member implements NodeEffects {
   #read({ length, activeMaster }: Node, read: number): void {
     this.#told.push({ kind: 'reads', read });
     const onEnd = (end: string) => {
-      if (end === 'confirmed') this.#told.push({ kind: 'shown', read, length });
+      if (end === 'confirmed') this.#told.push({ kind: 'read-done', read, length });
     };
     const asked = Object.assign(onEnd, { read, shows: length });
     activeMaster?.confirmRead(Number.POSITIVE_INFINITY, this.#now, asked);
@@ -279,7 +279,7 @@ export class Member implements NodeEffects {
     this.#asked.set(of, asked);
     const way = { from: this.id, to, of };
     if (typeof request === 'number') this.#sent.push({ kind: 'fetch', ...way, first: request });
-    else this.#sent.push({ kind: 'ask', ...way, request });
+    else this.#sent.push({ kind: 'request', ...way, request });
   }
 
   askHeartbeat(index: number, request: HeartbeatRequest, timeoutMs: number): void {
@@ -300,10 +300,10 @@ export class Member implements NodeEffects {
     this.#ask(this.#others[index] as string, asked, from);
   }
 
-  #answer(node: Node, { from, of, request }: Message & { kind: 'ask' }): void {
+  #answer(node: Node, { from, of, request }: Message & { kind: 'request' }): void {
     const answer = node.heartbeat(request, this.#now, random);
     const outcome = 'kind' in answer ? { reason: answer.problem, isDown: false } : answer;
-    this.#sent.push({ kind: 'answer', from: this.id, to: from, of, outcome });
+    this.#sent.push({ kind: 'response', from: this.id, to: from, of, outcome });
   }
 
   #answered(node: Node, of: string, outcome: Outcome): void {

@@ -21,8 +21,8 @@ interface InStream extends Way {
 
 /** Frames are in their wire format. */
 export type Message =
-  | (Way & { readonly kind: 'ask'; readonly request: HeartbeatRequest })
-  | (Way & { readonly kind: 'answer'; readonly outcome: Outcome })
+  | (Way & { readonly kind: 'request'; readonly request: HeartbeatRequest })
+  | (Way & { readonly kind: 'response'; readonly outcome: Outcome })
   | (Way & { readonly kind: 'fetch'; readonly first: number })
   | (Way & { readonly kind: 'log'; readonly frames: readonly object[] | null })
   | (InStream & { readonly kind: 'frame'; readonly frame: object })
@@ -53,6 +53,6 @@ export type Told =
   /** A linearizable read has arrived. */
   | { readonly kind: 'reads'; readonly read: number }
   /** The read returns this many entries. */
-  | { readonly kind: 'shown'; readonly read: number; readonly length: number }
-  | { readonly kind: 'stands' }
+  | { readonly kind: 'read-done'; readonly read: number; readonly length: number }
+  | { readonly kind: 'campaigns' }
   | { readonly kind: 'logged'; readonly event: string };

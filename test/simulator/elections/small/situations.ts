@@ -12,7 +12,10 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
   'a master steps down': ({ told }) => hasLogged(told, 'stepped-down'),
   'a candidate loses an election': ({ told }) => hasLogged(told, 'not-elected'),
   'an incomplete member responds to a candidate': ({ event, before }) =>
-    event.kind === 'ask' && event.request.isCandidate === true && before.isUp && !before.isComplete,
+    event.kind === 'request' &&
+    event.request.isCandidate === true &&
+    before.isUp &&
+    !before.isComplete,
   'a member that lost its disk becomes complete again': ({ told }) =>
     hasLogged(told, 'became-complete'),
   'a member crashes while catching up, before it is complete': ({ event, before }) =>
@@ -27,9 +30,11 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
     event.kind !== 'crash' && before.log.some((entry, i) => entry !== after.log[i]),
   'an append is retried while only other members have its entry': ({ told, others }) =>
     told.some((one) => one.kind === 'appended' && others.some(({ log }) => has(log, one.text))),
-  'a linearizable read completes': ({ told }) => told.some(({ kind }) => kind === 'shown'),
+  'a linearizable read completes': ({ told }) => told.some(({ kind }) => kind === 'read-done'),
   'a member becomes complete by promising a bootstrap': ({ event, told }) =>
-    event.kind === 'ask' && event.request.isBirth === true && hasLogged(told, 'became-complete'),
+    event.kind === 'request' &&
+    event.request.isBirth === true &&
+    hasLogged(told, 'became-complete'),
   'the first master has lost its disk, and another member is elected': ({ told, before, others }) =>
     hasLogged(told, 'elected') &&
     before.ballot.epoch > 0 &&
