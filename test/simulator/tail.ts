@@ -66,9 +66,8 @@ export class Tail implements Rules {
     const { log, logId } = node;
     const length = shownTo(node, this.#concern);
     if (this.#at?.follower.last === 0 && this.#told.length > length) {
-      // The tail has lost entries from a ballot that no node remembers, so the node seems to lag. A
-      // log without committed
-      // entries may still be replaced, so a tail of committed entries is not reset yet.
+      // The tail received entries that were lost, under a ballot that no node remembers, so to it the node seems to lag.
+      // A log without committed entries may still be replaced, so a tail of committed entries is not reset yet.
       const isBegun = length > 0 || this.#concern === 'local';
       const isWaiting = isBegun && this.#world.judge.commitments.holds(logId);
       must('tail-is-true', !isWaiting, `a tail waits for lost entries at ${id}`);

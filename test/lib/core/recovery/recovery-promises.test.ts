@@ -60,7 +60,7 @@ describe('Recovery: a node that does not respond', () => {
     start.begin().skip().empty(0).fails(1).gaveUp(missing('s1', 'm and s0'));
   });
 
-  it('prevents a new log if it reported a log in the poll, even if it is down now', () => {
+  it('prevents a new log after reporting one in the poll, although it is now down', () => {
     const start = new Start(2).begin().holds(0, 'L', 3, 5, { isComplete: false }).empty(1);
     start.did('poll of 0', 'poll of 1', 'prepare L/4/W of 0', 'prepare L/4/W of 1');
     start.down(0).stands(1, 'L', 4, 0);
