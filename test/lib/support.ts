@@ -1,13 +1,13 @@
-/** Shared by several tests: random choices from a seed, and a log as plain strings. */
+/** Shared test helpers: seeded random values, and a log's messages as strings. */
 import type { Log } from '../../src/lib/core/log/log.ts';
 import type { HeartbeatRequest, Prepare } from '../../src/lib/core/protocol.ts';
 import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { isInDepth } from '../support/depth.ts';
 
-/** Characters of one, two, three and four bytes of UTF-8, and ones that JSON escapes. */
+/** Characters of one to four UTF-8 bytes, and characters that JSON escapes. */
 const ALPHABET = ['a', 'b', ' ', '"', '\\', '\n', '\u0001', 'é', 'ß', '€', '漢', '😀', ','];
 
-/** Random choices that depend on the seed alone. */
+/** A deterministic random generator: its values depend only on the seed. */
 export class Dice {
   readonly #random: () => number;
 
@@ -15,7 +15,7 @@ export class Dice {
     this.#random = seededRandom(seed);
   }
 
-  /** An integer from `min` to `max`, both included. */
+  /** An integer from `min` to `max`, inclusive. */
   integer(min: number, max: number): number {
     return min + Math.floor(this.#random() * (max - min + 1));
   }
@@ -28,7 +28,7 @@ export class Dice {
     return items[this.integer(0, items.length - 1)] as Item;
   }
 
-  /** Some text of at most `lengthMax` characters, of one to four bytes each. */
+  /** A string of at most `lengthMax` characters, each of one to four bytes. */
   text(lengthMax: number): string {
     return this.list(this.integer(0, lengthMax), () => this.pick(ALPHABET)).join('');
   }
@@ -38,7 +38,7 @@ export class Dice {
   }
 }
 
-/** The numbers 1..count, each the seed of one run; in `make test` the first quarter of them. */
+/** The seeds 1..count. `make test` uses only the first quarter of them. */
 export function seeds(count: number): number[] {
   const length = isInDepth ? count : Math.ceil(count / 4);
   return Array.from({ length }, (_, index) => index + 1);
@@ -53,7 +53,7 @@ export function messagesOf(log: Log): string[] {
   return JSON.parse(`[${log.slices(log.start, log.length).map(textOf).join('')}]`) as string[];
 }
 
-/** A heartbeat with this prepare, for any incarnation. */
+/** A heartbeat request with this prepare, addressed to any incarnation. */
 export function preparing(prepare: Prepare): HeartbeatRequest {
   return { prepare, bootId: null, completeFrom: null, committed: 0 };
 }

@@ -1,10 +1,13 @@
 /**
- * Which web pages are of this cluster: those of its other nodes. When its own node is gone, a page goes on at another one,
- * so the nodes permit each other's pages. A browser may know the nodes by other names than they know each other:
+ * The CORS allowlist: the origins of the other nodes of this cluster. The web UI fails over to
+ * another node when its own node is down, so the nodes allow each other's origins. A browser may
+ * reach the nodes under other names than they use among themselves, so a node is allowed:
  *
- * - At its URL, as the nodes know it; at one of this machine only if the request has come to such a name as well.
- * - If it has, and the nodes are in containers, their names mean nothing to the browser. Their ports are published then,
- *   moved as far as the port of this node is (`addressHere` in `../page/data/setup.js`).
+ * - At its configured URL. A loopback URL is allowed only if the request was also sent to a
+ *   loopback name.
+ * - For a request to a loopback name, also at that name with a shifted port. Container names mean
+ *   nothing to a browser, which uses published ports instead. They are assumed to have the same
+ *   offset as this node's port (`addressHere` in the web UI).
  */
 import type { IncomingMessage } from 'node:http';
 import type { Member } from '../core/member-list.ts';
@@ -12,7 +15,7 @@ import { isLoopback } from '../http/loopback.ts';
 import { originIn, portOf } from '../http/node-address.ts';
 import type { NodePort } from './ports.ts';
 
-/** How old may be what the master has told of the readers, in ms. */
+/** How long the list of read replicas from the master is cached, in ms. */
 const READERS_MS = 5000;
 
 type Request = Pick<IncomingMessage, 'headers' | 'socket'>;
@@ -24,22 +27,27 @@ export class ClusterPages {
   #readers: readonly Member[] = [];
   #askedAt = Number.NEGATIVE_INFINITY;
 
-  /** @param masterUrl where browsers find the page of a fixed master, if somebody has said so */
+  /**
+   * @param masterUrl the URL at which browsers reach the web UI of a fixed master, if configured
+   */
   constructor(port: Port, masterUrl: string | null = null) {
     this.#port = port;
     this.#masterUrl = masterUrl;
   }
 
-  /** Whether the page of another node has sent this, by its `Origin`. */
+  /** Whether the request's `Origin` is the web UI of another node of this cluster. */
   hasSent(request: Request): boolean {
     const { origin = '', host = '' } = request.headers;
     const name = nameIn(host);
-    // A page that was opened at localhost asks a node that is listed at 127.0.0.1.
+    // A web UI that was opened at localhost may call a node that is listed at 127.0.0.1.
     const page = isLoopback(name) ? calledAs(name, origin) : origin;
     return this.originsFor(request).includes(page.toLowerCase());
   }
 
-  /** The origins at which the browser that has sent this reaches the other nodes; that of this node may be among them. */
+  /**
+   * The origins at which the requesting browser reaches the other nodes. May include this node's
+   * origin.
+   */
   originsFor({ headers, socket }: Request): string[] {
     const host = (headers.host ?? '').toLowerCase();
     const scheme = 'encrypted' in socket ? 'https' : 'http';
@@ -53,17 +61,20 @@ export class ClusterPages {
     return [...new Set([...listed, ...called, ...originsIn(moved)])];
   }
 
-  /** Where the nodes of the cluster are, as far as this one knows; itself may be among them. */
+  /** The URLs of all nodes that this node knows. May include its own. */
   #urls(): string[] {
     const { core, masterFrom } = this.#port;
     const { members } = core;
     const listed = [...(members ?? core.fixedMembers), ...this.#readersNow()];
-    // Who is elected is on the list.
+    // An elected master is already in the member list.
     const master = members === null ? masterFrom : null;
     return [...listed.map(({ url }) => url), master].filter((url) => typeof url === 'string');
   }
 
-  /** The master alone knows them. No request waits for what it tells: that counts for the next ones. */
+  /**
+   * Only the master knows the read replicas. Other nodes refresh the list in the background, so no
+   * request waits for it.
+   */
   #readersNow(): readonly Member[] {
     const port = this.#port;
     const now = port.now();
@@ -79,18 +90,18 @@ export class ClusterPages {
   }
 }
 
-/** The origins of those URLs that have one. */
+/** The origins of these URLs, skipping invalid ones. */
 function originsIn(urls: readonly string[]): string[] {
   return urls.flatMap((url) => originIn(url) ?? []);
 }
 
-/** The origin with this name for this machine, if it is of this machine. */
+/** Replaces the host of a loopback origin with `name`. Returns any other origin unchanged. */
 function calledAs(name: string, origin: string): string {
   const own = nameIn(origin);
   return isLoopback(own) ? origin.replace(own, name) : origin;
 }
 
-/** The name or address in an origin or a `Host` header. */
+/** The host name or IP address in an origin or a `Host` header. */
 function nameIn(text: string): string {
   return text.replace(/^https?:\/\/|:\d+$/g, '');
 }

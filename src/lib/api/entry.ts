@@ -1,4 +1,4 @@
-/** `GET /messages/{seq}`: one entry; on a master also which nodes hold it. */
+/** `GET /messages/{seq}`: one entry. A master also reports which nodes have acknowledged it. */
 import type { WaitEnd, WriteConcern } from '../core/concerns/write-concern.ts';
 import type { Master } from '../core/master.ts';
 import { parsePrefer, type WaitPreference } from '../http/headers.ts';
@@ -13,8 +13,9 @@ import { passReadConcern, readConcernIn, requireSeq } from './messages.ts';
 import { deadlineOf, type NodePort, requireMaster } from './ports.ts';
 
 /**
- * Answers with the entry. A master adds which nodes hold it; with `w` it waits until enough do, or the client's wait ends.
- * @param mayBeMaster whether this node knows the parameter `w`
+ * Responds with the entry. A master adds which nodes have acknowledged it; with `w` it waits until
+ * enough have, or until the client's wait ends.
+ * @param mayBeMaster whether this node accepts the parameter `w`
  */
 export async function readEntry(
   port: NodePort,

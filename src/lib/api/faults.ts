@@ -1,6 +1,7 @@
 /**
- * `GET|PUT /faults` on a secondary: the artificial delays and errors of its frames. And `/secondaries/{id}/faults` on a
- * master, which passes the request on to the secondary: the page in a browser may call the master only.
+ * Fault injection. `GET|PUT /faults` on a secondary reads and sets artificial delays and errors for
+ * its frames. `/secondaries/{id}/faults` on a master forwards the request to that secondary, so
+ * that the web UI only has to call the master.
  */
 
 import type { Faults } from '../core/faults.ts';
@@ -48,7 +49,7 @@ function readFaults(
 
 /**
  * The routes of `GET|PUT /secondaries/{id}/faults`.
- * @param apiToken the token of clients, which the other nodes require as well; null for none
+ * @param apiToken the client token, which the other nodes also require; null for none
  */
 export function secondaryFaultRoutes(port: NodePort, apiToken: string | null): Route[] {
   const path = '/secondaries/{}/faults';
@@ -77,7 +78,10 @@ function addressOf({ parameter }: RequestContext, port: NodePort): Member {
   throw new HttpProblem('not-found', `there is no such secondary; ${there}`);
 }
 
-/** The nodes that take faults, as far as this one knows: readers are known to the master alone. */
+/**
+ * The nodes that faults can be injected into, as far as this node knows. Only the master knows the
+ * read replicas.
+ */
 function secondariesOf(port: NodePort): readonly Member[] {
   const { activeMaster: master, members } = port.core;
   const now = port.now();

@@ -1,4 +1,7 @@
-/** What an operator asks of a member of a cluster that elects its master: `POST /handover` and `POST /recovery`. */
+/**
+ * Operator commands for a cluster with elections: `POST /handover` (leadership transfer) and
+ * `POST /recovery` (forced recovery).
+ */
 import type { HandoverEnd } from '../core/election/handover.ts';
 import type { MasterFacts } from '../core/node-ports.ts';
 import { isBrowser } from '../http/foreign-pages.ts';
@@ -11,7 +14,7 @@ import { type BodyOf, bad, type Fields, parseJson, requireObject } from '../wire
 import { readJsonBody } from './json-body.ts';
 import { type NodePort, requireMaster } from './ports.ts';
 
-/** The routes of an operator; they require `CLUSTER_TOKEN`. */
+/** The operator routes. They require `CLUSTER_TOKEN`. */
 export function handoverAndRecoveryRoutes(port: NodePort): Route[] {
   return [
     route('POST', '/handover', 'cluster', JSON_ONLY, (context) =>
@@ -27,7 +30,7 @@ export function handoverAndRecoveryRoutes(port: NodePort): Route[] {
   ];
 }
 
-/** The fields of a JSON body; none if there is no body. */
+/** Calls `onFields` with the fields of the JSON body, or with no fields if there is no body. */
 function readFields(
   context: RequestContext,
   route: BodyOf,
@@ -38,14 +41,18 @@ function readFields(
   parseQuery(query, []);
   const { 'content-length': length, 'transfer-encoding': coding } = req.headers;
   const hasBody = coding !== undefined || (length ?? '0') !== '0';
-  // A foreign web page may send a POST without a body. JSON it may not send.
+  // CSRF protection: a cross-site page can send a POST without a body, but cannot send JSON. So
+  // browsers must send JSON.
   if (!hasBody && !isBrowser(req)) return onFields({});
   readJsonBody(context, SMALL_BODY_BYTES_MAX, example, (body) =>
     onFields(body.length === 0 ? {} : requireObject(parseJson(body), route)),
   );
 }
 
-/** 200 with the new master and its epoch; 503 `handover-failed` if it does not come about in time. */
+/**
+ * Responds 200 with the new master and its epoch, or 503 `handover-failed` if the transfer does not
+ * complete in time.
+ */
 async function answerHandover(port: NodePort, context: RequestContext, to: unknown): Promise<void> {
   const { core } = port;
   const ids = (core.members ?? []).map(({ id }) => id);
@@ -60,7 +67,7 @@ async function answerHandover(port: NodePort, context: RequestContext, to: unkno
   sendJson(context.res, 200, JSON.stringify({ master, epoch }));
 }
 
-/** Lets the master hand over to this member, or to the best one. */
+/** Transfers leadership to the member `to`, or to the best candidate if `to` is null. */
 export function handOver(port: NodePort, to: string | null): Promise<HandoverEnd> {
   return new Promise((resolve) => {
     port.core.handOver(to, port.now(), resolve);
@@ -68,7 +75,10 @@ export function handOver(port: NodePort, to: string | null): Promise<HandoverEnd
   });
 }
 
-/** 200 with this node as the master and its epoch; 503 `not-recovered` if it could not take over. */
+/**
+ * Responds 200 with this node as the master and its epoch, or 503 `not-recovered` if it could not
+ * become the master.
+ */
 async function recover(
   port: NodePort,
   context: RequestContext,

@@ -1,10 +1,10 @@
 /**
- * `GET /health` as events: the whole body at once, and again whenever it changes, at most ten times a second. The
- * passing of time is no change, nor is a heartbeat that is answered in time, because a watcher can compute both.
- * A comment shows from time to time that the node is alive.
+ * `GET /health` as server-sent events: the whole body immediately, and again whenever it changes,
+ * at most ten times a second. Elapsed time and on-time heartbeats do not count as changes, because
+ * a subscriber can extrapolate both. A periodic comment shows that the node is alive.
  *
- * Following needs no token, so its cost is bounded: the node computes the body once for all watchers, and spends at
- * most a quarter of its time on sending it.
+ * Subscribing needs no token, so its cost is bounded: the node computes the body once for all
+ * subscribers, and spends at most a quarter of its time sending it.
  */
 import type { ServerResponse } from 'node:http';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -13,11 +13,14 @@ import type { RequestContext } from '../http/request-context.ts';
 import { beginEvents } from './message-events.ts';
 import type { NodePort } from './ports.ts';
 
-/** How many watchers get an event before other requests have their turn. */
+/** How many subscribers get an event before the broadcast yields to the event loop. */
 const TOLD_AT_ONCE = 128;
 const COMMENT = Buffer.from(':\n\n');
 
-/** The fields of a secondary's health that change with time: only a change against their direction is news. */
+/**
+ * The fields of a secondary's health that change with time. Only a deviation from their expected
+ * drift counts as a change.
+ */
 interface Moving {
   readonly lastSeenMsAgo: number | null;
   readonly nextAttemptInMs: number | null;
@@ -32,15 +35,16 @@ export class HealthFeed {
   readonly #port: Pick<NodePort, 'now' | 'awaitShown'>;
   readonly #health: () => Body;
   readonly #onTimeMs: number;
-  /** Each watcher, and which `#event` it has had. */
+  /** The subscribers, each with the last `#event` that it was sent. */
   readonly #watchers = new Map<ServerResponse, Buffer>();
-  /** The newest change. */
+  /** The event for the latest change. */
   #event: Buffer = COMMENT;
   #isRunning = false;
 
   /**
    * @param health computes the body of `GET /health`
-   * @param onTimeMs the largest `lastSeenMsAgo` of a secondary that answers its heartbeats in time
+   * @param onTimeMs the largest `lastSeenMsAgo` of a secondary that responds to its heartbeats in
+   *   time
    */
   constructor(
     port: Pick<NodePort, 'now' | 'awaitShown'>,
@@ -52,7 +56,7 @@ export class HealthFeed {
     this.#onTimeMs = onTimeMs;
   }
 
-  /** Answers with events until the reader disconnects or the node stops. */
+  /** Streams events until the client disconnects or the node stops. */
   follow(context: RequestContext): void {
     if (!beginEvents(context)) return;
     const { res } = context;
@@ -83,7 +87,10 @@ export class HealthFeed {
     }
   }
 
-  /** Resolves after `ms`, or with false when the node stops. It waits for a seq that the log never reaches. */
+  /**
+   * Resolves with true after `ms`, or with false when the node stops. It sleeps by waiting for a
+   * seq that the log never reaches.
+   */
   #pause(ms: number): Promise<boolean> {
     return new Promise((resolve) => {
       const waiter = this.#port.awaitShown(Number.MAX_SAFE_INTEGER, this.#port.now() + ms, (end) =>
@@ -93,11 +100,14 @@ export class HealthFeed {
     });
   }
 
-  /** Sends the newest change to those that lack it; if `isForAll`, a comment to the others. */
+  /**
+   * Sends the latest event to the subscribers that have not had it. If `isForAll`, the others get a
+   * keep-alive comment.
+   */
   async #tell(isForAll: boolean): Promise<void> {
     let count = 0;
     for (const [res, had] of this.#watchers) {
-      // A slow reader gets the current state later, not the backlog.
+      // A slow subscriber gets the current state later, not the backlog.
       if ((had === this.#event && !isForAll) || res.writableNeedDrain) continue;
       res.write(had === this.#event ? COMMENT : this.#event);
       this.#watchers.set(res, this.#event);
@@ -111,12 +121,15 @@ function eventOf(body: Body): Buffer {
   return Buffer.from(`data: ${JSON.stringify(body)}\n\n`);
 }
 
-/** Whether `after` differs from `before` by more than `elapsedMs` of time and answers that came in time. */
+/**
+ * Whether `after` differs from `before` by more than `elapsedMs` of elapsed time and on-time
+ * heartbeats explain.
+ */
 export function isNews(before: Body, after: Body, elapsedMs: number, onTimeMs: number): boolean {
   if (fixed(before) !== fixed(after)) return true;
-  // The times are rounded to ms, and a timer may be a little early.
+  // The times are rounded to ms, and a timer may fire slightly early.
   const ms = elapsedMs - 5;
-  // What is fixed is the same, so both have the same nodes in the same order.
+  // All other fields are equal, so both bodies list the same nodes in the same order.
   const last = movingIn(before);
   return movingIn(after).some((now, index) => {
     const then = last[index] as Moving;
@@ -132,7 +145,7 @@ function movingIn({ secondaries = [], readers = [] }: Body): readonly Moving[] {
   return [...secondaries, ...readers];
 }
 
-/** The body as text, without what changes with time. */
+/** The body as JSON, with the time-dependent fields zeroed. */
 function fixed(body: Body): string {
   return JSON.stringify(body, (name, value) =>
     (name === 'lastSeenMsAgo' || name === 'nextAttemptInMs') && value !== null ? 0 : value,

@@ -1,4 +1,7 @@
-/** Liveness, readiness and health of a node; they require no token, so that any probe can ask. */
+/**
+ * Liveness, readiness and health of a node. These routes require no token, so that any probe can
+ * call them.
+ */
 import type { Master } from '../core/master.ts';
 import { HttpProblem, problemOf } from '../http/problems.ts';
 import { parseQuery } from '../http/query.ts';
@@ -27,7 +30,8 @@ export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | 
       const role = parseQuery(context.query, ['role']).get('role')?.toLowerCase() ?? null;
       if (role !== null && role !== 'master')
         throw new HttpProblem('bad-request', "'role' must be master");
-      // Otherwise a master that was replaced would say for a moment that it is ready, as the new one does.
+      // Without this check a deposed master would briefly report ready at the same time as the new
+      // master.
       if (role !== null && port.core.activeMaster !== null && isElected(port))
         await isStillMaster(port);
       requireReady(port, role !== null);
@@ -36,7 +40,10 @@ export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | 
   ];
 }
 
-/** Throws 503 if the node should get no traffic now, or none that is for the master. */
+/**
+ * Throws a 503 if the node should get no traffic now or, with `asMaster`, no traffic that is meant
+ * for the master.
+ */
 function requireReady(port: NodePort, asMaster: boolean): void {
   const { core, stopping } = port;
   if (core.role === 'master') {
@@ -58,7 +65,7 @@ function healthOf(port: NodePort, nodeId: string): object {
   const log = { epoch, logId, start: core.log.start, length, committed, complete };
   const elected =
     members === null ? {} : { role: core.role, master: core.masterAt(port.now()), members };
-  // A reader of a cluster whose master is fixed knows no members.
+  // A read replica of a fixed master has no member list.
   const role = core.role === 'reader' ? { role: 'reader' } : {};
   const { activeMaster: master } = core;
   if (master !== null) {
@@ -74,7 +81,7 @@ function healthOf(port: NodePort, nodeId: string): object {
   return { ...identity, ...log, ...reason, held, discarded };
 }
 
-/** Why nothing is acknowledged by more than this master, though others answer. */
+/** The `reason` when only this master can acknowledge entries, although other members respond. */
 const DISKS_LOST =
   'too few members answer with the disks that are in the list: if the others are lost for good, see POST /recovery';
 

@@ -1,6 +1,6 @@
 /**
- * Reads the JSON that people and programs send, on every route of clients and operators. Windows' shells take quotes away
- * from what is typed: then the problem has a line that works there.
+ * Reads the JSON body of client and operator requests. Windows shells strip the quotes from typed
+ * JSON; in that case the error includes a command that works there.
  */
 import { readBody } from '../http/body.ts';
 import { requireContentType } from '../http/headers.ts';
@@ -11,9 +11,10 @@ import { inUtf8 } from '../wire/fields.ts';
 import { isUnquoted } from '../wire/json-mistakes.ts';
 
 /**
- * Calls `onBody` with the whole body as `readBody` does, and answers with what it throws or rejects with; 415 if it is not of type JSON.
+ * Calls `onBody` with the whole body, as `readBody` does. An error that it throws or rejects with
+ * becomes the response. Rejects with 415 if the content type is not JSON.
  *
- * @param example the fields of a good body, as PowerShell writes them
+ * @param example the fields of a valid body, in PowerShell syntax
  */
 export function readJsonBody(
   context: RequestContext,
@@ -24,7 +25,8 @@ export function readJsonBody(
   try {
     requireContentType(context.req, 'application/json');
   } catch (problem) {
-    // cmd cuts the header in two as well, and curl names the type of a form. Only the body shows what has happened.
+    // cmd also splits the header argument, so curl falls back to the form content type. Only the
+    // body reveals the cause.
     const { 'content-type': type, 'content-length': length } = context.req.headers;
     const isForm = type === 'application/x-www-form-urlencoded';
     if (!isForm || !(Number(length) <= SMALL_BODY_BYTES_MAX)) throw problem;
@@ -42,7 +44,10 @@ export function readJsonBody(
   });
 }
 
-/** The problem, with a line that works if a shell is to blame. It has no double quote, which JSON would show as two characters. */
+/**
+ * Adds a working command to the problem if a shell has mangled the body. The command has no double
+ * quotes, which JSON would escape.
+ */
 function withLine(
   problem: unknown,
   bytes: Uint8Array,

@@ -1,7 +1,8 @@
 /**
- * Linearizable reads: before it answers, a node makes sure that no newer master is at work, and that it shows all that
- * was acknowledged at `majority` before the request came. The master asks the other members; another member asks the
- * master for the length, and waits until it shows it.
+ * Linearizable reads (read index). Before a node responds, it verifies that there is no newer
+ * master, and that every entry acknowledged at `majority` before the request arrived is visible.
+ * The master confirms its leadership with the other members. Any other member fetches the read
+ * index from the master, and waits until that seq is visible locally.
  */
 import type { ConfirmEnd } from '../core/concerns/read-index.ts';
 import { parsePrefer } from '../http/headers.ts';
@@ -13,19 +14,19 @@ import { JSON_ONLY, type Route, route } from '../http/server.ts';
 import { type NodePort, requireMaster } from './ports.ts';
 
 /**
- * Asks the master, to `timeoutMs` at the longest, how long its log is now, which it confirms first. Rejects with an
- * `HttpProblem` if nobody can tell.
+ * Fetches the read index: the length of the master's log, after a leadership check. Rejects with an
+ * `HttpProblem` if no master returns it within `timeoutMs`.
  */
 export type MasterLength = (timeoutMs: number) => Promise<number>;
 
-/** How long a request waits, and the header that says which preference was applied. */
+/** How long a request waits, and its `Preference-Applied` header. */
 interface PreferredWait {
   readonly waitMs: number;
   readonly deadline: number;
   readonly applied: HeaderList;
 }
 
-/** The wait of a request that has come now: what it prefers, or `READ_WAIT_MS`. */
+/** The wait of a request that has just arrived: from its `Prefer` header, or `READ_WAIT_MS`. */
 export function readWait(port: NodePort, { req }: RequestContext): PreferredWait {
   const preference = parsePrefer(req.headers.prefer);
   const waitMs = preference?.waitMs ?? READ_WAIT_MS;
@@ -34,8 +35,8 @@ export function readWait(port: NodePort, { req }: RequestContext): PreferredWait
 }
 
 /**
- * Confirms a read that has come now: the length that it must show, and how long it waits for that. Rejects with 503
- * `not-linearizable` if that takes too long.
+ * Returns the read index (`length`) for a request that has just arrived, and how long the request
+ * may wait for it to become visible. Rejects with 503 `not-linearizable` on timeout.
  */
 export async function confirm(
   port: NodePort,
@@ -53,7 +54,10 @@ export async function confirm(
   return { length: await masterLength(wait.waitMs), ...wait };
 }
 
-/** The length of the log when the request came, once that is confirmed. */
+/**
+ * The length of the log when the request arrived. Resolves once a majority has confirmed this
+ * master.
+ */
 async function confirmHere(
   port: NodePort,
   deadline: number,
@@ -77,7 +81,10 @@ async function confirmHere(
   );
 }
 
-/** `GET /read-index`: the length that a linearizable read at another member must show. */
+/**
+ * `GET /read-index`: the log length that must be visible before another member serves a
+ * linearizable read.
+ */
 export function readIndexRoute(port: NodePort): Route {
   return route('GET', '/read-index', 'cluster', JSON_ONLY, async (context) => {
     const waitMs = positiveParameter(parseQuery(context.query, ['waitMs']), 'waitMs', READ_WAIT_MS);

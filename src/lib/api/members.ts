@@ -1,4 +1,7 @@
-/** Who belongs to the cluster: `GET /members`, how an operator changes that, and how a reader joins. */
+/**
+ * Cluster membership: `GET /members`, membership changes by an operator, and the join request of a
+ * read replica.
+ */
 
 import { type Member, type MemberList, memberListOf } from '../core/member-list.ts';
 import type { MasterFacts } from '../core/node-ports.ts';
@@ -24,7 +27,10 @@ import { readWait } from './linearizable.ts';
 import { type NodePort, requireMaster } from './ports.ts';
 import { isStillMaster } from './still-master.ts';
 
-/** @param hasClusterToken whether nodes need a token; without one readers of other machines are refused */
+/**
+ * @param hasClusterToken whether nodes need a token; without one, read replicas on other machines
+ *   are rejected
+ */
 export function membersRoutes(port: NodePort, hasClusterToken: boolean): Route[] {
   const change = (isMember: boolean) => (context: RequestContext) => {
     parseQuery(context.query, []);
@@ -46,7 +52,7 @@ export function membersRoutes(port: NodePort, hasClusterToken: boolean): Route[]
   ];
 }
 
-/** The members as this node knows them, and the readers. */
+/** The body of `GET /members`: this node's view of the members, and the read replicas. */
 async function membersOf(port: NodePort): Promise<object> {
   const readers = (await port.readers()).map(({ id, url }) => ({ id, url }));
   const { memberList, members: listed, fixedMembers, epoch: own } = port.core;
@@ -57,7 +63,10 @@ async function membersOf(port: NodePort): Promise<object> {
   return { epoch, version, members, readers };
 }
 
-/** 200 with the list once a majority of it has it; 202 if it is written, and that is not certain yet. */
+/**
+ * Responds 200 with the new member list once a majority of that list stores it, or 202 if it is
+ * written but not yet committed.
+ */
 async function changeMembers(
   port: NodePort,
   context: RequestContext,
@@ -66,7 +75,7 @@ async function changeMembers(
 ): Promise<void> {
   const { core } = port;
   const { waitMs, applied } = readWait(port, context);
-  // A reader knows that the master is fixed when it has heard one that names no members.
+  // A read replica learns that the master is fixed when a master contacts it without a member list.
   const isFixed = core.memberList === null || (core.members === null && core.hasHeardMaster);
   if (isFixed) {
     requireConditions(context.req, []);
@@ -85,9 +94,10 @@ async function changeMembers(
       clearTimeout(timer);
       resolve(master.giveUpChange(request) ?? 202);
     };
-    // Even with `wait=0` the master needs a round of answers to know which disks are there.
+    // Even with `wait=0` the master needs one round of heartbeats to learn which disks are
+    // available.
     const timer = setTimeout(giveUp, Math.min(Math.max(waitMs, port.answerMs), TIMER_MS_MAX));
-    // The change of a client that has left would block all others.
+    // A pending change blocks all others, so it is abandoned when its client disconnects.
     context.res.once('close', giveUp);
     const refusal = master.changeMembers(request, port.now());
     if (refusal !== null) onEnd(refusal);
@@ -98,8 +108,9 @@ async function changeMembers(
 }
 
 /**
- * 200 with the master. It sends its log from now on, if it was asked itself; else the reader asks there. No 421, upon which
- * `fetch` would send the request again, without its body.
+ * Responds 200 with the master. If this node is the master, it starts replicating to the read
+ * replica; otherwise the replica repeats the request at the master. A 421 is avoided, because
+ * `fetch` would resend the request without its body.
  */
 async function join(
   port: NodePort,
@@ -125,7 +136,7 @@ async function join(
   }
   const isTold = list === undefined;
   let reason = await whyUnreachable(port, address, bootId);
-  // A member may listen at another port than its own list says.
+  // A member may listen on a different port than the one in its own member list.
   if (reason !== null && !isTold && number > 0 && address.url !== caller) {
     address = { id, url: caller };
     reason = await whyUnreachable(port, address, bootId);
@@ -138,7 +149,7 @@ async function join(
   sendJson(res, 200, JSON.stringify(joined));
 }
 
-/** Null if this run of that node answers at its address. */
+/** Why this incarnation of the node cannot be reached at its URL; null if it can. */
 async function whyUnreachable(port: NodePort, { id, url }: Member, bootId: string) {
   const answer = await port.look(url);
   if ('reason' in answer) return `${url} does not answer this node: ${answer.reason}`;
@@ -146,15 +157,20 @@ async function whyUnreachable(port: NodePort, { id, url }: Member, bootId: strin
   return isIt ? null : `at ${url} another node answers, ${answer.nodeId}`;
 }
 
-/** Where a secondary hears a master that is fixed, of which it knows no more; null if this is none, or hears nobody. */
+/**
+ * The fixed master, of which a secondary knows only the address. Null if the master is elected, or
+ * has not contacted this node.
+ */
 function fixedMaster({ core, masterFrom }: NodePort): MasterFacts | null {
   const isKnown = core.memberList === null && masterFrom !== null;
   return isKnown ? { id: 'master', url: masterFrom, epoch: core.epoch } : null;
 }
 
 /**
- * What a node says that wants to be a reader. Without `url` it is reached where it calls from; without `list` it was told to
- * join here. Throws 400 for what `NODE_ID`, `PORT` and `ADVERTISE_URL` cannot be: lists of members go in headers.
+ * Parses the join request of a read replica. Without `url`, the replica is reached at the request's
+ * source address. Without `list`, it was explicitly configured to join this cluster. Throws a 400
+ * for values that `NODE_ID`, `PORT` and `ADVERTISE_URL` do not allow, because member lists are sent
+ * in headers.
  */
 function announcementIn(body: Uint8Array) {
   const fields = requireObject(parseJson(body));

@@ -1,6 +1,7 @@
 /**
- * A tail: the log as events, from a seq on and then live. A reader may disconnect and continue at any node with the
- * id that it saw last. While it waits for entries it costs the node one waiter. A slow reader delays only itself.
+ * A tail: the log as server-sent events, from a given seq and then live. A consumer can disconnect
+ * and resume at any node with the last event id that it received. An idle tail costs the node one
+ * waiter. A slow consumer delays only itself.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Follower } from '../core/concerns/follower.ts';
@@ -14,8 +15,8 @@ import { writeEntries } from './message-writers.ts';
 import type { LogView, NodePort } from './ports.ts';
 
 /**
- * Where a reader with this `Last-Event-ID` goes on; null without the header. Stand-ins for `EventSource` that cannot set a
- * header send it as a parameter.
+ * The resume position from `Last-Event-ID`; null without the header. `EventSource` polyfills that
+ * cannot set headers send it as a query parameter.
  */
 export function resumeAfter(
   { headers }: IncomingMessage,
@@ -32,22 +33,28 @@ export interface NewestStart {
   readonly epoch: number;
 }
 
-/** Finds the first seq, or says after some seconds why not. */
+/** Resolves with the first seq or, after a few seconds, with the reason why it is still unknown. */
 export type LateStart = () => Promise<NewestStart | ReadEnd | 'gone'>;
 
 interface TailRequest {
-  /** The first seq, or the position of the entry that the reader saw last. */
+  /** The first seq, or the position of the last entry that the consumer received. */
   readonly start: number | LogPosition | NewestStart | LateStart;
-  /** The largest number of entries. */
+  /** The maximum number of entries. */
   readonly limit: number;
   readonly concern: ReadConcern;
-  /** Entries with an earlier time are left out, also if they come late, for this node may not have them yet; 0 for none. */
+  /**
+   * Skips entries with an earlier timestamp, including those that reach this node after the tail
+   * has started; 0 for no filter.
+   */
   readonly since: number;
-  /** Whether the same request may lead to another place later, so that a reader must know of this one to come back to it. */
+  /**
+   * Whether the same request may resolve to another position later (`last`, `since`). The consumer
+   * then needs an event id up front to resume.
+   */
   readonly isFleeting: boolean;
 }
 
-/** Answers with events until `limit` entries were sent, the reader is gone, or the node stops. */
+/** Streams events until `limit` entries were sent, the consumer disconnects, or the node stops. */
 export async function tail(
   port: NodePort,
   context: RequestContext,
@@ -66,7 +73,8 @@ export async function tail(
   // The cursor detects the truncation of visible entries only. Until the log reaches the start, this loop does.
   let unreached = isNewest && begin.first - 1 > shownTo(core, concern) ? begin : null;
   if (isFleeting) {
-    // Many readers take each empty line for the end of an entry: this id belongs to the first one, if there is any now.
+    // Many consumers treat every blank line as the end of an entry. So if an entry follows
+    // immediately, this id joins its event.
     const { next, last } = follower;
     res.write(`id: ${idOf(core, next - 1)}\n${next > last ? '\n' : ''}`);
   }
@@ -112,7 +120,7 @@ function firstSeqAfterEpoch({ log }: LogView, epoch: number): number {
   return Math.max(log.start, later?.firstSeq ?? Number.POSITIVE_INFINITY);
 }
 
-/** The first seq, once it is known; null if the answer is over before. */
+/** Waits until the first seq is known. Returns null if the response ends first. */
 async function lateStart(res: ServerResponse, find: LateStart): Promise<NewestStart | null> {
   for (;;) {
     const found = await find();
@@ -125,7 +133,10 @@ async function lateStart(res: ServerResponse, find: LateStart): Promise<NewestSt
   }
 }
 
-/** Tells the reader that its entries from `from` on may not be in this log. The id is that of the entry before. */
+/**
+ * The `reset` event: the consumer's entries from `from` on may not be in this log. Its id is the id
+ * of the preceding entry.
+ */
 function resetEvent(view: LogView, { from, reason }: Reset): string {
   const data = JSON.stringify({ from, logId: view.logId, reason });
   return `id: ${idOf(view, from - 1)}\nevent: reset\ndata: ${data}\n\n`;
@@ -138,7 +149,7 @@ function idOf(view: LogView, seq: number): string {
   return `${seq}${isHere ? eventIdAt(view, seq).rest : ''}`;
 }
 
-/** Sends the headers of a stream of events; false for HEAD, whose answer ends there. */
+/** Sends the headers of an event stream. Returns false for HEAD, whose response ends there. */
 export function beginEvents({ req, res }: RequestContext, headers: HeaderList = []): boolean {
   const fixed = ['Content-Type', 'text/event-stream', 'Cache-Control', STREAMED];
   res.writeHead(200, [...fixed, 'X-Accel-Buffering', 'no', ...headers]);
@@ -150,7 +161,7 @@ export function beginEvents({ req, res }: RequestContext, headers: HeaderList = 
   return true;
 }
 
-/** Like `NodePort.awaitShown`; also resolves when the reader disconnects. */
+/** Like `NodePort.awaitVisible`, but also resolves when the client disconnects. */
 export function awaitShown(
   port: NodePort,
   res: ServerResponse,

@@ -1,7 +1,7 @@
 /**
- * Writes a part of the log to a reader: as one JSON list, as a line for each entry, or as events. Each piece waits
- * until the reader has taken the one before. So a log of any size takes the memory of one piece, and other requests
- * go on in between.
+ * Serializes a range of the log as a JSON array, as NDJSON, or as server-sent events. Each chunk
+ * waits until the client has drained the previous one, so a log of any size needs memory for one
+ * chunk only, and other requests run in between.
  */
 import type { ServerResponse } from 'node:http';
 import type { Log } from '../core/log/log.ts';
@@ -9,13 +9,13 @@ import { ENTRIES_CHUNK_BYTES, ENTRIES_CHUNK_MAX, READ_CHUNK_BYTES } from '../htt
 import { endWith, readyForMore } from '../http/request-context.ts';
 import type { EventId } from '../wire/event-id.ts';
 
-/** The entries `from..to`; none if `from > to`. */
+/** The entries `from..to`, inclusive; empty if `from > to`. */
 export interface Range {
   readonly from: number;
   readonly to: number;
 }
 
-/** What stands before and after the messages of a list. */
+/** The bytes before and after the messages of a JSON array. */
 const [LIST_START, LIST_END] = [Buffer.from('['), Buffer.from(']\n')];
 
 /** How many bytes `writeList` writes. */
@@ -23,7 +23,7 @@ export function listBytes(log: Log, { from, to }: Range): number {
   return LIST_START.length + log.sliceBytes(from, to) + LIST_END.length;
 }
 
-/** Writes `["a","b"]` and a line end, and ends the answer. */
+/** Writes `["a","b"]` and a newline, and ends the response. */
 export async function writeList(res: ServerResponse, log: Log, range: Range): Promise<void> {
   const { from, to } = range;
   const end = from > to ? to : log.pageEnd(from, to, READ_CHUNK_BYTES);
@@ -39,23 +39,24 @@ export async function writeList(res: ServerResponse, log: Log, range: Range): Pr
     if (last < to) res.write(',');
     seq = last + 1;
     await readyForMore(res);
-    // The log was cut, or trimmed beyond this reader: an incomplete list must not look complete.
+    // The log was truncated, or trimmed past this position. Abort, so that the partial list does
+    // not look complete.
     if (log.cuts !== cuts || (seq <= to && seq < log.start)) res.destroy();
   }
   if (!res.destroyed) res.end(LIST_END);
 }
 
 /**
- * Makes entries events of `text/event-stream` with these ids; without it each is a line of NDJSON. The log's JSON has no
- * line ends, so an entry is one `data` line.
+ * Supplies event ids, which selects `text/event-stream` instead of NDJSON. The log's JSON contains
+ * no newlines, so each entry is one `data` line.
  */
 type IdOf = (seq: number) => EventId;
 
 const [LINE_END, EVENT_END] = [Buffer.from('}\n'), Buffer.from('}\n\n')];
 
 /**
- * Writes entries, and stops when the log is cut meanwhile: written entries may then no longer be in it. Stops as well
- * when the next entry is trimmed.
+ * Writes entries. Stops early if the log is truncated, because entries already written may no
+ * longer be in it, or if the next entry is trimmed.
  * @returns the last seq that was written; `range.from - 1` for none
  */
 export async function writeEntries(
@@ -78,7 +79,7 @@ export async function writeEntries(
   return seq - 1;
 }
 
-/** Encodes the entries as one copied piece; a single large entry stays a view of the log. */
+/** Copies the encoded entries into one buffer. A single large entry stays a view of the log. */
 export function encodeEntries(log: Log, { from, to }: Range, idOf?: IdOf): Uint8Array[] {
   const after = idOf === undefined ? LINE_END : EVENT_END;
   const textBytes = log.sliceBytes(from, to);
@@ -111,13 +112,15 @@ export function encodeEntries(log: Log, { from, to }: Range, idOf?: IdOf): Uint8
   return [bytes.subarray(0, length)];
 }
 
-/** What stands between the seq of an entry and its text: its time, if it has one, in RFC 3339. */
+/**
+ * The JSON between an entry's seq and its message, including its RFC 3339 timestamp if it has one.
+ */
 function afterSeq(log: Log, seq: number): string {
   const time = log.timeAt(seq);
   return time === 0 ? ',"message":' : `,"time":"${new Date(time).toISOString()}","message":`;
 }
 
-/** `{"seq":3,"message":"Msg3",...}` in pieces; `more` has further members. */
+/** `{"seq":3,"message":"Msg3",...}` in chunks, with `extraFields` appended. */
 export function entryJson(log: Log, seq: number, more: object = {}): Uint8Array[] {
   const rest = JSON.stringify(more).slice(1);
   const end = rest === '}' ? rest : `,${rest}`;
@@ -127,12 +130,18 @@ export function entryJson(log: Log, seq: number, more: object = {}): Uint8Array[
 const NINE = 0x39;
 const ZERO = 0x30;
 
-/** The bytes before an entry. The seq is incremented in them, which is much cheaper than a new text for each entry. */
+/**
+ * The bytes before an entry's message. The seq is incremented in place, which is much cheaper than
+ * a new string per entry.
+ */
 class Head {
   readonly bytes: Buffer;
-  /** The last seq for which they are valid: the next one may have another time or id, or one digit more. */
+  /**
+   * The last seq that this prefix can serve. The next one may have another timestamp or id, or one
+   * more digit.
+   */
   readonly last: number;
-  /** Where the digits of the seq end. */
+  /** The offsets at which each copy of the seq ends. */
   readonly #ends: number[] = [];
 
   constructor(log: Log, seq: number, to: number, idOf?: IdOf) {
@@ -148,7 +157,7 @@ class Head {
     }
   }
 
-  /** Goes on to the next seq, which must not be beyond `last`. */
+  /** Advances to the next seq, which must not exceed `last`. */
   countUp(): void {
     for (const end of this.#ends) {
       let at = end - 1;

@@ -1,6 +1,7 @@
 /**
- * `GET /messages`, the same on every node, and what it shares with reading one entry. `DELETE /messages` on a master lets
- * old messages go, on all nodes.
+ * `GET /messages`, which is the same on every node, and the helpers that it shares with
+ * `GET /messages/{seq}`. Also `DELETE /messages`, with which the master trims old messages on all
+ * nodes.
  */
 
 import { type ReadConcern, shownTo } from '../core/concerns/read-concern.ts';
@@ -28,7 +29,10 @@ const [JSON_LIST, NDJSON, EVENTS] = [
   'text/event-stream',
 ] as const;
 
-/** `GET /messages`: the shown log or a page of it, streamed; events go on with new entries. */
+/**
+ * `GET /messages`: streams the visible log or a page of it. An event stream continues with new
+ * entries.
+ */
 export function listRoute(port: NodePort, masterLength: MasterLength | null = null): Route {
   const types = [JSON_LIST, NDJSON, EVENTS];
   const served = route('GET', '/messages', 'client', types, (context) => {
@@ -59,7 +63,7 @@ async function list(
   const resumed = mediaType === EVENTS ? resumeAfter(req, parameters.get('lastEventId')) : null;
   const limit = positiveParameter(parameters, 'limit', Number.MAX_SAFE_INTEGER);
   const minSeq = positiveParameter(parameters, 'minSeq', 0);
-  // A linearizable read has waited for the newest entries already.
+  // A linearizable read has already waited for the newest entries.
   const mustFindNewest = newest !== null && newest > 0 && wished !== 'linearizable';
   const isNewestPage = mustFindNewest && mediaType !== EVENTS;
   const wait = minSeq > 0 || isNewestPage ? readWait(port, context) : null;
@@ -79,7 +83,7 @@ async function list(
   // A client may append as soon as it has the headers, so the position is taken first.
   const tailStart = isNewestTail ? await startOfNewest(port, context, concern, newest) : null;
   if (res.destroyed) return;
-  // Where the log begins and ends is as it is when the answer begins.
+  // The start and the end of the log are read at the moment the response begins.
   const end = shownTo(core, concern);
   const { start } = core.log;
   const first =
@@ -92,7 +96,7 @@ async function list(
   const position = ['Log-Length', String(core.length), 'Log-Epoch', String(core.logEpoch)];
   const headers = [...position, ...context.logHeaders(), ...(wait ?? passed).applied];
   if (mediaType === EVENTS) {
-    // Who resumes had a place in the log before.
+    // A consumer that resumes already has a position.
     const isFleeting = resumed === null && (newest !== null || since !== null);
     // Entries that are not visible yet may be truncated, and replaced by entries that match `since`.
     const begin = since === null ? first : Math.max(start, Math.min(first, end + 1));
@@ -108,8 +112,9 @@ async function list(
 }
 
 /**
- * Answers with where the log begins then: at N, or before that if not all of it is committed. 202 if an available
- * secondary still needs some of the messages when the wait ends; they go later.
+ * `DELETE /messages?before=N`. Responds with the new start of the log: N, or less if not all
+ * earlier entries are committed. Responds 202 if an available secondary still needs some of the
+ * messages when the wait ends; they are trimmed later.
  */
 export function trimRoute(port: NodePort): Route {
   const trim = async (context: RequestContext) => {
@@ -131,7 +136,10 @@ export function trimRoute(port: NodePort): Route {
   return { ...route('DELETE', '/messages', 'client', JSON_ONLY, trim), isConditional: true };
 }
 
-/** Resolves when the messages before `seq` are gone, or at the deadline: with where the log will begin in the end. */
+/**
+ * Resolves with the eventual start of the log, once the messages before `seq` are trimmed or at the
+ * deadline.
+ */
 function trimmed(port: NodePort, seq: number, deadline: number): Promise<number> {
   return new Promise((resolve, reject) => {
     const outcome = requireMaster(port).askTrim(seq, deadline, port.now(), () =>
@@ -142,7 +150,7 @@ function trimmed(port: NodePort, seq: number, deadline: number): Promise<number>
   });
 }
 
-/** The read concern of a request, in any case; 400 `bad-request` if there is no such. */
+/** Parses `readConcern`, ignoring case. Throws 400 `bad-request` for an unknown value. */
 export function readConcernIn(
   parameters: ReadonlyMap<string, string>,
 ): ReadConcern | 'linearizable' {
@@ -152,8 +160,9 @@ export function readConcernIn(
 }
 
 /**
- * What the reader is shown. A linearizable read is shown what is committed, once that is all that was acknowledged
- * before it came.
+ * Returns the read concern that decides which entries are visible. A linearizable read becomes a
+ * `majority` read, after waiting until everything that was acknowledged before the request is
+ * committed here.
  */
 export async function passReadConcern(
   port: NodePort,
@@ -170,7 +179,7 @@ export async function passReadConcern(
   return { concern: 'majority', applied };
 }
 
-/** Answers with a page of what is shown now. */
+/** Responds with a page of the currently visible entries. */
 async function page(
   view: LogView,
   { req, res, mediaType }: RequestContext,
@@ -186,14 +195,15 @@ async function page(
     res.writeHead(304, tagged).end();
     return;
   }
-  // The length of lines is not known in advance. They are sent in chunks, so that a reader notices a cut-off answer.
+  // The length of NDJSON is not known in advance. Chunked encoding still lets the client detect an
+  // incomplete response.
   const length = isList ? ['Content-Length', String(listBytes(view.log, range))] : [];
   res.writeHead(200, ['Content-Type', mediaType, ...length, ...tagged]);
   if (req.method === 'HEAD') res.end();
   else if (isList) await writeList(res, view.log, range);
   else {
     const last = await writeEntries(res, view.log, range);
-    // An incomplete answer must not look complete.
+    // Abort, so that the partial response does not look complete.
     if (last < range.to) res.destroy();
     else if (!res.destroyed) res.end();
   }
@@ -203,7 +213,7 @@ function formOf(isList: boolean, concern: ReadConcern): string {
   return `${isList ? '' : '.lines'}${concern === 'local' ? '' : `.${concern}`}`;
 }
 
-/** The entity tags of the whole log, in each form in which it can be read. */
+/** The entity tags of the whole log, one for each representation and read concern. */
 export function logEtags(view: LogView): readonly string[] {
   const whole = { from: view.log.start, to: view.length };
   const forms = [true, false].flatMap((isList) => [
@@ -214,9 +224,9 @@ export function logEtags(view: LogView): readonly string[] {
 }
 
 /**
- * The entity tag of a page: its log, the epoch and writer of its last entry, and its first and last seq. Two logs
- * that agree on the last entry agree on all entries before it, so a page with this tag never changes. Names are
- * encoded, because a logId may be any text.
+ * The entity tag of a page: the log id, the epoch and writer of its last entry, and its first and
+ * last seq. Two logs that agree on the last entry agree on all earlier entries, so a page with this
+ * tag never changes. Names are percent-encoded, because a logId may be any string.
  */
 function etagOf({ log, logId }: LogView, { from, to }: Range, form: string): string {
   const name = encodeURIComponent(logId ?? 'empty');
@@ -227,7 +237,10 @@ function etagOf({ log, logId }: LogView, { from, to }: Range, form: string): str
   return `"${name}.${epoch}${writerPart}.${from}-${to}${form}"`;
 }
 
-/** The newest seq of the cluster; 503 `not-caught-up` if this node cannot find out in time. */
+/**
+ * The last seq of the cluster's log. Throws 503 `not-caught-up` if this node cannot determine it in
+ * time.
+ */
 async function newestIn(
   port: NodePort,
   context: RequestContext,
@@ -244,7 +257,10 @@ async function newestIn(
   throw new HttpProblem('not-caught-up', detail, { length, minSeq: length + 1 });
 }
 
-/** 503 for a reader that has waited for `minSeq`, as one does to read its own writes at any node. */
+/**
+ * The 503 for a read that timed out waiting for `minSeq`, which clients use for read-your-writes at
+ * any node.
+ */
 function notCaughtUp(
   { length, committed }: LogView,
   minSeq: number,
@@ -261,8 +277,8 @@ function notCaughtUp(
 }
 
 /**
- * Resolves when the node shows `seq` to readers of this concern, or when the reader is gone. Rejects with the problem
- * of `late` after the deadline, and with 503 `shutting-down` if the node stops.
+ * Resolves when `seq` is visible at this read concern, or when the client disconnects. Rejects with
+ * `timeoutProblem()` at the deadline, and with 503 `shutting-down` if the node stops.
  */
 async function requireShown(
   port: NodePort,
@@ -277,7 +293,7 @@ async function requireShown(
   }
 }
 
-/** 410 `trimmed` if the log begins behind `seq`. */
+/** Throws 410 `trimmed` if the log starts after `seq`. */
 function requireKept({ log: { start } }: LogView, seq: number): void {
   if (seq >= start) return;
   throw new HttpProblem('trimmed', `this log begins at seq ${start}; older messages are trimmed`, {
@@ -285,7 +301,10 @@ function requireKept({ log: { start } }: LogView, seq: number): void {
   });
 }
 
-/** Reads the seq in a path; 404 unless it is shown to readers of this concern, 410 if it is trimmed. */
+/**
+ * Parses the seq in a path. Throws a 404 if the entry is not visible at this read concern, and a
+ * 410 if it is trimmed.
+ */
 export function requireSeq(view: LogView, text: string, concern: ReadConcern): number {
   const seq = parsePosition(text);
   if (seq !== null) requireKept(view, seq);

@@ -1,6 +1,7 @@
 /**
- * Where `last=N` counts from: the end of the cluster's log, which is not here while this node is still filling, or if it was
- * the master and was replaced. While no master is available, a complete node counts from the end of its own log.
+ * Finds the position that `last=N` counts back from: the end of the cluster's log. It differs from
+ * the end of the local log while this node is catching up, or if it is a deposed master. While no
+ * master is available, a complete node counts from the end of its own log.
  */
 import type { ReadEnd } from '../core/concerns/read-barrier.ts';
 import { type ReadConcern, shownTo } from '../core/concerns/read-concern.ts';
@@ -24,8 +25,9 @@ const MASTER_SILENCE_MS = 3000;
 type Interruption = ReadEnd | 'gone';
 
 /**
- * The seq that a page of the newest entries must reach. Waits until this node shows that seq, or until `deadline`; 0 if
- * the node's own end counts. Rejects with 503 at a master that is fenced, or recovering without a complete log.
+ * The seq that a `last=N` page must reach. Waits until that seq is visible on this node, or until
+ * `deadline`. Returns 0 if the end of the local log applies. Rejects with 503 at a master that is
+ * fenced, or recovering without a complete log.
  */
 export async function awaitNewest(
   port: NodePort,
@@ -76,7 +78,8 @@ export async function startOfNewest(
   return async () => {
     const lateDeadline = port.now() + READ_WAIT_MS;
     const found = await newestSeq(port, context, concern, lateDeadline);
-    // While there is no master, a node that had the log shows its own end: what comes later goes on from there.
+    // Without a master, a node that had caught up uses the end of its own log, and later entries
+    // continue from there.
     const isOwn = found === 'no-master' || (found === 'time-is-up' && core.lack === null);
     const lateEnd = isOwn ? shownTo(core, concern) : found;
     if (typeof lateEnd !== 'number') return lateEnd;
@@ -90,8 +93,9 @@ export async function startOfNewest(
 }
 
 /**
- * The seq of the newest entry for readers of this concern, as far as this node knows, whether it is here or not. Waits while
- * it cannot know, until `deadline`; else why the wait has ended.
+ * The last seq of the cluster's log at this read concern, as far as this node knows, even if that
+ * entry has not arrived yet. Waits until it is known or until `deadline`, and otherwise returns why
+ * the wait ended.
  * @param confirmDeadline how long a master waits for its leadership check
  */
 function newestSeq(

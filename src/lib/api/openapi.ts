@@ -1,6 +1,6 @@
 /**
- * `GET /openapi.json`: the description of the API, indented. The file is generated from `openapi.yaml`
- * (`npm run openapi`); the tests check every answer that they see against it.
+ * `GET /openapi.json`: the API description, pretty-printed. The file is generated from
+ * `openapi.yaml` (`npm run openapi`), and the tests validate every response against it.
  */
 import type { Route } from '../http/server.ts';
 import { readPart, staticRoute } from '../http/static-answer.ts';

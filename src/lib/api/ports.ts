@@ -1,4 +1,4 @@
-/** What the routes need of the node around them; the driver in `runtime/` provides it. */
+/** The interface between the routes and the node. The driver in `runtime/` implements it. */
 import type { Accepted, AppendRequest } from '../core/appends.ts';
 import type { ReadEnd } from '../core/concerns/read-barrier.ts';
 import type { ReadConcern } from '../core/concerns/read-concern.ts';
@@ -16,22 +16,26 @@ import { problemOf } from '../http/problems.ts';
 import type { Origin } from '../http/trace.ts';
 import type { ReplicationPort } from '../replication/stream-route.ts';
 
-/** The log that a node shows. */
+/** A read-only view of a node's log. */
 export type LogView = Pick<Role, 'log' | 'logId' | 'logEpoch' | 'length' | 'committed'>;
 
-/** What is called once and later, when a wait for a write concern ends. */
+/** Called once, asynchronously, when a wait for a write concern ends. */
 export interface WaitListener {
   over(end: WaitEnd): void;
 }
 
-/** What the routes of a node need. A route may call the core itself; `after` or `tick` must follow a call that changes it. */
+/**
+ * The node as the routes see it. A route may call the core directly, but must call `after` or
+ * `tick` after changing its state.
+ */
 export interface NodePort extends ReplicationPort {
   readonly core: Node;
   /** The time on the core's clock, in ms. */
   now(): number;
   /**
-   * Calls `onEnd` once, later, when `seq` is shown to readers of this concern (default `local`), when `deadline` has
-   * come, or when the log was cut and the reader must look again. Null, without a call, once the node stops.
+   * Calls `onEnd` once, asynchronously: when `seq` is visible at this read concern (default
+   * `local`), at `deadline`, or when the log is truncated and the caller must check again. Returns
+   * null, and never calls `onEnd`, if the node is stopping.
    */
   awaitShown(
     seq: number,
@@ -40,13 +44,16 @@ export interface NodePort extends ReplicationPort {
     concern?: ReadConcern,
   ): Waiter | null;
   cancelRead(waiter: Waiter): void;
-  /** Where the master may be reached that was heard last, by the connection that it has come on; null if it does not say. */
+  /**
+   * The URL of the last master that contacted this node, derived from its source address; null if
+   * it sent no port.
+   */
   readonly masterFrom: string | null;
-  /** How long a node may take to answer the master, in ms. */
+  /** How long a node may take to respond to the master, in ms. */
   readonly answerMs: number;
-  /** Wakes the clients whose wait is over, and sets the timer for the core's next deadline. */
+  /** Completes the waits that have ended, and sets the timer for the core's next deadline. */
   after(): void;
-  /** The same, but first lets the core do all that is due. */
+  /** Like `after`, but first runs all work that is due in the core. */
   tick(): void;
   /** The body of `GET /metrics`. */
   metrics(): string;
@@ -59,18 +66,24 @@ export interface NodePort extends ReplicationPort {
     listener: WaitListener,
     appends?: number,
   ): Accepted | Refusal;
-  /** Calls `onEnd` once, perhaps at once, when a majority has said that this node is the master still, or why none has. */
+  /**
+   * Leadership check. Calls `onEnd` once, possibly synchronously, when a majority has confirmed
+   * this master or the check has failed.
+   */
   confirmMaster(deadline: number, onEnd: (end: ConfirmEnd) => void): Refusal | null;
-  /** While the master hands over: calls `onEnd` once when that is over, and returns true; else false. */
+  /**
+   * During a leadership transfer, returns true and calls `onEnd` once when the transfer ends.
+   * Otherwise returns false.
+   */
   whenHandedOver(onEnd: () => void): boolean;
   /**
-   * Calls `onChange` once, later, when this is not what the node knows of the master any more, or the node stops. Returns
-   * what cancels that.
+   * Calls `onChange` once, asynchronously, when the node's view of the master differs from `known`
+   * or the node stops. Returns a function that unsubscribes.
    */
   whenMasterChanges(known: MasterFacts | null, onChange: () => void): () => void;
-  /** The nodes that have the log and count for nothing; none if no master tells. */
+  /** The read replicas, as reported by the master; empty if no master responds. */
   readers(): Promise<readonly Member[]>;
-  /** Asks who answers at this address; changes nothing there. */
+  /** Identifies the node at this URL with a heartbeat that has no side effects. */
   look(url: string): Promise<Heartbeat | { readonly reason: string }>;
 }
 
@@ -81,7 +94,9 @@ export function requireMaster(port: NodePort): Master {
   return activeMaster;
 }
 
-/** When the wait of a client with this preference ends, in ms on the core's clock; Infinity for never. */
+/**
+ * The deadline of a client with this preference, in ms on the core's clock; Infinity for no limit.
+ */
 export function deadlineOf(port: NodePort, preference: WaitPreference | null): number {
   return preference === null ? Number.POSITIVE_INFINITY : port.now() + preference.waitMs;
 }

@@ -1,4 +1,7 @@
-/** The routes of a node: those of every node, and those of what it is or may become. */
+/**
+ * Assembles a node's route table: the routes of every node, plus those of the roles that it has or
+ * may assume.
+ */
 import type { HeartbeatConfig } from '../core/replication/heartbeat.ts';
 import { PAUSE_MS } from '../core/replication/pause.ts';
 import { parseQuery } from '../http/query.ts';
@@ -27,29 +30,35 @@ export interface RoutesOptions {
   readonly nodeId: string;
   /** Whether faults can be read and set. */
   readonly faultInjection: boolean;
-  /** The token of clients; null for none. */
+  /** The client token; null for none. */
   readonly apiToken?: string | null;
-  /** Where browsers find the page of the master, for the page of a node that never is; null if nobody has said so. */
+  /**
+   * The URL of the master's web UI, for the web UI of a node that is never the master; null if not
+   * configured.
+   */
   readonly masterUrl?: string | null;
-  /** Where a reader announces itself, which is at the master if that is fixed; null for other nodes. */
+  /**
+   * The URLs at which a read replica joins, which point to the master if it is fixed; null for
+   * other nodes.
+   */
   readonly join?: { readonly urls: readonly string[] } | null;
-  /** What starts and stops the nodes, for the page. */
+  /** The tool that starts and stops the nodes, for the web UI. */
   readonly startedBy?: string;
-  /** The port that the node was configured with, for the page. */
+  /** The node's configured port, for the web UI. */
   readonly port?: number;
-  /** What a node that may be the master needs; null for a secondary for good. */
+  /** The options of a node that may be the master; null for a permanent secondary. */
   readonly master: MasterOptions | null;
-  /** How a member asks the master for the length of its log; null where no master is elected. */
+  /** Fetches the read index from the master; null if the master is fixed. */
   readonly masterLength: MasterLength | null;
 }
 
 interface MasterOptions extends AppendOptions {
-  /** The token of nodes and operators; null for none. */
+  /** The cluster token, for nodes and operators; null for none. */
   readonly clusterToken: string | null;
   readonly heartbeat: HeartbeatConfig;
 }
 
-/** All routes of a node; its page may ask the nodes of `pages`. */
+/** All routes of a node. Its web UI may call the nodes in `corsOrigins`. */
 export function nodeRoutes(
   port: NodePort,
   options: RoutesOptions,
@@ -85,7 +94,7 @@ export function nodeRoutes(
   ];
 }
 
-/** What a node has that is the master, or may become it. */
+/** The routes of a node that is the master or may become it. */
 function masterRoutes(port: NodePort, master: MasterOptions): Route[] {
   const pipeline = new AppendPipeline(port, master);
   return [
@@ -95,7 +104,10 @@ function masterRoutes(port: NodePort, master: MasterOptions): Route[] {
   ];
 }
 
-/** `GET /`. Whether a reader may become the master is told by the cluster that it has joined. */
+/**
+ * `GET /`, the web UI. Whether a read replica may become the master depends on the cluster that it
+ * has joined.
+ */
 function pageOf(node: NodePort, options: RoutesOptions, pages: ClusterPages): Route {
   const { apiToken = null, masterUrl = null, join = null, port = 0, startedBy = 'other' } = options;
   const { master, masterLength, faultInjection } = options;
@@ -103,7 +115,8 @@ function pageOf(node: NodePort, options: RoutesOptions, pages: ClusterPages): Ro
     const token = apiToken === null ? 'none' : 'needed';
     return pageRoute({ token, 'started-by': startedBy, ...setup }, (req) => pages.originsFor(req));
   };
-  // A reader knows the master by its address for nodes, from which the page derives the one for browsers by the port.
+  // A read replica knows only the master's internal URL. The web UI derives the browser's URL from
+  // it, using the port offset.
   const where = { 'master-url': join?.urls[0] ?? masterUrl ?? '', port: join === null ? 0 : port };
   const secondaryPage = () => pageWith({ cluster: 'secondary', ...where });
   if (master === null) return secondaryPage();
@@ -122,12 +135,12 @@ function pageOf(node: NodePort, options: RoutesOptions, pages: ClusterPages): Ro
   return { ...masterPage, handle };
 }
 
-/** The largest `lastSeenMsAgo` of a secondary that answers its heartbeats in time. */
+/** The largest `lastSeenMsAgo` of a secondary that responds to its heartbeats in time. */
 function onTimeMsOf({ intervalMs, timeoutMs }: HeartbeatConfig): number {
   return intervalMs + timeoutMs + PAUSE_MS;
 }
 
-/** Answers `GET /metrics`, in Prometheus' text format. */
+/** Handles `GET /metrics`, in the Prometheus text format. */
 function sendMetrics(port: NodePort, { res, query }: RequestContext): void {
   parseQuery(query, []);
   send(res, 200, port.metrics(), ['Content-Type', EXPOSITION_TYPE, 'Cache-Control', 'no-store']);

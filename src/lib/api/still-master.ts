@@ -1,19 +1,24 @@
 /**
- * Whether an elected master is the master still: one that was paused, and replaced meanwhile, does not know it. So what it would
- * answer by its log alone is answered once a majority has said so, or by the next master.
+ * The leadership check. An elected master that was paused may have been deposed without knowing it.
+ * So a response that depends only on its log is sent after a majority has confirmed its leadership,
+ * or else by the next master.
  */
 import { READ_WAIT_MS } from '../http/limits.ts';
 import { HttpProblem, problemOf } from '../http/problems.ts';
 import type { NodePort } from './ports.ts';
 
-/** Whether the master is elected, as far as this node knows: then another one may be at work, and this one not know it yet. */
+/**
+ * Whether the master is, or may be, elected. If so, a newer master may exist that this node does
+ * not know about.
+ */
 export function isElected({ core: { members, hasHeardMaster } }: NodePort): boolean {
   return members !== null || !hasHeardMaster;
 }
 
 /**
- * Whether this node, the master, is so still: a majority has said so since. If too few members answer that have not lost their
- * disks, it stays the master, and this is false after `READ_WAIT_MS`. 503 if it cannot ask.
+ * Resolves with whether a majority has confirmed this master since the call. If too few members
+ * with intact disks respond, the node stays the master, and the result is false after
+ * `READ_WAIT_MS`. Rejects with a 503 if the check cannot run.
  */
 export function isStillMaster(port: NodePort): Promise<boolean> {
   return new Promise((resolve, reject) => {

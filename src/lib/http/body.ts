@@ -1,4 +1,7 @@
-/** Reads a whole request body. Each body is bounded in bytes and time, all bodies together in bytes. */
+/**
+ * Reads a whole request body. Each body is limited in size and time, and all bodies share a memory
+ * budget.
+ */
 
 import { type BodySink, BufferedRequest } from './buffered-request.ts';
 import { ByteBudget, ByteBuffer, TooManyBytes } from './byte-buffer.ts';
@@ -7,15 +10,18 @@ import { HttpProblem } from './problems.ts';
 import type { RequestContext } from './request-context.ts';
 import { afterTurn } from './turn.ts';
 
-/** What all bodies that are arriving may take. */
+/** The memory budget shared by all request bodies that are being received. */
 export const allBodies = new ByteBudget(BODIES_BYTES_MAX);
 
 /**
- * Calls `onBody` once the whole body has arrived, mostly within this turn of the event loop. The bytes are
- * valid until `onBody` returns; an error that it throws becomes the answer. Refuses with 413 beyond `bytesMax`
- * (at once if `Content-Length` says so), 408 when the body takes too long, 503 while all bodies together have
- * too many bytes. The rest of a refused body is read and discarded for a bounded time: a client that still
- * sends would see a reset connection instead of the answer. A client that disconnects is not answered.
+ * Calls `onBody` once the whole body has arrived, usually within this turn of the event loop. The
+ * bytes are valid until `onBody` returns, and an error that it throws becomes the response.
+ *
+ * Rejects the request with 413 above `bytesMax` (immediately if `Content-Length` exceeds it), with
+ * 408 if the body takes too long, and with 503 while the shared budget is exhausted. The rest of a
+ * rejected body is read and discarded for a limited time, because a client that is still sending
+ * would otherwise see a connection reset instead of the response. A client that disconnects gets no
+ * response.
  */
 export function readBody(
   context: RequestContext,
@@ -30,7 +36,7 @@ export function readBody(
     req.on('data', (piece: Buffer) => body.onPiece(piece));
     req.on('end', () => body.onEnd());
   }
-  // A body that came in one packet with its headers has arrived by then, and needs no timer.
+  // A body that arrived in the same packet as its headers is complete by then, and needs no timer.
   afterTurn(() => body.watch());
 }
 
@@ -70,7 +76,7 @@ class Body implements BodySink {
     this.#bytes.reuse();
   }
 
-  /** Starts the time limit for the rest of the body, and ends it when the connection closes. */
+  /** Starts the timeout for the rest of the body, and cancels it when the connection closes. */
   watch(): void {
     if (this.#isOver) return;
     if (this.#context.req.destroyed) {

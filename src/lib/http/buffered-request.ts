@@ -1,12 +1,12 @@
 /**
- * A request whose body goes from the parser straight to a buffer. A readable stream in between (buffer,
- * schedule a read, emit the end, close) costs a small request as much as all the rest of its handling. Bun
- * accepts the class as well, but delivers a body only when the stream is read. So Bun keeps its own requests,
- * and `readBody` listens to them as to any stream.
+ * A request whose body goes from the HTTP parser straight to a buffer. For a small request, a
+ * readable stream in between (buffer, schedule a read, emit the end, close) costs as much as all
+ * other handling. Bun accepts this class too, but delivers a body only when the stream is read. So
+ * Bun keeps its own request class, and `readBody` reads it as an ordinary stream.
  */
 import { IncomingMessage } from 'node:http';
 
-/** Takes the pieces of a body. */
+/** Receives the chunks of a body. */
 export interface BodySink {
   onPiece(piece: Uint8Array): void;
   onEnd(): void;
@@ -15,12 +15,15 @@ export interface BodySink {
 export class BufferedRequest extends IncomingMessage {
   #sink: BodySink | null = null;
 
-  /** Sends the body to `sink` instead of through the stream. Must be called before any of it was read. */
+  /**
+   * Sends the body to `sink` instead of through the stream. Must be called before any of the body
+   * is read.
+   */
   bufferInto(sink: BodySink): void {
     this.#sink = sink;
   }
 
-  /** Called by the parser with each piece of the body, and with null at its end. */
+  /** Called by the parser with each chunk of the body, and with null at its end. */
   override push(piece: Uint8Array | null, encoding?: BufferEncoding): boolean {
     const sink = this.#sink;
     if (sink === null) return super.push(piece, encoding);
@@ -31,5 +34,5 @@ export class BufferedRequest extends IncomingMessage {
   }
 }
 
-/** The class of a server's requests. */
+/** The request class for `http.createServer` on this runtime. */
 export const RequestClass = process.versions.bun === undefined ? BufferedRequest : IncomingMessage;

@@ -1,19 +1,19 @@
 /**
- * Buffers the bytes of a body or of a line. The sender decides how small the pieces are, and a piece kept by
- * itself costs some 300 bytes: 16 MiB sent byte by byte would take 5 GB. So pieces are copied into one run that
- * grows by doubling. The bytes of all runs of a kind together are bounded as well.
+ * Accumulates the bytes of a body or a line. The sender controls the chunk size, and each retained
+ * chunk costs about 300 bytes: 16 MiB sent byte by byte would take 5 GB. So chunks are copied into
+ * one buffer that grows by doubling. Buffers of the same kind also share a memory budget.
  */
 import { BUFFER_FREE_BYTES } from './limits.ts';
 import { HttpProblem } from './problems.ts';
 
 const NOTHING = new Uint8Array(0);
 const FIRST_RUN_BYTES = 4096;
-/** Runs of these sizes are reused. */
+/** Buffers in this size range are reused. */
 const [SPARE_BYTES_MIN, SPARE_BYTES_MAX] = [64 * 1024, 4 * 1024 * 1024];
 
 /**
- * How many bytes the buffers that share it may hold together. It also keeps one spare run for reuse: memory that
- * was touched before is several times as fast as new memory.
+ * A memory budget shared by several buffers. It also keeps one spare buffer for reuse, because
+ * writing to memory that was touched before is several times faster than writing to fresh pages.
  */
 export class ByteBudget {
   readonly bytesMax: number;
@@ -28,7 +28,7 @@ export class ByteBudget {
     return this.#used;
   }
 
-  /** Takes `bytes` from the budget; false, and nothing taken, if fewer are left. */
+  /** Reserves `bytes`. Returns false, and reserves nothing, if the budget has fewer left. */
   take(bytes: number): boolean {
     if (this.#used + bytes > this.bytesMax) return false;
     this.#used += bytes;
@@ -39,7 +39,7 @@ export class ByteBudget {
     this.#used -= bytes;
   }
 
-  /** Takes the spare run if it has at least `bytes`. */
+  /** Takes the spare buffer if it has at least `bytes`. */
   takeSpare(bytes: number): Uint8Array | null {
     const spare = this.#spare;
     if (spare.length < bytes) return null;
@@ -47,7 +47,7 @@ export class ByteBudget {
     return spare;
   }
 
-  /** Gives back a run that is no longer in use. */
+  /** Offers a buffer that is no longer in use as the spare. */
   giveSpare(run: Uint8Array): void {
     const { length } = run;
     if (length > this.#spare.length && length >= SPARE_BYTES_MIN && length <= SPARE_BYTES_MAX) {
@@ -56,7 +56,7 @@ export class ByteBudget {
   }
 }
 
-/** More bytes came than one buffer may hold. */
+/** Thrown when a buffer would exceed its size limit. */
 export class TooManyBytes extends Error {}
 
 export class ByteBuffer {
@@ -64,11 +64,14 @@ export class ByteBuffer {
   readonly #budget: ByteBudget | null;
   #run: Uint8Array = NOTHING;
   #length = 0;
-  /** Whether the run is a piece as it came, not a run allocated here. */
+  /** Whether `#buffer` is the caller's chunk rather than memory allocated here. */
   #isPiece = true;
-  /** The run whose bytes `takeAll` returned last. */
+  /** The buffer behind the last result of `takeAll`. */
   #given: Uint8Array = NOTHING;
-  /** Bytes taken from the budget. The first `BUFFER_FREE_BYTES` are free, so that small bodies always pass. */
+  /**
+   * Bytes reserved from the budget. The first `BUFFER_FREE_BYTES` are exempt, so that small bodies
+   * are always accepted.
+   */
   #taken = 0;
 
   constructor(bytesMax: number, budget: ByteBudget | null = null) {
@@ -80,12 +83,14 @@ export class ByteBuffer {
     return this.#length;
   }
 
-  /** Adds a piece. Throws `TooManyBytes`, or 503 `overloaded` when the shared budget is used up. */
+  /**
+   * Appends a chunk. Throws `TooManyBytes`, or 503 `overloaded` if the shared budget is exhausted.
+   */
   push(piece: Uint8Array): void {
     const length = this.#length + piece.length;
     if (length > this.#bytesMax) throw new TooManyBytes();
     if (this.#length === 0) {
-      // Most bodies are one piece, which needs no copy.
+      // Most bodies are a single chunk, which needs no copy.
       this.#take(piece.length);
       this.#run = piece;
       this.#isPiece = true;
@@ -105,7 +110,9 @@ export class ByteBuffer {
     return bytes;
   }
 
-  /** Gives back the run of the last `takeAll`, whose bytes are no longer in use. */
+  /**
+   * Recycles the buffer behind the last `takeAll`. Call it when those bytes are no longer in use.
+   */
   reuse(): void {
     this.#budget?.giveSpare(this.#given);
     this.#given = NOTHING;

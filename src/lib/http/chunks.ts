@@ -1,8 +1,8 @@
-/** Reads the answers of `fetch`, in nodes and in the programs of clients. */
+/** Streams the body of a `fetch` response. Used by both nodes and clients. */
 
 /**
- * The chunks of an answer as they arrive; throws when the signal aborts. If the caller stops early the rest is
- * cancelled, so that an unread answer does not keep its socket.
+ * Yields the chunks of a response as they arrive, and throws when the signal aborts. If the caller
+ * stops early, the body is cancelled so that its socket is released.
  */
 export async function* chunksOf(
   response: Response,
@@ -25,7 +25,10 @@ export async function* chunksOf(
   }
 }
 
-/** The whole lines of an answer, those of each chunk together. What follows the last newline is dropped. */
+/**
+ * Yields the complete lines of a response, in one array per chunk. Text after the last newline is
+ * dropped.
+ */
 export async function* linesOf(response: Response, signal: AbortSignal): AsyncGenerator<string[]> {
   const decoder = new TextDecoder();
   let rest = '';

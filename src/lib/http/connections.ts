@@ -1,6 +1,7 @@
 /**
- * Tracks the unanswered requests of each connection. While a request waits for its answer, its client may send
- * another request, garbage, or nothing; the earlier answer always goes out first.
+ * Tracks the in-flight requests of each connection. While a request waits for its response, the
+ * client may pipeline another request, send garbage, or send nothing. The earlier response is
+ * always sent first.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
@@ -8,17 +9,19 @@ import { DISCARD_MS, UNANSWERED_MAX } from './limits.ts';
 import type { RequestContext } from './request-context.ts';
 
 export class ConnectionTracker {
-  /** The unanswered requests of each connection, in order. */
+  /** The in-flight requests of each connection, in order. */
   readonly #bySocket = new Map<Socket, RequestContext[]>();
   #unanswered = 0;
   readonly #onIdle: (() => void)[] = [];
-  /** Connections that sent something invalid, and end after the answers to the requests before it. */
+  /**
+   * Connections that sent invalid data, and close after the responses to their earlier requests.
+   */
   readonly #ending = new WeakSet<Socket>();
 
   /**
-   * Tracks a request until it is answered or its connection closes. Returns false for a request behind an
-   * unanswered one while too many requests wait: a single packet can hold thousands of them. A client that sends
-   * one request at a time is never refused.
+   * Tracks a request until its response is sent or its connection closes. Returns false for a
+   * pipelined request while too many requests are in flight, because a single packet can contain
+   * thousands. A client that sends one request at a time is never rejected.
    */
   track(context: RequestContext): boolean {
     const { socket } = context.req;
@@ -28,7 +31,7 @@ export class ConnectionTracker {
     if (before !== undefined) before.isFollowed = true;
     open.push(context);
     this.#unanswered += 1;
-    // 'close' follows every answer, and comes instead of one that cannot be sent.
+    // 'close' is emitted after every response, and also when the response cannot be sent.
     context.res.on('close', () => this.#over(open, context));
     return true;
   }
@@ -38,7 +41,8 @@ export class ConnectionTracker {
     this.#bySocket.set(socket, open);
     socket.once('close', () => {
       this.#bySocket.delete(socket);
-      // Node emits 'close' on the first response alone. One behind it has no socket yet, and would never hear.
+      // Node emits 'close' only on the first response. A pipelined response has no socket yet, and
+      // would never get the event.
       for (const { res } of open.slice()) if (!res.socket) res.emit('close');
     });
     return open;
@@ -54,17 +58,20 @@ export class ConnectionTracker {
     if (this.#unanswered === 0) for (const resolve of this.#onIdle.splice(0)) resolve();
   }
 
-  /** Whether the connection ends after the answer to its last request. */
+  /** Whether the connection closes after the response to its last request. */
   isEnding(socket: Socket): boolean {
     return this.#bySocket.get(socket)?.at(-1)?.isLast ?? false;
   }
 
-  /** Whether this connection has an unanswered request. */
+  /** Whether this connection has a request in flight. */
   isAwaited(socket: Socket): boolean {
     return (this.#bySocket.get(socket)?.length ?? 0) > 0;
   }
 
-  /** Resolves when every request is answered. Each answer says that it is the last one of its connection. */
+  /**
+   * Resolves when no request is in flight. Marks the last pending response of each connection with
+   * `Connection: close`.
+   */
   idle(): Promise<void> {
     for (const open of this.#bySocket.values()) {
       const last = open.at(-1);
@@ -79,12 +86,12 @@ export class ConnectionTracker {
   }
 
   /**
-   * Called when a connection has sent something invalid. Lets the answers to whole requests before it go out, and
-   * then ends the connection; ends it at once if only a half-sent answer is under way. Returns false if neither
-   * was needed: then the connection is free for an answer to the invalid part.
+   * Called when a connection has sent invalid data. Closes it after the responses to its complete
+   * requests, or immediately if only a partly sent response is in flight. Returns false if neither
+   * applies: the caller can then respond to the invalid data.
    */
   endAfterAnswers(socket: Socket): boolean {
-    // The parser reports an error again for every piece that follows.
+    // The parser reports the error again for every later chunk.
     if (this.#ending.has(socket)) return true;
     const open = this.#bySocket.get(socket) ?? [];
     const whole = open.filter(({ req }) => req.complete);
@@ -105,7 +112,7 @@ export class ConnectionTracker {
   }
 }
 
-/** Bounds how long the rest of a body is discarded after its answer went out. */
+/** Limits how long the rest of a request body is discarded after the response was sent. */
 function limitDiscarding(req: IncomingMessage): void {
   const timer = setTimeout(() => {
     if (!req.complete) req.socket.destroy();

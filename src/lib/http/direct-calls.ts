@@ -1,9 +1,12 @@
 /**
- * Calls that no proxy may see. Bun obeys `HTTP_PROXY` by itself, Node with `NODE_USE_ENV_PROXY`, and both read at each call
- * for which hosts it does not count.
+ * Exempts hosts from HTTP proxies. Bun always honours `HTTP_PROXY`, and Node does with
+ * `NODE_USE_ENV_PROXY`. Both read `NO_PROXY` on every request.
  */
 
-/** Calls these hosts directly from now on, whatever proxy the environment names; `*` for all. */
+/**
+ * Adds these hosts to `NO_PROXY`, so that later requests to them bypass any proxy; `*` for all
+ * hosts.
+ */
 export function callDirectly(hosts: string, env: NodeJS.ProcessEnv = process.env): void {
   const before = env.no_proxy ?? env.NO_PROXY;
   const all = hosts === '*' || !before ? hosts : `${before},${hosts}`;

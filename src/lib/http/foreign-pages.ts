@@ -1,27 +1,30 @@
 /**
- * Keeps web pages of other sites from what only nodes and operators may do, where that requires no token. Any page may make
- * its reader's browser send requests to any address, also to one that only the reader reaches. It gets no further than this:
+ * Protects the node and operator routes against CSRF and DNS rebinding when they require no token.
+ * Any web page can make the visitor's browser send requests to any address, including private ones.
+ * Three rules stop it:
  *
- * - What changes something needs a method or a type of body for which the browser asks the node first. No node permits it,
- *   except to the pages of the other nodes of its cluster.
- * - The GETs of nodes, of which some change something as well, are not for browsers.
- * - A page whose own name leads to the node (DNS rebinding) is of the node's origin to the browser. But it has a public name.
+ * - Writes need a method or content type that triggers a CORS preflight, which succeeds only for
+ *   the other nodes of the cluster.
+ * - Browsers may not call the node-to-node GET routes, some of which change state.
+ * - With DNS rebinding the browser considers the page same-origin, but the `Host` header has a
+ *   public name, which is rejected.
  */
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { HttpProblem } from './problems.ts';
 
-/** Ends of names that local networks use, and under which no stranger can have a name. */
+/** Domain suffixes of local networks, under which an outsider cannot register a name. */
 const LOCAL_ENDS = [
   ...['localhost', 'local', 'internal', 'home.arpa', 'lan', 'home', 'corp', 'intranet'],
   ...['private', 'localdomain', 'fritz.box', 'ts.net'],
 ];
 
 /**
- * Whether a browser has sent it. With a GET of a page's own origin a browser sends neither `Origin` nor, by http,
- * `Sec-Fetch-Site`; but always its languages and `deflate`, and a page cannot prevent it. Of programs, Node's `fetch` sends
- * these two as well, and `Sec-Fetch-Mode`, which a browser sends only together with the site.
+ * Whether a browser sent the request. A same-origin GET has neither `Origin` nor, over plain HTTP,
+ * `Sec-Fetch-Site`. But it always has `Accept-Language` and `Accept-Encoding: deflate`, which a
+ * page cannot suppress. Node's `fetch` sends those two as well, but adds `Sec-Fetch-Mode`, which a
+ * browser sends only together with `Sec-Fetch-Site`.
  */
 export function isBrowser({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
   if (headers.origin !== undefined || headers['sec-fetch-site'] !== undefined) return true;
@@ -31,8 +34,8 @@ export function isBrowser({ headers }: Pick<IncomingMessage, 'headers'>): boolea
 }
 
 /**
- * Refuses with 403 what a browser has sent, unless the page is the node's own or `isPermitted`, or the reader typed the
- * address.
+ * Rejects a browser's request with 403, unless it comes from the node's own web UI or a permitted
+ * origin, or the user typed the URL.
  */
 export function refuseForeignPage(
   { headers, method }: Pick<IncomingMessage, 'headers' | 'method'>,
@@ -40,12 +43,14 @@ export function refuseForeignPage(
 ): void {
   const { origin, host = '', 'sec-fetch-site': site } = headers;
   const isOwn = isPermitted || site === 'same-origin' || site === 'none';
-  // Where the browser does not say the site, the type of the body tells: see `requireContentType`.
+  // Without `Sec-Fetch-Site`, a cross-site write is caught by its content type: see
+  // `requireContentType`.
   const isUnasked = site !== undefined || method === 'GET' || method === 'HEAD';
   if (!isOwn && isUnasked) {
     throw new HttpProblem('foreign-page', 'this is for nodes and operators, not for web pages');
   }
-  // By https the certificate has proved the name. Only then, and at this machine, a browser says the site.
+  // Over HTTPS the certificate proves the host name. Browsers send `Sec-Fetch-Site` only over HTTPS
+  // and to loopback.
   const isProved = origin === undefined ? site !== undefined : origin.startsWith('https://');
   if (isProved || isLocalName(host)) return;
   throw new HttpProblem(
@@ -55,7 +60,7 @@ export function refuseForeignPage(
   );
 }
 
-/** Whether the name in a `Host` header is an address, or a name that no stranger can have. */
+/** Whether a `Host` header has an IP address, or a name that an outsider cannot register. */
 export function isLocalName(host: string): boolean {
   const name = host.toLowerCase().replace(/:\d*$/, '').replace(/\.$/, '');
   if (name.startsWith('[') || isIP(name) !== 0 || !name.includes('.')) return true;

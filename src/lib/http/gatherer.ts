@@ -4,37 +4,46 @@
  */
 import { BATCH_MESSAGES_MAX } from './limits.ts';
 
-/** Bytes of the appends that travel together; many proxies take a megabyte. A larger one travels alone. */
+/**
+ * The maximum bytes of one coalesced group; many proxies limit bodies to 1 MiB. A larger item is
+ * sent alone.
+ */
 const GROUP_BYTES_MAX = 512 * 1024;
 
 export interface Gathered {
-  /** About how many bytes it has; Infinity if it must travel alone. */
+  /** The approximate size; Infinity if the item must be sent alone. */
   readonly bytes: number;
 }
 
-/** Sends these, and returns for how long at most others wait until it has called `onTaken`, in ms. */
+/**
+ * Sends the items. Returns the linger time in ms: the longest that the next group waits for
+ * `onTaken` to be called.
+ */
 type Send<Item> = (items: Item[], onTaken: () => void) => number;
 
-/** What waits under one name, in the groups in which it will travel. */
+/** The queued items of one lane, in the groups in which they will be sent. */
 interface Lane<Item> {
   readonly groups: Item[][];
-  /** Those of the last group. */
+  /** The bytes of the last group. */
   bytes: number;
 }
 
 export class Gatherer<Item extends Gathered> {
-  /** Names under which something waits or is on its way. */
+  /** The lanes with queued or in-flight items, by name. */
   readonly #lanes = new Map<string, Lane<Item>>();
   readonly #send: Send<Item>;
   readonly #soon: (work: () => void) => void;
 
-  /** @param soon runs work when the present moment is over */
+  /** @param defer runs a callback after the current turn of the event loop */
   constructor(send: Send<Item>, soon: (work: () => void) => void) {
     this.#send = send;
     this.#soon = soon;
   }
 
-  /** What may travel together has the same name; others do not hold it up. */
+  /**
+   * Queues an item. Only items with the same lane name are coalesced, and lanes do not block each
+   * other.
+   */
   add(name: string, item: Item): void {
     let lane = this.#lanes.get(name);
     if (lane === undefined) {

@@ -1,11 +1,11 @@
-/** Reads request headers as their RFCs define them; no header is trusted to be well-formed. */
+/** Parses request headers as their RFCs define them. No header is assumed to be well-formed. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { isIdempotencyKey, KEY_LENGTH_MAX } from '../core/log/idempotency.ts';
 import { HttpProblem } from './problems.ts';
 import { unquote, withoutQuotes } from './quoted-string.ts';
 
-/** Refuses with 415 a body that is not of type `expected` in UTF-8, or is compressed. */
+/** Throws a 415 unless the body is uncompressed UTF-8 of type `expected`. */
 export function requireContentType(req: IncomingMessage, expected: string): void {
   const header = req.headers['content-type'] ?? '';
   if (header === expected && req.headers['content-encoding'] === undefined) return;
@@ -24,7 +24,8 @@ export function requireContentType(req: IncomingMessage, expected: string): void
 }
 
 /**
- * Which of the `types` an `Accept` header prefers; of equally preferred ones the earlier, null if it accepts none.
+ * The type that an `Accept` header prefers. Ties go to the earlier of `types`; null if none is
+ * acceptable.
  */
 export function preferredType<Type extends string>(
   accept: string | undefined,
@@ -62,31 +63,33 @@ export interface WaitPreference {
 }
 
 /**
- * Reads `Prefer: wait=5` and `Prefer: respond-async`. The first `wait` counts. Unknown preferences are ignored, as RFC
- * 7240 demands; null if nothing is left. But a `wait` that cannot be read is refused with 400: who wants to wait 5 s
- * must not wait for ever. So one is read as it was meant, if that is clear: `wait=1.5`, `wait=5s`, `wait=500ms`.
+ * Parses `Prefer: wait=5` and `Prefer: respond-async`; null if neither is present. The first `wait`
+ * applies. Unknown preferences are ignored, as RFC 7240 requires. A malformed `wait` is rejected
+ * with 400 instead, because a client that meant 5 s must not wait forever. Unambiguous variants are
+ * accepted: `wait=1.5`, `wait=5s`, `wait=500ms`.
  */
 export function parsePrefer(header: string | string[] | undefined): WaitPreference | null {
   if (header === undefined) return null;
   const text = [header].flat().join(',').toLowerCase();
   const names = (text.match(PREFERENCE) ?? []).map((name) => name.trim());
   const wait = names.find((name) => WAIT.test(name));
-  // Programs write their number for no limit.
+  // A program that means "no limit" may send its infinity value.
   if (wait !== undefined && !/=\s*infinity$/.test(wait)) return parseWait(wait.replace(WAIT, ''));
   return names.includes('respond-async') ? { waitMs: 0, applied: 'respond-async' } : null;
 }
 
 /**
- * A preference or a parameter; a separator inside a quoted string does not count (RFC 9110, 5.6.4). No preference has a
- * parameter that matters here, so `return=minimal; wait=5` is read as it was meant.
+ * Matches a preference or a parameter, ignoring separators inside quoted strings (RFC 9110, 5.6.4).
+ * No supported preference has parameters, so `return=minimal; wait=5` is treated as two
+ * preferences.
  */
 const PREFERENCE = /(?:[^,;"]|"(?:[^"\\]|\\.)*"?)+/g;
-/** The name `wait`, and not one that only begins like it (RFC 9110, 5.6.2). */
+/** Matches the token `wait`, but not a longer token with that prefix (RFC 9110, 5.6.2). */
 const WAIT = /^wait(?![\w!#$%&'*+.^`|~-])/;
-/** As good as no limit; each number up to it has an exact text. */
+/** Effectively unlimited. Every value up to this one prints exactly. */
 const WAIT_MS_MAX = 10 ** 15;
 
-/** Reads what follows the name: `=5`. */
+/** Parses the text after the name, such as `=5`. */
 function parseWait(text: string): WaitPreference {
   const [, , number, unit] = /^\s*=\s*("?)\s*(\d+(?:\.\d+)?)\s*(m?s)?\s*\1$/.exec(text) ?? [];
   if (number === undefined) {
@@ -98,7 +101,7 @@ function parseWait(text: string): WaitPreference {
   return { waitMs, applied: `wait=${waitMs / 1000}` };
 }
 
-/** Reads `Idempotency-Key`, quoted or not; null if there is none. 400 if it is invalid. */
+/** Parses `Idempotency-Key`, quoted or not; null if it is absent. Throws a 400 if it is invalid. */
 export function parseIdempotencyKey(req: IncomingMessage): string | null {
   if (req.headers['idempotency-key'] === undefined) return null;
   const values = req.headersDistinct['idempotency-key'] ?? [];
@@ -115,7 +118,7 @@ export function parseIdempotencyKey(req: IncomingMessage): string | null {
   return key;
 }
 
-/** Whether `If-None-Match` names this entity tag; weak comparison (RFC 9110, 13.1.2). */
+/** Whether `If-None-Match` matches this entity tag, by weak comparison (RFC 9110, 13.1.2). */
 export function matchesEtag(header: string | undefined, etag: string): boolean {
   return header !== undefined && namesEtag(header.replaceAll('W/', ''), etag);
 }
@@ -125,21 +128,21 @@ function namesEtag(header: string, etag: string): boolean {
 }
 
 /**
- * The conditions under which a request is to change something, and `If-Match` of any request. `If-Unmodified-Since` is
- * ignored, because no resource has a modification date (RFC 9110, 13.1.4).
+ * The supported precondition headers. `If-Unmodified-Since` is ignored, because no resource has a
+ * modification date (RFC 9110, 13.1.4).
  */
 export const CONDITIONS = ['if-match', 'if-none-match'] as const;
 
-/** Whether the request depends on any of them. */
+/** Whether the request has a precondition header. */
 export function hasCondition({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
   return CONDITIONS.some((name) => headers[name] !== undefined);
 }
 
 /**
- * The 412 for the first precondition that is false (RFC 9110, 13.1); null if there is none. Only `If-Match` counts for a
- * read here: `If-None-Match` decides between 200 and 304.
+ * The 412 for the first precondition that fails (RFC 9110, 13.1); null if all pass. For a read,
+ * only `If-Match` is evaluated here, because `If-None-Match` selects between 200 and 304.
  *
- * @param etags all entity tags that the resource has now, in its several forms; it may have none
+ * @param etags the current entity tags of all representations of the resource; may be empty
  * @param exists whether the resource exists, which is all that `*` tests
  */
 export function unmetCondition(
@@ -165,7 +168,7 @@ export function unmetCondition(
   return null;
 }
 
-/** Refuses with 412 unless all conditions are met; see `unmetCondition`. */
+/** Throws a 412 unless all preconditions pass; see `unmetCondition`. */
 export function requireConditions(
   req: IncomingMessage,
   etags: readonly string[],
@@ -175,7 +178,7 @@ export function requireConditions(
   if (unmet !== null) throw unmet;
 }
 
-/** Whether the request carries this bearer token, with quotes around it or without; compared in constant time. */
+/** Whether the request carries this bearer token, quoted or not. Compares in constant time. */
 export function hasBearerToken(req: IncomingMessage, token: string): boolean {
   const sent = /^bearer +(.*)$/i.exec(req.headers.authorization ?? '')?.[1] ?? '';
   return [sent, withoutQuotes(sent)].some((form) => timingSafeEqual(digest(form), digest(token)));

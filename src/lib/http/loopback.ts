@@ -1,7 +1,13 @@
-/** Which hosts are this machine. A name that only looks like an address is not: anybody can own `127.example.com`. */
+/**
+ * Recognizes loopback hosts. A DNS name that merely looks like a loopback address, such as
+ * `127.example.com`, is not one.
+ */
 import { isIPv4 } from 'node:net';
 
-/** An IPv6 address may have the brackets that it has in a URL. */
+/**
+ * Whether the host is `localhost` or a loopback address. An IPv6 address may be in brackets, as in
+ * a URL.
+ */
 export function isLoopback(host: string): boolean {
   return /^(?:localhost|::1|\[::1\])$/i.test(host) || (isIPv4(host) && host.startsWith('127.'));
 }

@@ -1,21 +1,25 @@
 /**
- * Resolves the names of a master's peers. The system's look-up may hang for as long as a name server is silent,
- * and holds one of libuv's few threads meanwhile. If each call looked its peer up, one such name would block all
- * others. So each name has at most one look-up under way, apart from the calls. A call uses the addresses that
- * are known, and waits for a look-up only if there are none.
+ * A DNS cache for the names of peers. An OS lookup can hang for as long as a name server is
+ * unresponsive, and occupies one of libuv's few threads meanwhile. If every request did its own
+ * lookup, one such name would block all others. So each name has at most one lookup in flight,
+ * independent of any request. A request uses the cached addresses, and waits for the lookup only if
+ * there are none.
  *
- * Known addresses are looked up again every few seconds and whenever a call fails. So a changed address is
- * noticed even if the old one silently drops all packets.
+ * Cached addresses are refreshed every few seconds and whenever a request fails, so an address
+ * change is detected even if the old address silently drops all packets.
  */
 import type { LookupAddress } from 'node:dns';
 import { LOOKUP_MS_MAX, LOOKUP_PAUSE_MS, LOOKUP_REFRESH_MS } from './limits.ts';
 
-/** The system's look-up of all addresses of a name. Rejects with an error that has a `code`, such as `ENOTFOUND`. */
+/**
+ * The OS lookup of all addresses of a name. Rejects with an error that has a `code`, such as
+ * `ENOTFOUND`.
+ */
 type Lookup = (name: string) => Promise<readonly LookupAddress[]>;
 
-/** A name has no address, or none is known and the look-up does not end. */
+/** A name has no address, or none is cached and the lookup has timed out. */
 export class NameError extends Error {
-  /** The code of the system's look-up: `EAI_AGAIN` without an answer, `ENOTFOUND` without an address. */
+  /** The error code of the lookup: `EAI_AGAIN` for no response, `ENOTFOUND` for no address. */
   readonly code: string;
 
   constructor(code: string, message: string) {
@@ -26,16 +30,16 @@ export class NameError extends Error {
 }
 
 interface Known {
-  /** The addresses that calls use; empty while none is known. */
+  /** The cached addresses; empty while none is known. */
   addresses: readonly LookupAddress[];
-  /** Why the last finished look-up found nothing; null if it found something. */
+  /** The error of the last finished lookup; null if it succeeded. */
   error: NameError | null;
-  /** The look-up that is under way. */
+  /** The lookup in flight. */
   pending: Promise<void> | null;
-  /** When the last look-up began, and ended. */
+  /** When the last lookup began and ended. */
   beganAt: number;
   endedAt: number;
-  /** Whether a call has failed, and none has succeeded since. */
+  /** Whether the last request to this name failed. */
   isLost: boolean;
 }
 
@@ -51,8 +55,8 @@ export class Names {
   }
 
   /**
-   * The addresses of a name: the known ones at once, else those that a look-up finds in time. Throws a
-   * `NameError` if there are none, or when the signal aborts.
+   * Returns the cached addresses immediately, or else waits a limited time for a lookup. Throws a
+   * `NameError` if there is no address when the wait ends or the signal aborts.
    */
   async find(name: string, signal?: AbortSignal): Promise<readonly LookupAddress[]> {
     const known = this.#of(name);
@@ -61,7 +65,8 @@ export class Names {
       return known.addresses;
     }
     this.#look(name, known);
-    // The wait counts from the beginning of the look-up, so that calls do not wait for a hanging one one by one.
+    // The timeout counts from the start of the lookup, so that a hanging lookup does not delay each
+    // request in turn.
     const leftMs = known.beganAt + LOOKUP_MS_MAX - this.#now();
     if (leftMs > 0) await untilTime(known.pending, leftMs, signal);
     const problem = this.problemOf(name);
@@ -69,7 +74,10 @@ export class Names {
     return known.addresses;
   }
 
-  /** Why a name cannot be called now; null if an address is known, or the name was never looked up. */
+  /**
+   * Why the name does not resolve now; null if an address is cached, or the name was never looked
+   * up.
+   */
   problemOf(name: string): NameError | null {
     const known = this.#known.get(name);
     if (known === undefined || known.addresses.length > 0) return null;
@@ -77,17 +85,17 @@ export class Names {
     return known.pending === null ? (known.error ?? silent()) : silent();
   }
 
-  /** The known addresses of a name; may be none. */
+  /** The cached addresses of a name; may be empty. */
   known(name: string): readonly LookupAddress[] {
     return this.#known.get(name)?.addresses ?? [];
   }
 
-  /** Notes that a call to the name has succeeded. */
+  /** Records a successful request to the name. */
   reached(name: string): void {
     this.#of(name).isLost = false;
   }
 
-  /** Notes that a call to the name has failed: the next call tries the next address, and a look-up begins. */
+  /** Records a failed request to the name: rotates to the next address, and starts a lookup. */
   failed(name: string): void {
     const known = this.#of(name);
     known.isLost = true;
@@ -113,14 +121,14 @@ export class Names {
     return known;
   }
 
-  /** Begins a look-up, unless one is under way. */
+  /** Starts a lookup, unless one is in flight. */
   #look(name: string, known: Known): void {
     if (known.pending !== null) return;
     known.beganAt = this.#now();
     known.pending = this.#lookup(name)
       .then(
         (addresses) => {
-          // The same addresses keep their order, which says which ones have failed.
+          // An unchanged set of addresses keeps its order, in which the failed ones come last.
           if (addresses.length > 0 && !isSameSet(addresses, known.addresses)) {
             known.addresses = addresses;
           }
@@ -133,7 +141,8 @@ export class Names {
       .then(() => {
         known.pending = null;
         known.endedAt = this.#now();
-        // A failing name server says nothing about the addresses. `ENOTFOUND` counts only if calls fail as well.
+        // A name server failure does not invalidate the cache. `ENOTFOUND` does, but only if
+        // requests fail too.
         if (known.error?.code === 'ENOTFOUND' && known.isLost) known.addresses = [];
       });
   }

@@ -9,7 +9,10 @@
 /** Leaves 90 random bits: among a billion prefixes, two are equal with a probability of 4e-10. */
 const COUNTER_DIGITS = 8;
 
-/** The keys of one generator. When the counter of so many hex digits (1 to 12) overflows, a new prefix is generated. */
+/**
+ * Creates a key generator whose counter has `counterDigits` hex digits (1 to 12). On overflow it
+ * generates a new prefix.
+ */
 export function keyGenerator(counterDigits: number): () => string {
   const counterEnd = 16 ** counterDigits;
   let counter = counterEnd;
@@ -30,7 +33,7 @@ export function keyGenerator(counterDigits: number): () => string {
   };
 }
 
-/** A new idempotency key, for a program or a node. */
+/** Returns a new idempotency key. Used by both clients and nodes. */
 export const newKey = keyGenerator(COUNTER_DIGITS);
 
 /** Browsers have no `crypto.randomUUID` in insecure contexts. */

@@ -1,4 +1,7 @@
-/** How a node is called, and where it is reached: one rule for the settings, and for what a reader says of itself. */
+/**
+ * Node ids and URLs. The same rules apply to the settings and to the join request of a read
+ * replica.
+ */
 import type { IncomingMessage } from 'node:http';
 import { isIPv6 } from 'node:net';
 
@@ -9,24 +12,26 @@ export function isNodeId(text: string): boolean {
   return /^[\w.:[\]-]{1,100}$/.test(text);
 }
 
-/** The origin in the URL of a node; null if it is none, or of something on a node. */
+/**
+ * The origin of a node's URL; null if the URL is invalid, or has a path, a query or credentials.
+ */
 export function originIn(text: string): string | null {
   const isPlain = /^https?:\/\/[^/?#@\s]+\/?$/i.test(text) && URL.canParse(text);
   return isPlain ? new URL(text).origin : null;
 }
 
-/** The port of an origin, also if it is the default one. */
+/** The port of an origin, or the default port of its scheme. */
 export function portOf(origin: string): number {
   return Number(/:(\d+)$/.exec(origin)?.[1] ?? (origin.startsWith('https:') ? 443 : 80));
 }
 
-/** The address that a request comes from, as in a URL. */
+/** The source address of a request, formatted for use in a URL. */
 export function hostOf({ socket }: IncomingMessage): string {
   const from = (socket.remoteAddress ?? '').replace(/^::ffff:/, '');
   return isIPv6(from) ? `[${from}]` : from;
 }
 
-/** Where a node may be reached that asks, and listens at this port. */
+/** The URL of the node that sent this request, given the port that it listens on. */
 export function callerAt(req: IncomingMessage, port: number, isSecure = 'encrypted' in req.socket) {
   return `http${isSecure ? 's' : ''}://${hostOf(req)}:${port}`;
 }

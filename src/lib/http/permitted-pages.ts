@@ -1,4 +1,4 @@
-/** Lets a page of another origin send requests to this node, and read the answers (CORS). */
+/** CORS: lets a web page of another origin send requests to this node and read the responses. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
 export const METHODS = 'GET, HEAD, POST, PUT, DELETE';
@@ -6,16 +6,22 @@ const REQUEST_HEADERS =
   'Authorization, Content-Type, Idempotency-Key, Log-After-Key, Prefer, If-Match, If-None-Match, Last-Event-ID, Traceparent, X-Request-Id, Accept';
 const ANSWER_HEADERS =
   'Log-Id, Log-Committed, Log-Start, Log-Length, Log-Epoch, ETag, Location, Retry-After, X-Request-Id, Preference-Applied, Allow';
-/** How long a browser need not ask again, in s. Who belongs to a cluster may change. */
+/**
+ * How long a browser may cache a preflight result, in seconds. Limited, because the membership can
+ * change.
+ */
 const ASKED_FOR_S = 600;
 
-/** Whether a browser says that it is for a page of another origin. */
+/** Whether the request's `Origin` differs from its `Host`. */
 export function isOfOtherOrigin({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
   const { origin, host } = headers;
   return origin !== undefined && !origin.endsWith(`//${host}`);
 }
 
-/** Permits the page that has sent this. Returns whether that was all it asked: it is answered then. */
+/**
+ * Sets the CORS headers that allow the request's origin. Returns true for a preflight, which is
+ * then fully handled.
+ */
 export function permitPage(req: IncomingMessage, res: ServerResponse): boolean {
   res.setHeader('Access-Control-Allow-Origin', req.headers.origin as string);
   res.setHeader('Vary', 'Origin');
@@ -28,7 +34,7 @@ export function permitPage(req: IncomingMessage, res: ServerResponse): boolean {
   return true;
 }
 
-/** Tells a browser that a page may send these headers, with any method. */
+/** Responds to a preflight, allowing these request headers with any method. */
 export function answerPreflight(res: ServerResponse, headers: string): void {
   res.setHeader('Access-Control-Allow-Methods', METHODS);
   res.setHeader('Access-Control-Allow-Headers', headers);

@@ -1,6 +1,7 @@
 /**
- * Turns every failure into problem+json (RFC 9457), never with a stack. Handlers throw an `HttpProblem` or pass on
- * the core's refusal; none writes an error status itself.
+ * Turns every failure into problem+json (RFC 9457), never with a stack trace. Handlers throw an
+ * `HttpProblem`, or convert a rejection of the core into one. No handler writes an error status
+ * itself.
  */
 import type { Refusal } from '../core/refusal.ts';
 
@@ -66,10 +67,10 @@ export const PROBLEMS = {
 
 type ProblemName = keyof typeof PROBLEMS;
 
-/** After how many seconds a client may retry a 503 or 504. */
+/** The `Retry-After` of a 503 or 504, in seconds. */
 const RETRY_AFTER_S = 1;
 
-/** A refusal on its way to the client. `fields` become members of the body. */
+/** An error that is sent to the client as problem+json. `fields` are added to the body. */
 export class HttpProblem extends Error {
   readonly problem: ProblemName;
   readonly fields: Readonly<Record<string, unknown>>;
@@ -91,7 +92,7 @@ export class HttpProblem extends Error {
     return PROBLEMS[this.problem][0];
   }
 
-  /** The body, as JSON text and a line end. */
+  /** The response body: JSON and a newline. */
   body(requestId: string): string {
     const [status, title] = PROBLEMS[this.problem];
     const type = `/problems/${this.problem}`;
@@ -99,7 +100,7 @@ export class HttpProblem extends Error {
     return `${JSON.stringify({ type, title, status, detail, ...fields, requestId })}\n`;
   }
 
-  /** The headers that go with the body. */
+  /** The response headers. */
   allHeaders(requestId: string): Record<string, string> {
     return {
       ...problemHeaders(this.status, requestId),
@@ -120,10 +121,10 @@ export function problemHeaders(status: number, requestId: string): Record<string
   };
 }
 
-/** The core's refusal as a problem. */
+/** Converts a rejection of the core into a problem. */
 export function problemOf(refusal: Refusal): HttpProblem {
   const { kind: _, problem, ...fields } = refusal;
-  // To a client a full disk is a full log.
+  // Clients see a full disk as a full log.
   const name = problem === 'disk-full' ? 'log-full' : problem;
   return new HttpProblem(name, detailOf(refusal), fields);
 }

@@ -1,12 +1,12 @@
-/** Reads query parameters: only known ones, each at most once. */
+/** Parses query parameters. Unknown and repeated parameters are rejected. */
 import { HttpProblem } from './problems.ts';
 import { parseTime } from './typed-time.ts';
 
 const NONE: ReadonlyMap<string, string> = new Map();
-/** Fields that people also try to send in a query. */
+/** Body fields that users mistakenly send in the query. */
 const IN_BODY = ['message', 'messages', 'w'];
 
-/** The parameters of a query; 400 `bad-request` if one is not in `known`, or given twice. */
+/** Parses a query. Throws 400 `bad-request` if a parameter is not in `known`, or is repeated. */
 export function parseQuery(query: string, known: readonly string[]): ReadonlyMap<string, string> {
   if (query === '') return NONE;
   const values = new Map<string, string>();
@@ -27,7 +27,10 @@ export function parseQuery(query: string, known: readonly string[]): ReadonlyMap
   return values;
 }
 
-/** A parameter that is an integer from 0; null if it is absent, 400 `bad-range` if it is invalid. */
+/**
+ * Parses a non-negative integer parameter; null if it is absent. Throws 400 `bad-range` if it is
+ * invalid.
+ */
 export function countParameter(values: ReadonlyMap<string, string>, name: string): number | null {
   const text = values.get(name);
   if (text === undefined) return null;
@@ -36,7 +39,10 @@ export function countParameter(values: ReadonlyMap<string, string>, name: string
   throw new HttpProblem('bad-range', `'${name}' must be an integer from 0`);
 }
 
-/** A parameter that is a time, in ms since 1970; null if it is absent, 400 `bad-range` if it is invalid. */
+/**
+ * Parses a time parameter into Unix ms; null if it is absent. Throws 400 `bad-range` if it is
+ * invalid.
+ */
 export function timeParameter(values: ReadonlyMap<string, string>, name: string): number | null {
   const text = values.get(name);
   if (text === undefined) return null;
@@ -49,7 +55,10 @@ export function timeParameter(values: ReadonlyMap<string, string>, name: string)
   throw new HttpProblem('bad-range', `'${name}' ${detail}`);
 }
 
-/** A parameter that is an integer from 1; `fallback` if it is absent, 400 `bad-range` if it is invalid. */
+/**
+ * Parses a positive integer parameter; `fallback` if it is absent. Throws 400 `bad-range` if it is
+ * invalid.
+ */
 export function positiveParameter(
   values: ReadonlyMap<string, string>,
   name: string,
@@ -62,13 +71,16 @@ export function positiveParameter(
   throw new HttpProblem('bad-range', `'${name}' must be an integer from 1`);
 }
 
-/** Reads digits without a leading zero as a safe integer from 1; null for any other text. */
+/** Parses a positive safe integer without leading zeros; null for any other string. */
 export function parsePosition(text: string): number | null {
   const value = /^[1-9][0-9]*$/.test(text) ? Number(text) : 0;
   return Number.isSafeInteger(value) && value > 0 ? value : null;
 }
 
-/** Decodes a name in a path; a text with a broken encoding stays as it is, and matches no name. */
+/**
+ * Percent-decodes a path segment. A malformed segment is returned unchanged, and so matches no node
+ * id.
+ */
 export function decoded(text: string): string {
   try {
     return decodeURIComponent(text);

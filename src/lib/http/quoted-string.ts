@@ -1,16 +1,19 @@
-/** Strings in quotes: in structured fields (RFC 8941, 3.3.3), and in files of variables that no shell has read. */
+/**
+ * Quoted strings, as in structured fields (RFC 8941, 3.3.3) and in env files that were not read by
+ * a shell.
+ */
 
 export function quote(text: string): string {
   return `"${text.replace(/["\\]/g, '\\$&')}"`;
 }
 
-/** The content of such a string; null if it is not one. */
+/** The content of a structured-field string; null if the value is not one. */
 export function unquote(value: string): string | null {
   const content = /^"((?:[^"\\]|\\["\\])*)"$/.exec(value)?.[1];
   return content?.replace(/\\(["\\])/g, '$1') ?? null;
 }
 
-/** The text without the quotes around it, if there are any. */
+/** Strips one pair of surrounding single or double quotes, if present. */
 export function withoutQuotes(text: string): string {
   return /^(["'])((?:(?!\1).)*)\1$/s.exec(text)?.[2]?.trim() ?? text;
 }

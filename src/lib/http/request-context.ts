@@ -1,11 +1,11 @@
-/** One request: what it asks for, and the ways to answer it. */
+/** The state of one request, and helpers that send its response. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { JOINED_BYTES_MAX } from './limits.ts';
 import { HttpProblem } from './problems.ts';
 import { type Origin, originFields, parseTrace, requestIdOf, type Trace } from './trace.ts';
 import { afterTurn } from './turn.ts';
 
-/** The log of refused and failed requests. */
+/** The logger for rejected and failed requests. */
 export interface RequestLog {
   debug(event: string, fields: Readonly<Record<string, unknown>>): void;
   error(event: string, fields: Readonly<Record<string, unknown>>): void;
@@ -19,17 +19,25 @@ export class RequestContext implements Origin {
   readonly query: string;
   /** The segment that matches `{}` in the route's path; empty if the route has none. */
   parameter = '';
-  /** The media type of the route that the client prefers. */
+  /** The negotiated media type of the response. */
   mediaType = '';
-  /** Whether its answer ends the connection: later requests on it must not be processed (RFC 9112, 9.6). */
+  /**
+   * Whether the response closes the connection. Later requests on it must not be processed (RFC
+   * 9112, 9.6).
+   */
   isLast = false;
-  /** The log that it reads or writes; then every answer, also a refusal, has the headers of `logHeaders`. */
+  /**
+   * The log that the request reads or writes. If set, every response, including a rejection,
+   * carries `logHeaders()`.
+   */
   log: {
     readonly logId: string | null;
     readonly committed: number;
     readonly log: { readonly start: number };
   } | null = null;
-  /** Whether another request has come behind it on the connection, which must be answered as well. */
+  /**
+   * Whether another request is pipelined behind this one, so that the connection must stay open.
+   */
   isFollowed = false;
   readonly #logger: RequestLog;
   #requestId: string | null = null;
@@ -45,7 +53,10 @@ export class RequestContext implements Origin {
     this.query = mark < 0 ? '' : target.slice(mark + 1);
   }
 
-  /** Which log it is, up to where it is committed, and for readers where it begins, in a new list that the caller may extend. */
+  /**
+   * The headers with the log's id, its commit index and, except for POST, its start. Returns a new
+   * list that the caller may extend.
+   */
   logHeaders(): HeaderList {
     if (this.log === null) return [];
     const { logId, committed, log } = this.log;
@@ -56,8 +67,8 @@ export class RequestContext implements Origin {
   }
 
   /**
-   * Calls `answer` at the end of this turn of the event loop, so that the answers to all requests of the turn
-   * leave together. A sleeping client process is then woken once instead of once per answer.
+   * Calls `respond` at the end of this turn of the event loop, so that all responses of the turn
+   * are sent together. A sleeping client process is then woken once instead of once per response.
    */
   answerSoon(answer: () => void): void {
     afterTurn(() => {
@@ -75,7 +86,7 @@ export class RequestContext implements Origin {
     return this.#requestId;
   }
 
-  /** The trace that it belongs to; null for none. */
+  /** The request's trace context; null for none. */
   get trace(): Trace | null {
     return parseTrace(this.req.headers.traceparent as string | undefined);
   }
@@ -84,7 +95,10 @@ export class RequestContext implements Origin {
     this.sendProblem(this.problemOf(error));
   }
 
-  /** Logs it, and returns `error` if it is an `HttpProblem`. Any other error is a defect, and 500 to the client. */
+  /**
+   * Logs the error, and returns it if it is an `HttpProblem`. Any other error is a bug, and becomes
+   * a 500.
+   */
   problemOf(error: unknown): HttpProblem {
     const { method } = this.req;
     const origin = originFields(this);
@@ -97,7 +111,10 @@ export class RequestContext implements Origin {
     return new HttpProblem('internal-error', 'see the log of this node');
   }
 
-  /** Answers with a problem; ends the connection instead if the headers of an answer have been sent. */
+  /**
+   * Responds with a problem. Destroys the connection instead if the response headers were already
+   * sent.
+   */
   sendProblem(problem: HttpProblem): void {
     const { res, requestId } = this;
     if (res.headersSent) {
@@ -112,26 +129,27 @@ export class RequestContext implements Origin {
   }
 }
 
-/** The length of scheme and authority of a target in absolute form (RFC 9112, 3.2.2). */
+/**
+ * The length of the scheme and authority of a request target in absolute form (RFC 9112, 3.2.2).
+ */
 function originLength(target: string): number {
   return /^https?:\/\/[^/?]*/i.exec(target)?.[0].length ?? 0;
 }
 
-/** Names and values in turn, as `writeHead` takes them. */
+/** Alternating header names and values, as `writeHead` takes them. */
 export type HeaderList = string[];
 
 /**
- * The `Cache-Control` of an answer whose parts count as soon as they come. A proxy that compresses others holds them back
- * until its buffer is full.
+ * The `Cache-Control` of a streamed response. Without `no-transform`, a compressing proxy delays
+ * the chunks until its buffer is full.
  */
 export const STREAMED = 'no-store, no-transform';
 
-/** The end of a line in bytes. */
 const LINE_END = Buffer.from('\n');
 
 /**
- * Sends a whole answer of JSON, as text or in pieces, and a line end, so that the next prompt of a terminal does not
- * stand behind it. Modifies `headers`.
+ * Sends a complete JSON response from a string or from chunks. Appends a newline, so that a shell
+ * prompt starts on its own line. Modifies `headers`.
  */
 export function sendJson(
   res: ServerResponse,
@@ -144,8 +162,9 @@ export function sendJson(
 }
 
 /**
- * Sends a whole answer, as text or in pieces. Modifies `headers`. Caches keep what nobody forbids, also that there is no
- * such message yet.
+ * Sends a complete response from a string or from chunks. Modifies `headers`. Reads default to
+ * `no-store`, because a cache might otherwise keep even the 404 for a message that does not exist
+ * yet.
  */
 export function send(
   res: ServerResponse,
@@ -160,14 +179,16 @@ export function send(
     headers.push('Cache-Control', 'no-store');
   headers.push('Content-Length', String(bytes));
   res.writeHead(status, headers);
-  // Node sends a text in one piece with the headers. Most texts are ASCII, for which latin1 is faster.
+  // Node writes a string body together with the headers. Most bodies are ASCII, for which latin1 is
+  // faster.
   if (isText) res.end(body, bytes === body.length ? 'latin1' : 'utf8');
   else endWith(res, body);
 }
 
 /**
- * Writes the pieces and ends the answer. Large ones stay views of the log instead of copies: answers may wait long
- * for a slow reader, and one packet may ask for thousands of them.
+ * Writes the chunks and ends the response. Large chunks stay views of the log instead of being
+ * copied, because a slow client can keep responses queued for long, and one packet can request
+ * thousands of them.
  */
 export function endWith(res: ServerResponse, pieces: readonly Uint8Array[]): void {
   if (sumOfLengths(pieces) <= JOINED_BYTES_MAX) {
@@ -179,14 +200,14 @@ export function endWith(res: ServerResponse, pieces: readonly Uint8Array[]): voi
   res.end();
 }
 
-/** The number of bytes in all pieces. */
+/** The total number of bytes in the chunks. */
 export function sumOfLengths(pieces: readonly Uint8Array[]): number {
   return pieces.reduce((sum, piece) => sum + piece.length, 0);
 }
 
 /**
- * Waits until the reader has room for the next piece, or is gone. It always yields to the event loop: a fast reader
- * would otherwise occupy the process alone.
+ * Waits until the response can take the next chunk, or is closed. Always yields to the event loop,
+ * so that a fast client cannot monopolize the process.
  */
 export async function readyForMore(res: ServerResponse): Promise<void> {
   if (res.writableNeedDrain) await drained(res);

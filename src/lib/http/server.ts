@@ -1,6 +1,7 @@
 /**
- * The HTTP server of every node: finds the route, checks method, token and `Accept` in that order, runs the
- * handler, and turns every failure into a problem. It decides nothing about the log.
+ * The HTTP server of every node. It finds the route, checks the method, the token and `Accept` in
+ * that order, runs the handler, and turns every failure into a problem. It has no knowledge of the
+ * log.
  */
 import http from 'node:http';
 import https from 'node:https';
@@ -24,25 +25,26 @@ import { RequestContext, type RequestLog } from './request-context.ts';
 import { requestIdOf } from './trace.ts';
 
 export interface Route {
-  /** GET answers HEAD as well. */
+  /** A GET route also handles HEAD. */
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** A path; may contain `{}` once, for one segment. */
   readonly path: string;
   /** Which token it requires: none, `API_TOKEN`, or `CLUSTER_TOKEN`. */
   readonly access: 'open' | 'client' | 'cluster';
-  /** The media types it can answer with, the preferred one first. */
+  /** The media types that it can produce, the preferred one first. */
   readonly produces: readonly string[];
   readonly handle: (context: RequestContext) => void | Promise<void>;
   /** The detail of a 405 for another method. */
   readonly otherMethods?: string;
   /**
-   * Whether it evaluates the conditions of a request itself. Otherwise the router evaluates them for a resource that
-   * exists and has no entity tag, and the handler returns 404 if it does not exist.
+   * Whether the handler evaluates preconditions itself. Otherwise the router evaluates them as for
+   * an existing resource without an entity tag, and the handler returns 404 if the resource does
+   * not exist.
    */
   readonly isConditional?: boolean;
 }
 
-/** A route from its parts, so that a table of routes has one line for each. */
+/** Builds a route from positional arguments, which keeps route tables compact. */
 export function route(
   method: Route['method'],
   path: string,
@@ -61,9 +63,12 @@ export interface ServerOptions {
   readonly apiToken: string | null;
   readonly clusterToken: string | null;
   readonly logger: RequestLog;
-  /** Whether a page of another origin has sent this that may do here what it may at its own node; default none may. */
+  /**
+   * Whether a cross-origin request comes from an origin with the same rights as the node's own web
+   * UI. By default none does.
+   */
   readonly isPermittedPage?: (req: http.IncomingMessage) => boolean;
-  /** Makes the server speak https; default http. */
+  /** Enables HTTPS; the default is plain HTTP. */
   readonly certificate?: Certificate | null;
   /** How long a connection stays open without a request, in ms; default `KEEP_ALIVE_DEFAULT`. */
   readonly keepAliveTimeoutMs?: number;
@@ -80,7 +85,7 @@ export interface NodeServer {
   readonly connections: ConnectionTracker;
 }
 
-/** Makes a server that speaks https use this certificate for new connections. */
+/** Makes an HTTPS server use this certificate for new connections. */
 export function useCertificate(server: http.Server, certificate: Certificate): void {
   if (!('setSecureContext' in server)) {
     throw new Error('Bun cannot change the certificate of a server: restart this node');
@@ -89,8 +94,8 @@ export function useCertificate(server: http.Server, certificate: Certificate): v
 }
 
 /**
- * A server for these routes that does not listen yet.
- * @param dispatch takes every request in place of the routes
+ * Creates a server for these routes. It does not listen yet.
+ * @param dispatch handles every request instead of the router
  */
 export function createServer(options: ServerOptions, dispatch?: Route['handle']): NodeServer {
   const { logger } = options;
@@ -102,8 +107,8 @@ export function createServer(options: ServerOptions, dispatch?: Route['handle'])
     res: http.ServerResponse,
     handle: (context: RequestContext) => void | Promise<void>,
   ) => {
-    // Handlers learn by 'close' of a connection that breaks. Its 'error' needs a listener, or it ends the process;
-    // a `BufferedRequest` emits none without one.
+    // Handlers detect a broken connection through 'close'. An 'error' without a listener would
+    // crash the process; a `BufferedRequest` emits it only if there is a listener.
     if (!(req instanceof BufferedRequest)) req.on('error', ignore);
     res.on('error', ignore);
     if (connections.isEnding(req.socket)) return;
@@ -131,7 +136,7 @@ export function createServer(options: ServerOptions, dispatch?: Route['handle'])
     if (error.code === 'ECONNRESET') socket.destroy();
     else answerBrokenRequest(brokenRequestProblem(error.code), socket);
   });
-  // Replaces the listener of node, which makes a `clientError` of it.
+  // Replaces Node's listener, which would turn the event into a `clientError`.
   server.removeAllListeners('tlsClientError');
   server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: Socket) => {
     logger.debug('handshake-failed', { reason: error.code ?? error.message });
@@ -139,13 +144,14 @@ export function createServer(options: ServerOptions, dispatch?: Route['handle'])
     socket.destroy();
   });
   server.on('timeout', (socket: Socket) => {
-    // The connection is idle, or its client does not read. One that waits for an answer may stay open without limit.
+    // Close an idle connection, or one whose client has stopped reading. A connection that awaits a
+    // response has no time limit.
     if (socket.writableLength > 0 || !connections.isAwaited(socket)) socket.destroy();
   });
   return { server, connections };
 }
 
-/** A server of node with every time-out and bound set. */
+/** Creates the Node server with every timeout and limit set. */
 function boundedServer({
   certificate = null,
   keepAliveTimeoutMs = KEEP_ALIVE_DEFAULT,
@@ -154,23 +160,24 @@ function boundedServer({
     IncomingMessage: RequestClass,
     maxHeaderSize: HEADER_BYTES_MAX,
     headersTimeout: HEADERS_TIMEOUT_MS,
-    // Bodies have a time limit of their own (http/body.ts); a stream may last without limit.
+    // Bodies have their own timeout (http/body.ts), and a stream has no time limit.
     requestTimeout: 0,
     keepAliveTimeout: keepAliveTimeoutMs,
     connectionsCheckingInterval: 1000,
-    // Without TCP keep-alive a client that vanished would keep its connection for ever. Bun does not support it.
+    // Without TCP keep-alive, a dead client would keep its connection forever. Bun does not support
+    // it.
     keepAlive: true,
     keepAliveInitialDelay: TCP_KEEP_ALIVE_MS,
     noDelay: true,
-    // `requireHost` checks it, so that the answer is a problem.
+    // `requireHost` checks the header instead, so that the response is problem+json.
     requireHostHeader: false,
   };
   const server =
     certificate === null
       ? http.createServer(options)
       : https.createServer({ ...options, ...certificate, handshakeTimeout: HEADERS_TIMEOUT_MS });
-  // By default node silently drops headers beyond the thousandth, perhaps an Idempotency-Key. Their bytes are
-  // bounded anyway.
+  // By default Node silently drops headers after the thousandth, which could lose an
+  // Idempotency-Key. Their total size is limited anyway.
   server.maxHeadersCount = 0;
   server.maxConnections = CONNECTIONS_MAX;
   server.timeout = READER_STALL_MS;
@@ -186,7 +193,7 @@ function refuseExpectation(): never {
 /** Finds the route of a request, and checks that the client may use it. */
 class Router {
   readonly #options: ServerOptions;
-  /** Routes without a parameter, by path; nearly every request asks for one of them. */
+  /** Routes without a parameter, by path. Nearly every request uses one of them. */
   readonly #exact = new Map<string, Map<string | undefined, Route>>();
 
   constructor(options: ServerOptions) {
@@ -206,7 +213,8 @@ class Router {
     const method = req.method === 'HEAD' ? 'GET' : req.method;
     const route = this.#exact.get(context.path)?.get(method) ?? this.#search(method, context);
     requireToken(req, route, this.#options, isPermitted);
-    // A cache must not serve this answer, even a refusal, to a client with another `Accept`.
+    // A cache must not serve this response, even a rejection, to a client with a different
+    // `Accept`.
     if (route.produces.length > 1) res.setHeader('Vary', isPermitted ? 'Accept, Origin' : 'Accept');
     const type = preferredType(req.headers.accept, route.produces);
     if (type === null) {
@@ -219,7 +227,10 @@ class Router {
     return route.handle(context);
   }
 
-  /** The route with a parameter, which is set in the context; 404 or 405 if there is none. */
+  /**
+   * Finds a route with a parameter, and sets the parameter in the context. Throws a 404 or 405 if
+   * there is none.
+   */
   #search(method: string | undefined, context: RequestContext): Route {
     const { path } = context;
     const matches = this.#options.routes.filter((route) => parameterOf(route.path, path) !== null);
@@ -235,7 +246,7 @@ class Router {
   }
 }
 
-/** Refuses a request without a `Host` header, or with several (RFC 9112, 3.2). */
+/** Rejects a request without a `Host` header, or with several (RFC 9112, 3.2). */
 function requireHost({ rawHeaders, httpVersion }: http.IncomingMessage): void {
   let hosts = 0;
   for (let i = 0; i < rawHeaders.length; i += 2) {
@@ -257,7 +268,10 @@ function parameterOf(pattern: string, path: string): string | null {
   return parameter.includes('/') ? null : parameter;
 }
 
-/** The path that was probably meant: in lower case, without a slash at its end, or of a secondary; null for none. */
+/**
+ * The path that was probably meant: lowercased, without a trailing slash, or below
+ * `/secondaries/{id}`; null for none.
+ */
 function nearestPath(path: string, routes: readonly Route[]): string | null {
   const usual = path.toLowerCase().replace(/\/+$/, '') || '/';
   if (routes.some((route) => parameterOf(route.path, usual) !== null)) return usual.slice(0, 100);
@@ -290,7 +304,10 @@ function requireToken(
   throw new HttpProblem('unauthorized', `send 'Authorization: Bearer <${name}>'`);
 }
 
-/** Answers on the socket itself: what node's parser refuses never becomes a request. */
+/**
+ * Writes a problem directly to the socket, for input that Node's parser rejects and that never
+ * becomes a request.
+ */
 function answerBrokenRequest(problem: HttpProblem, socket: Socket): void {
   if (!socket.writable) {
     socket.destroy();
@@ -307,12 +324,15 @@ function answerBrokenRequest(problem: HttpProblem, socket: Socket): void {
   const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`).join('');
   const reason = http.STATUS_CODES[problem.status];
   socket.end(`HTTP/1.1 ${problem.status} ${reason}\r\n${lines}\r\n${body}`);
-  // The client's half of the connection would stay open until the client closes it.
+  // Otherwise the connection would stay half-open until the client closes it.
   const timer = setTimeout(() => socket.destroy(), DISCARD_MS).unref();
   socket.once('close', () => clearTimeout(timer));
 }
 
-/** Answers a client that speaks http on a port of https. Node keeps the connection below TLS in `_parent`. */
+/**
+ * Responds to a client that sends plain HTTP to an HTTPS port. Node keeps the underlying TCP socket
+ * in `_parent`.
+ */
 function answerInPlain(socket: Socket & { readonly _parent?: Socket }): void {
   const problem = new HttpProblem('bad-request', 'this port speaks TLS: call it as https://');
   if (socket._parent !== undefined) answerBrokenRequest(problem, socket._parent);

@@ -1,6 +1,6 @@
 /**
- * A route whose answer is one text that is made at the start and never changes. A client that already has it
- * (`If-None-Match`) gets 304.
+ * A route whose response body is built at startup and never changes. A request with a matching
+ * `If-None-Match` gets a 304.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -11,8 +11,9 @@ import { type HeaderList, type RequestContext, send } from './request-context.ts
 import { type Route, route } from './server.ts';
 
 /**
- * The route; it requires no token.
- * @param headersFor further headers, which may differ between requests; the entity tag covers them too
+ * Creates the route, which requires no token.
+ * @param headersFor extra headers, which may differ between requests; the entity tag covers them
+ *   too
  */
 export function staticRoute(
   path: string,
@@ -34,12 +35,12 @@ export function staticRoute(
   return { ...route('GET', path, 'open', [mediaType], handle), isConditional: true };
 }
 
-/** The SHA-256 of a text. */
+/** The SHA-256 of a string. */
 export function digest(text: string, encoding: 'base64' | 'base64url'): string {
   return createHash('sha256').update(text).digest(encoding);
 }
 
-/** Reads a file of the sources with LF line ends: a checkout may have written CR LF. */
+/** Reads a source file and normalizes its line endings to LF, because a checkout may have CRLF. */
 export function readPart(url: URL): string {
   return readFileSync(url, 'utf8').replaceAll('\r\n', '\n');
 }

@@ -1,7 +1,7 @@
 /**
- * Sends bearer tokens. They often come from files, and what reads those may keep the quotes around a value or not. Nodes
- * accept a token in either form; but those of earlier versions only in the one that they have read. So a token that is
- * refused is sent again in the other forms.
+ * Sends bearer tokens. A token often comes from an env file, and some loaders keep the quotes
+ * around the value. Nodes accept a token with or without quotes, but older versions accept only the
+ * form that they loaded. So a request with a rejected token is retried with the other forms.
  */
 import { withoutQuotes } from './quoted-string.ts';
 
@@ -11,12 +11,12 @@ type Form = (token: string) => string;
 const asGiven: Form = (token) => token;
 const FORMS = [asGiven, withoutQuotes, (token) => `"${token}"`, (token) => `'${token}'`] as Form[];
 
-/** The form that was accepted last, by the origin of the node, where it was another one than the first. */
+/** The last accepted form for each origin, recorded only if another form was rejected first. */
 const accepted = new Map<string, Form>();
 
 /**
- * Sends a request until the token in its headers is not refused, or was in every form.
- * @param isOnce whether it can be sent only once, as a stream
+ * Sends a request, and retries after a 401 until every form of its token was tried.
+ * @param isOneShot whether the request cannot be resent, such as a stream
  */
 export async function sendToken(
   url: string,

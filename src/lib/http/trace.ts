@@ -1,27 +1,30 @@
 /**
- * The id of a request and the trace it belongs to (W3C Trace Context), by which the logs of several nodes can be
- * joined. A trace travels with its entry to every secondary.
+ * Request ids and W3C Trace Context, which correlate the logs of several nodes. A trace is
+ * propagated with its entry to every secondary.
  */
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 
 export interface Trace {
-  /** The header `traceparent` as it came. */
+  /** The `traceparent` header, verbatim. */
   readonly parent: string;
-  /** Whether this trace is recorded; then its steps are logged at level `info`. */
+  /** Whether the trace is sampled. If so, its steps are logged at level `info`. */
   readonly isSampled: boolean;
 }
 
 export interface Origin {
   readonly requestId: string;
-  /** Null if the request belongs to none. */
+  /** Null if the request is not part of a trace. */
   readonly trace: Trace | null;
 }
 
 const PARENT = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/;
 const PARENT_LENGTH_MAX = 255;
 
-/** Reads a `traceparent`; null if it is invalid: the recommendation demands that it is ignored then. */
+/**
+ * Parses a `traceparent`. Returns null if it is invalid, because the standard requires ignoring it
+ * then.
+ */
 export function parseTrace(header: string | undefined): Trace | null {
   if (header === undefined || header.length > PARENT_LENGTH_MAX) return null;
   const [, version, traceId = '', parentId = '', flags = '', more] = PARENT.exec(header) ?? [];
@@ -32,7 +35,7 @@ export function parseTrace(header: string | undefined): Trace | null {
   return { parent: header, isSampled: (Number.parseInt(flags, 16) & 1) === 1 };
 }
 
-/** Makes the ids of this incarnation of the process differ from those of others. */
+/** The prefix that makes the request ids of this process unique. */
 const incarnation = randomBytes(4).toString('hex');
 let count = 0;
 
@@ -41,7 +44,7 @@ export function isRequestId(header: unknown): header is string {
   return typeof header === 'string' && /^[\x21-\x7e]{1,128}$/.test(header);
 }
 
-/** The client's `X-Request-Id` if it is one word of ASCII, else a new id. */
+/** The client's `X-Request-Id` if it is valid, otherwise a new id. */
 export function requestIdOf(req: IncomingMessage | null): string {
   const header = req?.headers['x-request-id'];
   if (isRequestId(header)) return header;

@@ -1,10 +1,10 @@
 /**
- * Runs work at the end of this turn of the event loop, when everything that had arrived was read. One
- * `setImmediate` serves all work of a turn.
+ * Runs callbacks at the end of the current turn of the event loop, after all pending input was
+ * read. All callbacks of a turn share one `setImmediate`.
  */
 let due: (() => void)[] = [];
 
-/** Runs `work`, which must not throw, at the end of this turn of the event loop. */
+/** Runs `callback`, which must not throw, at the end of the current turn of the event loop. */
 export function afterTurn(work: () => void): void {
   if (due.length === 0) setImmediate(runAll);
   due.push(work);

@@ -1,30 +1,36 @@
-/** Reads a time as people type it, alike in the command and in a query. */
+/** Parses times as users type them, for both the CLI and query parameters. */
 
 const DAY_MS = 24 * 3600 * 1000;
 const UNITS_MS = { s: 1000, m: 60_000, h: 3_600_000, d: DAY_MS, w: 7 * DAY_MS } as const;
 
-/** `10m`, `1h30m`, `2 days ago`: units by their first letters. */
+/**
+ * One part of a relative time, such as `10m`, `1h30m` or `2 days ago`. The first letter identifies
+ * the unit.
+ */
 const AGE_PART =
   /(\d+(?:\.\d+)?) ?(s(?:ec(?:ond)?s?)?|m(?:in(?:ute)?s?)?|h(?:(?:ou)?rs?)?|d(?:ays?)?|w(?:eeks?)?)(?![a-z]) ?/g;
-/** Seconds or, as JavaScript counts, ms since 1970. */
+/** A Unix timestamp in seconds or, as in JavaScript, in ms. */
 const COUNT = /^@?(\d{9,10}(?:\.\d+)?|\d{12,13})$/;
-/** RFC 3339, of which parts may be missing. The zone may begin with a space: `+` means one in a query. */
+/**
+ * RFC 3339 with optional parts. The offset may begin with a space, because a `+` in a query decodes
+ * to one.
+ */
 const TIME =
   /^(?:(today|yesterday|\d{4}-\d\d(?:-\d\d)?)(?:[t ]|(?=z)|$))?(\d\d?:\d\d(?::\d\d(?:\.\d+)?)?)?(?: ?(z|utc|[+ -](?:[01]\d|2[0-3]):?[0-5]\d))?$/;
 
-/** The most characters that are looked at: some patterns take the square of the length. */
+/** The maximum input length. Some of the patterns take quadratic time. */
 const LENGTH_MAX = 64;
 
 export interface TypedTime {
-  /** In ms since 1970. */
+  /** Unix time in ms. */
   readonly time: number;
-  /** Whether it is the same in every time zone. */
+  /** Whether the input means the same instant in every time zone. */
   readonly isClear: boolean;
 }
 
 /**
- * The time that a text means; null if it is none.
- * @param zone where it was typed, if it does not say so: `Z` for UTC, nothing for the zone of this machine
+ * Parses a time; null if the input is invalid.
+ * @param zone the default time zone: `Z` for UTC, or an empty string for local time
  */
 export function parseTime(text: string, zone: 'Z' | '', now = Date.now()): TypedTime | null {
   if (text.length > LENGTH_MAX) return null;
@@ -39,7 +45,7 @@ export function parseTime(text: string, zone: 'Z' | '', now = Date.now()): Typed
   const at = (date: string) => momentOf(date, clock ?? '00:00', offset);
   const today = dayAt(now, offset);
   let time = at(day === undefined || day === 'today' ? today : day);
-  // A time of the day is the last one that was.
+  // A time without a date means its most recent occurrence.
   if (day === 'yesterday' || (day === undefined && time > now)) time = at(dayBefore(today));
   return Number.isNaN(time) ? null : { time, isClear: named !== undefined };
 }
@@ -54,7 +60,7 @@ function ageIn(text: string): number | null {
   return rest === '' && age !== '' ? Math.round(ms) : null;
 }
 
-/** `Z`, or as in `+01:00`. */
+/** Normalizes a zone to `Z` or the form `+01:00`. */
 function offsetOf(named: string): string {
   if (/^[zu]/.test(named)) return 'Z';
   return named.replace(' ', '+').replace(/:?(\d\d)$/, ':$1');
@@ -64,19 +70,21 @@ function momentOf(date: string, clock: string, offset: string): number {
   const day = date.length === 7 ? `${date}-01` : date;
   if (!isDate(day)) return Number.NaN;
   const written = clock.replace(/^\d:/, '0$&');
-  // A leap second is the first one of the next minute.
+  // A leap second maps to the first second of the next minute.
   const usual = written.replace(/(?<=:\d\d):60/, ':59');
   return Date.parse(`${day}T${usual}${offset}`) + (usual === written ? 0 : 1000);
 }
 
-/** Whether a text begins with a day that there is: `Date` takes 30 February for 2 March. */
+/**
+ * Whether the string begins with a real calendar date. `Date` would accept 30 February as 2 March.
+ */
 export function isDate(text: string): boolean {
   const day = text.slice(0, 10);
   const time = Date.parse(`${day}T00:00Z`);
   return !Number.isNaN(time) && new Date(time).toISOString().slice(0, 10) === day;
 }
 
-/** The day that it is then, at this offset or, without one, on this machine. */
+/** The date at `time`, at this UTC offset or, without one, in local time. */
 function dayAt(time: number, offset: string): string {
   const behindMs =
     offset === ''

@@ -1,9 +1,12 @@
-/** Tells a peer that is down from one that is silent, of which nothing is known. */
+/**
+ * Distinguishes a peer that is known to be down from a peer that is merely unresponsive, whose
+ * state is unknown.
+ */
 
 /**
- * Error codes by which somebody says that the peer is not there: its machine refuses the connection, the network finds no
- * such machine, or a name server knows no address of it. A name server that does not answer (`EAI_AGAIN`, `EAI_FAIL`)
- * says nothing about the peer, which may run and hold the log.
+ * Error codes that show that the peer is down: its host refuses the connection, the host is
+ * unreachable, or DNS has no address for it. An unresponsive name server (`EAI_AGAIN`, `EAI_FAIL`)
+ * proves nothing: the peer may be running and have the log.
  */
 const DOWN_CODES: ReadonlySet<string> = new Set([
   'ECONNREFUSED',
@@ -15,10 +18,16 @@ const DOWN_CODES: ReadonlySet<string> = new Set([
   'ConnectionRefused', // Bun
 ]);
 
-/** Error codes that speak of this machine alone: it has no way to such an address, often because it has no IPv6. */
+/**
+ * Error codes that concern only this machine: it has no route to such an address, often because it
+ * lacks IPv6.
+ */
 const OWN_CODES: ReadonlySet<string> = new Set(['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT']);
 
-/** What fails on a connection that was there: its peer got something, and may run on behind a network that is broken. */
+/**
+ * Syscalls on an established connection. The peer may have received data, and may still be running
+ * behind a partition.
+ */
 const CONNECTED = ['read', 'write'];
 
 interface FetchError extends Error {
@@ -29,8 +38,9 @@ interface FetchError extends Error {
 }
 
 /**
- * Whether an error of `fetch` says that the peer is down: its address refuses the connection or cannot be reached, or
- * its name has no address. Of several addresses those count that this machine has a way to.
+ * Whether a `fetch` error shows that the peer is down: the connection is refused, the host is
+ * unreachable, or the name has no address. If several addresses were tried, only those that this
+ * machine can route to count.
  */
 export function isDown(error: unknown): boolean {
   const { code = '', syscall = '', cause, errors = [] } = error as FetchError;

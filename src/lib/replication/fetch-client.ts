@@ -1,6 +1,6 @@
 /**
- * The master's end of `GET /replicate?from=N`: reads a secondary's log, frame by frame, as fast as the master applies
- * them. Every failure means the same: the log is not complete.
+ * The master's side of `GET /replicate?from=N`: reads a secondary's log frame by frame, as fast as
+ * the master applies the frames. Every failure has the same meaning: the log was not fully read.
  */
 import type { Frame } from '../core/protocol.ts';
 import { ByteBudget } from '../http/byte-buffer.ts';
@@ -11,10 +11,11 @@ import { LineSplitter } from '../wire/lines.ts';
 import { callPeer, reasonOf } from './peer-answers.ts';
 
 /**
- * Calls `onFrame` with every frame until it returns false. Resolves with null when the log was read or `onFrame`
- * returned false, and with a reason if the answer broke off. Never rejects.
+ * Calls `onFrame` with each frame until it returns false. Resolves with null if the whole log was
+ * read or `onFrame` returned false, and with a reason if the response was interrupted. Never
+ * rejects.
  *
- * @param quietMsMax how long nothing may come before the answer counts as broken
+ * @param idleTimeoutMs how long the response may stall before it counts as interrupted
  */
 export async function fetchLog(
   url: string,
@@ -28,11 +29,11 @@ export async function fetchLog(
   const quiet = setTimeout(() => abort.abort(new Error('nothing came in time')), quietMsMax);
   try {
     const response = await callPeer(`${url}/replicate?from=${from}`, token, signal);
-    // With a budget the lines use the same memory, one after the other.
+    // A budget lets consecutive lines reuse one buffer.
     const lines = new LineSplitter(FRAME_LINE_BYTES_MAX, new ByteBudget(FRAME_LINE_BYTES_MAX));
     for await (const chunk of chunksOf(response, signal)) {
       for (const line of lines.push(chunk)) if (!onFrame(readFrame(line))) return null;
-      // The time that `onFrame` took is not silence: bytes that arrived meanwhile are read next.
+      // Time spent in `onFrame` is not idle time: bytes that arrived meanwhile are read next.
       quiet.refresh();
     }
     const rest = lines.remainder();

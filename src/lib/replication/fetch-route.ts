@@ -1,7 +1,7 @@
 /**
- * `GET /replicate?from=N` on a secondary: its log as frames, one per line, for a starting master that adopts it. The
- * first frame has the list of epochs under which the log was written. A long list is spread over several frames, of
- * which only the last has entries.
+ * `GET /replicate?from=N` on a secondary: exports its log as frames, one per line, for a recovering
+ * master that adopts it. The first frame carries the log's epoch list. A long list is spread over
+ * several frames, of which only the last has entries.
  */
 import type { ServerResponse } from 'node:http';
 import { frameEnd } from '../core/replication/frame-end.ts';
@@ -12,14 +12,17 @@ import { parseQuery, positiveParameter } from '../http/query.ts';
 import { type RequestContext, readyForMore } from '../http/request-context.ts';
 import { encodeFrame } from '../wire/frame.ts';
 
-/** Answers with the frames from `from` on, or from where the log begins; at least one, perhaps without messages. */
+/**
+ * Streams the frames from `from` on, or from the start of the log. Sends at least one frame, which
+ * may have no messages.
+ */
 export async function exportLog(
   core: Secondary,
   { req, res, query }: RequestContext,
 ): Promise<void> {
   const from = positiveParameter(parseQuery(query, ['from']), 'from', 1);
   const { logId, epoch, length } = core;
-  // After a power failure the name of a log may be all that is left on a disk that is not synced.
+  // After a power failure, an unsynced disk may have nothing left but the log id.
   if (logId === null || epoch === 0) throw new HttpProblem('not-found', 'this node has no log yet');
   const headers = { 'Content-Type': 'application/x-ndjson', 'Cache-Control': 'no-store' };
   res.writeHead(200, { ...headers, 'Log-Length': length });
@@ -58,7 +61,7 @@ async function writeFrames(
     for (const piece of encodeFrame(frame)) res.write(piece);
     seq = to + 1;
     await readyForMore(res);
-    // The log may be cut after a promise to a newer ballot; entries that were cut off must not be sent.
+    // A promise to a newer ballot may lead to a truncation, and truncated entries must not be sent.
     const isSame = core.epoch === epoch && core.writer === writer && core.logId === logId;
     if (!isSame || log.cuts !== cuts || seq < log.start) res.destroy();
   } while (seq <= length && !res.destroyed);

@@ -1,18 +1,18 @@
-/** Asks a secondary for a heartbeat: one short `fetch`, bounded in time and bytes. */
+/** Sends a heartbeat to a secondary: one short `fetch`, limited in time and response size. */
 import type { Heartbeat, HeartbeatRequest } from '../core/protocol.ts';
 import { heartbeatHeaders, parseHeartbeat } from '../wire/heartbeat.ts';
 import { isDown } from './down.ts';
 import { askPeer, reasonOf } from './peer-answers.ts';
 import { leaveConnection } from './peer-fetch.ts';
 
-/** Why there is no answer to a heartbeat. */
+/** Why a heartbeat failed. */
 interface NoAnswer {
   readonly reason: string;
-  /** See `isDown` in down.ts. */
+  /** See `isDown` in unreachable.ts. */
   readonly isDown: boolean;
 }
 
-/** Asks the secondary at `url`. Resolves with its answer, or why there is none. Never rejects. */
+/** Sends a heartbeat to `url`. Resolves with the response or the failure. Never rejects. */
 export async function askHeartbeat(
   url: string,
   token: string | null,

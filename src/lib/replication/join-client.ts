@@ -1,26 +1,32 @@
-/** Tells a node that a reader wants the log: the master sends it from then on, another node says who the master is. */
+/**
+ * The join request of a read replica. The master starts replicating to it; any other node returns
+ * the master's address.
+ */
 import type { MemberList } from '../core/member-list.ts';
 import { type Fields, fieldsOf } from '../wire/fields.ts';
 import { askPeer, reasonOf } from './peer-answers.ts';
 
-/** The names of a run of a reader, and where it is reached. */
+/** Identifies an incarnation of a read replica, and where it can be reached. */
 export interface ReaderNames {
   readonly id: string;
   readonly bootId: string;
-  /** Without it the master takes the address that it is called from, with `port`. */
+  /** If absent, the master uses the request's source address with `port`. */
   readonly url?: string;
   readonly port: number;
   readonly secure: boolean;
-  /** The members that it knows, unless it was told to join here: those of another cluster refuse it. */
+  /**
+   * The replica's member list, by which another cluster rejects it. Absent if it was explicitly
+   * configured to join this cluster.
+   */
   readonly list?: MemberList;
 }
 
-/** The master that sends the log now, or where the master is; or why nobody could tell. */
+/** The master and whether it has accepted the replica, or the reason for the failure. */
 export type JoinOutcome =
   | { readonly master: string; readonly url: string; readonly isJoined: boolean }
   | { readonly reason: string };
 
-/** Never rejects. */
+/** Sends the join request to the node at `url`. Never rejects. */
 export async function announce(
   url: string,
   token: string | null,

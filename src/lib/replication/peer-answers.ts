@@ -1,4 +1,7 @@
-/** What all calls to a peer share: the token, refusals, bounded reading of the answer, the reason of a failure. */
+/**
+ * The common parts of all requests to a peer: the token, rejections, size-limited response bodies,
+ * and failure reasons.
+ */
 import { EPOCH_MAX } from '../core/ballot.ts';
 import { NO_ANSWER_IN_TIME } from '../core/replication/peer-ports.ts';
 import { chunksOf } from '../http/chunks.ts';
@@ -13,8 +16,9 @@ type Call = Omit<RequestInit, 'headers'> & {
 };
 
 /**
- * Calls a peer, with the token if there is one. Rejects with a `PeerRefusal` for any status but 200, with the error
- * of `fetchPeer`, for a redirect, and as soon as the signal aborts.
+ * Sends a request to a peer, with the token if there is one. Rejects with a `PeerRejection` for any
+ * status but 200. Also rejects if `fetchPeer` fails, on a redirect, and as soon as the signal
+ * aborts.
  */
 export function callPeer(
   url: string,
@@ -23,7 +27,8 @@ export function callPeer(
   init: Call = {},
 ): Promise<Response> {
   return new Promise((resolve, reject) => {
-    // Node 20's `fetch` can lose its signal, so this does not rely on it. Without an address the name is the reason.
+    // Node 20's `fetch` can lose its signal, so the abort is handled here. If the name is
+    // unresolved, that is the reason.
     signal.addEventListener('abort', () => reject(unresolved(url) ?? signal.reason), {
       once: true,
     });
@@ -31,7 +36,10 @@ export function callPeer(
   });
 }
 
-/** Calls a peer and reads its answer, within `timeoutMs`. Rejects as `callPeer` and `readAnswer` do. */
+/**
+ * Sends a request to a peer and reads the response body within `timeoutMs`. Rejects as `callPeer`
+ * and `readResponseBody` do.
+ */
 export async function askPeer(
   url: string,
   token: string | null,
@@ -52,12 +60,12 @@ async function call(url: string, token: string | null, signal: AbortSignal, init
     init.duplex === 'half',
   );
   if (response.status === 200) return response;
-  // Whoever refuses may be another server.
+  // The rejection may come from a different server than the intended peer.
   leaveConnection(url);
   throw new PeerRefusal(response.status, await readProblem(response, signal, token));
 }
 
-/** A peer answered with a status other than 200. */
+/** A peer responded with a status other than 200. */
 export class PeerRefusal extends Error {
   readonly status: number;
   readonly problem: PeerProblem;
@@ -69,7 +77,7 @@ export class PeerRefusal extends Error {
   }
 }
 
-/** Reads the answer; rejects beyond `bytesMax`. */
+/** Reads the whole response body. Rejects if it exceeds `bytesMax`. */
 export async function readAnswer(
   response: Response,
   signal: AbortSignal,
@@ -85,19 +93,19 @@ export async function readAnswer(
   return Buffer.concat(chunks);
 }
 
-/** The problem in a refusal, if it has one. */
+/** The problem in a peer's error response, if it has one. */
 interface PeerProblem {
   /** ` <name>: <detail>`, or empty. */
   readonly text: string;
-  /** The epoch of a newer master, if it is the reason; else null. */
+  /** The epoch of the newer master, if the problem is `stale-epoch`; otherwise null. */
   readonly staleBy: number | null;
-  /** Whether the call was refused because it was for another incarnation of the node. */
+  /** Whether the request was rejected because it was meant for another incarnation of the node. */
   readonly isRestarted: boolean;
 }
 
 /**
- * Reads the problem in an answer that is not 200. Its text goes to the log and to `/health`, so the token is removed
- * from it: a peer may echo the request.
+ * Reads the problem in an error response. Its text appears in the node's log and in `/health`, so
+ * the token is redacted: a peer may echo the request.
  */
 export async function readProblem(
   response: Response,
@@ -112,14 +120,15 @@ export async function readProblem(
     const isStale = response.status === 409 && name === 'stale-epoch';
     const isRestarted = response.status === 409 && name === 'boot-mismatch';
     const epoch = Number.isSafeInteger(body.epoch) ? (body.epoch as number) : 0;
-    // No master has an epoch above the maximum, so such an answer is invalid and does not fence this one.
+    // No master can have an epoch above the maximum, so such a response is invalid and does not
+    // fence this master.
     return { text, staleBy: isStale && epoch <= EPOCH_MAX ? epoch : null, isRestarted };
   } catch {
     return { text: '', staleBy: null, isRestarted: false };
   }
 }
 
-/** The reason of a failed call to a peer, in a few words. */
+/** A short description of why a request to a peer failed. */
 export function reasonOf(error: unknown): string {
   const { name, message, cause } = error as Error & { cause?: { code?: string; message?: string } };
   if (name === 'TimeoutError') return NO_ANSWER_IN_TIME;

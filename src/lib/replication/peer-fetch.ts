@@ -1,9 +1,10 @@
 /**
- * `fetch` for calls to peers, whose names are looked up by `Names` and not by each call. `fetch` does not accept a
- * look-up function. But every connection of node calls `dns.lookup`, so that is replaced by one that returns the known
- * addresses. All else stays as it is: the `Host` header, the name that a certificate must have, and the attempts at
- * several addresses in turn. Bun looks up names by itself, so there the call goes to an address, with the name in its
- * `Host` header and for TLS.
+ * `fetch` for requests to peers, with names resolved by `DnsCache` instead of once per request.
+ * `fetch` accepts no lookup function, but every Node connection calls `dns.lookup`, so that is
+ * patched to return the cached addresses. Everything else is unchanged: the `Host` header,
+ * certificate name verification, and the fallback across addresses. Bun has its own resolver, so
+ * there the request goes to an IP address, with the name in the `Host` header and as the TLS server
+ * name.
  */
 import dns, { type LookupAddress } from 'node:dns';
 import { isIP } from 'node:net';
@@ -13,13 +14,13 @@ const IS_BUN = 'bun' in process.versions;
 
 export const PEER_NAMES = new Names((name) => dns.promises.lookup(name, { all: true }));
 
-/** The origins at which somebody else has answered than the peer that was called. */
+/** The origins whose last response may have come from a different server than the intended peer. */
 const misled = new Set<string>();
 
 /**
- * Somebody else has answered than the peer that was called. An address can pass to another node while a call connects
- * to it. `fetch` keeps such a connection for as long as it is used, so the next call ends the one that it gets, and the
- * name is looked up again.
+ * Call this when a different server than the intended peer may have responded. An IP address can
+ * move to another node while a connection is being made, and `fetch` keeps that connection for as
+ * long as it is in use. So the next request closes its connection, and the name is resolved again.
  */
 export function leaveConnection(url: string): void {
   misled.add(new URL(url).origin);
@@ -28,7 +29,8 @@ export function leaveConnection(url: string): void {
 }
 
 /**
- * Calls a peer like `fetch`. Rejects with a `NameError` if its name has no address, or the look-up takes too long.
+ * Like `fetch`, for a peer. Rejects with a `NameError` if the name has no address or the lookup
+ * times out.
  */
 export async function fetchPeer(url: string, options: RequestInit): Promise<Response> {
   const isLast = misled.delete(new URL(url).origin);
@@ -53,7 +55,7 @@ export function unresolved(url: string): NameError | null {
   return name === null ? null : PEER_NAMES.problemOf(name);
 }
 
-/** The name in `http://name:port` or `https://name:port`; null for an address. */
+/** The DNS name in `http://name:port` or `https://name:port`; null for an IP address. */
 export function nameIn(url: string): string | null {
   const { hostname } = new URL(url);
   return hostname.startsWith('[') || isIP(hostname) !== 0 ? null : hostname;
@@ -63,7 +65,10 @@ function withHeaders(init: RequestInit, more: Readonly<Record<string, string>>):
   return { ...init, headers: { ...(init.headers as Record<string, string>), ...more } };
 }
 
-/** Calls the peer at one address after the other; only at the first one if the body is a stream. */
+/**
+ * Tries the addresses in order. A streamed body cannot be resent, so it goes to the first address
+ * only.
+ */
 async function fetchAt(
   addresses: readonly LookupAddress[],
   url: string,
@@ -93,7 +98,10 @@ type Callback = (
 
 let isTelling = false;
 
-/** Replaces `dns.lookup`: it returns the known addresses of peers, and does for all other names what it did before. */
+/**
+ * Patches `dns.lookup` to return the cached addresses of peers. All other names go to the original
+ * function.
+ */
 function tellWhatIsKnown(): void {
   if (isTelling) return;
   isTelling = true;

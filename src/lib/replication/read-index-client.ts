@@ -1,19 +1,22 @@
-/** Asks the master for the length that a linearizable read at this member must show. */
+/**
+ * Fetches the read index from the master: the log length that must be visible before this member
+ * serves a linearizable read.
+ */
 import type { MasterFacts } from '../core/node-ports.ts';
 import { TIMER_MS_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { fieldsOf, isCount } from '../wire/fields.ts';
 import { askPeer, reasonOf } from './peer-answers.ts';
 
-/** What is needed to find the master. */
+/** The part of a node that locates the master. */
 interface MasterFinder {
   readonly core: { masterAt(now: number): MasterFacts | null };
   now(): number;
 }
 
 /**
- * The length of the master's log, which it has confirmed. Rejects with 503 `not-linearizable` if it does not tell within
- * `timeoutMs`, or if no master is known.
+ * Returns the length of the master's log, after the master's leadership check. Rejects with 503
+ * `not-linearizable` if no master is known, or if it does not return the length within `timeoutMs`.
  */
 export async function askMasterLength(
   node: MasterFinder,
@@ -22,7 +25,8 @@ export async function askMasterLength(
 ): Promise<number> {
   const master = node.core.masterAt(node.now());
   if (master === null) throw notLinearizable('this node knows of no master');
-  // A wait of 0 is a request that the master must answer at once; it still takes a moment on the way.
+  // A wait of 0 means that the master must respond immediately, but the round trip still takes
+  // time.
   const waitMs = Math.max(1, Math.min(TIMER_MS_MAX, Math.floor(timeoutMs)));
   try {
     const answer = await askPeer(`${master.url}/read-index?waitMs=${waitMs}`, token, waitMs);

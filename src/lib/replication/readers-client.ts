@@ -1,14 +1,17 @@
-/** Asks the master who only reads the log, which nobody else knows. Its health says so, for which no token is needed. */
+/**
+ * Fetches the list of read replicas, which only the master knows, from the master's `/health`. That
+ * route needs no token.
+ */
 import type { Member } from '../core/member-list.ts';
 import { type Fields, fieldsOf, isPeerName } from '../wire/fields.ts';
 import { askPeer } from './peer-answers.ts';
 
-/** Nobody waits longer for them, in ms, */
+/** The request timeout, in ms. */
 const ANSWER_MS = 1000;
-/** and more bytes are not read: some thousand nodes. */
+/** The response size limit, which is enough for a few thousand nodes. */
 const HEALTH_BYTES_MAX = 1024 * 1024;
 
-/** The readers of the master at this address; none if it does not tell. Never rejects. */
+/** The read replicas of the master at this URL; empty if the request fails. Never rejects. */
 export async function askReaders(masterUrl: string): Promise<readonly Member[]> {
   try {
     const answer = await askPeer(`${masterUrl}/health`, null, ANSWER_MS, {}, HEALTH_BYTES_MAX);

@@ -1,4 +1,7 @@
-/** The routes that a secondary has for its master: heartbeats, streams of frames, and its whole log. */
+/**
+ * The routes that a secondary serves for its master: heartbeats, the replication stream, and the
+ * export of its log.
+ */
 import type { Refusal } from '../core/refusal.ts';
 import { callerAt } from '../http/node-address.ts';
 import { problemOf } from '../http/problems.ts';
@@ -10,7 +13,7 @@ import { type ReplicationPort, replicate } from './stream-route.ts';
 
 const NDJSON = ['application/x-ndjson'];
 
-/** All routes that require `CLUSTER_TOKEN`. */
+/** The replication routes. They require `CLUSTER_TOKEN`. */
 export function replicationRoutes(port: ReplicationPort): Route[] {
   return [
     route('GET', '/heartbeat', 'cluster', JSON_ONLY, (context) => {

@@ -1,13 +1,17 @@
-/** Bodies that `fetch` sends once. */
+/** Request bodies that `fetch` cannot resend. */
 
-/** By HTTP/1.1 browsers send no stream, or its name in place of it. */
+/**
+ * Browsers cannot stream a request body over HTTP/1.1: they fail, or send the string
+ * `[object ReadableStream]`.
+ */
 export const IS_BROWSER = globalThis.process?.versions?.node === undefined;
 
 const utf8 = new TextEncoder();
 
 /**
- * A body that cannot be read twice: `fetch` sends any other one again by itself when the answer is 421, and may hang. With
- * credentials of its own, of which it has none, it would not show a 401 then. In a browser it is the body as it is.
+ * Wraps a body in a stream, which can be read only once. `fetch` automatically resends any other
+ * body after a 421, and may then hang. `credentials: 'omit'` is needed because `fetch` would
+ * otherwise fail on a 401 instead of returning it. In a browser the body is left as it is.
  */
 export function sentOnce(
   body: string | Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array> | null | undefined,
@@ -16,7 +20,7 @@ export function sentOnce(
   if (IS_BROWSER) return { body };
   if (body instanceof ReadableStream) return { body, duplex: 'half', credentials: 'omit' };
   const bytes = typeof body === 'string' ? utf8.encode(body) : body;
-  // That of a `Blob` takes a tenth of a millisecond longer.
+  // `Blob.stream()` would take 0.1 ms longer.
   const stream = new ReadableStream({
     start: (controller) => {
       controller.enqueue(bytes);

@@ -1,6 +1,7 @@
 /**
- * The body of a stream. Frames are queued, and leave as fast as the connection takes them, in pieces so small that
- * a slow connection shows progress. A large queued frame is a view of the log, and needs no memory of its own.
+ * The request body of a replication stream. Frames are queued and sent as fast as the connection
+ * accepts them, in chunks small enough that progress on a slow connection is visible. A large
+ * queued frame is a view of the log, and needs no extra memory.
  */
 import { FRAME_PIECE_BYTES } from '../http/limits.ts';
 
@@ -9,13 +10,13 @@ export class FrameBody {
   readonly stream: ReadableStream<Uint8Array>;
   readonly #onTaken: () => void;
   #controller!: ReadableStreamDefaultController<Uint8Array>;
-  /** The queued pieces, from `#first` on; the connection has taken those before. */
+  /** The queued chunks start at `#first`. Earlier ones were already sent. */
   #waiting: Uint8Array[] = [];
   #first = 0;
-  /** Whether the connection asked for more while nothing was queued. */
+  /** Whether the connection pulled while the queue was empty. */
   #isWanted = false;
 
-  /** @param onTaken called when the connection takes a queued piece */
+  /** @param onTaken called when the connection takes a queued chunk */
   constructor(onTaken: () => void) {
     this.#onTaken = onTaken;
     const source = {
@@ -25,11 +26,12 @@ export class FrameBody {
       pull: () => this.#pull(),
       cancel: () => this.#clear(),
     };
-    // With a high-water mark of 0 the stream pulls a piece only when the connection has room for it.
+    // With a high-water mark of 0, the stream pulls a chunk only when the connection has room for
+    // it.
     this.stream = new ReadableStream<Uint8Array>(source, { highWaterMark: 0 });
   }
 
-  /** Queues these bytes behind all others. */
+  /** Appends these bytes to the queue. */
   push(bytes: Uint8Array): void {
     let start = 0;
     if (this.#isWanted) {
@@ -42,7 +44,7 @@ export class FrameBody {
     }
   }
 
-  /** Ends the body; must not be called while pieces are queued. */
+  /** Ends the body. Must not be called while chunks are queued. */
   close(): void {
     this.#controller.close();
   }

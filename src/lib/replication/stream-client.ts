@@ -1,6 +1,7 @@
 /**
- * The master's end of a stream: one long-lived `fetch`, in whose body frames go to a secondary, and in whose answer acks come
- * back. Whatever ends it (a refusal, a reset, 5xx, an invalid ack) is a failure to the core; the reason is for people.
+ * The master's side of a replication stream: one long-lived `fetch` with frames in the request body
+ * and acks in the response. The core treats every end of the stream (a rejection, a reset, a 5xx,
+ * an invalid ack) as a failure; the reason is only for diagnostics.
  */
 
 import type { Ack } from '../core/protocol.ts';
@@ -26,10 +27,10 @@ class StreamEnded extends Error {}
 export class ReplicationStream {
   readonly #abort = new AbortController();
   readonly #body: FrameBody;
-  /** Whether it was closed or aborted, or has failed; then it reports nothing more. */
+  /** Whether the stream was closed or aborted, or has failed. No handler is called after that. */
   #isOver = false;
 
-  /** Opens a stream with the secondary at `url`. */
+  /** Opens a stream to the secondary at `url`. */
   constructor(url: string, token: string | null, { onAck, onTaken, onFailed }: StreamHandlers) {
     this.#body = new FrameBody(() => this.#isOver || onTaken());
     this.#run(url, token, onAck).catch((error: unknown) => {
@@ -43,18 +44,18 @@ export class ReplicationStream {
     });
   }
 
-  /** Sends a frame, given in pieces. */
+  /** Sends the chunks of one frame. */
   send(pieces: readonly Uint8Array[]): void {
     if (this.#isOver) return;
     for (const piece of pieces) this.#body.push(piece);
   }
 
-  /** Ends the body, upon which the secondary ends its answer. */
+  /** Ends the request body, after which the secondary ends its response. */
   close(): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#body.close();
-    // A peer that does not end its answer must not keep the connection open.
+    // A peer that never ends its response must not keep the connection open.
     setTimeout(() => this.abort(), STREAM_END_MS).unref();
   }
 
@@ -82,7 +83,7 @@ export class ReplicationStream {
         onAck(ack);
         bytesSinceAck = 0;
       }
-      // Blank lines without an end.
+      // Guards against an endless sequence of blank lines.
       if (bytesSinceAck > PEER_ANSWER_BYTES_MAX) throw new Error('the answer is not an ack');
     }
     throw new StreamEnded('the peer ended the stream');

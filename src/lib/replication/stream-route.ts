@@ -1,6 +1,7 @@
 /**
- * The secondary's end of a stream: frames come in as lines, and the ack of each goes out as soon as it is applied.
- * A refusal before the first ack is an HTTP status; a later one ends the answer. Both are failures to the master.
+ * The secondary's side of a replication stream. Frames arrive as lines, and each is acknowledged as
+ * soon as it is applied. A rejection before the first ack is an HTTP error; a later one just ends
+ * the response. The master treats both as failures.
  */
 import type { MemberList } from '../core/member-list.ts';
 import type { Frame, Heartbeat, HeartbeatRequest, Sender } from '../core/protocol.ts';
@@ -20,28 +21,31 @@ import { encodeAck } from '../wire/ack.ts';
 import { readFrame } from '../wire/frame.ts';
 import { LineSplitter, LineTooLong } from '../wire/lines.ts';
 
-/** The run of a node that asks for something. */
+/** The incarnation of the node that sent a request. */
 export type Asker = Pick<Sender, 'id' | 'bootId'>;
 
-/** What the replication routes need of a secondary; the driver provides it. */
+/** The interface between the replication routes and the node. The driver implements it. */
 export interface ReplicationPort {
   readonly core: { readonly secondary: Secondary };
   /** Aborts when the node stops. */
   readonly stopping: AbortSignal;
-  /** @param from where the node may be reached that asks; null if it does not say */
+  /** @param from the URL of the sending node; null if it sent no port */
   heartbeat(request: HeartbeatRequest | null, from: string | null): Heartbeat | Refusal;
-  /** Why this node has nothing to do with who asks, of another cluster; null if it has, or will be once that is known. */
+  /**
+   * Checks whether the caller belongs to another cluster. Returns null if it certainly does not,
+   * and otherwise a promise of the rejection, or of null if the caller is accepted.
+   */
   otherCluster(
     asker: Asker | undefined,
     list?: MemberList,
     isJoining?: boolean,
   ): Promise<Refusal | null> | null;
   receive(frame: Frame, onAnswer: (answer: FrameAnswer) => void): void;
-  /** A stream of frames has ended. */
+  /** Called when a replication stream has ended. */
   streamEnded(): void;
 }
 
-/** Bounds the bytes of the unfinished lines of all streams together. */
+/** The memory budget shared by the partial lines of all streams. */
 const allLines = new ByteBudget(FRAME_LINES_BYTES_MAX);
 
 /** `POST /replicate`. */
@@ -55,13 +59,12 @@ class IncomingStream {
   readonly #port: ReplicationPort;
   readonly #context: RequestContext;
   readonly #lines = new LineSplitter(FRAME_LINE_BYTES_MAX, allLines);
-  /** The number of unanswered frames. */
+  /** The number of frames that await a reply. */
   #pending = 0;
   /** Whether the master has ended the body. */
   #isComplete = false;
-  /** Whether the stream was refused. */
   #isOver = false;
-  /** The refusal of a line, which waits until the frames before it are answered. */
+  /** The rejection of a line, deferred until all earlier frames have their replies. */
   #deferred: HttpProblem | null = null;
   #stall: NodeJS.Timeout | undefined;
 
@@ -141,14 +144,17 @@ class IncomingStream {
     this.#watchLine();
   }
 
-  /** An unfinished line takes up budget, so it is refused when it stops arriving. No timer while we paused the socket. */
+  /**
+   * A partial line uses memory budget, so it is rejected if it stalls. The timer does not run while
+   * this side has paused the socket.
+   */
   #watchLine(): void {
     clearTimeout(this.#stall);
     if (!this.#lines.isInLine || this.#isOver || this.#context.req.isPaused()) return;
     this.#stall = setTimeout(() => this.#refuseInTurn(stalled()), FRAME_LINE_STALL_MS);
   }
 
-  /** Does the work unless the stream was refused; an invalid line refuses it. */
+  /** Runs `work` unless the stream was rejected. An invalid line rejects the stream. */
   #guarded(work: () => void): void {
     if (this.#isOver || this.#deferred !== null) return;
     try {
@@ -173,7 +179,7 @@ class IncomingStream {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#lines.clear();
-    // The rest of the body is not read: the connection ends with the answer.
+    // The rest of the body is not read, so the connection ends with the response.
     if (res.headersSent) res.end(() => req.socket.destroySoon());
     else {
       res.setHeader('Connection', 'close');

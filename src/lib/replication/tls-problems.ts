@@ -1,13 +1,13 @@
-/** What is wrong when no TLS connection to a node comes about, in words for the people who can repair it. */
+/** Translates TLS connection errors into messages that help an operator fix them. */
 
 const UNTRUSTED =
   'nobody trusted here has signed its certificate; name the file of its authority in NODE_EXTRA_CA_CERTS';
 const NO_TLS = 'it seems not to speak TLS; call it as http://, or set TLS_CERT_FILE there';
 
-/** Characters of the names in a certificate that are told. */
+/** How many characters of a certificate's names a message includes. */
 const NAMES_LENGTH_MAX = 200;
 
-/** By the error's code; Bun has some of its own. */
+/** By error code. Some codes are specific to Bun. */
 const PROBLEMS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'its certificate has expired',
   CERT_NOT_YET_VALID: 'its certificate is not valid yet, or a clock is wrong',
@@ -27,12 +27,12 @@ const PROBLEMS: Readonly<Record<string, string>> = {
 interface TlsError {
   readonly code?: string;
   readonly cause?: unknown;
-  /** Of a wrong name: the one that was called, and the certificate. */
+  /** For a name mismatch: the requested host and the certificate. */
   readonly host?: string;
   readonly cert?: { readonly subjectaltname?: string };
 }
 
-/** Why `fetch` could not trust a node, with the code of the error; null if it failed for another reason. */
+/** Describes the TLS error of a `fetch`, including its code; null for any other error. */
 export function tlsProblemOf(error: unknown): string | null {
   const { code = '', cause, host, cert } = error as TlsError;
   const problem = PROBLEMS[code];

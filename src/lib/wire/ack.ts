@@ -1,13 +1,13 @@
-/** An ack: one line of the answer to a stream of frames. */
+/** The wire format of an ack: one line in the response of a replication stream. */
 import type { Ack } from '../core/protocol.ts';
 import { fieldsOf, isCount, isEpochOrNone, isPeerName } from './fields.ts';
 
-/** The line of an ack, its newline included. */
+/** Encodes an ack as a line, including the newline. */
 export function encodeAck({ isLogMatched: agreed, ...ack }: Ack): string {
   return `${JSON.stringify(agreed === false ? { ...ack, agreed } : ack)}\n`;
 }
 
-/** Reads one ack; null if it is not one. */
+/** Parses an ack; null if it is invalid. */
 export function parseAck(line: Uint8Array): Ack | null {
   const fields = fieldsOf(line);
   if (fields === null) return null;

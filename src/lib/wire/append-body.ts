@@ -1,6 +1,6 @@
 /**
- * Decodes the bodies of `POST /messages` and `POST /appends`. A fast path takes the messages as bytes (`json-messages.ts`);
- * any other body is parsed in full, with the same result.
+ * Decodes the bodies of `POST /messages` and `POST /appends`. A fast path takes the messages as
+ * bytes (`json-fast-path.ts`). Any other body is parsed in full, with the same result.
  */
 
 import type { WriteConcern } from '../core/concerns/write-concern.ts';
@@ -22,12 +22,12 @@ import {
 } from './fields.ts';
 import { findMessages } from './json-messages.ts';
 
-/** What an append asks for; null for what the body does not have. */
+/** The options of an append; null for those that the body omits. */
 interface Terms {
   /** For `POST /appends`: the key of each message, or the one key of a batch. */
   readonly keys: readonly string[] | null;
   readonly w: WriteConcern | null;
-  /** It is made only while the log has so many messages. */
+  /** The append succeeds only if the log has exactly this length. */
   readonly expectedLength: number | null;
 }
 
@@ -47,14 +47,17 @@ export type BulkBody = AppendBody & {
 export type LineHeaders = Readonly<Record<string, string | undefined>>;
 
 /**
- * Reads the body of `POST /messages`: the quick way if its form permits, else by parsing it. Modifies `bytes`, of which
+ * Decodes the body of `POST /messages`, on the fast path if possible. Modifies `bytes`, of which
  * the messages are views.
  */
 export function readAppend(bytes: Uint8Array, messageBytesMax: number): AppendBody {
   return plainAppend(bytes, messageBytesMax) ?? parseAppend(parseJson(bytes), messageBytesMax);
 }
 
-/** Reads the body of `POST /appends` likewise, or a line of one: each message is an append, with a key of its own. */
+/**
+ * Like `readAppend`, for the body of `POST /appends` or one of its lines. Each message is an append
+ * with its own key, unless `key` makes them one batch.
+ */
 export function readBulk(bytes: Uint8Array, route: BulkRoute = 'POST /appends'): BulkBody {
   const max = MESSAGE_BYTES_CEILING;
   const body = plainAppend(bytes, max, route) ?? parseAppend(parseJson(bytes), max, route);
@@ -115,7 +118,7 @@ function termsIn(fields: Fields): Omit<Terms, 'keys'> {
   throw bad(`'expectedLength' must be an integer from 0; got ${got}`);
 }
 
-/** Checks the parsed body. */
+/** Validates a parsed body. */
 export function parseAppend(
   body: unknown,
   messageBytesMax: number,
@@ -159,7 +162,7 @@ export function tooLarge(subject: string, bytes: number, limit: number): HttpPro
   return new HttpProblem('content-too-large', detail, { limit });
 }
 
-/** Checks a write concern: an integer of at least 1, "majority" or "all", in any case. */
+/** Validates a write concern: a positive integer, or "majority" or "all" (case-insensitive). */
 export function parseW(value: unknown): WriteConcern {
   if (value === 'majority' || value === 'all') return value;
   if (Number.isSafeInteger(value) && (value as number) >= 1) return value as number;
@@ -170,13 +173,13 @@ export function parseW(value: unknown): WriteConcern {
   throw new HttpProblem('bad-w', `${rule}${hintFor(value)}`);
 }
 
-/** For a number that was sent as text, as tools for the command line do: how to send it. */
+/** A hint for a number that was sent as a string, which command-line tools often do. */
 function hintFor(value: unknown): string {
   if (typeof value !== 'string' || !/^[1-9][0-9]{0,14}$/.test(value)) return '';
   return `: send the number ${value} without quotes (httpie: w:=${value})`;
 }
 
-/** Reads a write concern in a query. */
+/** Parses a write concern from a query parameter. */
 export function parseWText(text: string): WriteConcern {
   return parseW(/^[0-9]{1,15}$/.test(text) ? Number(text) : text);
 }

@@ -6,13 +6,16 @@ export interface AppendResult {
   readonly count: number;
   /** The status that `POST /messages` would return for each of them. */
   readonly status: number;
-  /** Response headers, names and values in turn. On the wire only a bulk stream has them. */
+  /**
+   * Response headers, as alternating names and values. On the wire, only a bulk stream includes
+   * them.
+   */
   readonly headers?: readonly string[] | undefined;
   /** The receipt of the first append, or the problem of each. */
   readonly body: ResultBody;
 }
 
-/** The fields of a receipt or problem that decide what happens next; it has others. */
+/** The fields of a receipt or problem that affect control flow. The body has other fields too. */
 export interface ResultBody {
   readonly seq?: number;
   readonly duplicate?: boolean;

@@ -1,10 +1,12 @@
 /**
- * The ids of events: the seq of an entry, and what any node needs to decide whether it has the same entry. Behind the
- * seq are short digests of the log and of the ballots of `core/log/log-position.ts`:
+ * SSE event ids. An id has the entry's seq, plus enough for any node to check whether it has the
+ * same entry: short digests of the log id and of the ballots described in
+ * `core/log/log-position.ts`.
  *
- *     <seq>-<log>.<epoch>.<writer>.<first seq>.<epoch before>.<writer before>
+ *     <seq>-<log>.<epoch>.<writer>.<first seq>.<previous epoch>.<previous writer>
  *
- * A reader sends the id that it saw last as `Last-Event-ID`. A seq alone is a position in any log.
+ * A consumer sends the last id that it received as `Last-Event-ID`. A bare seq is a valid position
+ * in any log.
  */
 import { createHash } from 'node:crypto';
 import { type Ballot, NO_BALLOT } from '../core/ballot.ts';
@@ -13,25 +15,29 @@ import { type EpochStart, endOfStart, startAt } from '../core/log/epochs.ts';
 import type { LogPosition, NameDigests } from '../core/log/log-position.ts';
 import { HttpProblem } from '../http/problems.ts';
 
-/** Characters of the digest of a log, six bits each; it must differ from those of all other logs. */
+/** The length of a log id's digest, at six bits per character. It must be unique among all logs. */
 const LOG_DIGEST_LENGTH = 8;
-/** Of the digest of a writer; it must differ from those of other writers with the same epoch of the same log. */
+/**
+ * The length of a writer's digest. It only has to be unique among the writers of one epoch of one
+ * log.
+ */
 const WRITER_DIGEST_LENGTH = 5;
-/** Cached digests; each event of a live tail needs the same ones. */
+/** Digests are cached, because every event of a live tail needs the same ones. */
 const REMEMBERED_MAX = 1000;
 
 const ID =
   /^(\d{1,16})(?:-([\w-]{8})\.(\d{1,16})\.([\w-]{5})?\.(\d{1,16})\.(\d{1,16})\.([\w-]{5})?)?$/;
 
-/** The digests of names in ids. */
+/** The digest functions for event ids. */
 export const ID_DIGESTS: NameDigests = {
   log: (logId) => digestOf(logId).slice(0, LOG_DIGEST_LENGTH),
   writer: (name) => name && digestOf(name).slice(0, WRITER_DIGEST_LENGTH),
 };
 
 /**
- * Where a reader with this id goes on: the next seq if the id is a seq alone, else the position in it.
- * @throws HttpProblem 400 `bad-range` if the text is no id
+ * Parses an event id into a resume position: the next seq for a bare seq, otherwise the encoded
+ * position.
+ * @throws HttpProblem 400 `bad-range` if the id is invalid
  */
 export function parseEventId(text: string): number | LogPosition {
   const [, seqText, log, ...parts] = ID.exec(text) ?? [];
@@ -58,7 +64,7 @@ function badId(): HttpProblem {
   );
 }
 
-/** The id of an event is its seq and this `rest`, which is the same for all entries up to `last`. */
+/** An event id is the seq followed by `rest`, which is the same for all entries up to `last`. */
 export interface EventId {
   readonly rest: string;
   readonly last: number;

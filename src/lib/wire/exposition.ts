@@ -1,17 +1,20 @@
 /**
- * Writes metrics in Prometheus' text format (version 0.0.4). Names follow its naming guide: base units, `_total` for
- * counters.
+ * Formats metrics in the Prometheus text format (version 0.0.4). Names follow the Prometheus
+ * conventions: base units, and `_total` for counters.
  */
 export const EXPOSITION_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
 type Labels = Readonly<Record<string, string | number>>;
-/** One value of a metric, its labels, and the end of its name where a metric has several series. */
+/**
+ * One sample: its value, its labels, and a name suffix such as `_bucket` for a metric with several
+ * series.
+ */
 export type Sample = readonly [value: number, labels?: Labels, suffix?: string];
 
-/** A gauge goes up and down; a counter only grows within one run of the node. */
+/** The Prometheus metric types. A counter resets when the node restarts. */
 export type MetricType = 'gauge' | 'counter' | 'histogram' | 'summary';
 
-/** The lines of one metric. */
+/** Formats one metric with its `HELP` and `TYPE` lines. */
 export function exposed(
   name: string,
   type: MetricType,

@@ -3,11 +3,11 @@ import type { Faults } from '../core/faults.ts';
 import { TIMER_MS_MAX } from '../http/limits.ts';
 import { bad, isWithin, requireObject } from './fields.ts';
 
-/** The longest artificial delay, in ms: that of a timer. */
+/** The longest injected delay, in ms, which is the limit of a timer. */
 export const FAULT_DELAY_MS_MAX = TIMER_MS_MAX;
 
 interface Rule {
-  /** What the value must be, for people. */
+  /** The constraint in words, for the error message. */
   readonly rule: string;
   readonly isMet: (value: unknown) => boolean;
 }
@@ -26,7 +26,7 @@ const RULES: Readonly<Record<keyof Faults, Rule>> = {
   reorder: { rule: 'true or false', isMet: (value) => typeof value === 'boolean' },
 };
 
-/** Checks the body of `PUT /faults`, which may have any of these fields. */
+/** Validates the body of `PUT /faults`. All fields are optional. */
 export function parseFaults(body: unknown): Partial<Faults> {
   const fields = requireObject(body, 'PUT /faults');
   for (const [name, { rule, isMet }] of Object.entries(RULES)) {

@@ -1,6 +1,7 @@
 /**
- * What the readers of all formats share: JSON in, checked values out. No value is converted to another type. Unknown
- * fields of a client are an error. Only named own fields are read, so that a `__proto__` in a body has no effect.
+ * JSON parsing and validation shared by all wire formats. Values are never coerced to another type.
+ * Unknown fields from a client are an error. Only named own properties are read, so a `__proto__`
+ * in a body has no effect.
  */
 import { EPOCH_MAX } from '../core/ballot.ts';
 import { PEER_NAME_LENGTH_MAX } from '../http/limits.ts';
@@ -11,12 +12,12 @@ import { isAffordableJson } from './json-size.ts';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
-/** The fields of a JSON object, whose values are not checked yet. */
+/** The fields of a JSON object, not yet validated. */
 export type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * Parses JSON in UTF-8. 400 `bad-json` if it is invalid, 400 `bad-request` if it has too many values, or is an object that
- * has a field twice.
+ * Parses UTF-8 JSON. Throws 400 `bad-json` if it is invalid, and 400 `bad-request` if it has too
+ * many values or a duplicate top-level field.
  */
 export function parseJson(bytes: Uint8Array): unknown {
   if (!isAffordableJson(bytes)) throw bad('the body has too many values');
@@ -32,7 +33,7 @@ function parseText(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    // The engine's message quotes the body, which would get into the log of the peer that sent it.
+    // The engine's message quotes the body, which must not end up in the log of the sending peer.
     const position = /at position \d+/.exec((error as Error).message)?.[0] ?? 'or not all of it';
     const mistake = mistakeIn(text);
     const what = mistake === null ? `, ${position}` : `: ${mistake}`;
@@ -41,8 +42,8 @@ function parseText(text: string): unknown {
 }
 
 /**
- * The bytes of a JSON text in UTF-8, if they are in UTF-16, as programs of Windows save it. JSON begins with an ASCII
- * character, of which UTF-16 makes two bytes, one of them zero.
+ * Converts a UTF-16 body, as Windows programs save it, to UTF-8; returns any other body unchanged.
+ * JSON starts with an ASCII character, so in UTF-16 one of its first two bytes is zero.
  */
 export function inUtf8(bytes: Uint8Array): Uint8Array {
   const start = hasUtf16Mark(bytes) ? 2 : 0;
@@ -52,7 +53,7 @@ export function inUtf8(bytes: Uint8Array): Uint8Array {
   return Buffer.from(decode(new TextDecoder(order, { fatal: true }), bytes));
 }
 
-/** Whether they begin with the byte order mark of UTF-16. */
+/** Whether the bytes start with a UTF-16 byte order mark. */
 function hasUtf16Mark(bytes: Uint8Array): boolean {
   const first = bytes[0] as number;
   return first >= 0xfe && first + (bytes[1] as number) === 0xfe + 0xff;
@@ -69,7 +70,7 @@ function decode(decoder: Pick<typeof utf8, 'decode'>, bytes: Uint8Array): string
   }
 }
 
-/** The JSON object in these bytes; null if they are anything else. */
+/** Parses a JSON object; null if the bytes are anything else. */
 export function fieldsOf(bytes: Uint8Array): Fields | null {
   try {
     return requireObject(parseJson(bytes));
@@ -78,10 +79,10 @@ export function fieldsOf(bytes: Uint8Array): Fields | null {
   }
 }
 
-/** How a value that is no text becomes a message, in the words of those who send one. */
+/** The hint for a client that sent a message that is not a string. */
 export const AS_TEXT = 'send its JSON as a string: JSON.stringify, json.dumps, or tojson in jq';
 
-/** Which fields the body of each route may have; between nodes also others. */
+/** The allowed body fields of each route. Requests between nodes may have additional fields. */
 const BODIES = {
   'POST /messages': ['message', 'messages', 'w', 'expectedLength'],
   'POST /appends': ['messages', 'keys', 'key', 'w'],
@@ -98,7 +99,10 @@ export function isKnownIn(route: BodyOf, name: string): boolean {
   return BODIES[route].includes(name);
 }
 
-/** The value as an object; 400 `bad-request` if it is not one, or has a field that this route does not know. */
+/**
+ * Returns the value as an object. Throws 400 `bad-request` if it is not an object, or has a field
+ * that the route does not allow.
+ */
 export function requireObject(value: unknown, route?: BodyOf): Fields {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     const isTwice = typeof value === 'string' && /^\s*\{/.test(value);
@@ -118,22 +122,25 @@ export function requireObject(value: unknown, route?: BodyOf): Fields {
   return value as Fields;
 }
 
-/** Whether it is a safe integer from 0. */
+/** Whether the value is a non-negative safe integer. */
 export function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-/** Whether it is the place of a message in a log. */
+/** Whether the value is a valid seq: a positive safe integer. */
 export function isSeq(value: unknown): value is number {
   return isCount(value) && value > 0;
 }
 
-/** Whether it is an epoch, or 0 for none. */
+/** Whether the value is an epoch, or 0 for none. */
 export function isEpochOrNone(value: unknown): value is number {
   return isCount(value) && value <= EPOCH_MAX;
 }
 
-/** Whether it is the name of a log or node: well-formed, because it may be sent in a header as UTF-8. */
+/**
+ * Whether the value is a valid log id or node id. It must be well-formed Unicode, because it may be
+ * sent in a header as UTF-8.
+ */
 export function isPeerName(value: unknown): value is string {
   return (
     typeof value === 'string' &&
@@ -142,12 +149,15 @@ export function isPeerName(value: unknown): value is string {
   );
 }
 
-/** Whether it is the name of a writer, or no name. */
+/** Whether the value is a writer's name, or absent. */
 export function isWriter(value: unknown): value is string | null | undefined {
   return value === undefined || value === null || isPeerName(value);
 }
 
-/** The name in a percent-encoded header; null if there is none or it is not 1 to 255 characters. */
+/**
+ * Decodes a name from a percent-encoded header; null if it is absent, malformed, or not 1 to 255
+ * characters.
+ */
 export function decodeName(text: string | string[] | undefined): string | null {
   if (typeof text !== 'string') return null;
   try {
@@ -158,7 +168,7 @@ export function decodeName(text: string | string[] | undefined): string | null {
   }
 }
 
-/** Whether it is from `min` to `max`. */
+/** Whether the value is between `min` and `max`, inclusive. */
 export function isWithin(value: number, min: number, max: number): boolean {
   return value >= min && value <= max;
 }

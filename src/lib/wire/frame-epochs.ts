@@ -1,12 +1,13 @@
-/** The list of epochs in a frame, or one part of a longer list. */
+/** The wire format of a frame's epoch list, or of one part of a longer list. */
 
 import { compareBallots, NO_BALLOT } from '../core/ballot.ts';
 import type { EpochStart, EpochsPart } from '../core/log/epochs.ts';
 import { bad, type Fields, isCount, isSeq, isWriter } from './fields.ts';
 
 /**
- * The list as members of a frame; `writers` has the writer of each epoch, if one is known. A part of a list has another
- * name, so that a node that does not know parts does not take it for the whole list.
+ * Encodes the list as fields of a frame. `writers` has the writer of each epoch, where known. A
+ * partial list uses a different field name, so that a node that does not support parts cannot
+ * mistake it for the whole list.
  */
 export function epochsJson(starts: readonly EpochStart[], part: EpochsPart): object {
   const { offset, hasMore, start } = part;
@@ -19,7 +20,7 @@ export function epochsJson(starts: readonly EpochStart[], part: EpochsPart): obj
   };
 }
 
-/** Reads the list of epochs in a frame, or the part of a longer one, of a log that begins at `start`. */
+/** Parses the epoch list of a frame, or a part of one, for a log that starts at `start`. */
 export function parseEpochs(fields: Fields, epochMax: number, messages: number, start: number) {
   const { epochs, epochsPart, epochsOffset: offset, epochsMore: hasMore, writers } = fields;
   if (epochsPart === undefined) {
@@ -41,8 +42,8 @@ export function parseEpochs(fields: Fields, epochMax: number, messages: number, 
 }
 
 /**
- * Reads the (epoch, first seq) pairs, and the writers of these epochs if they are there. `start`: where the log begins; null
- * if others go before these pairs.
+ * Parses the (epoch, first seq) pairs and their writers, if present. `start` is the start of the
+ * log, or null if these pairs continue an earlier part.
  */
 function parseStarts(
   value: unknown,
@@ -64,13 +65,13 @@ function parseStarts(
     if (!isCount(epoch) || !isCount(firstSeq) || rest.length > 0) throw bad(rule);
     if (!isWriter(writer)) throw bad("a frame's 'writers' must be strings, or null");
     const one = { epoch, writer: writer ?? '', firstSeq };
-    // Two masters that took the same epoch may have written one after the other.
+    // Two masters with the same epoch may have written one after the other.
     if (compareBallots(one, before) <= 0 || firstSeq < before.firstSeq) throw bad(rule);
     if (epoch > epochMax) throw bad("a frame's 'epochs' must not go beyond its 'epoch'");
-    // The list tells of the entry before the first one that is kept.
+    // The list must cover the entry just before the first retained entry.
     if (index === 0 && start !== null && firstSeq > Math.max(1, start - 1)) throw bad(rule);
     starts.push(one);
   }
-  // An empty list has nothing to compare, so it counts as none.
+  // An empty list has nothing to compare, so it is treated as absent.
   return starts.length === 0 ? null : starts;
 }

@@ -1,6 +1,7 @@
 /**
- * Fast paths for the idempotency keys of a frame, which usually has a key for each entry. They are written straight from the
- * index to bytes, and read without an object of thousands of members in between.
+ * Fast paths for the idempotency keys of a frame, which usually has a key for each entry. They are
+ * written straight from the index to bytes, and read without building an object with thousands of
+ * properties.
  */
 
 import { KEY_LENGTH_MAX, type KeyIndex } from '../core/log/idempotency.ts';
@@ -11,13 +12,16 @@ export const KEYS_START = Buffer.from('],"keys":{');
 
 const [SPACE, NINE, CLOSE_OBJECT, TILDE] = [0x20, 0x39, 0x7d, 0x7e];
 const [QUOTE, COMMA, DASH, ZERO, COLON, BACKSLASH] = [0x22, 0x2c, 0x2d, 0x30, 0x3a, 0x5c];
-/** Bytes of a member without its key: two seqs of 16 digits, and `"-":"",`. */
+/** The maximum size of a JSON member without its key: two seqs of 16 digits, and `"-":"",`. */
 const MEMBER_BYTES_MAX = 39;
 /** The first buffer has room for a UUID at each entry, up to this many entries. */
 const [USUAL_MEMBER_BYTES, FIRST_MEMBERS_MAX] = [52, 1024];
 const EMPTY: Uint8Array = Buffer.alloc(0);
 
-/** The members of the object `keys` for the entries at `from..to`, such as `"5":"a","6-9":"b"`; null if there are none. */
+/**
+ * Encodes the members of the `keys` object for the entries `from..to`, such as `"5":"a","6-9":"b"`;
+ * null if there are none.
+ */
 export function encodeKeys(keys: KeyIndex, from: number, to: number): Uint8Array | null {
   let bytes = EMPTY;
   let length = 0;
@@ -36,7 +40,7 @@ export function encodeKeys(keys: KeyIndex, from: number, to: number): Uint8Array
   return length === 0 ? null : bytes.subarray(0, length - 1);
 }
 
-/** A member `keys` at `start..end - 1` of a line, with the comma before it. */
+/** The `keys` field at `start..end - 1` of a line, including the comma before it. */
 export interface FoundKeys {
   readonly start: number;
   readonly end: number;
@@ -45,8 +49,8 @@ export interface FoundKeys {
 }
 
 /**
- * Finds a member like `,"keys":{"5":"a","6":"b"}` after a list, at any depth. Returns null for any other form, valid or not:
- * with spaces, escapes, runs of seqs, or seqs that do not ascend.
+ * Finds a field like `,"keys":{"5":"a","6":"b"}` after an array, at any depth. Returns null for any
+ * other form, valid or not: with spaces, escapes, seq ranges, or seqs that do not ascend.
  */
 export function findKeys(line: Uint8Array): FoundKeys | null {
   const bytes = Buffer.from(line.buffer, line.byteOffset, line.length);

@@ -1,6 +1,7 @@
 /**
- * A frame as a line: written from the log's own bytes, and read as a view of the line. There are two ways to read it,
- * as for the body of an append.
+ * The wire format of a frame: one JSON line. It is encoded directly from the log's bytes, and
+ * decoded into views of the line. As for the body of an append, decoding has a fast path and a full
+ * parse.
  */
 
 import { EPOCH_MAX, isEpoch } from '../core/ballot.ts';
@@ -35,8 +36,8 @@ const KEYS_RULE =
   "a frame's 'keys' must map seqs of the frame, or runs of them, to idempotency keys";
 
 /**
- * The line of a frame with its newline, in pieces. The pieces of a large frame are views of the log; a small one is
- * copied into one piece, because each piece costs a write.
+ * Encodes a frame as a line with its newline, in chunks. The chunks of a large frame are views of
+ * the log. A small frame is copied into one chunk, because each chunk costs a write.
  *
  * @param traces the traces of its entries, by seq
  */
@@ -45,7 +46,7 @@ export function encodeFrame(
   traces: readonly (readonly [seq: number, parent: string])[] = [],
 ): Uint8Array[] {
   const { logId, epoch, writer, bootId, completeFrom, committed, epochs, part, from, to } = frame;
-  // JSON leaves out what is undefined.
+  // `JSON.stringify` omits undefined fields.
   const head = JSON.stringify({
     logId,
     epoch,
@@ -71,24 +72,27 @@ export function encodeFrame(
   return [Buffer.concat([start, ...messages, ...end])];
 }
 
-/** Where a log begins, as a member; nothing if it was never trimmed. */
+/** The `start` field; omitted if the log was never trimmed. */
 function startJson({ start }: { readonly start: number }): { start?: number } {
   return start === 1 ? {} : { start };
 }
 
-/** A member of the frame with a value for some of its entries; nothing if there are none. */
+/** Encodes a field that maps seqs to values; empty if there are no values. */
 function bySeq(
   name: string,
   values: readonly (readonly [seq: number, value: string | number])[],
 ): string {
   if (values.length === 0) return '';
-  // There may be one for each entry, and an object in between takes as long again.
+  // There may be a value for every entry, and an intermediate object would double the time.
   let members = '';
   for (const [seq, value] of values) members += `,"${seq}":${JSON.stringify(value)}`;
   return `,"${name}":{${members.slice(1)}}`;
 }
 
-/** The time of each entry that has another one than the entry before; 0 for none. */
+/**
+ * The timestamp of each entry whose timestamp differs from the previous entry's; 0 for no
+ * timestamp.
+ */
 function timesIn({ log, from, to }: OutgoingFrame): [seq: number, time: number][] {
   const times: [number, number][] = [];
   for (let seq = from; seq <= to; seq = log.sameTimeEnd(seq, to) + 1) {
@@ -98,7 +102,7 @@ function timesIn({ log, from, to }: OutgoingFrame): [seq: number, time: number][
   return times;
 }
 
-/** Reads the line of a frame. Modifies `bytes`, of which the messages are views. */
+/** Decodes the line of a frame. Modifies `bytes`, of which the messages are views. */
 export function readFrame(bytes: Uint8Array): Frame {
   const keys = findKeys(bytes);
   const keyed = keys === null ? null : readAroundKeys(bytes, keys);
@@ -111,8 +115,9 @@ export function readFrame(bytes: Uint8Array): Frame {
 }
 
 /**
- * Reads the members before and after the keys as two objects. If both are valid JSON, the keys are a member of the frame
- * itself. Returns null, and leaves `bytes` as they were, if the line must be read as a whole.
+ * Parses the fields before and after the keys as two objects. If both are valid JSON, the keys are
+ * a top-level field of the frame. Returns null, and leaves `bytes` unchanged, if the line must be
+ * parsed as a whole.
  */
 function readAroundKeys(bytes: Uint8Array, { start, end, keys }: FoundKeys): Frame | null {
   bytes[start] = CLOSE_OBJECT;
@@ -130,7 +135,10 @@ function readAroundKeys(bytes: Uint8Array, { start, end, keys }: FoundKeys): Fra
   return frameOf({ ...found.fields, ...rest }, found.pack(), keys);
 }
 
-/** The last members of an object, from the comma or the closing brace at `start` on; null if they are not valid. */
+/**
+ * Parses the remaining fields of an object, from the comma or closing brace at `start`; null if
+ * they are invalid.
+ */
 function membersFrom(bytes: Uint8Array, start: number): Fields | null {
   if (bytes[start] !== COMMA)
     return bytes[start] === CLOSE_OBJECT && start === bytes.length - 1 ? {} : null;
@@ -145,12 +153,15 @@ function membersFrom(bytes: Uint8Array, start: number): Fields | null {
   }
 }
 
-/** Checks a parsed frame. Unknown fields are ignored, so that later versions can add some. */
+/** Validates a parsed frame. Unknown fields are ignored, for forward compatibility. */
 export function parseFrame(value: unknown): Frame {
   return frameOf(requireObject(value), null);
 }
 
-/** Checks a frame's fields, and its messages unless they are `packed` already. `foundKeys` replace the field `keys`. */
+/**
+ * Validates a frame's fields, and its messages unless they are already `packed`. `foundKeys`
+ * replaces the field `keys`.
+ */
 function frameOf(fields: Fields, packed: PackedMessages | null, foundKeys?: EntryKeys): Frame {
   const { logId, epoch, writer, from, keys, traces, start = 1 } = fields;
   if (!isPeerName(logId)) throw bad("a frame's 'logId' must be a string of 1 to 255 characters");
@@ -182,7 +193,10 @@ function frameOf(fields: Fields, packed: PackedMessages | null, foundKeys?: Entr
   };
 }
 
-/** A field that a frame may have, as a member of the result; 400 if its value is not as the rule says. */
+/**
+ * Validates an optional field, and returns it as an object to spread. Throws a 400 that quotes
+ * `rule` if it is invalid.
+ */
 function optional<Name extends string, Value>(
   fields: Fields,
   name: Name,
@@ -195,7 +209,10 @@ function optional<Name extends string, Value>(
   return { [name]: value } as { readonly [One in Name]?: Value };
 }
 
-/** Reads the traces of entries in the frame. They only go to the node's log, so invalid ones are left out. */
+/**
+ * Parses the traces of the frame's entries. They are only used for logging, so invalid ones are
+ * dropped.
+ */
 function parseTraces(value: unknown, from: number, count: number): EntryTrace[] {
   if (typeof value !== 'object' || value === null) return [];
   return Object.entries(value).flatMap(([name, parent]) => {
@@ -205,7 +222,7 @@ function parseTraces(value: unknown, from: number, count: number): EntryTrace[] 
   });
 }
 
-/** Reads the times, each of which counts from its seq on. */
+/** Parses the timestamps. Each applies from its seq up to the next one. */
 function parseTimes(value: unknown, from: number, count: number): TimeRun[] {
   const runs = Object.entries(requireObject(value)).map(([name, time]): TimeRun => {
     const index = (parsePosition(name) ?? 0) - from;
@@ -233,12 +250,14 @@ function requireWithin(keys: EntryKeys, from: number, count: number): EntryKeys 
   throw bad(KEYS_RULE);
 }
 
-/** Reads the keys, given by seq or by a run of seqs (`6-9`) for the entries of one append. */
+/**
+ * Parses the keys, which are given by seq, or by a seq range (`6-9`) for the entries of one batch.
+ */
 function parseKeys(value: unknown, from: number, count: number): [seq: number, key: string][] {
   if (value === undefined) return [];
   const keys: [number, string][] = [];
   const bySeq = requireObject(value);
-  // Most often each entry has a key of its own, and then no name has to be read.
+  // Fast path: usually each entry has its own key, so no property name has to be parsed.
   for (let seq = from; seq < from + count; seq += 1) {
     const key = bySeq[seq];
     if (typeof key !== 'string' || !isIdempotencyKey(key)) break;
@@ -255,7 +274,7 @@ function parseKeys(value: unknown, from: number, count: number): [seq: number, k
   });
   let next = from;
   for (const { first, last, key } of runs.sort((a, b) => a.first - b.first)) {
-    // Runs must not overlap, so there are at most as many keys as messages.
+    // Ranges must not overlap, so there are at most as many keys as messages.
     if (first < next) throw bad(KEYS_RULE);
     next = last + 1;
     for (let seq = first; seq <= last; seq += 1) keys.push([seq, key]);
@@ -263,5 +282,5 @@ function parseKeys(value: unknown, from: number, count: number): [seq: number, k
   return keys;
 }
 
-/** A seq, or the first and the last of a run. */
+/** A seq, or an inclusive range of seqs. */
 const SEQS = /^([1-9][0-9]{0,15})(?:-([1-9][0-9]{0,15}))?$/;

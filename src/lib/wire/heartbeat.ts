@@ -1,7 +1,8 @@
 /**
- * A heartbeat. The request is a GET whose headers say which log the master writes, with which epoch and writer name.
- * They also say for which incarnation of the secondary this is, from which length on that one is complete, and up to
- * where the log is committed. A server that does not know these headers ignores them. The answer is JSON.
+ * The wire format of a heartbeat. The request is a GET whose headers carry the master's log id,
+ * epoch and writer name. They also carry the incarnation of the secondary that it is meant for, the
+ * length from which that secondary is complete, and the commit index. A server that does not know
+ * these headers ignores them. The response is JSON.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { EPOCH_MAX, isEpoch } from '../core/ballot.ts';
@@ -23,7 +24,7 @@ import {
 } from './fields.ts';
 import { memberHeaders, parseMemberHeaders } from './member-headers.ts';
 
-/** The headers of a heartbeat's request. */
+/** Encodes a heartbeat request as headers. */
 export function heartbeatHeaders(request: HeartbeatRequest): Record<string, string> {
   const { prepare, bootId, completeFrom, committed, start = 1, port } = request;
   const listensAt = port === undefined ? {} : { 'node-port': String(port) };
@@ -41,7 +42,10 @@ export function heartbeatHeaders(request: HeartbeatRequest): Record<string, stri
   };
 }
 
-/** Reads the headers of a heartbeat; null for neither a poll nor a prepare, 400 if they are invalid. */
+/**
+ * Parses the headers of a heartbeat. Returns null if it is neither a poll (pre-vote) nor a prepare.
+ * Throws a 400 if they are invalid.
+ */
 export function parseHeartbeatRequest(headers: IncomingHttpHeaders): HeartbeatRequest | null {
   const logId = headers['log-id'];
   const epochText = headers['log-epoch'];
@@ -78,7 +82,7 @@ function detailsOf(headers: IncomingHttpHeaders): Omit<HeartbeatRequest, 'prepar
   };
 }
 
-/** An integer from 0 in a header; null without the header. */
+/** Parses a non-negative integer header; null if it is absent. */
 function lengthIn(text: string | string[] | undefined): number | null {
   if (text === undefined) return null;
   const length = text === '0' ? 0 : parsePosition(String(text));
@@ -93,7 +97,10 @@ function badDetails(): HttpProblem {
   );
 }
 
-/** What an answer may say besides, by the names that it has in the core. `master` is an object, of which more is read. */
+/**
+ * Validators for the optional response fields, which have the same names in the core. `master` is
+ * parsed separately.
+ */
 const OPTIONAL = {
   held: isCount,
   receivedBytes: isCount,
@@ -105,7 +112,7 @@ const OPTIONAL = {
   list: (value: unknown) => memberListOf(value) !== null,
 } satisfies { readonly [Name in keyof Heartbeat]?: (value: unknown) => boolean };
 
-/** The answer to a heartbeat, as JSON. */
+/** Encodes a heartbeat response as JSON. */
 export function heartbeatJson({ prepareReply, ...statement }: Heartbeat): string {
   if (prepareReply === null) return JSON.stringify(statement);
   const { isLogMatched: agreed, isComplete: complete, ...rest } = prepareReply;
@@ -113,7 +120,7 @@ export function heartbeatJson({ prepareReply, ...statement }: Heartbeat): string
   return JSON.stringify({ ...statement, ...rest, writer, lastWriter, agreed, complete });
 }
 
-/** Reads the answer to a heartbeat; null if it is invalid. */
+/** Parses a heartbeat response; null if it is invalid. */
 export function parseHeartbeat(body: Uint8Array): Heartbeat | null {
   const fields = fieldsOf(body);
   if (fields === null) return null;
@@ -149,7 +156,7 @@ function prepareReplyOf({
   return { ...writers, lastEpoch, isLogMatched: agreed, isComplete: complete };
 }
 
-/** The master that the node hears; null if that is invalid. */
+/** Parses the master that the responding node currently follows; null if it is invalid. */
 function heardMasterOf(value: unknown): HeardMaster | null {
   const { id, epoch } = (value ?? {}) as Fields;
   return isPeerName(id) && isEpochOrNone(epoch) ? { id, epoch } : null;

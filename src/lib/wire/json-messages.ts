@@ -1,7 +1,7 @@
 /**
- * Finds the messages in a JSON text without creating strings: if they are written as the log keeps them, their bytes
- * are taken as they are, and only the rest is parsed. In any other form nothing is found, and the caller parses the
- * whole text.
+ * The fast path that finds the messages in a JSON body without creating strings. If they are
+ * already encoded as the log stores them, their bytes are used directly, and only the other fields
+ * are parsed. For any other form the caller parses the whole body.
  */
 import { isUtf8 } from 'node:buffer';
 import type { PackedMessages } from '../core/log/messages.ts';
@@ -16,31 +16,36 @@ const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x
 const [SPACE, TAB, LINE_FEED, CARRIAGE_RETURN] = [0x20, 0x09, 0x0a, 0x0d];
 const NAME = new TextEncoder().encode('"message');
 const W = new TextEncoder().encode('"w":');
-/** The messages must begin within so many bytes. */
+/** The messages must start within this many bytes. */
 const HEAD_BYTES_MAX = 4096;
 
-/** Keeps a byte order mark, so that `JSON.parse` refuses it. The bytes are known to be UTF-8. */
+/** Keeps a byte order mark, so that `JSON.parse` rejects it. The bytes are known to be UTF-8. */
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** The messages that were found, and the rest of the object. */
 interface FoundMessages {
   /** Whether they are the list `messages`, as opposed to one `message`. */
   readonly isList: boolean;
-  /** All other members of the object. */
+  /** All other fields of the object. */
   readonly fields: Fields;
-  /** For each message, the JSON bytes of all messages up to it, each with a comma. */
+  /**
+   * The end offset of each message in the packed JSON, where each message is followed by a comma.
+   */
   readonly ends: readonly number[];
-  /** The messages, as a view of the bytes. Modifies the bytes, which are no longer JSON then. */
+  /**
+   * Returns the messages as a view of the bytes. Modifies the bytes, which are then no longer valid
+   * JSON.
+   */
   pack(): PackedMessages;
 }
 
-/** The texts at `start..end - 1`. */
+/** The JSON strings at `start..end - 1`. */
 interface Run {
   readonly start: number;
   readonly end: number;
   /** As in `FoundMessages`. */
   readonly ends: number[];
-  /** The number of spaces behind each comma. */
+  /** The number of spaces after each comma. */
   readonly gap: number;
 }
 
@@ -54,7 +59,7 @@ export function findMessages(bytes: Uint8Array): FoundMessages | null {
   at = behindSpaces(bytes, at + 2);
   const run = isList ? listAt(bytes, at) : textAt(bytes, at);
   if (run === null || !isUtf8(bytes)) return null;
-  // The rest of a large text may have too many values to be parsed.
+  // The rest of a large body may have too many values to parse.
   const restBytes = bytes.length - (run.end - run.start);
   if (restBytes > JSON_CONTAINERS_MAX && !isAffordableJson(bytes)) return null;
   const fields = fieldsAround(bytes, name, isList ? run.end + 1 : run.end);
@@ -64,7 +69,7 @@ export function findMessages(bytes: Uint8Array): FoundMessages | null {
   return { isList, fields, ends: run.ends, pack: () => pack(bytes, run) };
 }
 
-/** The first place of `"message`; -1 if it is not near the beginning. */
+/** The offset of the first `"message`; -1 if it is not near the start. */
 function nameIn(bytes: Uint8Array): number {
   const last = Math.min(HEAD_BYTES_MAX, bytes.length - NAME.length);
   for (let at = 1; at <= last; at += 1) {
@@ -80,7 +85,10 @@ function textAt(bytes: Uint8Array, start: number): Run | null {
   return end === NO_TEXT ? null : { start, end, ends: [end + 1 - start], gap: 0 };
 }
 
-/** The texts in the list at `open`; null unless all commas are followed by the same number of spaces. */
+/**
+ * The strings in the array at `open`; null unless all commas are followed by the same number of
+ * spaces.
+ */
 function listAt(bytes: Uint8Array, open: number): Run | null {
   if (bytes[open] !== OPEN_LIST) return null;
   const scanner = new TextScanner(bytes);
@@ -101,7 +109,7 @@ function listAt(bytes: Uint8Array, open: number): Run | null {
   }
 }
 
-/** The members of the object before `name` and from `end` on; null if they are not valid JSON. */
+/** The fields of the object before `name` and from `end` on; null if they are not valid JSON. */
 function fieldsAround(bytes: Uint8Array, name: number, end: number): Fields | null {
   if (bytes[0] !== OPEN_OBJECT) return null;
   let before = name - 1;
@@ -121,7 +129,7 @@ function fieldsAround(bytes: Uint8Array, name: number, end: number): Fields | nu
   return { ...head, ...tail };
 }
 
-/** The digit in `"w":3`, the only other member of most appends; 0 for any other text. */
+/** The digit in `"w":3`, the only other field of most appends; 0 for anything else. */
 function digitOfW(bytes: Uint8Array, start: number, end: number): number {
   if (end - start !== W.length + 1) return 0;
   for (let i = 0; i < W.length; i += 1) if (bytes[start + i] !== W[i]) return 0;
@@ -129,7 +137,10 @@ function digitOfW(bytes: Uint8Array, start: number, end: number): number {
   return digit >= 1 && digit <= 9 ? digit : 0;
 }
 
-/** The object with these members; null if they are invalid, one is given twice, or there is none. */
+/**
+ * Parses these bytes as the fields of an object; null if they are invalid, empty, or have a
+ * duplicate name.
+ */
 function membersIn(bytes: Uint8Array, start: number, end: number): Fields | null {
   try {
     const text = utf8.decode(bytes.subarray(start, end));

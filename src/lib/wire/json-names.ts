@@ -1,6 +1,7 @@
 /**
- * Finds the names in a JSON object. `JSON.parse` keeps the last of several members that have one name and drops the
- * others in silence, so a message would be lost: there are then more names in the text than in what was parsed.
+ * Detects duplicate field names in a JSON object. `JSON.parse` silently keeps only the last one,
+ * which could lose a message. A duplicate shows as more names in the source than in the parsed
+ * object.
  */
 import { endOfString } from './json-size.ts';
 
@@ -8,8 +9,8 @@ const [QUOTE, COMMA] = [0x22, 0x2c];
 const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
 
 /**
- * Whether the text has too few commas for more than `count` members. That is quickly seen and true of most objects, which
- * need no closer look then.
+ * Whether the text has too few commas for more than `count` fields. This cheap test clears most
+ * objects without a full scan.
  */
 export function hasFewCommas(text: string, count: number): boolean {
   let commas = 0;
@@ -19,7 +20,10 @@ export function hasFewCommas(text: string, count: number): boolean {
   return commas < count;
 }
 
-/** Where the names of an object's own members begin; its members, which must be valid JSON, are at `start..end - 1`. */
+/**
+ * The offsets of an object's top-level field names. Its fields are at `start..end - 1`, and must be
+ * valid JSON.
+ */
 export function namesIn(bytes: Uint8Array, start: number, end: number): number[] {
   const names: number[] = [];
   let depth = 0;
@@ -37,7 +41,10 @@ export function namesIn(bytes: Uint8Array, start: number, end: number): number[]
   return names;
 }
 
-/** A name that the object `value` has twice in the valid JSON it was parsed from, given as text and bytes; null for none. */
+/**
+ * A duplicate field name in the valid JSON (given as both text and bytes) that `value` was parsed
+ * from; null for none.
+ */
 export function nameGivenTwice(text: string, bytes: Uint8Array, value: object): string | null {
   const count = Object.keys(value).length;
   if (hasFewCommas(text, count)) return null;

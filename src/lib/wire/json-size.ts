@@ -1,7 +1,7 @@
 /**
- * Counts the values of a JSON text before it is parsed. The memory and time of parsing are not proportional to the
- * bytes: 60 MiB of `[[[[...]]]]` take 3 GB and block the process for 13 s. Requests and frames have long strings in
- * short lists, so a large text of many small values is refused.
+ * Counts the values in JSON before it is parsed. Size alone does not bound the cost of parsing: 60
+ * MiB of `[[[[...]]]]` take 3 GB and block the process for 13 s. Valid requests and frames have
+ * long strings in short arrays, so a large body with many small values is rejected.
  */
 import { JSON_CONTAINERS_MAX, JSON_COUNTED_BYTES, JSON_MEMBERS_MAX } from '../http/limits.ts';
 
@@ -11,7 +11,7 @@ const COMMA = 0x2c;
 const OPEN_LIST = 0x5b;
 const OPEN_OBJECT = 0x7b;
 
-/** Whether this text, JSON or not, is cheap enough to be parsed. */
+/** Whether these bytes, valid JSON or not, are cheap enough to parse. */
 export function isAffordableJson(bytes: Uint8Array): boolean {
   if (bytes.length <= JSON_COUNTED_BYTES) return true;
   let containers = 0;
@@ -26,9 +26,11 @@ export function isAffordableJson(bytes: Uint8Array): boolean {
   return true;
 }
 
-/** The place of the quote that closes the string at `start`; the text's end if there is none. */
+/**
+ * The offset of the quote that closes the string at `start`; the end of the bytes if there is none.
+ */
 export function endOfString(bytes: Uint8Array, start: number): number {
-  // Most names and keys end before `indexOf` would have begun.
+  // Most names and keys are so short that a loop beats the call overhead of `indexOf`.
   let at = start;
   while (at < start + 32 && bytes[at] !== QUOTE) at += 1;
   for (let quote = bytes[at] === QUOTE ? at : bytes.indexOf(QUOTE, at); quote >= 0; ) {

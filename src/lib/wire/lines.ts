@@ -1,9 +1,12 @@
-/** Splits a stream of bytes into lines. Each line is bounded, and all lines with a common budget together. */
+/**
+ * Splits a byte stream into lines. Each line has a size limit, and splitters can share a memory
+ * budget.
+ */
 import { type ByteBudget, ByteBuffer, TooManyBytes } from '../http/byte-buffer.ts';
 
 const NEWLINE = 0x0a;
 
-/** A line was longer than allowed. */
+/** Thrown when a line exceeds the size limit. */
 export class LineTooLong extends Error {}
 
 export class LineSplitter {
@@ -15,14 +18,14 @@ export class LineSplitter {
     this.#line = new ByteBuffer(bytesMax, budget);
   }
 
-  /** Whether there is an unfinished line. */
+  /** Whether a partial line is buffered. */
   get isInLine(): boolean {
     return this.#line.length > 0;
   }
 
   /**
-   * The lines that end in this chunk, without newlines and without blank lines. The bytes of a line are valid until
-   * the next line is taken.
+   * Yields the lines that end in this chunk, without their newlines, skipping blank lines. The
+   * bytes of a line are valid until the next line is requested.
    */
   *push(chunk: Uint8Array): Generator<Uint8Array> {
     let start = 0;
@@ -35,19 +38,20 @@ export class LineSplitter {
       if (!isBlank(line)) yield line;
       this.#line.reuse();
     }
-    // The beginning of an unfinished line is copied, or a few bytes would keep the whole chunk in memory.
+    // The start of a partial line is copied, so that a few bytes do not keep the whole chunk in
+    // memory.
     if (start < chunk.length) {
       this.#keep(start === 0 ? chunk : new Uint8Array(chunk.subarray(start)));
     }
   }
 
-  /** The text behind the last newline; null if it is blank. */
+  /** The bytes after the last newline; null if they are blank. */
   remainder(): Uint8Array | null {
     const line = this.#line.takeAll();
     return isBlank(line) ? null : line;
   }
 
-  /** Discards an unfinished line, and returns its bytes to the budget. */
+  /** Discards the partial line, and releases its bytes to the budget. */
   clear(): void {
     this.#line.clear();
   }

@@ -1,6 +1,7 @@
 /**
- * What a heartbeat says in headers in a cluster that elects its master: which run of which member asks, its list of
- * members, whether it is a candidate, whether it begins a log, and by whose handover.
+ * The additional heartbeat headers in a cluster with elections: the sending member and its
+ * incarnation, its member list, whether it is a candidate, whether it is creating a new log, and
+ * the ballot of the master that is transferring leadership to it.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { type Ballot, isEpoch } from '../core/ballot.ts';
@@ -14,7 +15,7 @@ type MemberPart = Pick<
   'sender' | 'list' | 'isCandidate' | 'isBirth' | 'handover'
 >;
 
-/** The headers; none where no member asks. */
+/** Encodes the headers; empty if the sender is not a member. */
 export function memberHeaders({
   sender,
   list,
@@ -34,7 +35,7 @@ export function memberHeaders({
   };
 }
 
-/** Reads the headers; 400 if they are invalid. */
+/** Parses the headers. Throws a 400 if they are invalid. */
 export function parseMemberHeaders(headers: IncomingHttpHeaders): MemberPart {
   const sender = senderIn(headers);
   if (sender === undefined) return {};

@@ -1,4 +1,4 @@
-/** Appends that a node does not take at once, or never. */
+/** Appends that a node defers or rejects. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { AppendRequest } from '../../../src/lib/core/appends.ts';
@@ -46,7 +46,7 @@ describe('appends during a handover', () => {
       },
     };
     const ask = await serveRoutes(t, port);
-    // Large enough that their memory is used again.
+    // Large enough that their request buffers are reused.
     const bodies = ['a', 'b'].map((letter) => Array<string>(300).fill(letter.repeat(900)));
     const answers = bodies.map(async (messages, index) => {
       await waitFor('the append before', () => waiting.length === index);

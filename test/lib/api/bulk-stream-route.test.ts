@@ -1,4 +1,4 @@
-/** The master's answers to appends that a member passes on. */
+/** The master's side of a bulk stream, on which a member forwards appends. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { WaitListener } from '../../../src/lib/api/ports.ts';
@@ -10,7 +10,10 @@ import { waitFor } from '../../support/wait.ts';
 import { textOf } from '../support.ts';
 import { serveRoutes } from './served-routes.ts';
 
-/** A master whose appends with w=2 wait until they are in `waiting`, and whose log is full for the message `b`. */
+/**
+ * A fake master. Appends with w=2 wait in `waiting`, and the message `b` is rejected with
+ * `log-full`.
+ */
 async function masterOf(t: TestContext, confirmation = 'confirmed') {
   const log = new Log();
   const waiting: WaitListener[] = [];

@@ -1,4 +1,4 @@
-/** Which pages of other origins a node permits, and what they may do. */
+/** CORS: which origins a node allows, and what they may do. */
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
@@ -23,7 +23,7 @@ function pagesOf(port: object, masterUrl: string | null = null): ClusterPages {
   return new ClusterPages(known as unknown as Port, masterUrl);
 }
 
-/** A request to the port 8081 of a node that the browser calls `host`. */
+/** A request to a node that listens on port 8081, with this `Host` header. */
 function requestTo(host: string, origin?: string, isSecure = false): IncomingMessage {
   const socket = { localPort: 8081, ...(isSecure ? { encrypted: true } : {}) };
   return { headers: { host, origin }, socket } as unknown as IncomingMessage;
@@ -54,7 +54,7 @@ describe('the pages of a cluster', () => {
     }
     assert(pages.hasSent(requestTo('localhost:444', 'https://localhost', true)));
     assert.doesNotMatch(pages.originsFor(requestTo('localhost:65535')).join(), /65536|NaN/);
-    // Names that a stranger can have, and lead to this machine.
+    // Public names that an outsider can point at this machine.
     for (const name of ['127.example.com', 'localhost.example.com', 'rebound.example'])
       assert(!pages.hasSent(requestTo(`${name}:9081`, `http://${name}:9080`)), name);
   });
@@ -87,7 +87,7 @@ describe('the pages of a cluster', () => {
     const secondary = pagesOf({ masterFrom: 'http://10.0.0.1:8080' }, 'https://log.example/');
     const known = ['http://10.0.0.1:8080', 'https://log.example'];
     assert.deepEqual(secondary.originsFor(requestTo('s1:8081')), known);
-    // A member asks the master for the readers, and no request waits for that.
+    // A member fetches the read replicas from the master in the background.
     const member = pagesOf({ members: [], readers: async () => readers });
     assert(!member.hasSent(requestTo('b:8081', 'http://r:8090')));
     await Promise.resolve();
@@ -95,7 +95,9 @@ describe('the pages of a cluster', () => {
   });
 });
 
-/** A node of a cluster whose two others have the next ports; `at` gives the origin so many ports further. */
+/**
+ * Serves a node whose two peers use the next two ports. `at` returns the origin at a port offset.
+ */
 async function serveNode(t: TestContext, token: string | null = null) {
   let port = 0;
   const members = () => [1, 2].map((id) => ({ id: `${id}`, url: `http://m${id}:${port + id}` }));
@@ -170,9 +172,9 @@ describe('the page of a stranger', () => {
       [at('127.0.0.1', 3), {}],
       ['http://elsewhere.example', {}],
       ['null', {}],
-      // Two ports of a name that leads to this machine.
+      // Another port of a public name that points at this machine.
       [at('rebound.example', 1), rebound],
-      // Its own name, which leads to the node.
+      // DNS rebinding: the page's own origin points at the node.
       [at('rebound.example', 0), rebound],
     ] as const;
     for (const [origin, host] of strangers) {
@@ -211,7 +213,7 @@ describe('the policy of the page', () => {
     assert.deepEqual(here.sources, ["'self'", ...moved, ...known].sort());
     const there = await policyOf({ host: 'm0' });
     assert.deepEqual(there.sources, ["'self'", ...known]);
-    // Who has the page with another policy gets it again.
+    // A cached page with a different policy is sent again.
     assert.equal((await policyOf({ host, 'if-none-match': here.etag })).answer.status, 304);
     assert.equal((await policyOf({ host, 'if-none-match': there.etag })).answer.status, 200);
   });

@@ -1,4 +1,4 @@
-/** To which nodes `/secondaries/{id}/faults` passes a request on. */
+/** Which nodes `/secondaries/{id}/faults` forwards requests to. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { faultRoutes, secondaryFaultRoutes } from '../../../src/lib/api/faults.ts';
@@ -14,12 +14,12 @@ interface Address {
   readonly url: string;
 }
 
-/** The core of a master that replicates to these. */
+/** A fake core of a master with these secondaries and read replicas. */
 function masterOf(secondaries: readonly Address[], readers: readonly Address[] = []): object {
   return { activeMaster: { secondaries: () => secondaries, readers: () => readers } };
 }
 
-/** A node with this core. */
+/** A node port with this core. */
 const portOf = (core: object) => ({ core, now: () => 0 }) as { core: object } as NodePort;
 
 describe('the faults of a secondary', () => {
@@ -41,7 +41,7 @@ describe('the faults of a secondary', () => {
     assert.deepEqual(await statuses(), [200, 200]);
     port.core = masterOf([b]);
     assert.deepEqual(await statuses(), [404, 200]);
-    // Who is not the master any more can still undo what it did.
+    // A former master can still clear the faults that it injected.
     port.core = { activeMaster: null, members: [a, b] };
     assert.deepEqual(await statuses(), [200, 200]);
     port.core = { activeMaster: null, members: null };

@@ -1,4 +1,4 @@
-/** What web pages of other sites may make a browser send to a node that requires no token. */
+/** CSRF and DNS rebinding protection of a node that requires no token. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { sendJson } from '../../../src/lib/http/request-context.ts';
@@ -8,11 +8,14 @@ import { serve } from './serve.ts';
 
 type Sent = Record<string, string>;
 
-/** What each browser sends with every request; a page can change the first one, and remove neither. */
+/** Headers that every browser sends. A page can change the first, but cannot remove either. */
 const BROWSER = { 'accept-language': 'en', 'accept-encoding': 'gzip, deflate' };
 const JSON_TYPE = { 'content-type': 'application/json' };
 
-/** A node with routes for clients and for nodes; returns the status of a request with just these headers. */
+/**
+ * Serves client and cluster routes. Returns a function that sends exactly the given headers and
+ * resolves with the status.
+ */
 async function serveAll(t: TestContext) {
   const answer: Route['handle'] = ({ res }) => sendJson(res, 200, '{}');
   const routes = (['client', 'cluster'] as const).flatMap((who) => [
@@ -36,7 +39,7 @@ describe('a page whose own name leads to the node', () => {
 
   it('may do nothing that only nodes may, and all else as the own page may at that name', async (t) => {
     const ask = await serveAll(t);
-    // Such a page's GET has no sign of its origin.
+    // A same-origin GET has no `Origin` header.
     assert.equal(await ask('GET /cluster', get), 403);
     assert.equal(await ask('POST /cluster', post), 403);
     assert.equal(await ask('GET /client', get), 200);
@@ -51,7 +54,8 @@ describe('a page of another site', () => {
       assert.equal(await ask('GET /cluster', { ...BROWSER, 'sec-fetch-site': site }), 403);
       assert.equal(await ask('POST /cluster', { 'sec-fetch-site': site }), 403);
     }
-    // By http to another machine a browser does not say the site; a WebSocket has an origin.
+    // Over plain HTTP to another machine, a browser sends no `Sec-Fetch-Site`. A WebSocket
+    // handshake has an `Origin`.
     assert.equal(await ask('GET /cluster', { ...BROWSER, host: '192.168.1.5:8081' }), 403);
     assert.equal(await ask('GET /cluster', { origin: 'http://elsewhere.example' }), 403);
   });
@@ -72,7 +76,7 @@ describe('without a token', () => {
     assert.equal(await ask('GET /client', proxied), 200);
     const posted = { ...proxied, origin: 'https://log.example.com' };
     assert.equal(await ask('POST /cluster', posted), 200);
-    // A proxy that calls the node by its address, as nginx does by default.
+    // A proxy that replaces `Host` with the node's address, as nginx does by default.
     assert.equal(await ask('POST /client', { ...BROWSER, origin: 'http://log.example.com' }), 200);
   });
 

@@ -25,17 +25,17 @@ import { listen } from '../http/listen.ts';
 import { serve } from '../replication/serve.ts';
 import { type Ask, serveRoutes } from './served-routes.ts';
 
-/** A member that knows a master, which answers its requests in turn, the last way for all that follow. */
+/** A member with a fake master that gives these responses in order, and repeats the last one. */
 const memberOf = (t: TestContext, ...answers: Answering[]) =>
   memberWaiting(t, DEADLINE_MS, ...answers);
 
-/** The same, and it waits so long for an election. */
+/** Like `memberOf`, with this election timeout. */
 async function memberWaiting(t: TestContext, waitMs: number, ...answers: Answering[]) {
   const { url, seen } = await fakeNode(t, inTurn(...answers));
   return { ...(await memberUnder(t, answers.length === 0 ? null : url, waitMs)), seen };
 }
 
-/** A member that knows a master at this address. */
+/** A member whose master is at this URL; null for no master. */
 async function memberUnder(t: TestContext, url: string | null, waitMs: number) {
   const master = { id: 'b', url, epoch: 2 };
   const clock = { aheadMs: 0 };
@@ -320,7 +320,7 @@ describe('appends that a member passes on together', () => {
       let at = 0;
       createInterface({ input: req })
         .on('error', () => {})
-        // A ping in a request of its own is the slower one.
+        // The delay makes a ping in a separate request slower than a ping on the stream.
         .on('close', () => setTimeout(() => res.end(), 30))
         .on('line', (text) => {
           const line = { ...JSON.parse(text), at };
@@ -342,7 +342,7 @@ describe('appends that a member passes on together', () => {
       `http://127.0.0.1:${await listen(t, server)}`,
       DEADLINE_MS / 2,
     );
-    /** Waits until the member has a call; appends go alone before. */
+    /** Waits until the member has a bulk stream. Until then each append is a separate request. */
     const called = async () => {
       const { alone } = seen;
       await waitFor('a call', async () => (await member.append({ message: '' })).body.seq === 99);
@@ -492,7 +492,7 @@ describe('a master that may have been replaced', () => {
     { kind: 'refused', problem: 'idempotency-key-reused', seq: 1 },
     { kind: 'refused', problem: 'w-exceeds-cluster', n: 1 },
   ];
-  /** One that learns that it was, when it asks the others. */
+  /** A master whose leadership check reveals that it was deposed. */
   const deposed = async (t: TestContext, ...answers: Answering[]) => {
     const member = await memberOf(t, ...answers);
     member.core.activeMaster = {};

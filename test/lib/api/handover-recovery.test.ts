@@ -1,4 +1,4 @@
-/** `POST /handover` and `POST /recovery`: what they take, what they ask of the node, and what they answer. */
+/** `POST /handover` and `POST /recovery`: validation, calls to the core, and responses. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { serveRoutes } from './served-routes.ts';
@@ -7,7 +7,7 @@ const A = { id: 'a', url: 'http://a:1', epoch: 4 };
 const B = { id: 'b', url: 'http://b:1', epoch: 5 };
 const MEMBERS = [A, B].map(({ id, url }) => ({ id, url }));
 
-/** Posts to a master that keeps what it is asked for. */
+/** Posts to a fake master that records the calls to its core. */
 async function post(
   t: TestContext,
   path: string,

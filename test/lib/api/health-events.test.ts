@@ -57,7 +57,7 @@ describe('the health of a node as events', () => {
   });
 });
 
-/** A node with a virtual clock, and the followers of its health. */
+/** A fake node with a virtual clock and a health feed. */
 class Node {
   now = 0;
   looks = 0;
@@ -81,7 +81,7 @@ class Node {
     },
   );
 
-  /** Lets time pass in steps that are shorter than any wait. */
+  /** Advances the clock in steps that are shorter than any wait. */
   async passes(ms: number): Promise<void> {
     for (const end = this.now + ms; this.now < end; ) {
       this.now += 50;
@@ -93,7 +93,7 @@ class Node {
     }
   }
 
-  /** Waits until all followers were sent to, which takes many turns. */
+  /** Waits until a broadcast has finished, which takes many turns of the event loop. */
   async settles(): Promise<void> {
     for (let i = 0; i < 40; i += 1) await turn();
   }
@@ -105,17 +105,17 @@ class Node {
   }
 }
 
-/** Followers of the same node. */
+/** Adds `count` subscribers to the node. */
 const follow = (node: Node, count: number) => range(1, count).map(() => new Follower(node));
 
-/** A follower, which reads what is written unless it is deaf. */
+/** A fake response that records writes. While it is stalled, it signals backpressure. */
 class Follower {
   readonly written: string[] = [];
   isDeaf = false;
   destroyed = false;
   isEnded = false;
   #onClose = () => {};
-  /** Called at each write; may let time pass. */
+  /** Called on each write; may advance the clock. */
   onWrite = () => {};
 
   constructor(node: Node, method = 'GET') {

@@ -1,4 +1,7 @@
-/** What shells make of the body, and of the header before it, is answered with a line that works there. */
+/**
+ * Errors for bodies and headers that a shell has mangled include a command that works in that
+ * shell.
+ */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { messages, request } from '../../support/client.ts';
@@ -7,13 +10,13 @@ import { startRecovered } from '../../support/local.ts';
 const JSON_TYPE = 'application/json';
 const FORM = 'application/x-www-form-urlencoded';
 
-/** A master alone, and how to send it a body. */
+/** Starts a single master, and returns a function that posts a body to it. */
 async function start(t: TestContext) {
   const master = await startRecovered(t, []);
   const url = `${master.url}/messages`;
   const send = (type: string, body: string | Uint8Array) =>
     request(url, { method: 'POST', headers: { 'content-type': type }, body });
-  /** What PowerShell takes instead. */
+  /** The PowerShell command that the error suggests. */
   const line =
     `irm ${url} -Method POST -ContentType 'application/json;charset=utf-8' ` +
     "-Body (ConvertTo-Json @{message='Hello'; w=2})";

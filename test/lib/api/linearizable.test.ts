@@ -1,4 +1,6 @@
-/** Reads with `readConcern=linearizable`, and `GET /read-index`: when they are answered, and how they are refused. */
+/**
+ * `readConcern=linearizable` and `GET /read-index`: when they respond, and how they are rejected.
+ */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { ReadEnd } from '../../../src/lib/core/concerns/read-barrier.ts';
@@ -9,13 +11,13 @@ import type { Refusal } from '../../../src/lib/core/refusal.ts';
 import { is } from '../../support/client.ts';
 import { serveRoutes } from './served-routes.ts';
 
-/** A master of the messages A to E, of which A to C are committed at first. */
+/** A fake master with the messages A to E, of which A to C are initially committed. */
 class FakePort {
   readonly core;
-  /** Deadlines of the reads that were to be confirmed. */
+  /** The timeout of each requested leadership check, in ms. */
   readonly asked: number[] = [];
   confirmation: ConfirmEnd | Refusal = 'confirmed';
-  /** How a wait for what is shown ends, after this many more messages were committed. */
+  /** How many more messages each wait commits, and how that wait ends. */
   committing: readonly [count: number, end: ReadEnd] = [1, 'holds'];
   #now = 100;
 

@@ -1,4 +1,4 @@
-/** The routes of members and readers: what they take, what they ask of the node, and what they answer. */
+/** `/members` and `POST /readers`: validation, calls to the core, and responses. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { membersRoutes } from '../../../src/lib/api/members.ts';
@@ -11,7 +11,7 @@ const A = { id: 'a', url: 'http://a:1', epoch: 4 };
 const LIST = { epoch: 4, version: 2, members: [{ id: 'a', url: 'http://a:1', disk: 'first:a' }] };
 const READER = { id: 'r', url: 'http://r:1' };
 
-/** A master, unless `core` says otherwise, that keeps what it is asked for. */
+/** A fake node that records the calls to it. It is the master unless `core` overrides that. */
 function fakePort(asked: unknown[][], core: object = {}) {
   const activeMaster = {
     changeMembers: ({ id, isMember, onEnd }: ChangeRequest) => {
@@ -50,7 +50,7 @@ interface Fake {
   readonly clusterToken?: string;
 }
 
-/** Asks a node with these routes; `asked` has what it was told to do. */
+/** Serves the membership routes of a fake node, and returns functions that call them. */
 async function askerOf(t: TestContext, { core, clusterToken }: Fake = {}) {
   const asked: unknown[][] = [];
   const hasToken = clusterToken !== undefined;
@@ -123,7 +123,7 @@ describe('POST /readers', () => {
     assert.deepEqual([status, open.asked], [401, []]);
     assert.match(headers.get('www-authenticate') ?? '', /^Bearer /);
     assert.match(body.detail, /set CLUSTER_TOKEN on all nodes/);
-    // Anybody can register such a name, and point it anywhere.
+    // Anyone can register such a name and point it anywhere.
     const named = await open.announce({ ...far, url: 'http://127.example.com:8081' });
     assert.deepEqual([named.status, open.asked], [401, []]);
     const page = { origin: 'http://elsewhere.example', 'sec-fetch-site': 'cross-site' };

@@ -1,4 +1,4 @@
-/** Tails at a secondary whose log is cut or replaced: each follower is told from which seq on. */
+/** Tails at a secondary: where they start, and how a truncation resets each consumer. */
 import assert from 'node:assert/strict';
 import { get, type IncomingMessage } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
@@ -10,25 +10,25 @@ import { type ServedSecondary, serveSecondary } from '../replication/secondary-s
 import { preparing } from '../support.ts';
 
 const FIRST = { epoch: 1, writer: '', firstSeq: 1 };
-/** Another master, which never had what is from this seq on. */
+/** The epoch list of a new master whose log diverges at this seq. */
 const cutAt = (firstSeq: number) => ({ epochs: [FIRST, { epoch: 2, writer: '', firstSeq }] });
 const CUT = [{ from: 3, logId: 'L', reason: 'cut' }];
 const OLD = ['A', 'B', 'C', 'D', 'E'];
 
-/** A secondary of A to E. */
+/** Serves a secondary with the messages A to E. */
 async function serveOld(t: TestContext): Promise<ServedSecondary> {
   const node = await serveSecondary(t);
   node.feed(1, 1, OLD);
   return node;
 }
 
-/** Another master never had C D E. */
+/** A new master replaces C, D and E. */
 function cut(node: ServedSecondary): void {
   node.feed(2, 3, ['x', 'y', 'z'], cutAt(3));
   node.feed(2, 6, ['F']);
 }
 
-/** A secondary of 300 messages of 100 kB, more than the system buffers, and an answer that has begun. */
+/** Starts reading 300 messages of 100 kB, more than the OS buffers, and then truncates the log. */
 async function serveSlow(t: TestContext, path: string, accept: string) {
   const node = await serveSecondary(t);
   const long = (seq: number) => `${seq} ${'x'.repeat(100_000)}`;
@@ -63,7 +63,7 @@ describe('what is streamed', () => {
 });
 
 describe('the beginning of a tail', () => {
-  /** The text up to its first `count` empty lines. */
+  /** The first `count` blocks of the stream, which end in blank lines. */
   const beginning = async (node: ServedSecondary, query: string, count = 1, headers = {}) => {
     const leaving = new AbortController();
     const { signal } = leaving;
@@ -77,13 +77,13 @@ describe('the beginning of a tail', () => {
     leaving.abort();
     return text.split('\n\n').slice(0, count);
   };
-  /** As programs do that take every empty line for the end of an entry. */
+  /** Parses a block as naive consumers do, which take every blank line for the end of an entry. */
   const messageIn = (block: string) => {
     const data = block.split('\n').filter((line) => line.startsWith('data: '));
     return JSON.parse(data.map((line) => line.slice('data: '.length)).join('\n')).message;
   };
   const since = '?since=1970-01-01T00:00:00.020Z';
-  /** A secondary of A at 10 ms, B at 20 and C at 30. */
+  /** Serves a secondary with A at 10 ms, B at 20 ms and C at 30 ms. */
   const serveTimed = async (t: TestContext) => {
     const node = await serveSecondary(t);
     const times = [10, 20, 30].map((time, index) => [index, time] as const);
@@ -204,7 +204,7 @@ describe('a tail', () => {
       await waitFor('the reset', () => tail.resets.length === 1);
       assert.deepEqual(tail.resets, CUT);
     }
-    // A reader that disconnects now has the id of the last entry that is left.
+    // A consumer that disconnects now has the id of the last remaining entry.
     const later = follow(t, node, live.lastId);
     node.feed(2, 3, ['x', 'y']);
     await later.until(2);

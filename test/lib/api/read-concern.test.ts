@@ -1,4 +1,4 @@
-/** Reading only what is committed: pages, lines, single entries and tails. */
+/** Reading only committed entries: pages, NDJSON, single entries and tails. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { request } from '../../support/client.ts';
@@ -7,18 +7,18 @@ import { waitFor } from '../../support/wait.ts';
 import { type ServedSecondary, serveSecondary } from '../replication/secondary-server.ts';
 
 const MAJORITY = '/messages?readConcern=majority';
-/** A later master has written C and all behind it. */
+/** In `EPOCHS`, a later master has written everything from seq 3 on. */
 const FIRST = { epoch: 1, writer: '', firstSeq: 1 };
 const EPOCHS = [FIRST, { epoch: 2, writer: '', firstSeq: 3 }];
 
-/** A secondary of A to E, of which A and B are committed. */
+/** Serves a secondary with A to E, of which A and B are committed. */
 async function serve(t: TestContext): Promise<ServedSecondary> {
   const node = await serveSecondary(t);
   node.feed(1, 1, ['A', 'B', 'C', 'D', 'E'], { epochs: [FIRST], committed: 2 });
   return node;
 }
 
-/** The master says what is committed. */
+/** Advances the commit index with an empty frame. */
 function commit(node: ServedSecondary, committed: number): void {
   node.feed(1, node.core.length + 1, [], { committed });
 }
@@ -85,7 +85,7 @@ describe('readConcern=majority', () => {
     const first = await serveSecondary(t);
     first.feed(2, 1, ['A', 'B', 'C', 'D', 'E'], { epochs: EPOCHS, committed: 5 });
     const { lastId } = await watch(t, first.url + MAJORITY).until(5);
-    // It has what an older master wrote to no other node.
+    // This node has entries that an older master replicated to no other node.
     const stale = await serveSecondary(t);
     stale.feed(1, 1, ['A', 'B', 'c', 'd', 'e', 'f'], { epochs: [FIRST], committed: 2 });
     const tail = watch(t, stale.url + MAJORITY, { 'last-event-id': lastId });

@@ -1,4 +1,4 @@
-/** A receipt names the nodes that held the message when its write concern held. */
+/** A receipt lists the nodes that had acknowledged the message when its write concern was met. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { WaitListener } from '../../../src/lib/api/ports.ts';
@@ -6,7 +6,7 @@ import { Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { serveRoutes } from './served-routes.ts';
 
-/** A master of one entry on two nodes, one of which is lost right after its ack. */
+/** A fake master with one entry on two nodes, one of which is lost right after its ack. */
 function losingPort(): object {
   const log = new Log();
   log.append(packMessages(['a']), { epoch: 1, writer: 'w' });
@@ -43,7 +43,7 @@ describe('a receipt', () => {
   }
 
   it('of an append that waited says of how many nodes that was in the end', async (t) => {
-    // The client asked for all of three, and a member has left.
+    // The client requested all of three nodes, and one member has since been removed.
     const wait = { seq: 1, w: 3 };
     const append = (_: unknown, listener: WaitListener) => {
       setImmediate(() => {

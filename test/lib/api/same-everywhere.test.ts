@@ -1,7 +1,7 @@
 /**
- * What is read is the same on every node, byte for byte: on the master, on a secondary that got it frame
- * by frame, on one that starts again from its disk, and on a master that recovered it from there; whatever
- * was appended, by any number of masters, and whatever was cut off in between.
+ * Reads are byte-for-byte identical on every node: the master, a secondary that received the log
+ * frame by frame, a secondary restarted from its disk, and a master that recovered the log from
+ * that secondary. This holds for any sequence of appends, masters and truncations.
  */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
@@ -22,7 +22,7 @@ import { encodeFrame, readFrame } from '../../../src/lib/wire/frame.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { serve } from './serve.ts';
 
-/** Small, so that most lists of epochs come in parts. */
+/** Small, so that most epoch lists are split into parts. */
 const FRAME_EPOCHS = 2;
 const FORMS = ['application/json', 'application/x-ndjson'];
 
@@ -43,7 +43,9 @@ const appending = fc.record({
   comma: fc.constantFrom(',', ', ', ' ,\n'),
   isKeyed: fc.boolean(),
 });
-/** One master: how much it has of the log before it, what it appends, how much it sends. */
+/**
+ * One master: how much of the previous log it keeps, what it appends, and how much it replicates.
+ */
 const living = fc.record({
   restored: fc.double({ min: 0, max: 1, noNaN: true }),
   appends: fc.array(appending, { maxLength: 6 }),
@@ -56,7 +58,7 @@ const paging = fc.record({
   form: fc.constantFrom(...FORMS),
 });
 
-/** The frames of a log up to `to`, as lines, from the entry `from` on; the first ones with its epochs. */
+/** The frames of the entries `from..to`, as lines. The first frames carry the epoch list. */
 function* linesOf({ log, keys }: Held, origin: Origin, from: number, to: number, bytesMax: number) {
   const { epochs } = log;
   let offset = 0;
@@ -80,7 +82,7 @@ function* linesOf({ log, keys }: Held, origin: Origin, from: number, to: number,
 
 type Origin = { readonly logId: string; readonly epoch: number; readonly writer: string };
 
-/** Servers that serve the logs they are given. */
+/** Starts `count` servers, each of which serves the log at its index in `views`. */
 async function serveViews(t: TestContext, count: number) {
   const views: LogView[] = [];
   const urls: string[] = [];

@@ -1,10 +1,13 @@
-/** Routes on a real socket. */
+/** Serves routes on a real socket. */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { createServer, type Route, type ServerOptions } from '../../../src/lib/http/server.ts';
 import { listen } from '../http/listen.ts';
 
-/** Serves the routes until the test is over; returns their address. What the server logs as an error fails the test. */
+/**
+ * Serves the routes until the test ends, and returns the base URL. An error in the server's log
+ * fails the test.
+ */
 export async function serve(
   t: TestContext,
   routes: readonly Route[],

@@ -1,4 +1,4 @@
-/** The routes of a member on a real socket, with a port that the test controls. */
+/** Serves a member's routes on a real socket, with a `NodePort` that the test controls. */
 import type { TestContext } from 'node:test';
 import type { MasterLength } from '../../../src/lib/api/linearizable.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
@@ -20,7 +20,7 @@ export type Ask = ((path: string, init?: RequestOptions) => Promise<Answer>) & {
   readonly url: string;
 };
 
-/** Serves the routes until the test is over. */
+/** Serves the routes until the test ends. */
 export async function serveRoutes(
   t: TestContext,
   port: object,

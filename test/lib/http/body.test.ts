@@ -6,7 +6,7 @@ import { BODY_TIMEOUT_MS } from '../../../src/lib/http/limits.ts';
 import type { RequestContext } from '../../../src/lib/http/request-context.ts';
 
 describe('readBody', () => {
-  /** A context of a runtime with a request class of its own, which is only a stream. */
+  /** A context whose request is a plain stream, as on Bun. */
   const streaming = (state: object = {}) => {
     const req = Object.assign(new EventEmitter(), { headers: {}, destroyed: false, ...state });
     const failures: unknown[] = [];

@@ -1,10 +1,10 @@
-/** A server of a test. */
+/** Starts a server for the duration of a test. */
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { TestContext } from 'node:test';
 
-/** Listens until the test is over; returns the port. */
+/** Listens until the test ends, and returns the port. */
 export async function listen(
   t: TestContext,
   server: Server,

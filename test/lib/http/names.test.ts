@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { LOOKUP_MS_MAX, LOOKUP_PAUSE_MS, LOOKUP_REFRESH_MS } from '../../../src/lib/http/limits.ts';
 import { NameError, Names } from '../../../src/lib/http/names.ts';
 
-/** Look-ups and a clock that the test controls. */
+/** A DNS cache whose lookups and clock the test controls. */
 class Resolver {
   nowMs = 0;
   readonly asked: string[] = [];
@@ -21,7 +21,7 @@ class Resolver {
     () => this.nowMs,
   );
 
-  /** Ends the look-up of a name, with addresses or a code. */
+  /** Completes the lookup of a name, with addresses or an error code. */
   async end(name: string, outcome: readonly string[] | string): Promise<void> {
     const end = this.#waiting.get(name)?.shift();
     assert(end !== undefined, `${name} is being looked up`);
@@ -34,12 +34,12 @@ class Resolver {
     return (this.#waiting.get(name)?.length ?? 0) > 0;
   }
 
-  /** The name s2 is at this address, as far as is known. */
+  /** Asserts that the name s2 resolves to this address. */
   async finds(address: string, why?: string): Promise<void> {
     assert.deepEqual(await this.names.find('s2'), [at(address)], why);
   }
 
-  /** A name whose addresses are known. */
+  /** Caches these addresses for a name. */
   async known(name: string, ...addresses: string[]): Promise<void> {
     const found = this.names.find(name);
     await this.end(name, addresses);

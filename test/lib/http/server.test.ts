@@ -25,14 +25,14 @@ import { listen } from './listen.ts';
 const logger = new Logger('n', 'error', 'json', (line) => assert.fail(line));
 const BODY_BYTES_MAX = 60 * 1024 * 1024;
 
-/** Reads every body, and answers with its length. */
+/** Reads the body, and responds with its length. */
 const ECHO = route('POST', '/length', 'open', JSON_ONLY, (context) => {
   readBody(context, BODY_BYTES_MAX, ({ length }) => {
     sendJson(context.res, 200, JSON.stringify({ length }));
   });
 });
 
-/** Is never answered. */
+/** Never responds. */
 const NEVER = route('GET', '/never', 'open', JSON_ONLY, () => {});
 
 async function serve(t: TestContext, routes: readonly Route[], readerStallMs?: number) {
@@ -210,7 +210,7 @@ describe('the limits of a stream', () => {
   });
 });
 
-/** Waits by turns of the event loop, where timers stand still. */
+/** Polls on every turn of the event loop, for tests that mock the timers. */
 async function realWait(what: string, probe: () => boolean | Promise<boolean>): Promise<void> {
   const end = performance.now() + 20_000;
   while (!(await probe())) {

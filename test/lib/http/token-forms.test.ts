@@ -1,4 +1,4 @@
-/** Which form of a token a node gets, whatever it accepts. */
+/** The fallback between the quoted and unquoted forms of a bearer token. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { sendToken } from '../../../src/lib/http/token-forms.ts';
@@ -7,7 +7,7 @@ const FORMS = ['secret', '"secret"', "'secret'"] as const;
 const PAIRS = [...FORMS.map((form) => ['secret', form] as const), ['"secret"', 'secret'] as const];
 let nodes = 0;
 
-/** A node that accepts this token alone; `sent` has what it got. */
+/** A fake node that accepts only this token. `sent` records the `Authorization` headers. */
 function nodeWith(known: string) {
   nodes += 1;
   const url = `http://node-${nodes}/messages`;

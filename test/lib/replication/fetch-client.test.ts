@@ -7,7 +7,7 @@ import { freePort } from '../../support/port.ts';
 import { waitFor } from '../../support/wait.ts';
 import { serve } from './serve.ts';
 
-/** Long enough for a busy machine, though a test has to wait for it. */
+/** Long enough for a busy machine, but short enough for a test to wait out. */
 const QUIET_MS = 1500;
 const NOTHING_CAME = /^nothing came in time$/;
 const line = (from: number, ...messages: string[]) =>
@@ -34,7 +34,7 @@ describe('fetchLog', () => {
   it('does not take the time that frames need here for silence of the other side', async (t) => {
     const url = await serve(t, (_, res) => {
       res.write(line(1, 'a'));
-      // In a packet of its own, which waits while the first is processed.
+      // A separate packet, which is queued while the first is processed.
       setTimeout(() => res.end(line(2, 'b')), 20);
     });
     const froms: number[] = [];

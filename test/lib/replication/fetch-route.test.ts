@@ -1,4 +1,4 @@
-/** What nodes ask a secondary: its log, and what it knows of itself. */
+/** `GET /replicate`, which exports a secondary's log, and long reads that the log changes under. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import {
@@ -21,7 +21,7 @@ interface ExportedFrame {
   readonly epochsMore?: boolean;
 }
 
-/** The frames of an answer, and the length that it promises. */
+/** The frames of the response, and its `Log-Length`. */
 async function framesOf({ url }: ServedSecondary, query = '') {
   const { status, headers, body } = await request(`${url}/replicate${query}`);
   assert.deepEqual([status, headers.get('content-type')], [200, 'application/x-ndjson']);
@@ -29,7 +29,7 @@ async function framesOf({ url }: ServedSecondary, query = '') {
   return { frames, length: headers.get('log-length') };
 }
 
-/** Status and problem of a request. */
+/** The status and problem name of a rejected request. */
 async function refusalOf({ url }: ServedSecondary, path: string, options = {}) {
   const { status, body } = await request(url + path, options);
   return [status, body.type.replace('/problems/', '')];
@@ -140,14 +140,14 @@ describe('GET /replicate on a secondary', () => {
 });
 
 describe('a long answer of a secondary', () => {
-  /** A secondary of 40 MB. */
+  /** Serves a secondary with a log of 40 MB. */
   async function serveLarge(t: TestContext): Promise<ServedSecondary> {
     const node = await serveSecondary(t);
     for (let seq = 1; seq <= 40; seq += 1) node.feed(1, seq, ['x'.repeat(1_000_000)]);
     return node;
   }
 
-  /** Begins to read, and reads on when something has happened; the answer must not look complete. */
+  /** Starts a read, pauses it for `act`, and asserts that the response does not look complete. */
   async function breaksOff(t: TestContext, node: ServedSecondary, path: string, act: () => void) {
     const connection = openRaw(t, node).send(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`);
     await connection.until('xx');

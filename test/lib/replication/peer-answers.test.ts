@@ -15,12 +15,12 @@ function coded(code: string, cause?: unknown): Error {
   return Object.assign(new Error(code, { cause }), { code });
 }
 
-/** An error of the built-in `fetch`; only its cause says why. */
+/** An error of the built-in `fetch`, whose details are in its cause. */
 function failed(cause: unknown): Error {
   return new TypeError('fetch failed', { cause });
 }
 
-/** The error of a connection that was tried to several addresses of a name. */
+/** The error of a connection attempt to several addresses of a name. */
 function several(...codes: string[]): Error {
   return Object.assign(new AggregateError(codes.map((code) => coded(code))), { code: codes[0] });
 }

@@ -20,7 +20,7 @@ import { listen } from '../http/listen.ts';
 
 const HEARTBEAT = { nodeId: 'n', bootId: 'b', logId: null, epoch: 0, length: 0 };
 
-/** The system's look-up: addresses by name; a name without any never resolves. */
+/** Mocks the OS lookup with addresses by name. A name that is not listed never resolves. */
 function mockNames(t: TestContext, names: Record<string, readonly string[] | undefined>) {
   const asked: string[] = [];
   t.mock.method(dns.promises, 'lookup', (name: string) => {
@@ -33,7 +33,7 @@ function mockNames(t: TestContext, names: Record<string, readonly string[] | und
   return asked;
 }
 
-/** A server; its port. */
+/** Starts a server, and returns its port. */
 const serve = (t: TestContext, onCall: http.RequestListener) =>
   listen(t, http.createServer(onCall));
 
@@ -108,7 +108,7 @@ describe('a context to a peer by its name', () => {
     isSilent = true;
     await listen(t, http.createServer(answerHeartbeat('new')), port, '127.0.0.2');
     names['moves.test'] = ['127.0.0.2'];
-    // The first one may come too soon after the name was looked up.
+    // The first failure may come too soon after the last lookup to trigger another.
     const end = performance.now() + DEADLINE_MS;
     let answer = await ask(url, 300);
     while ('reason' in answer && performance.now() < end) {

@@ -5,7 +5,7 @@ import { askMasterLength } from '../../../src/lib/replication/read-index-client.
 import { freePort } from '../../support/port.ts';
 import { serve } from './serve.ts';
 
-/** A master that answers with `answer`, and keeps what it was asked. */
+/** A fake master that responds with `respond`, and records its requests. */
 async function master(t: TestContext, answer: (res: http.ServerResponse) => void) {
   const asked: http.IncomingMessage[] = [];
   const url = await serve(t, (req, res) => {
@@ -15,7 +15,7 @@ async function master(t: TestContext, answer: (res: http.ServerResponse) => void
   return { asked, finder: finderOf(url) };
 }
 
-/** A member that knows of a master at this address; null for none. */
+/** A member whose master is at this URL; null for no master. */
 function finderOf(url: string | null) {
   const master = url === null ? null : { id: 'a', url, epoch: 1 };
   return { core: { masterAt: (now: number) => (now === 7 ? master : null) }, now: () => 7 };
@@ -37,7 +37,7 @@ describe('askMasterLength', () => {
 
   it('gives the master a moment, also where the client does not wait', async (t) => {
     const { asked, finder } = await master(t, (res) => res.end('{"length":0}'));
-    // The answer may come too late; how it was asked is what counts.
+    // The response may arrive too late; only the request matters here.
     await askMasterLength(finder, null, 0).catch(() => {});
     const { url, headers } = asked[0] ?? {};
     assert.deepEqual(

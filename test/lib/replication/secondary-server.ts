@@ -1,4 +1,4 @@
-/** A secondary's routes on a real socket, with a core that the test controls. */
+/** Serves a secondary's routes on a real socket, with a core that the test controls. */
 
 import type { TestContext } from 'node:test';
 import { nodeRoutes } from '../../../src/lib/api/routes.ts';
@@ -17,15 +17,15 @@ const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 export interface ServedSecondary {
   readonly url: string;
   readonly core: Secondary;
-  /** The paths that were asked for, with their queries. */
+  /** The paths of all requests so far, with their queries. */
   readonly asked: readonly string[];
-  /** Pushes a frame of log L, as a master does. */
+  /** Delivers a frame of log L, as a master would. */
   feed(epoch: number, from: number, texts: readonly string[], told?: Partial<Frame>): void;
-  /** Stops, as a node does. */
+  /** Shuts the node down. */
   stop(): void;
 }
 
-/** Listens until the test is over. */
+/** Listens until the test ends. */
 export async function serveSecondary(
   t: TestContext,
   { journal = MEMORY, logId = null }: { journal?: Journal; logId?: string | null } = {},

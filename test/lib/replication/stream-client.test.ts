@@ -8,7 +8,7 @@ import { waitFor } from '../../support/wait.ts';
 
 const LINE = [Buffer.from('{"logId":"L","epoch":1,"from":1,"messages":["a"]}\n')];
 
-/** Opens a stream, sends a frame, and notes what it is told. */
+/** Opens a stream, sends a frame, and records the acks and failures. */
 function open(fake: FakeSecondary) {
   const [lengths, failures]: [number[], StreamFailure[]] = [[], []];
   const stream = new ReplicationStream(`http://127.0.0.1:${fake.port}`, null, {

@@ -1,4 +1,4 @@
-/** What people read when a node cannot be trusted. The errors themselves: test/processes/tls.test.ts. */
+/** The messages for TLS errors. test/processes/tls.test.ts provokes the real errors. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { reasonOf } from '../../../src/lib/replication/peer-answers.ts';

@@ -5,7 +5,7 @@ import { comparePosition, type LogPosition } from '../../../src/lib/core/log/log
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { eventIdAt, ID_DIGESTS, parseEventId } from '../../../src/lib/wire/event-id.ts';
 
-/** A log of two masters, and perhaps one without a name. */
+/** A log with two entries from each writer, each in its own epoch. A writer's name may be empty. */
 function logOf(...writers: string[]): Log {
   const log = new Log();
   for (const [index, writer] of writers.entries()) {

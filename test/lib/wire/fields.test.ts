@@ -56,7 +56,7 @@ describe('inUtf8', () => {
     }
   });
 
-  // The rest that curl sends of UTF-16.
+  // What is left of UTF-16 after `curl -d`.
   const rest = Buffer.from('\xff\xfe{"a":1}', 'latin1');
   const parse = (sent: Uint8Array) => parseJson(inUtf8(sent));
   refuses(parse, 'bad-json', [[/UTF-16.*curl -d/, rest, rest.subarray(0, 3)]]);

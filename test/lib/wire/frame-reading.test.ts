@@ -5,7 +5,7 @@ import { each, json, refuses } from './refusals.ts';
 
 const USUAL = { logId: 'L', epoch: 9, from: 5, messages: ['é', 'b'] };
 
-/** Reads the usual frame with more members. */
+/** Parses the usual frame with these extra fields. */
 const read = (members: string) => parseFrame({ ...USUAL, ...JSON.parse(`{${members}}`) });
 
 describe('parseFrame', () => {

@@ -11,7 +11,7 @@ import { parseJson } from '../../../src/lib/wire/fields.ts';
 import { encodeFrame, parseFrame } from '../../../src/lib/wire/frame.ts';
 import { Dice, seeds, textOf } from '../support.ts';
 
-/** The first message of a log of these, as a frame that says nothing else. */
+/** A minimal frame with the first message of a log of these messages. */
 function frameOf(messages: readonly string[]) {
   const [log, keys] = [new Log(), new KeyIndex()];
   log.append(packMessages(messages), { epoch: 1, writer: '' });
@@ -129,7 +129,7 @@ function randomStarts(dice: Dice): EpochStart[] {
     const before = start;
     const { epoch, writer } = before;
     const firstSeq = before.firstSeq + dice.integer(1, 9);
-    // Sometimes two writers of one epoch, as two masters that took the same epoch leave them.
+    // Sometimes one epoch has two writers, as when two masters chose the same epoch.
     start =
       writer === 'A' && dice.chance(0.3)
         ? { firstSeq, epoch, writer: 'B' }

@@ -1,4 +1,7 @@
-/** What shells, editors and tools make of `{"message":"Hello","w":2}`, and of what else people send first. */
+/**
+ * Hints for `{"message":"Hello","w":2}` as shells, editors and tools mangle it, and for other
+ * common first attempts.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isUnquoted, mistakeIn } from '../../../src/lib/wire/json-mistakes.ts';
@@ -52,9 +55,9 @@ describe('mistakeIn', () => {
 });
 
 describe('isUnquoted', () => {
-  // PowerShell 5.1; the second one of a message with a space, of which curl takes the rest for an address.
+  // PowerShell 5.1. The second is a message with a space, whose rest curl takes for a URL.
   const powershell = ['{message:Hello,w:2}', '{message:Hello', '{messages:[a,b],w:majority}'];
-  // cmd, which leaves the single quotes.
+  // cmd, which keeps the single quotes.
   const cmd = ["'{message:Hello,w:2}'", "'{message:Hello world,w:2}'", "'{message:", "'{"];
   for (const text of [...powershell, '{ message: Hello }', ...cmd])
     it(`knows ${text}`, () => assert(isUnquoted(text)));

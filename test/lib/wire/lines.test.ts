@@ -4,7 +4,7 @@ import { ByteBudget } from '../../../src/lib/http/byte-buffer.ts';
 import { LineSplitter, LineTooLong } from '../../../src/lib/wire/lines.ts';
 import { Dice, seeds, textOf } from '../support.ts';
 
-/** The lines of these chunks; what follows the last newline is marked with '...'. */
+/** The lines of these chunks. Text after the last newline is marked with '...'. */
 function split(chunks: readonly (string | Buffer)[], bytesMax = 1000): string[] {
   const budget = new ByteBudget(1000);
   const splitter = new LineSplitter(bytesMax, budget);

@@ -1,28 +1,28 @@
-/** Tables of what the readers of formats refuse. */
+/** Helpers for table-driven tests of the input that the wire parsers reject. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { inspect } from 'node:util';
 
 export const bytes = (text: string) => new TextEncoder().encode(text);
 
-/** The values in a text of JSON, with a space between two. */
+/** Parses space-separated JSON values. */
 export function json(text: string): unknown[] {
   return text.split(' ').map((value) => JSON.parse(value));
 }
 
-/** One field with one of its values, for each of them. */
+/** One single-field object for each value of each field. */
 export function each(table: Readonly<Record<string, readonly unknown[]>>) {
   return Object.entries(table).flatMap(([field, values]) =>
     values.map((value) => ({ [field]: value })),
   );
 }
 
-/** A value in the name of a test. */
+/** Formats a value for a test name. */
 export function shown(value: unknown): string {
   return inspect(value, { breakLength: Number.POSITIVE_INFINITY, maxStringLength: 40, depth: 9 });
 }
 
-/** Each of these values is refused with this problem, in these words. */
+/** Defines one test per value, which expects this problem and a detail that matches the pattern. */
 export function refuses<Value>(
   read: (value: Value) => unknown,
   problem: string,

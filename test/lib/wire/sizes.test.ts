@@ -1,4 +1,7 @@
-/** Every append that is accepted fits a frame, in any configuration: the inequality of `limits.ts`. */
+/**
+ * Every accepted append fits in a frame, in any configuration. This checks the inequality in
+ * `limits.ts`.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -28,7 +31,7 @@ const configured = fc.oneof(
   fc.integer({ min: 1, max: MESSAGE_BYTES_CEILING }),
 );
 
-/** A list of so many epochs, the last of which begins at `seq`. */
+/** A list of `count` epochs, the last of which starts at `seq`. */
 function epochsUpTo(seq: number, count: number, writer: string): EpochStart[] {
   return Array.from({ length: count }, (_, i) => {
     const epoch = 2 ** 48 - count + 1 + i;
@@ -36,7 +39,9 @@ function epochsUpTo(seq: number, count: number, writer: string): EpochStart[] {
   });
 }
 
-/** The line of the one frame for this body, as a keyed append to an empty log, with this list of epochs. */
+/**
+ * Appends this body with a key to an empty log, and encodes it as one frame with this epoch list.
+ */
 function frameOf(body: Uint8Array, messageBytesMax: number, name: string, epochs: EpochStart[]) {
   const { messages } = readAppend(body, messageBytesMax);
   const [log, keys] = [new Log(), new KeyIndex()];

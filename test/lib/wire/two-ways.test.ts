@@ -1,6 +1,6 @@
 /**
- * Appends and frames are read in two ways, a quick and a thorough one, with the same result for
- * every body: the same value, or the same problem in the same words.
+ * Differential test of the fast path and the full parse of appends and frames. For every body, both
+ * must return the same value, or the same problem with the same detail.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -17,7 +17,7 @@ type Read = AppendBody | Frame;
 const CASES = 50_000;
 const MESSAGE_BYTES_MAX = 12;
 
-/** The result of one way of reading, in words. */
+/** The result of one decoder, as a comparable string. */
 function outcomeOf(read: (bytes: Uint8Array) => Read, bytes: Uint8Array): string {
   try {
     const { messages, ...rest } = read(bytes);
@@ -31,7 +31,7 @@ function outcomeOf(read: (bytes: Uint8Array) => Read, bytes: Uint8Array): string
   }
 }
 
-/** The pieces of these texts, with a space between two. */
+/** Splits these strings at spaces. */
 const pieces = (...texts: string[]) => texts.join(' ').split(' ');
 
 const ODD_TEXTS = pieces(
@@ -56,7 +56,7 @@ const ODD_KEYS = [
 ];
 const SPLINTERS = [' ', ...pieces('" \\ , : [ ] { } \n \0 \ufeff é 0 {, ,}')];
 
-/** One body: mostly valid, in one of the ways in which people write JSON, and then perhaps damaged. */
+/** Generates a body: usually valid, in one of several JSON styles, and sometimes corrupted. */
 class Bodies {
   readonly #dice: Dice;
 
@@ -146,7 +146,7 @@ class Bodies {
     ])();
   }
 
-  /** The bytes somewhere in a larger buffer, as they come from a socket. */
+  /** Places the bytes at a random offset in a larger buffer, as they come from a socket. */
   #placed(bytes: Buffer): Uint8Array {
     const before = this.#dice.integer(0, 7);
     const all = Buffer.alloc(before + bytes.length + 4, '"');
@@ -187,7 +187,7 @@ describe('the two ways to read', () => {
         if (findMessages(bytes) !== null) counts.found += 1;
         if (expected.startsWith('{"problem"')) counts.refused += 1;
         const text = Buffer.from(bytes);
-        // The quick one comes last, because it modifies the bytes.
+        // The fast path runs last, because it modifies the bytes.
         const outcome = outcomeOf(quick, bytes);
         if (outcome !== expected) assert.equal(outcome, expected, `seed ${seed}: ${text}`);
       }

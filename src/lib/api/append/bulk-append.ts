@@ -15,11 +15,13 @@ export interface AppendOptions {
   readonly defaultW: WriteConcern;
   /** The largest message, in bytes of UTF-8. */
   readonly messageBytesMax: number;
-  /** How long an append waits for a master to be elected, in ms; null where none is elected. */
+  /** How long an append waits for a master to be elected, in ms; null if the master is fixed. */
   readonly electionWaitMs?: number | null;
 }
 
-/** What the headers of a request, or of a line of a bulk stream, say about its appends. */
+/**
+ * The options that the headers of a request, or of a line of a bulk stream, set for its appends.
+ */
 export interface AppendHeaders {
   /** The headers as they arrived, for forwarding. */
   readonly raw: Readonly<Record<string, string | string[] | undefined>>;
@@ -53,7 +55,10 @@ export interface LocalResult extends AppendResult {
 /** Encodes the results of one bulk append for its route. Each append gets exactly one result. */
 export interface ResultSink {
   add(result: LocalResult): void;
-  /** Every append has its position or is rejected, and the results known so far were added. */
+  /**
+   * Called once every append has a position or is rejected, and the results known so far were
+   * added.
+   */
   flush(isDone: boolean): void;
 }
 

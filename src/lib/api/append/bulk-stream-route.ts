@@ -21,7 +21,10 @@ import { LineSplitter, LineTooLong } from '../../wire/lines.ts';
 import { bulkAppendOf, parseAppendHeaders, rejection } from './bulk-append.ts';
 import type { AppendPipeline, Submission } from './submit.ts';
 
-/** The headers of a response with results. Without `X-Accel-Buffering`, nginx holds them back until the last line. */
+/**
+ * The headers of a response with results. Without `X-Accel-Buffering`, nginx buffers the results
+ * until the last line.
+ */
 export const RESULT_HEADERS = [
   'Content-Type',
   NDJSON,
@@ -68,7 +71,7 @@ export class BulkStreamRequest {
       if (this.#lineMs > BODY_TIMEOUT_MS) this.#context.fail(tooSlow());
       else if (this.#open.size > 0) this.#write('\n');
     }, KEEP_ALIVE_MS);
-    // A node that stops has ended all waits by then.
+    // A node that is shutting down has already ended all waits when this event fires.
     const onStop = () => this.#end();
     stopping.addEventListener('abort', onStop);
     res.once('close', () => {
@@ -135,7 +138,7 @@ export class BulkStreamRequest {
     }
   }
 
-  /** Throws what rejects this line, but not the stream. */
+  /** An error thrown here rejects this line only, not the stream. */
   #submit(first: number, body: BulkBody, origin: Origin): void {
     const { headers = {}, messages } = body;
     const deferred = this.#deferred;
@@ -170,7 +173,7 @@ export class BulkStreamRequest {
     this.#deferred.bytes -= deferredBytes;
   }
 
-  /** A line without a request id or trace of its own has those of the stream. */
+  /** A line without its own request id or trace inherits the stream's. */
   #originOf({ traceparent, 'x-request-id': id }: LineHeaders): Origin {
     if (traceparent === undefined && id === undefined) return this.#context;
     const requestId = isRequestId(id) ? id : this.#context.requestId;

@@ -22,7 +22,9 @@ import {
 } from './bulk-append.ts';
 import { receiptOf, statusOf, writeConcernError } from './receipt.ts';
 
-/** Rejections that depend on the log or the members. A master that was replaced may be wrong about them. */
+/**
+ * Rejections that depend on the log or the membership. A deposed master may be wrong about them.
+ */
 const NEED_LEADERSHIP_CHECK: readonly Refusal['problem'][] = [
   'length-differs',
   'idempotency-key-reused',
@@ -135,11 +137,14 @@ export class Placement {
     return this.#bulk.w ?? this.#options.defaultW;
   }
 
-  /** Whether one call of the core gives every append its result. Throws what rejects the whole request. */
+  /**
+   * Whether one call to the core gives every append its result. Throws a problem that rejects the
+   * whole request.
+   */
   #canPlaceAtOnce(): boolean {
     const { core } = this.#port;
     const { messages, keys, headers } = this.#bulk;
-    // The core rejects all of it, and names the master.
+    // The core rejects the whole request, and names the master.
     if (core.activeMaster === null) return true;
     if (headers.afterKey !== null && core.keys.find(headers.afterKey) === undefined) {
       const detail = 'the log has no append with the key in Log-After-Key; nothing was appended';
@@ -162,7 +167,7 @@ export class Placement {
     // A precondition becomes an expected length, so that a retry under its key succeeds whatever has changed since.
     const unmet = unmetCondition(context.req, logEtags(port.core));
     const { 'if-match': ifMatch, 'if-none-match': ifNoneMatch } = context.req.headers;
-    // `If-Match: *` holds at any length.
+    // `If-Match: *` matches at any length.
     if (ifMatch?.trim() === '*' && ifNoneMatch === undefined)
       return port.append(request, run, origin);
     const length = unmet === null ? (expectedLength ?? port.core.length) : IMPOSSIBLE_LENGTH;
@@ -208,7 +213,7 @@ export class Placement {
     const { accepted, count } = run;
     let { wait } = accepted;
     if (wait === 'time-is-up') {
-      // A duplicate may need a majority, whatever it asks for.
+      // A duplicate may need a majority, regardless of the requested write concern.
       const w = accepted.isDuplicate && typeof this.#w === 'number' ? accepted.w : this.#w;
       const outcome = this.#port.await(accepted.seq + count - 1, w, this.#deadline, run, count);
       if (outcome.kind === 'accepted') wait = outcome.wait;

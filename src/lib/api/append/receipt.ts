@@ -48,7 +48,10 @@ const WRITE_CONCERN_ERRORS = {
   ],
 } as const;
 
-/** 503 or 410: the message was stored here, but this run of the master will not see its write concern hold. */
+/**
+ * 503 or 410: the message was stored here, but this incarnation of the master will never see its
+ * write concern met.
+ */
 export function writeConcernError(
   { core }: NodePort,
   { log }: Master,

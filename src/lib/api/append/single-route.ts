@@ -20,7 +20,7 @@ export function singleRoute(pipeline: AppendPipeline): Route {
     const key = parseIdempotencyKey(req);
     const headers = parseAppendHeaders(req.headers);
     readJsonBody(context, appendBodyBytesMax(messageBytesMax), "message='Hello'; w=2", (bytes) => {
-      // The master's limit counts, not that of a node that forwards.
+      // The master's limit applies, not the limit of the forwarding node.
       const limit = pipeline.shouldForward(context) ? MESSAGE_BYTES_CEILING : messageBytesMax;
       const { messages, isBatch, w, expectedLength } = readAppend(bytes, limit);
       const keys = key === null ? null : [key];

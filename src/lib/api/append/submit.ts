@@ -1,6 +1,6 @@
 /**
- * The entry of every append. `submit` places a bulk append in this node's log if it is the master, and forwards it
- * otherwise. Routes only decode the request and encode the results.
+ * The entry point of every append. `submit` places a bulk append in this node's log if it is the
+ * master, and forwards it otherwise. Routes only decode the request and encode the results.
  */
 import { copyMessages } from '../../core/log/messages.ts';
 import { HttpProblem } from '../../http/problems.ts';
@@ -43,7 +43,8 @@ export class AppendPipeline {
   /** Call before reading the body. Throws a 405 at a read replica of a fixed master. */
   admit(context: RequestContext): void {
     const { core } = this.port;
-    // Until it has heard from a master, a read replica does not know which kind of cluster it has joined.
+    // Until a master has contacted it, a read replica does not know whether the cluster's master is
+    // fixed or elected.
     if (core.role === 'reader' && core.members === null && core.hasHeardMaster) {
       const headers = { Allow: 'GET, HEAD' };
       throw new HttpProblem('method-not-allowed', APPENDS_GO_TO_THE_MASTER, {}, headers);

@@ -7,7 +7,7 @@ import type { NodePort } from '../ports.ts';
 export class AttemptTimeout {
   /** Ends with the outer scope, after `ms`, when the master changes, or shortly after this node begins to stop. */
   readonly scope: Scope;
-  /** Whether the scope ended because the time was up. */
+  /** Whether the scope ended by timeout. */
   hasExpired = false;
   #timer: NodeJS.Timeout;
   readonly #unwatch: () => void;
@@ -21,7 +21,8 @@ export class AttemptTimeout {
     const limitMs = port.stopping.aborted ? LAST_ANSWERS_MS : TIMER_MS_MAX;
     this.#timer = setTimeout(expire, Math.min(ms, limitMs));
     this.#unwatch = port.whenMasterChanges(master, () => {
-      // A node that stops gives the master a moment, so that its clients still get their responses.
+      // During shutdown the master gets a grace period, so that this node's clients still get their
+      // responses.
       const graceMs = port.stopping.aborted ? Math.min(ms, LAST_ANSWERS_MS) : 0;
       clearTimeout(this.#timer);
       this.#timer = setTimeout(() => this.close(), graceMs);
@@ -34,7 +35,7 @@ export class AttemptTimeout {
     this.close();
   }
 
-  /** From now on only the outer scope ends it. */
+  /** Cancels the timeout. From now on only the outer scope ends this scope. */
   stop(): void {
     clearTimeout(this.#timer);
     this.#unwatch();

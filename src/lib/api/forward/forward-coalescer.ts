@@ -17,11 +17,17 @@ import { type AppendResult, bodyAt } from '../../wire/append-result.ts';
 import type { BulkRequest } from '../../wire/bulk-request.ts';
 import { FORWARDED } from './master-retry.ts';
 
-/** Senders that are kept, one for each master and token. Without `API_TOKEN`, clients may send any token. */
+/**
+ * The maximum number of cached senders, one for each master and token. Without `API_TOKEN`, clients
+ * may send any token.
+ */
 const SENDERS_MAX = 8;
 /** How long appends are collected while the previous request has no result, in ms. */
 const LINGER_MS = 5;
-/** A bulk stream ends after so long without appends, and fails after so long without a byte from the master; in ms. */
+/**
+ * A bulk stream is closed after `idleMs` without appends, and fails after `silenceMs` without a
+ * byte from the master.
+ */
 const STREAM_TIMES = { idleMs: 10_000, silenceMs: 5000 };
 
 /** One attempt to forward one bulk append. */
@@ -56,7 +62,8 @@ export class ForwardCoalescer {
     const sender = this.#senders.get(senderName) ?? this.#addSender(senderName, forwarding);
     const { json, keys, isBatch, isSingleOnly, w, headers } = request;
     const canCoalesce = keys.length === 1 && !isBatch && !isSingleOnly && sender.health.canBulk;
-    // The others also pass through the gatherer, so that requests leave in the order in which they arrived.
+    // Requests that cannot be coalesced are queued too, so that all requests are sent in arrival
+    // order.
     if (!canCoalesce) this.#uncoalesced += 1;
     const lane = canCoalesce
       ? `${senderName}\n${w}\n${JSON.stringify(headers)}`
@@ -78,7 +85,7 @@ export class ForwardCoalescer {
   }
 }
 
-/** Sends these in one request, which is cancelled when all of them are. Never rejects. */
+/** Sends these appends in one request, which is cancelled when all of them are. Never rejects. */
 async function sendCoalesced(all: readonly Queued[], onTaken: () => void): Promise<void> {
   const queued = all.filter(({ forwarding }) => !forwarding.scope.isOver);
   const [first] = queued;
@@ -130,7 +137,7 @@ async function sendCoalesced(all: readonly Queued[], onTaken: () => void): Promi
 
 function requestOf(queued: readonly Queued[]): BulkRequest {
   const { request, origin } = (queued[0] as Queued).forwarding;
-  // A request of its own has the id that this node logs.
+  // A request that is sent alone carries the id that this node logs.
   if (queued.length === 1)
     return { ...request, headers: { ...request.headers, 'x-request-id': origin.requestId } };
   const requests = queued.map(({ forwarding }) => forwarding.request);

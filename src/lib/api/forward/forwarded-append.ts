@@ -25,8 +25,8 @@ import {
 } from './master-retry.ts';
 
 /**
- * Rejections by a master that has looked for the key in its log. Any other one says nothing about earlier attempts: that
- * master may be about to recover the entry, or may have been replaced.
+ * Rejections by a master that has looked up the key in its log. Any other rejection proves nothing
+ * about earlier attempts: that master may be about to recover the entry, or may have been deposed.
  */
 const CONCLUSIVE_STATUSES = [412, 422];
 

@@ -34,7 +34,8 @@ const HOP_HEADERS = [
 
 /**
  * Makes a route of the master available at every member.
- * @param electionWaitMs how long a request without a preference waits for a master; null where none is elected
+ * @param electionWaitMs how long a request without a preference waits for a master; null if the
+ *   master is fixed
  */
 export function withForwarding(
   port: NodePort,
@@ -95,7 +96,7 @@ class ForwardedRequest implements Forwardable {
     const body = await readAnswer(response, signal, SMALL_BODY_BYTES_MAX);
     if (status === 421 || status >= 500) {
       const problem = problemNameOf(fieldsOf(body) ?? {});
-      // A proxy has responded.
+      // The error comes from a proxy, not from a node.
       if (problem === null) return 'failed';
       if (NOT_MASTER_PROBLEMS.includes(problem)) {
         leaveConnection(attempt.master.url);

@@ -35,7 +35,10 @@ export interface ForwardAttempt {
   readonly waitMs: number | null;
   /** Ends when the attempt times out, the master changes or the client disconnects. */
   readonly scope: Scope;
-  /** Whether a 202 that arrives now only ends a poll. One that comes early means that too few members are left. */
+  /**
+   * Whether a 202 that arrives now only ends a poll. An early 202 means that too few members are
+   * left.
+   */
   isEndOfPoll(): boolean;
   /** The response has begun, and may take as long as the client takes to read it. */
   stopTimeout(): void;
@@ -46,7 +49,10 @@ export interface Forwardable {
   forward(attempt: ForwardAttempt): Promise<AttemptOutcome>;
   /** Serves the request at this node, which a majority has just confirmed as the master. */
   serve(): void | Promise<void>;
-  /** Whether an earlier attempt may have taken effect, so that a rejection with this status would be a false promise. */
+  /**
+   * Whether an earlier attempt may have taken effect, so that a rejection with this status would
+   * wrongly imply that none did.
+   */
   isInDoubt(status: number): boolean;
   /** The key to retry with, if an attempt may have appended; otherwise null. */
   readonly keyInDoubt: string | null;
