@@ -7,7 +7,7 @@
  *   loopback name.
  * - For a request to a loopback name, also at that name with a shifted port. Container names mean
  *   nothing to a browser, which uses published ports instead. They are assumed to have the same
- *   offset as this node's port (`addressHere` in the web UI).
+ *   offset as this node's port (`browserUrlOf` in the web UI).
  */
 import type { IncomingMessage } from 'node:http';
 import type { Member } from '../core/member-list.ts';

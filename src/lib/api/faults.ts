@@ -74,8 +74,9 @@ function addressOf({ parameter }: RequestContext, port: NodePort): Member {
   const secondary = secondaries.find(({ id }) => id === decoded(parameter));
   if (secondary !== undefined) return secondary;
   const ids = secondaries.map(({ id }) => id);
-  const there = ids.length === 0 ? 'there is none' : `there are ${ids.join(', ')}`;
-  throw new HttpProblem('not-found', `there is no such secondary; ${there}`);
+  const there =
+    ids.length === 0 ? 'the cluster has no secondaries' : `known secondaries: ${ids.join(', ')}`;
+  throw new HttpProblem('not-found', `no such secondary; ${there}`);
 }
 
 /**
@@ -101,9 +102,12 @@ async function ask(
     return parseFaults(parseJson(await readAnswer(response, signal)));
   } catch (error) {
     if (error instanceof PeerRefusal && error.status === 404) {
-      throw new HttpProblem('not-found', `${id} takes no faults: it needs FAULT_INJECTION=true`);
+      throw new HttpProblem(
+        'not-found',
+        `fault injection is disabled on ${id}: it needs FAULT_INJECTION=true`,
+      );
     }
     const why = reasonOf(error);
-    throw new HttpProblem('no-answer', `${id} does not answer as it should: ${why}`);
+    throw new HttpProblem('no-answer', `no valid response from ${id}: ${why}`);
   }
 }

@@ -48,7 +48,10 @@ function requireReady(port: NodePort, asMaster: boolean): void {
   const { core, stopping } = port;
   if (core.role === 'master') {
     if (core.isHandingOver)
-      throw new HttpProblem('not-ready', 'this master is handing over to another member');
+      throw new HttpProblem(
+        'not-ready',
+        'this master is transferring leadership to another member',
+      );
     const refusal = core.writeRefusal(port.now());
     if (refusal !== null) throw problemOf(refusal);
     return;
@@ -83,7 +86,7 @@ function healthOf(port: NodePort, nodeId: string): object {
 
 /** The `reason` when only this master can acknowledge entries, although other members respond. */
 const DISKS_LOST =
-  'too few members answer with the disks that are in the list: if the others are lost for good, see POST /recovery';
+  'too few members respond with their registered disks: if the other disks are permanently lost, see POST /recovery';
 
 function masterPart(master: Master, now: number): object {
   const { recoveryReason, fencedBy, waiting } = master;

@@ -48,7 +48,8 @@ export async function confirm(
     return { length: await confirmHere(port, wait.deadline, context), ...wait };
   }
   if (masterLength === null) {
-    const detail = "a secondary cannot confirm reads: 'readConcern=linearizable' is for the master";
+    const detail =
+      "a secondary cannot serve 'readConcern=linearizable': send this read to the master";
     throw new HttpProblem('bad-request', detail);
   }
   return { length: await masterLength(wait.waitMs), ...wait };
@@ -76,8 +77,8 @@ async function confirmHere(
   throw new HttpProblem(
     'not-linearizable',
     end === 'fenced'
-      ? 'this node is not the master any more; read at another node'
-      : 'no majority has confirmed in time that this node is the master',
+      ? 'this node is no longer the master; read from another node'
+      : 'timed out waiting for a majority to confirm that this node is the master',
   );
 }
 

@@ -131,7 +131,8 @@ async function join(
   let address: Member = { id, url: url ?? caller };
   const from = hostOf(req);
   if (!hasClusterToken && !(isLoopback(from) && isLoopback(new URL(address.url).hostname))) {
-    const detail = 'the log is sent to whoever joins: set CLUSTER_TOKEN on all nodes';
+    const detail =
+      'joining from another machine needs a token, because the whole log is sent to any node that joins: set CLUSTER_TOKEN on all nodes';
     throw new HttpProblem('unauthorized', detail);
   }
   const isTold = list === undefined;
@@ -152,9 +153,9 @@ async function join(
 /** Why this incarnation of the node cannot be reached at its URL; null if it can. */
 async function whyUnreachable(port: NodePort, { id, url }: Member, bootId: string) {
   const answer = await port.look(url);
-  if ('reason' in answer) return `${url} does not answer this node: ${answer.reason}`;
+  if ('reason' in answer) return `this node cannot reach ${url}: ${answer.reason}`;
   const isIt = answer.nodeId === id && answer.bootId === bootId;
-  return isIt ? null : `at ${url} another node answers, ${answer.nodeId}`;
+  return isIt ? null : `${url} belongs to another node, ${answer.nodeId}`;
 }
 
 /**
@@ -180,7 +181,7 @@ function announcementIn(body: Uint8Array) {
   const origin = typeof url === 'string' ? originIn(url) : null;
   if (url !== null && origin === null) throw bad(`'url' ${ORIGIN_RULE}`);
   if (!isCount(port) || port > 65_535 || (url === null && port === 0)) {
-    throw bad("'port' must be an integer from 1 to 65535, or 'url' must be there");
+    throw bad("'port' must be an integer from 1 to 65535, unless 'url' is given");
   }
   const list = fields.list === undefined ? undefined : memberListOf(fields.list);
   if (list === null) throw bad("'list' must be a list of members");

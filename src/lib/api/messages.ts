@@ -58,7 +58,7 @@ async function list(
   const newest = countParameter(parameters, 'last');
   const since = timeParameter(parameters, 'since');
   if ([from || null, newest, since].filter((value) => value !== null).length > 1) {
-    throw new HttpProblem('bad-range', "'from', 'last' and 'since' exclude each other");
+    throw new HttpProblem('bad-range', "'from', 'last' and 'since' are mutually exclusive");
   }
   const resumed = mediaType === EVENTS ? resumeAfter(req, parameters.get('lastEventId')) : null;
   const limit = positiveParameter(parameters, 'limit', Number.MAX_SAFE_INTEGER);
@@ -123,7 +123,7 @@ export function trimRoute(port: NodePort): Route {
     if (before === 0) {
       throw new HttpProblem(
         'bad-range',
-        "'before' is missing: DELETE /messages?before=N lets seqs below N go",
+        "'before' is missing: DELETE /messages?before=N trims the messages with a seq below N",
       );
     }
     const { deadline, applied } = readWait(port, context);
@@ -173,7 +173,7 @@ export async function passReadConcern(
   if (concern !== 'linearizable') return { concern, applied: [] };
   const { length, deadline, applied } = await confirm(port, masterLength, context);
   await requireShown(port, context, { seq: length, concern: 'majority', deadline }, () => {
-    const detail = `this node knows ${port.core.committed} messages to be committed, not yet ${length}`;
+    const detail = `this node's commit index is ${port.core.committed}, and has not reached the read index ${length} yet`;
     return new HttpProblem('not-linearizable', detail);
   });
   return { concern: 'majority', applied };
@@ -253,7 +253,7 @@ async function newestIn(
   if (seq === 'stopping') throw new HttpProblem('shutting-down', 'this node is stopping');
   const { length } = port.core;
   const detail =
-    'no master has told this node which messages are the newest; try again, ask another node, or read without `last`';
+    'this node has not learned the end of the log from a master yet; retry, use another node, or read without `last`';
   throw new HttpProblem('not-caught-up', detail, { length, minSeq: length + 1 });
 }
 
@@ -267,7 +267,7 @@ function notCaughtUp(
   concern: ReadConcern,
 ): HttpProblem {
   const isLocal = concern === 'local';
-  const what = isLocal ? `shows ${length}` : `knows ${committed} to be committed of its ${length}`;
+  const what = isLocal ? `has ${length}` : `has committed ${committed} of its ${length}`;
   const detail = `this node ${what} messages, not yet seq ${minSeq}; try again, or another node`;
   return new HttpProblem('not-caught-up', detail, {
     length,
@@ -311,6 +311,6 @@ export function requireSeq(view: LogView, text: string, concern: ReadConcern): n
   if (seq !== null && seq <= shownTo(view, concern)) return seq;
   const { length, committed } = view;
   const of = concern === 'local' ? '' : `, of which ${committed} are known to be committed`;
-  const detail = `there is no such message; the log has ${length}${of}`;
+  const detail = `no such message; the log's length is ${length}${of}`;
   throw new HttpProblem('not-found', detail, { length });
 }

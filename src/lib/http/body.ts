@@ -100,7 +100,7 @@ class Body implements BodySink {
 }
 
 function tooLarge(bytesMax: number): HttpProblem {
-  const detail = `the body may have ${bytesMax} bytes`;
+  const detail = `the body exceeds the limit of ${bytesMax} bytes`;
   return new HttpProblem('content-too-large', detail, { limit: bytesMax });
 }
 

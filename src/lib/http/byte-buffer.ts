@@ -141,7 +141,7 @@ export class ByteBuffer {
     if (missing <= 0 || this.#budget === null) return;
     if (!this.#budget.take(missing)) {
       const { bytesMax } = this.#budget;
-      const detail = `bodies that arrive at once may have ${bytesMax} bytes; try again later`;
+      const detail = `concurrent request bodies exceed the limit of ${bytesMax} bytes; try again later`;
       throw new HttpProblem('overloaded', detail, { limit: bytesMax });
     }
     this.#taken += missing;

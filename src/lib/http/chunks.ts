@@ -35,7 +35,7 @@ export async function* linesOf(response: Response, signal: AbortSignal): AsyncGe
   for await (const chunk of chunksOf(response, signal)) {
     const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
     rest = lines.pop() as string;
-    if (rest.length > LINE_LENGTH_MAX) throw new Error('a line of the answer has no end');
+    if (rest.length > LINE_LENGTH_MAX) throw new Error('a line of the response is too long');
     yield lines;
   }
 }

@@ -47,7 +47,10 @@ export function refuseForeignPage(
   // `requireContentType`.
   const isUnasked = site !== undefined || method === 'GET' || method === 'HEAD';
   if (!isOwn && isUnasked) {
-    throw new HttpProblem('foreign-page', 'this is for nodes and operators, not for web pages');
+    throw new HttpProblem(
+      'foreign-page',
+      'this route is for nodes and operators; cross-site browser requests are not allowed',
+    );
   }
   // Over HTTPS the certificate proves the host name. Browsers send `Sec-Fetch-Site` only over HTTPS
   // and to loopback.
@@ -55,8 +58,8 @@ export function refuseForeignPage(
   if (isProved || isLocalName(host)) return;
   throw new HttpProblem(
     'foreign-page',
-    'by http and without a token a browser must do this at the address of the node or at a local name, because the page ' +
-      `of any site can lead ${host.slice(0, 100)} here. Use one of these, or https, or set CLUSTER_TOKEN`,
+    "over plain HTTP without a token, a browser must use the node's IP address or a local name, because any site could " +
+      `point ${host.slice(0, 100)} at this node (DNS rebinding). Use one of those, use https, or set CLUSTER_TOKEN`,
   );
 }
 

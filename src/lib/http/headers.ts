@@ -112,7 +112,7 @@ export function parseIdempotencyKey(req: IncomingMessage): string | null {
     throw new HttpProblem(
       'bad-idempotency-key',
       `Idempotency-Key must be one value of 1 to ${KEY_LENGTH_MAX} printable ASCII characters, ` +
-        'in double quotes or without',
+        'with or without double quotes',
     );
   }
   return key;
@@ -162,8 +162,11 @@ export function unmetCondition(
       ? `the resource ${exists ? 'exists' : 'does not exist'}`
       : etags.length === 0
         ? 'the resource has no entity tag'
-        : 'the log, or what there is, has changed';
-    return new HttpProblem('precondition-failed', `'${name}' is not met: ${why}; nothing was done`);
+        : 'the resource has changed';
+    return new HttpProblem(
+      'precondition-failed',
+      `'${name}' is not met: ${why}; nothing was changed`,
+    );
   }
   return null;
 }

@@ -12,34 +12,34 @@ export const PROBLEMS = {
   'bad-w': [400, 'The write concern is not valid'],
   'bad-range': [400, 'The range is not valid'],
   'bad-idempotency-key': [400, 'The idempotency key is not valid'],
-  'w-exceeds-cluster': [400, 'The write concern asks for more nodes than there are'],
+  'w-exceeds-cluster': [400, 'The write concern exceeds the cluster size'],
   unauthorized: [401, 'A valid bearer token is required'],
-  'foreign-page': [403, 'A web page of another site may not do this'],
-  'not-found': [404, 'There is nothing here'],
+  'foreign-page': [403, 'Cross-site request forbidden'],
+  'not-found': [404, 'Not found'],
   'method-not-allowed': [405, 'The method is not allowed here'],
   'not-acceptable': [406, 'No acceptable media type can be produced'],
   'request-timeout': [408, 'The request took too long to arrive'],
-  diverged: [409, 'Another message has this position'],
+  diverged: [409, 'The logs conflict at this position'],
   gap: [409, 'The frame is too far ahead'],
-  'stale-epoch': [409, 'A newer master has written here'],
-  'log-mismatch': [409, 'This node holds another log'],
+  'stale-epoch': [409, 'The epoch is stale'],
+  'log-mismatch': [409, 'This node stores a different log'],
   'boot-mismatch': [409, 'This is another incarnation of the node'],
-  'members-mismatch': [409, 'The lists of members differ'],
+  'members-mismatch': [409, 'The member lists differ'],
   'other-cluster': [409, 'This node belongs to another cluster'],
-  'fixed-members': [409, 'The members of this cluster are configured'],
-  'change-under-way': [409, 'Another change of the members is under way'],
+  'fixed-members': [409, 'The membership of this cluster is static'],
+  'change-under-way': [409, 'Another membership change is in progress'],
   'is-master': [409, 'The master cannot be removed'],
   'old-member': [409, 'A member runs an older version'],
   'no-disk': [409, 'A member needs a disk'],
-  'name-taken': [409, 'Another node has this name'],
-  'not-reachable': [409, 'The master cannot reach the reader'],
-  'reader-behind': [409, 'The reader has not caught up'],
+  'name-taken': [409, 'The node id is already in use'],
+  'not-reachable': [409, 'The master cannot reach the read replica'],
+  'reader-behind': [409, 'The read replica has not caught up'],
   'too-few-members': [409, 'Too few members would be available'],
-  'no-such-reader': [404, 'There is no such reader'],
+  'no-such-reader': [404, 'No such read replica'],
   'epochs-missing': [409, 'The two logs have not been compared yet'],
-  trimmed: [410, 'The message is not kept any more'],
-  'length-differs': [412, 'The log has another length'],
-  'precondition-failed': [412, 'A condition of the request is not met'],
+  trimmed: [410, 'The message has been trimmed'],
+  'length-differs': [412, 'The log does not have the expected length'],
+  'precondition-failed': [412, 'A precondition of the request is not met'],
   'out-of-order': [412, 'The log does not have the preceding append'],
   'content-too-large': [413, 'The content is too large'],
   'unsupported-media-type': [415, 'The media type is not supported'],
@@ -47,21 +47,21 @@ export const PROBLEMS = {
   'not-master': [421, 'This node is not the master'],
   'idempotency-key-reused': [422, 'The idempotency key belongs to another message'],
   'headers-too-large': [431, 'The headers are too large'],
-  'internal-error': [500, 'Something went wrong inside'],
+  'internal-error': [500, 'Internal error'],
   'injected-fault': [500, 'An injected fault'],
-  'not-caught-up': [503, 'This node does not show that message yet'],
-  'no-answer': [503, 'The secondary does not answer'],
+  'not-caught-up': [503, 'This node has not caught up'],
+  'no-answer': [503, 'The secondary does not respond'],
   'not-linearizable': [503, 'The read could not be confirmed in time'],
   'not-ready': [503, 'Not ready yet'],
   'no-master': [503, 'No master is known'],
-  'handover-failed': [503, 'The master has not changed'],
-  'not-recovered': [503, 'This node has not taken over'],
-  overloaded: [503, 'Too much is waiting'],
+  'handover-failed': [503, 'The leadership transfer failed'],
+  'not-recovered': [503, 'The forced recovery failed'],
+  overloaded: [503, 'The node is overloaded'],
   recovering: [503, 'The master is recovering its log'],
   fenced: [503, 'Another master has taken over'],
-  'read-only': [503, 'Read-only: a quorum is missing'],
+  'read-only': [503, 'Read-only: no quorum'],
   'shutting-down': [503, 'The node is shutting down'],
-  'maybe-appended': [504, 'It may have been appended: repeat it with this key'],
+  'maybe-appended': [504, 'The append may have succeeded: retry it with this key'],
   'log-full': [507, 'The log is full'],
 } as const satisfies Record<string, readonly [status: number, title: string]>;
 
@@ -139,64 +139,62 @@ function detailOf(refusal: Refusal): string {
       return `the length of the log is ${refusal.length}; nothing was appended`;
     case 'read-only':
       return (
-        `appends need ${refusal.required} available nodes, the master included; there are ` +
+        `appends need ${refusal.required} available nodes, the master included; available: ` +
         `${refusal.available}; missing: ${refusal.missing.join(', ')}`
       );
     case 'recovering':
-      return `this master has just started and is looking for the log to go on with${
-        refusal.reason === null ? '' : `: ${refusal.reason}`
-      }`;
+      return `this master has just started and is recovering its log${refusal.reason === null ? '' : `: ${refusal.reason}`}`;
     case 'fenced':
-      return `${
-        refusal.epoch === 0 ? 'another master' : `a master of epoch ${refusal.epoch}`
-      } has taken over; this one takes no appends any more`;
+      return `${refusal.epoch === 0 ? 'another master' : `a master of epoch ${refusal.epoch}`} has taken over; this node no longer accepts appends`;
     case 'not-master':
-      return `ask the master, which is ${refusal.master.id} at ${refusal.master.url}`;
+      return `send this request to the master, which is ${refusal.master.id} at ${refusal.master.url}`;
     case 'no-master':
       return `this node knows of no master${refusal.reason === null ? '' : `: ${refusal.reason}`}`;
     case 'members-mismatch':
-      return `the members of this node are ${refusal.members}`;
+      return `this node's member list is ${refusal.members}`;
     case 'other-cluster':
       return refusal.reason;
     case 'fixed-members':
-      return 'the secondaries are those of SECONDARIES: change it, and start the master again';
+      return 'the secondaries are set by SECONDARIES: change that setting and restart the master';
     case 'change-under-way':
-      return 'a change of the members is not done yet; repeat this one later';
+      return 'another membership change is in progress; retry later';
     case 'is-master':
-      return 'this node is the master: let it hand over first (POST /handover), and ask the new one';
+      return 'this node is the master: transfer leadership first (POST /handover), then send this request to the new master';
     case 'old-member':
-      return 'a member runs a version that knows no changes of members: update all of them first';
+      return 'a member runs a version that does not support membership changes: upgrade all members first';
     case 'no-disk':
-      return 'a member must remember its promises: start the reader with DATA_DIR';
+      return 'a member must persist its votes: start the read replica with DATA_DIR';
     case 'name-taken':
-      return 'another node that runs has this name; set NODE_ID to one of its own';
+      return 'another running node has this id; set NODE_ID to a unique value';
     case 'no-such-reader':
-      return `no reader is called ${refusal.id}: start it with --join, and look at GET /members`;
+      return `no read replica has the id ${refusal.id}: start it with --join, and check GET /members`;
     case 'reader-behind':
-      return `the reader has ${refusal.length} of the ${refusal.needed} messages that are committed`;
+      return `the read replica has ${refusal.length} of the ${refusal.needed} committed messages`;
     case 'too-few-members':
       return `${refusal.available} members would be available, and ${refusal.required} are required`;
     case 'disk-full':
-      return 'there is no room on the disk or in the memory of this node; nothing was written';
+      return 'this node is out of disk space or memory; nothing was written';
     case 'boot-mismatch':
-      return `the stream is for an incarnation of this node that is over; this one is ${refusal.bootId}`;
+      return `the stream is for a previous incarnation of this node; the current one is ${refusal.bootId}`;
     case 'epochs-missing':
       return "the first frame of a stream must carry the 'epochs' of its writer's log";
     case 'shutting-down':
-      return 'this node is stopping and takes no more appends';
+      return 'this node is stopping and no longer accepts appends';
     case 'overloaded':
       return `the limit of ${refusal.limit} is reached; try again later`;
     case 'log-full':
-      return `the log takes ${refusal.used} of at most ${refusal.limit} bytes of memory, and this append does not fit`;
+      return `the log uses ${refusal.used} of at most ${refusal.limit} bytes of memory, and this append does not fit`;
     case 'stale-epoch':
       return `this node has seen epoch ${refusal.epoch}`;
     case 'log-mismatch':
-      return `this node holds the log ${refusal.logId}`;
+      return `this node stores the log ${refusal.logId}`;
     case 'diverged':
-      return `from seq ${refusal.seq} on, this node has another message than the frame says`;
+      return `this node's log conflicts with the frame from seq ${refusal.seq} on`;
     case 'gap':
-      return `this node shows ${refusal.length} messages, and the frame is too far ahead to hold`;
+      return `this node has ${refusal.length} messages, and the frame is too far ahead to buffer`;
     case 'injected-fault':
-      return refusal.applied ? 'the frame was applied, the ack withheld' : 'nothing was applied';
+      return refusal.applied
+        ? 'the frame was applied, but its ack was dropped'
+        : 'nothing was applied';
   }
 }

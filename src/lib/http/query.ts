@@ -12,8 +12,9 @@ export function parseQuery(query: string, known: readonly string[]): ReadonlyMap
   const values = new Map<string, string>();
   for (const [name, value] of new URLSearchParams(query)) {
     if (!known.includes(name)) {
-      const list = known.length === 0 ? 'there are none here' : `known are ${known.join(', ')}`;
-      const hint = IN_BODY.includes(name) ? `: an append has '${name}' in its body` : '';
+      const list =
+        known.length === 0 ? 'this route has none' : `known parameters: ${known.join(', ')}`;
+      const hint = IN_BODY.includes(name) ? `; an append takes '${name}' in its body` : '';
       throw new HttpProblem(
         'bad-request',
         `unknown query parameter '${name.slice(0, 100)}'; ${list}${hint}`,
@@ -51,7 +52,7 @@ export function timeParameter(values: ReadonlyMap<string, string>, name: string)
   const detail =
     typed === null
       ? 'must be a time, such as 2026-12-24T18:00:00Z, 10m, 1h or seconds since 1970'
-      : `must say its time zone; in UTC it is ${new Date(typed.time).toISOString()}`;
+      : `must include a time zone; in UTC it would be ${new Date(typed.time).toISOString()}`;
   throw new HttpProblem('bad-range', `'${name}' ${detail}`);
 }
 

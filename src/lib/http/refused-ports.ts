@@ -11,7 +11,7 @@ const REFUSED = new Set([
 ]);
 
 /** The rule, for error messages. */
-export const REFUSED_PORT_RULE = 'must not be a port that fetch refuses (WHATWG bad ports)';
+export const REFUSED_PORT_RULE = 'must not be a port that fetch blocks (WHATWG bad ports)';
 
 /** Whether `fetch` blocks this port. */
 export function isRefusedPort(port: number): boolean {

@@ -128,7 +128,7 @@ export function createServer(options: ServerOptions, dispatch?: Route['handle'])
   server.on('checkExpectation', (req, res) => onRequest(req, res, refuseExpectation));
   server.on('connect', (_, socket: Socket) => {
     const headers = { Allow: 'GET, HEAD, POST, PUT, DELETE' };
-    const problem = new HttpProblem('method-not-allowed', 'this node is no proxy', {}, headers);
+    const problem = new HttpProblem('method-not-allowed', 'this node is not a proxy', {}, headers);
     answerBrokenRequest(problem, socket);
   });
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
@@ -187,7 +187,7 @@ function boundedServer({
 function ignore(): void {}
 
 function refuseExpectation(): never {
-  throw new HttpProblem('expectation-failed', "only '100-continue' can be expected");
+  throw new HttpProblem('expectation-failed', "the only supported expectation is '100-continue'");
 }
 
 /** Finds the route of a request, and checks that the client may use it. */
@@ -219,7 +219,7 @@ class Router {
     const type = preferredType(req.headers.accept, route.produces);
     if (type === null) {
       const available = route.produces;
-      const detail = `this can only be had as ${available.join(' or ')}`;
+      const detail = `this resource is only available as ${available.join(' or ')}`;
       throw new HttpProblem('not-acceptable', detail, { available });
     }
     context.mediaType = type;
@@ -236,8 +236,8 @@ class Router {
     const matches = this.#options.routes.filter((route) => parameterOf(route.path, path) !== null);
     if (matches.length === 0) {
       const near = nearestPath(path, this.#options.routes);
-      const hint = near === null ? '; /openapi.json says what there is' : `, but ${near}`;
-      throw new HttpProblem('not-found', `there is no ${path.slice(0, 100)}${hint}`);
+      const hint = near === null ? '; /openapi.json lists all routes' : `; did you mean ${near}?`;
+      throw new HttpProblem('not-found', `no route matches ${path.slice(0, 100)}${hint}`);
     }
     const route = matches.find((match) => match.method === method);
     if (route === undefined) throw methodNotAllowed(matches);
@@ -283,7 +283,7 @@ function methodNotAllowed(matches: readonly Route[]): HttpProblem {
   const methods = matches.flatMap(({ method }) => (method === 'GET' ? ['GET', 'HEAD'] : [method]));
   const allow = methods.join(', ');
   const hint = matches.find((match) => match.otherMethods !== undefined)?.otherMethods;
-  const detail = hint ?? `the methods here are ${allow}`;
+  const detail = hint ?? `allowed methods: ${allow}`;
   return new HttpProblem('method-not-allowed', detail, {}, { Allow: allow });
 }
 
@@ -334,13 +334,16 @@ function answerBrokenRequest(problem: HttpProblem, socket: Socket): void {
  * in `_parent`.
  */
 function answerInPlain(socket: Socket & { readonly _parent?: Socket }): void {
-  const problem = new HttpProblem('bad-request', 'this port speaks TLS: call it as https://');
+  const problem = new HttpProblem('bad-request', 'this port expects TLS: use https://');
   if (socket._parent !== undefined) answerBrokenRequest(problem, socket._parent);
 }
 
 function brokenRequestProblem(code: string | undefined): HttpProblem {
   if (code === 'HPE_HEADER_OVERFLOW') {
-    return new HttpProblem('headers-too-large', `all headers may have ${HEADER_BYTES_MAX} bytes`);
+    return new HttpProblem(
+      'headers-too-large',
+      `the headers exceed the limit of ${HEADER_BYTES_MAX} bytes`,
+    );
   }
   if (code === 'ERR_HTTP_REQUEST_TIMEOUT') {
     return new HttpProblem(
@@ -348,5 +351,5 @@ function brokenRequestProblem(code: string | undefined): HttpProblem {
       `the headers must arrive within ${HEADERS_TIMEOUT_MS} ms`,
     );
   }
-  return new HttpProblem('bad-request', 'this is not HTTP/1.1');
+  return new HttpProblem('bad-request', 'the request is not valid HTTP/1.1');
 }

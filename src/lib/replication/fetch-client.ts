@@ -26,7 +26,7 @@ export async function fetchLog(
 ): Promise<string | null> {
   const abort = new AbortController();
   const { signal } = abort;
-  const quiet = setTimeout(() => abort.abort(new Error('nothing came in time')), quietMsMax);
+  const quiet = setTimeout(() => abort.abort(new Error('timed out waiting for data')), quietMsMax);
   try {
     const response = await callPeer(`${url}/replicate?from=${from}`, token, signal);
     // A budget lets consecutive lines reuse one buffer.

@@ -24,7 +24,7 @@ export async function askHeartbeat(
     const answer = parseHeartbeat(await askPeer(`${url}/heartbeat`, token, timeoutMs, { headers }));
     if (answer !== null) return answer;
     leaveConnection(url);
-    return { reason: 'the answer is not a heartbeat', isDown: false };
+    return { reason: 'invalid heartbeat response', isDown: false };
   } catch (error) {
     return { reason: reasonOf(error), isDown: isDown(error) };
   }

@@ -40,7 +40,7 @@ export async function announce(
     const { joined, master } = fieldsOf(answer) ?? {};
     const { id, url: masterUrl = '' } = (master ?? {}) as Fields;
     if (typeof id !== 'string' || typeof masterUrl !== 'string')
-      return { reason: 'it answers with nonsense' };
+      return { reason: 'invalid response' };
     return { master: id, url: masterUrl, isJoined: joined === true };
   } catch (error) {
     return { reason: reasonOf(error) };

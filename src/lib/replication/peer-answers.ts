@@ -87,7 +87,7 @@ export async function readAnswer(
   let bytes = 0;
   for await (const chunk of chunksOf(response, signal)) {
     bytes += chunk.length;
-    if (bytes > bytesMax) throw new Error('the answer is too long');
+    if (bytes > bytesMax) throw new Error('the response is too large');
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

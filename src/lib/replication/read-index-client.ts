@@ -33,9 +33,11 @@ export async function askMasterLength(
     const length = fieldsOf(answer)?.length;
     if (isCount(length)) return length;
   } catch (error) {
-    throw notLinearizable(`the master, ${master.id}, has not confirmed it: ${reasonOf(error)}`);
+    throw notLinearizable(
+      `the master, ${master.id}, has not confirmed the read: ${reasonOf(error)}`,
+    );
   }
-  throw notLinearizable(`the master, ${master.id}, has answered with nonsense`);
+  throw notLinearizable(`the master, ${master.id}, sent an invalid response`);
 }
 
 function notLinearizable(detail: string): HttpProblem {

@@ -79,12 +79,12 @@ export class ReplicationStream {
       bytesSinceAck += chunk.length;
       for (const line of lines.push(chunk)) {
         const ack = this.#isOver ? null : parseAck(line);
-        if (ack === null) throw new Error('the answer is not an ack');
+        if (ack === null) throw new Error('the response is not an ack');
         onAck(ack);
         bytesSinceAck = 0;
       }
       // Guards against an endless sequence of blank lines.
-      if (bytesSinceAck > PEER_ANSWER_BYTES_MAX) throw new Error('the answer is not an ack');
+      if (bytesSinceAck > PEER_ANSWER_BYTES_MAX) throw new Error('the response is not an ack');
     }
     throw new StreamEnded('the peer ended the stream');
   }

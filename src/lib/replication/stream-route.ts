@@ -193,6 +193,6 @@ function stopping(): HttpProblem {
 }
 
 function stalled(): HttpProblem {
-  const detail = `a frame that has begun must go on within ${FRAME_LINE_STALL_MS} ms`;
+  const detail = `a partly received frame stalled for ${FRAME_LINE_STALL_MS} ms`;
   return new HttpProblem('request-timeout', detail);
 }

@@ -1,8 +1,8 @@
 /** Translates TLS connection errors into messages that help an operator fix them. */
 
 const UNTRUSTED =
-  'nobody trusted here has signed its certificate; name the file of its authority in NODE_EXTRA_CA_CERTS';
-const NO_TLS = 'it seems not to speak TLS; call it as http://, or set TLS_CERT_FILE there';
+  "its certificate is not signed by a trusted CA; set NODE_EXTRA_CA_CERTS to the CA's certificate file";
+const NO_TLS = 'it does not seem to use TLS; use http://, or set TLS_CERT_FILE on that node';
 
 /** How many characters of a certificate's names a message includes. */
 const NAMES_LENGTH_MAX = 200;

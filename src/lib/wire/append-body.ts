@@ -101,12 +101,15 @@ function bulkFieldsIn(fields: Fields, count: number): Pick<BulkBody, 'keys' | 'h
   const isOneOfBoth = Object.hasOwn(fields, 'key') !== Object.hasOwn(fields, 'keys');
   const wanted = key === undefined ? count : 1;
   if (!isOneOfBoth || !Array.isArray(keys) || keys.length !== wanted || !keys.every(isKey)) {
-    const rule = "'keys' must be a list with one key for each message, or 'key' that of a batch";
-    throw new HttpProblem('bad-idempotency-key', `${rule}; a key is 1 to 255 printable ASCII`);
+    const rule = "'keys' must be a list with one key for each message, or 'key' the key of a batch";
+    throw new HttpProblem(
+      'bad-idempotency-key',
+      `${rule}; a key is 1 to 255 printable ASCII characters`,
+    );
   }
   if (Object.values(requireObject(headers)).every((one) => typeof one === 'string'))
     return { keys, headers: headers as LineHeaders };
-  throw bad("'headers' must map names to texts");
+  throw bad("'headers' must map names to strings");
 }
 
 function termsIn(fields: Fields): Omit<Terms, 'keys'> {
@@ -149,16 +152,17 @@ export function parseAppend(
 function checkMessage(value: unknown, name: string, bytesMax: number): void {
   if (typeof value !== 'string') {
     const isBatch = Array.isArray(value) && name === 'message';
-    const hint = isBatch ? "; a batch is 'messages'" : value === null ? '' : `; ${AS_TEXT}`;
+    const hint = isBatch ? "; use 'messages' for a batch" : value === null ? '' : `; ${AS_TEXT}`;
     throw bad(`'${name}' must be a string, not ${kindOf(value)}${hint}`);
   }
-  if (!value.isWellFormed()) throw bad(`'${name}' has a lone surrogate, which is no Unicode text`);
+  if (!value.isWellFormed())
+    throw bad(`'${name}' has a lone surrogate, which is not valid Unicode`);
   const bytes = Buffer.byteLength(value);
   if (bytes > bytesMax) throw tooLarge(`'${name}'`, bytes, bytesMax);
 }
 
 export function tooLarge(subject: string, bytes: number, limit: number): HttpProblem {
-  const detail = `${subject} has ${bytes} bytes; a message may have ${limit}`;
+  const detail = `${subject} has ${bytes} bytes; the limit for a message is ${limit}`;
   return new HttpProblem('content-too-large', detail, { limit });
 }
 

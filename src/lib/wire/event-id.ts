@@ -60,7 +60,7 @@ export function parseEventId(text: string): number | LogPosition {
 function badId(): HttpProblem {
   return new HttpProblem(
     'bad-range',
-    'Last-Event-ID must be the id of an event, or the seq of a message, or 0',
+    'Last-Event-ID must be an event id, the seq of a message, or 0',
   );
 }
 

@@ -34,7 +34,7 @@ function parseText(text: string): unknown {
     return JSON.parse(text);
   } catch (error) {
     // The engine's message quotes the body, which must not end up in the log of the sending peer.
-    const position = /at position \d+/.exec((error as Error).message)?.[0] ?? 'or not all of it';
+    const position = /at position \d+/.exec((error as Error).message)?.[0] ?? 'or it is incomplete';
     const mistake = mistakeIn(text);
     const what = mistake === null ? `, ${position}` : `: ${mistake}`;
     throw new HttpProblem('bad-json', `the body is not valid JSON${what}`);
@@ -64,7 +64,7 @@ function decode(decoder: Pick<typeof utf8, 'decode'>, bytes: Uint8Array): string
     return decoder.decode(bytes);
   } catch {
     const why = hasUtf16Mark(bytes)
-      ? 'it is UTF-16, of which curl -d sends only a part; save it as UTF-8'
+      ? 'it is UTF-16, which curl -d truncates; save it as UTF-8'
       : 'it has another encoding; save it as UTF-8, and in PowerShell end the -ContentType with ;charset=utf-8';
     throw new HttpProblem('bad-json', `the body is not valid UTF-8: ${why}`);
   }
@@ -106,8 +106,8 @@ export function isKnownIn(route: BodyOf, name: string): boolean {
 export function requireObject(value: unknown, route?: BodyOf): Fields {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     const isTwice = typeof value === 'string' && /^\s*\{/.test(value);
-    const hint = isTwice ? ': this is JSON that was made a JSON text once more' : '';
-    throw bad(`a JSON object is needed, not ${kindOf(value)}${hint}`);
+    const hint = isTwice ? ': the JSON was encoded twice' : '';
+    throw bad(`expected a JSON object, not ${kindOf(value)}${hint}`);
   }
   const known = route && BODIES[route];
   const unknown = known && Object.keys(value).find((name) => !known.includes(name));
@@ -117,7 +117,9 @@ export function requireObject(value: unknown, route?: BodyOf): Fields {
     let hint = '';
     if (other !== undefined) hint = `; '${unknown}' is for ${other}`;
     else if (isEvent && route === 'POST /messages') hint = `; if this is the message, ${AS_TEXT}`;
-    throw bad(`unknown field '${unknown.slice(0, 100)}'; known are ${known?.join(', ')}${hint}`);
+    throw bad(
+      `unknown field '${unknown.slice(0, 100)}'; known fields: ${known?.join(', ')}${hint}`,
+    );
   }
   return value as Fields;
 }

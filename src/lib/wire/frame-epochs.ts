@@ -67,7 +67,7 @@ function parseStarts(
     const one = { epoch, writer: writer ?? '', firstSeq };
     // Two masters with the same epoch may have written one after the other.
     if (compareBallots(one, before) <= 0 || firstSeq < before.firstSeq) throw bad(rule);
-    if (epoch > epochMax) throw bad("a frame's 'epochs' must not go beyond its 'epoch'");
+    if (epoch > epochMax) throw bad("a frame's 'epochs' must not exceed its 'epoch'");
     // The list must cover the entry just before the first retained entry.
     if (index === 0 && start !== null && firstSeq > Math.max(1, start - 1)) throw bad(rule);
     starts.push(one);

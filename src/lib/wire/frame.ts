@@ -32,8 +32,7 @@ import { findMessages } from './json-messages.ts';
 import { isAffordableJson } from './json-size.ts';
 
 const [COMMA, OPEN_OBJECT, CLOSE_OBJECT] = [0x2c, 0x7b, 0x7d];
-const KEYS_RULE =
-  "a frame's 'keys' must map seqs of the frame, or runs of them, to idempotency keys";
+const KEYS_RULE = "a frame's 'keys' must map seqs or seq ranges of the frame to idempotency keys";
 
 /**
  * Encodes a frame as a line with its newline, in chunks. The chunks of a large frame are views of
@@ -235,7 +234,7 @@ function parseTimes(value: unknown, from: number, count: number): TimeRun[] {
 function packFrame(messages: unknown): PackedMessages {
   if (!Array.isArray(messages)) throw bad("a frame's 'messages' must be a list of strings");
   if (messages.length > FRAME_MESSAGES_TAKEN_MAX) {
-    throw bad(`a frame may have ${FRAME_MESSAGES_TAKEN_MAX} messages`);
+    throw bad(`a frame may have at most ${FRAME_MESSAGES_TAKEN_MAX} messages`);
   }
   for (const message of messages) {
     if (typeof message !== 'string' || !message.isWellFormed()) {

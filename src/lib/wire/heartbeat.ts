@@ -92,8 +92,8 @@ function lengthIn(text: string | string[] | undefined): number | null {
 
 function badDetails(): HttpProblem {
   return bad(
-    'Boot-Id must be percent-encoded, 1 to 255 characters, and Log-Complete-From and Log-Committed lengths; ' +
-      'Log-Start is an integer from 1',
+    'Boot-Id must be 1 to 255 percent-encoded characters; Log-Complete-From and Log-Committed must be integers from 0; ' +
+      'Log-Start must be an integer from 1',
   );
 }
 

@@ -21,33 +21,33 @@ const OF_THE_WHOLE: Mistakes = [
   [/^\s*$/, 'it is empty'],
   [/^\0|^.\0/, 'it is UTF-16; save it as UTF-8'],
   [/^\s*(?:\/[/*]|#)/, 'it begins with a comment'],
-  [/^\s*`/, 'the marks of code around it were sent as well'],
+  [/^\s*`/, 'it is wrapped in Markdown backticks'],
   [UNQUOTED, 'the shell has removed its double quotes'],
   [/^\s*'/, 'the single quotes around it were sent as well'],
   [/^\s*\{\s*\\"/, 'the backslashes before its quotes were sent as well; this shell needs none'],
-  [/^\[object \w+\]/, 'JavaScript has made this text of an object; use JSON.stringify'],
-  [/^[\w.[\]-]+=/, 'these are the fields of a form'],
-  [/^[^\s{["]+\.\w+\s*$/, 'it is the name of a file; with @ before it, curl sends the content'],
+  [/^\[object \w+\]/, 'JavaScript converted an object to a string; use JSON.stringify'],
+  [/^[\w.[\]-]+=/, 'it is form data'],
+  [/^[^\s{["]+\.\w+\s*$/, 'it is a file name; prefix it with @ to make curl send the content'],
   [/^\s*[^\s{["\d-]/, 'it is plain text'],
 ];
 
 const IN_A_TEXT: Mistakes = [
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what this detects
-  [/[\x00-\x1f]/, 'a line break or tab in a text must be written as \\n or \\t'],
-  [/(?<!\\)(?:\\\\)*\\[^"\\/bfnrtu]/, 'a backslash in a text must be written twice'],
+  [/[\x00-\x1f]/, 'a line break or tab in a string must be written as \\n or \\t'],
+  [/(?<!\\)(?:\\\\)*\\[^"\\/bfnrtu]/, 'a backslash in a string must be doubled'],
 ];
 
 /** Matched against the body with every double-quoted string emptied. */
 const AROUND_TEXTS: Mistakes = [
   [/[\u201c-\u201f\u00ab\u00bb\u2018\u2019]/, 'it has curly quotes; type straight ones'],
-  [/'/, 'it has single quotes, and JSON double ones; in Python use json.dumps'],
-  [/\b(?:True|False|None)\b/, 'it is written as Python does; use json.dumps'],
-  [/\b(?:NaN|Infinity|undefined)\b/, 'it has a value that JavaScript knows, and JSON does not'],
-  [/,\s*[}\]]/, 'there is a comma behind the last value'],
+  [/'/, 'it has single quotes, but JSON needs double quotes; in Python use json.dumps'],
+  [/\b(?:True|False|None)\b/, 'it has Python literals; use json.dumps'],
+  [/\b(?:NaN|Infinity|undefined)\b/, 'it has a JavaScript value that JSON does not allow'],
+  [/,\s*[}\]]/, 'it has a trailing comma'],
   [/\/[/*]|#/, 'it has a comment'],
-  [/[{,]\s*[\w$-]+\s*:/, 'a name has no double quotes'],
-  [/""\w/, 'a double quote in a text needs a backslash before it'],
-  [/\}\s*\{/, 'there are several objects; a batch is one, with a list of messages'],
+  [/[{,]\s*[\w$-]+\s*:/, 'a field name has no double quotes'],
+  [/""\w/, 'a double quote in a string needs a backslash before it'],
+  [/\}\s*\{/, 'it has several objects; a batch is one object with a list of messages'],
   [/""\s*""/, 'a comma or a colon is missing'],
 ];
 

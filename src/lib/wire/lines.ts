@@ -61,7 +61,7 @@ export class LineSplitter {
       this.#line.push(part);
     } catch (error) {
       if (!(error instanceof TooManyBytes)) throw error;
-      throw new LineTooLong(`a line may have ${this.#bytesMax} bytes`);
+      throw new LineTooLong(`a line exceeds the limit of ${this.#bytesMax} bytes`);
     }
   }
 }

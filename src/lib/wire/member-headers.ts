@@ -53,7 +53,7 @@ function senderIn(headers: IncomingHttpHeaders): Sender | undefined {
   const [id, bootId, members] = texts.map(decodeName);
   if (id && bootId && members) return { id, bootId, members };
   throw bad(
-    'Member-Id, Member-Boot-Id and Log-Members go together: percent-encoded, 1 to 255 characters',
+    'Member-Id, Member-Boot-Id and Log-Members must be sent together, each as 1 to 255 percent-encoded characters',
   );
 }
 

@@ -8,16 +8,16 @@ import { serveRoutes } from './served-routes.ts';
 
 const headers = { 'content-type': 'application/json' };
 
-describe('an append at a reader', () => {
+describe('an append at a read replica', () => {
   for (const [of, core, status, problem] of [
     ['a fixed master', { members: null, hasHeardMaster: true }, 405, 'method-not-allowed'],
     [
-      'a master that it has not heard yet',
+      'a master that has not contacted it yet',
       { members: null, hasHeardMaster: false },
       503,
       'no-master',
     ],
-    ['members that have no master', { members: [], hasHeardMaster: true }, 503, 'no-master'],
+    ['a cluster without a master', { members: [], hasHeardMaster: true }, 503, 'no-master'],
   ] as const) {
     it(`of ${of} gets ${status} ${problem}`, async (t) => {
       const port = {
@@ -33,8 +33,8 @@ describe('an append at a reader', () => {
   }
 });
 
-describe('appends during a handover', () => {
-  it('are made as they came when this node stays the master, whatever has come since', async (t) => {
+describe('appends during a leadership transfer', () => {
+  it('are appended with their original messages if this node stays the master', async (t) => {
     const [waiting, appended]: [(() => void)[], string[]] = [[], []];
     const port = {
       core: { role: 'master', members: [], hasHeardMaster: true, isHandingOver: true },
@@ -49,14 +49,17 @@ describe('appends during a handover', () => {
     // Large enough that their request buffers are reused.
     const bodies = ['a', 'b'].map((letter) => Array<string>(300).fill(letter.repeat(900)));
     const answers = bodies.map(async (messages, index) => {
-      await waitFor('the append before', () => waiting.length === index);
+      await waitFor('the previous append', () => waiting.length === index);
       const init = { method: 'POST', headers, body: JSON.stringify({ messages }) };
       return ask('/messages', init);
     });
-    await waitFor('both to wait', () => waiting.length === 2);
+    await waitFor('both appends to wait', () => waiting.length === 2);
     for (const onEnd of waiting) onEnd();
     await Promise.all(answers);
     const texts = bodies.map((messages) => `${JSON.stringify(messages).slice(1, -1)},`);
-    assert(appended[0] === texts[0] && appended[1] === texts[1], 'each append has its messages');
+    assert(
+      appended[0] === texts[0] && appended[1] === texts[1],
+      'each append has its own messages',
+    );
   });
 });

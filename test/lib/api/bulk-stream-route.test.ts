@@ -78,11 +78,11 @@ const linesOf = (body: string) =>
     .split('\n')
     .map((line) => JSON.parse(line));
 
-describe('appends that a member passes on', () => {
-  it('are answered as soon as each would be alone, under numbers that go on', async (t) => {
+describe('appends on a bulk stream', () => {
+  it('get each result as soon as it is known, with indices that continue across lines', async (t) => {
     const { pass, waiting } = await masterOf(t);
     const answer = pass([passed(['a', 'c'], 2, { prefer: 'wait=5' }), passed(['d', 'b', 'e'])]);
-    await waitFor('the first to wait', () => waiting.length === 1);
+    await waitFor('the first line to wait', () => waiting.length === 1);
     waiting[0]?.over('holds');
     const { status, body } = await answer;
     assert.equal(status, 200);
@@ -96,7 +96,7 @@ describe('appends that a member passes on', () => {
     assert.deepEqual(linesOf(body)[0].headers, ['Log-Committed', '1', 'Log-Id', 'L']);
   });
 
-  it('are refused by what their client has sent, and no others', async (t) => {
+  it('get 413 for an oversized message, without affecting other lines', async (t) => {
     const { pass } = await masterOf(t);
     const large = 'x'.repeat(2000);
     const headers = { 'x-request-id': 'mine' };
@@ -124,7 +124,7 @@ describe('appends that a member passes on', () => {
     );
   });
 
-  it('are refused for a key only by a master that a majority confirms', async (t) => {
+  it('get 422 for a reused key only after a leadership check, and 503 if it fails', async (t) => {
     for (const [confirmation, status] of [
       ['confirmed', 422],
       ['fenced', 503],
@@ -143,7 +143,7 @@ describe('appends that a member passes on', () => {
     }
   });
 
-  it('are known to be held while they wait', async (t) => {
+  it('get keep-alive blank lines while they wait', async (t) => {
     const { waiting, url } = await masterOf(t);
     const headers = { 'content-type': 'application/x-ndjson' };
     const body = `${JSON.stringify(passed(['a'], 2))}\n`;
@@ -154,30 +154,30 @@ describe('appends that a member passes on', () => {
     assert.match((await reader?.read())?.value ?? '', /^{"at":0,"count":1,"status":201,/);
   });
 
-  it('stop waiting when all clients of a line have left', async (t) => {
+  it('stop waiting when their line is cancelled', async (t) => {
     const { pass, waiting, cancelled } = await masterOf(t);
     const { status, body } = await pass([passed(['a', 'c'], 2), { left: 0 }, { left: 5 }]);
     assert.deepEqual([status, body, waiting.length, cancelled.length], [200, '\n\n', 1, 1]);
   });
 
-  it('stop waiting when the member has left', async (t) => {
+  it('stop waiting when the sender disconnects', async (t) => {
     const { pass, waiting, cancelled } = await masterOf(t);
     const leaving = new AbortController();
     const answer = pass([passed(['a'], 2), passed(['c'])], leaving.signal);
-    await waitFor('one to wait', () => waiting.length === 1);
+    await waitFor('an append to wait', () => waiting.length === 1);
     leaving.abort();
     await assert.rejects(answer);
-    await waitFor('the end of the wait', () => cancelled.length === 1);
+    await waitFor('the wait to be cancelled', () => cancelled.length === 1);
   });
 
-  it('are given up when a line takes longer than a body may', async (t) => {
+  it('end the stream when a partial line exceeds the body timeout', async (t) => {
     t.mock.timers.enable({ apis: ['setInterval'] });
     const master = await masterOf(t);
     const head = 'POST /appends HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-ndjson';
     const call = openRaw(t, master).send(`${head}\r\nContent-Length: 99\r\n\r\n{"left":0}\n{`);
     await call.until('200 OK');
     t.mock.timers.tick(2 * BODY_TIMEOUT_MS);
-    await waitFor('the end of the call', () => call.isClosed);
+    await waitFor('the stream to close', () => call.isClosed);
   });
 
   it('keep their results when a later line is invalid, which ends the stream', async (t) => {
@@ -192,7 +192,7 @@ describe('appends that a member passes on', () => {
     );
   });
 
-  it('are refused as a whole if a line is none, so that older versions send each alone', async (t) => {
+  it('get 400 or 413 for the whole request if the first line is invalid, so that older versions fall back', async (t) => {
     const { pass } = await masterOf(t);
     const older = { at: 0, headers: { 'idempotency-key': '"k"' }, body: { message: 'a', w: 1 } };
     const unkeyed = { messages: ['a'] };

@@ -29,8 +29,8 @@ function requestTo(host: string, origin?: string, isSecure = false): IncomingMes
   return { headers: { host, origin }, socket } as unknown as IncomingMessage;
 }
 
-describe('the pages of a cluster', () => {
-  it('are at the URLs of its nodes', () => {
+describe('the allowed origins', () => {
+  it('are exactly the URLs of the nodes', () => {
     const pages = pagesOf({ members: MEMBERS });
     const urls = ['http://a:8080', 'http://b:8081', 'http://c:8082'];
     assert.deepEqual(pages.originsFor(requestTo('b:8081')), urls);
@@ -41,7 +41,7 @@ describe('the pages of a cluster', () => {
       assert(!pages.hasSent(requestTo('b:8081', origin)), origin);
   });
 
-  it('are also at the published ports of this machine, if the request has come to one', () => {
+  it('include the published ports on loopback for a request to a loopback host', () => {
     const pages = pagesOf({ members: MEMBERS });
     for (const name of ['localhost', '127.0.0.1', '127.1.2.3', '[::1]']) {
       for (const port of [9080, 9082])
@@ -59,7 +59,7 @@ describe('the pages of a cluster', () => {
       assert(!pages.hasSent(requestTo(`${name}:9081`, `http://${name}:9080`)), name);
   });
 
-  it('are at this machine for its own browsers only', () => {
+  it('include loopback URLs only for a request to a loopback host', () => {
     const members = [8080, 8081].map((port) => ({
       id: `${port}`,
       url: `http://127.0.0.1:${port}`,
@@ -72,14 +72,14 @@ describe('the pages of a cluster', () => {
     }
   });
 
-  it('are where browsers find the master, if somebody has said so', () => {
+  it('include the configured browser URL of the master', () => {
     const pages = pagesOf({ masterFrom: 'http://10.0.0.1:8080' }, 'http://127.0.0.1:9000');
     for (const port of [9000, 9080])
       assert(pages.hasSent(requestTo('localhost:9081', `http://localhost:${port}`)), `${port}`);
     assert(!pages.hasSent(requestTo('localhost:9081', 'http://localhost:10000')));
   });
 
-  it('are those of secondaries, of readers, and of a master that is fixed', async () => {
+  it('include secondaries, read replicas and a fixed master', async () => {
     const readers = [{ id: 'r', url: 'http://r:8090' }];
     const secondaries = [{ id: 'master' }, { id: 's1', url: 'http://s1:8081' }];
     const master = pagesOf({ fixedMembers: secondaries, activeMaster: { readers: () => readers } });
@@ -132,8 +132,8 @@ async function serveNode(t: TestContext, token: string | null = null) {
   return { url, at: (name: string, distance: number) => `http://${name}:${port + distance}` };
 }
 
-describe('the page of another node', () => {
-  it('may do what it may at its own one, and read refusals and events', async (t) => {
+describe('the web UI of another node', () => {
+  it('may call client and operator routes, and read errors and events', async (t) => {
     const { url, at } = await serveNode(t);
     for (const page of [at('127.0.0.1', 1), at('m2', 2)]) {
       for (const path of ['/client', '/cluster']) {
@@ -148,7 +148,7 @@ describe('the page of another node', () => {
     }
   });
 
-  it('asks first without a token, and is refused without one', async (t) => {
+  it('passes the preflight without a token, but gets 401 for the request', async (t) => {
     const { url, at } = await serveNode(t, 'sesame');
     const post = { method: 'POST', body: '{}' };
     assert.equal((await sendFrom(at('m1', 1), `${url}/client`, post))?.status, 401);
@@ -156,7 +156,7 @@ describe('the page of another node', () => {
     assert.equal((await sendFrom(at('m1', 1), `${url}/client`, { ...post, headers }))?.status, 200);
   });
 
-  it('may do what only operators may at no name that a stranger can have', async (t) => {
+  it('gets 403 on operator routes for a public Host header (DNS rebinding)', async (t) => {
     const { url, at } = await serveNode(t);
     const headers = { host: 'rebound.example' };
     const got = await sendFrom(at('m1', 1), `${url}/cluster`, { headers });
@@ -164,8 +164,8 @@ describe('the page of another node', () => {
   });
 });
 
-describe('the page of a stranger', () => {
-  it('gets what it got without other nodes, and no header more', async (t) => {
+describe('a page of a foreign origin', () => {
+  it('gets no CORS headers, 405 for a preflight, and 403 on operator routes', async (t) => {
     const { url, at } = await serveNode(t);
     const rebound = { host: new URL(at('rebound.example', 0)).host };
     const strangers = [
@@ -196,8 +196,8 @@ describe('the page of a stranger', () => {
   });
 });
 
-describe('the policy of the page', () => {
-  it('permits requests to the other nodes, where this browser reaches them', async (t) => {
+describe('the Content-Security-Policy of the web UI', () => {
+  it('allows connections to the other nodes, at the origins that this browser can reach', async (t) => {
     const { url, at } = await serveNode(t);
     const host = new URL(at('localhost', 0)).host;
     const policyOf = async (headers: Record<string, string>) => {
@@ -217,7 +217,7 @@ describe('the policy of the page', () => {
     assert.equal((await policyOf({ host, 'if-none-match': here.etag })).answer.status, 304);
     assert.equal((await policyOf({ host, 'if-none-match': there.etag })).answer.status, 200);
   });
-  it('has no origin that it cannot name, or that would mean more', async (t) => {
+  it('omits origins that CSP cannot express, or that would widen the policy', async (t) => {
     const odd = ['http://*:80', 'http://x;script-src:80', 'http://x,y', 'http://[::1]:80'];
     const originsFor = () => ['http://a:80', ...odd, 'http://a_b', 'https://b.example'];
     const url = await serve(t, [pageRoute({}, originsFor)]);

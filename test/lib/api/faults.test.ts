@@ -22,8 +22,8 @@ function masterOf(secondaries: readonly Address[], readers: readonly Address[] =
 /** A node port with this core. */
 const portOf = (core: object) => ({ core, now: () => 0 }) as { core: object } as NodePort;
 
-describe('the faults of a secondary', () => {
-  it('are reached through any node that knows it, as members and readers come and go', async (t) => {
+describe('/secondaries/{id}/faults', () => {
+  it('forwards to the current secondaries and read replicas, and returns 404 for others', async (t) => {
     const secondary = new Secondary({ nodeId: 's1', bootId: 'B', faults: NO_FAULTS }, () => {});
     const url = await serve(t, faultRoutes({ core: { secondary } } as unknown as NodePort));
     const [a, b] = [
@@ -46,6 +46,9 @@ describe('the faults of a secondary', () => {
     assert.deepEqual(await statuses(), [200, 200]);
     port.core = { activeMaster: null, members: null };
     const { status, body } = await request(`${node}/secondaries/a/faults`);
-    assert.deepEqual([status, body.detail], [404, 'there is no such secondary; there is none']);
+    assert.deepEqual(
+      [status, body.detail],
+      [404, 'no such secondary; the cluster has no secondaries'],
+    );
   });
 });

@@ -30,14 +30,14 @@ async function serveAll(t: TestContext) {
   };
 }
 
-describe('a page whose own name leads to the node', () => {
+describe('a page that uses DNS rebinding', () => {
   const host = 'rebound.example:8080';
   const [get, post] = [
     { host, ...BROWSER },
     { host, origin: `http://${host}` },
   ];
 
-  it('may do nothing that only nodes may, and all else as the own page may at that name', async (t) => {
+  it('gets 403 on cluster routes, and 200 on client routes', async (t) => {
     const ask = await serveAll(t);
     // A same-origin GET has no `Origin` header.
     assert.equal(await ask('GET /cluster', get), 403);
@@ -47,8 +47,8 @@ describe('a page whose own name leads to the node', () => {
   });
 });
 
-describe('a page of another site', () => {
-  it('may not use the GETs of nodes, which have effects', async (t) => {
+describe('a cross-site page', () => {
+  it('gets 403 on cluster routes, including GETs, which have side effects', async (t) => {
     const ask = await serveAll(t);
     for (const site of ['cross-site', 'same-site']) {
       assert.equal(await ask('GET /cluster', { ...BROWSER, 'sec-fetch-site': site }), 403);
@@ -62,7 +62,7 @@ describe('a page of another site', () => {
 });
 
 describe('without a token', () => {
-  it('the own page works at every local name, and by https at any', async (t) => {
+  it("the node's web UI works at every local name, and over HTTPS at any name", async (t) => {
     const ask = await serveAll(t);
     const addresses = ['localhost:8080', '127.0.0.1', '[::1]:8080', '192.168.1.5:8080'];
     const names = ['raspberrypi:8080', 'nas.local', 'NAS.fritz.box:8080', 'log.home.arpa.:8080'];
@@ -80,7 +80,7 @@ describe('without a token', () => {
     assert.equal(await ask('POST /client', { ...BROWSER, origin: 'http://log.example.com' }), 200);
   });
 
-  it('nodes and programs are answered at every name', async (t) => {
+  it('nodes and other programs get 200 with any Host header', async (t) => {
     const ask = await serveAll(t);
     const programs: Record<string, Sent> = {
       curl: { accept: '*/*' },

@@ -47,7 +47,7 @@ async function memberUnder(t: TestContext, url: string | null, waitMs: number) {
     members: [],
     ...{ logId: null, committed: 0, log: { start: 1 } },
     masterAt: () => (url === null ? null : master),
-    noMasterReason: () => 'nobody is elected',
+    noMasterReason: () => 'an election is in progress',
     notMaster: () => ({ kind: 'refused', problem: 'not-master', master }),
   };
   const port = {
@@ -85,8 +85,8 @@ const says = (status: number, body: object) => (res: ServerResponse) => json(res
 const repeated = { ...RECEIPT, duplicate: true };
 const MAYBE = '/problems/maybe-appended';
 
-describe('an append that is passed on', () => {
-  it('arrives as it came, and its answer as the master gave it', async (t) => {
+describe('a forwarded append', () => {
+  it("reaches the master unchanged, and returns the master's response", async (t) => {
     const { append, seen } = await memberOf(t, says(201, RECEIPT));
     for (const body of [
       { message: 'a "ß"' },
@@ -100,7 +100,7 @@ describe('an append that is passed on', () => {
     }
   });
 
-  it('has the token as an earlier version may want it, in quotes', async (t) => {
+  it('is retried with a quoted token after a 401, for older versions', async (t) => {
     const { append } = await memberOf(t, (res, { headers }) =>
       headers.authorization === 'Bearer "t"'
         ? json(res, 201, RECEIPT)
@@ -112,7 +112,7 @@ describe('an append that is passed on', () => {
 
   const stepsDown = says(503, problem(503, 'fenced', { appended: true }));
   const notMaster = says(421, problem(421, 'not-master'));
-  it('is asked again under one key, of which its client does not hear', async (t) => {
+  it('is retried with one generated key, and is not reported as a duplicate', async (t) => {
     const answers = [breaksOff, stepsDown, notMaster, says(200, repeated)];
     const { append, seen } = await memberOf(t, ...answers);
     const answer = await append({ message: 'a' });
@@ -122,13 +122,13 @@ describe('an append that is passed on', () => {
     assert.equal(new Set(keys).size, 1);
   });
 
-  it('is asked again when the master says nothing for long', async (t) => {
+  it('is retried when the master does not respond in time', async (t) => {
     const { append, seen } = await memberWaiting(t, 50, () => {}, says(200, repeated));
     const answer = await append({ message: 'a' });
     assert.deepEqual([answer.status, answer.body, seen.length], [201, RECEIPT, 2]);
   });
 
-  it('waits anew for a master after one that has held it', async (t) => {
+  it('does not count time spent waiting at a master against the election timeout', async (t) => {
     const holds = (res: ServerResponse) => {
       clock.aheadMs += 0.9 * DEADLINE_MS;
       breaksOff(res);
@@ -137,7 +137,7 @@ describe('an append that is passed on', () => {
     assert.equal((await append({ message: 'a' })).status, 201);
   });
 
-  it('does not overtake one that came before it on the connection', async (t) => {
+  it('does not overtake an earlier pipelined request', async (t) => {
     const held: ServerResponse[] = [];
     const { ask, seen } = await memberOf(t, (res) => held.push(res));
     const raw = openRaw(t, ask).send(rawAppend({ message: 'a' }).repeat(2));
@@ -149,12 +149,12 @@ describe('an append that is passed on', () => {
     assert.match(await raw.until('"seq":2'), /"seq":1,/);
   });
 
-  it('may be larger than this node takes as a master', async (t) => {
+  it('may exceed the message size limit of the forwarding node', async (t) => {
     const { append } = await memberOf(t, says(201, RECEIPT));
     assert.equal((await append({ message: 'a'.repeat(2000) })).status, 201);
   });
 
-  it('waits on for as long as the master says that it holds it', async (t) => {
+  it('keeps polling while the master responds with 202', async (t) => {
     const waitMs = 40;
     const turns = 12;
     const receipts = [RECEIPT, ...Array(turns - 1).fill(repeated)];
@@ -165,38 +165,42 @@ describe('an append that is passed on', () => {
     const { append, seen } = await memberWaiting(t, waitMs, ...holds, says(200, repeated));
     const large = { message: 'a'.repeat(5000) };
     const answer = await append(large, { 'idempotency-key': 'k' });
-    assert.deepEqual([answer.status, answer.body], [201, RECEIPT], 'it was sent once');
+    assert.deepEqual(
+      [answer.status, answer.body],
+      [201, RECEIPT],
+      'it is not reported as a duplicate',
+    );
     assert.equal(answer.headers.get('preference-applied'), null);
     assert.equal(seen.length, turns + 1);
     const other = await memberWaiting(t, waitMs, ...holds, says(200, { seq: 3 }));
     assert.equal((await other.ask('/messages/3?w=3')).status, 200);
     assert.equal(other.seen.length, turns + 1);
     const fewer = await memberWaiting(t, DEADLINE_MS, says(202, RECEIPT));
-    assert.equal((await fewer.append(large)).status, 202, 'nobody waits for nodes that are gone');
+    assert.equal((await fewer.append(large)).status, 202, 'an early 202 ends the wait');
   });
 
-  it('gives up a master that is heard and never answers', async (t) => {
+  it('gets 504 after two attempts at a master that never responds', async (t) => {
     const { append, seen } = await memberWaiting(t, 50, () => {});
     const { status, body } = await append({ message: 'a'.repeat(5000) });
     assert.deepEqual([status, body.appended, seen.length], [504, 'unknown', 2]);
   });
 
-  it('is a repeat for who has sent the key', async (t) => {
+  it('is reported as a duplicate after a retry if the client supplied the key', async (t) => {
     const { append } = await memberOf(t, breaksOff, says(200, repeated));
     const answer = await append({ message: 'a' }, { 'idempotency-key': 'k' });
     assert.deepEqual([answer.status, answer.body], [200, repeated]);
   });
 
-  it('is refused as the master refuses it', async (t) => {
+  it("returns the master's rejection unchanged", async (t) => {
     const full = problem(507, 'log-full');
     const { append, seen } = await memberOf(t, says(507, full));
     const answer = await append({ message: 'a' });
     assert.deepEqual([answer.status, answer.body], [507, full]);
     assert.equal((await append({ message: 7 })).status, 400);
-    assert.equal(seen.length, 1, 'what no node could take is not passed on');
+    assert.equal(seen.length, 1, 'an invalid body is not forwarded');
   });
 
-  it('names its key where nobody knows whether it was made', async (t) => {
+  it('gets 504 with its key if the outcome is unknown', async (t) => {
     const { append, seen } = await memberOf(t, breaksOff);
     const headers = { prefer: 'wait=0.05' };
     const own = await append({ messages: ['a', 'b'] }, { ...headers, 'idempotency-key': 'k' });
@@ -209,19 +213,19 @@ describe('an append that is passed on', () => {
     assert.equal(answer.headers.get('retry-after'), '1');
     assert.match(
       body.detail,
-      /^the master, b at http:.*, gives no receipt; repeat the append with/,
+      /^the master, b at http:.*, has not returned a receipt; retry the append with/,
     );
   });
 
   const proxy = (res: ServerResponse) => void res.writeHead(502).end('<h1>Bad Gateway</h1>');
   const refusals: readonly (readonly [what: string, says: Answering])[] = [
-    ['a master that recovers', says(503, problem(503, 'recovering'))],
-    ['one without a quorum, which may not be the newest', says(503, problem(503, 'read-only'))],
-    ['one that takes less', says(413, problem(413, 'content-too-large'))],
+    ['a recovering master', says(503, problem(503, 'recovering'))],
+    ['a master without a quorum, which may be stale', says(503, problem(503, 'read-only'))],
+    ['a master with a smaller size limit', says(413, problem(413, 'content-too-large'))],
     ['a proxy', proxy],
   ];
   for (const [what, refuses] of refusals) {
-    it(`may have been made before it is refused by ${what}`, async (t) => {
+    it(`is retried, or gets 504, if a lost attempt is followed by a rejection from ${what}`, async (t) => {
       const { append, seen } = await memberOf(t, breaksOff, refuses, says(200, repeated));
       assert.deepEqual((await append({ message: 'a' })).body, RECEIPT);
       assert.equal(seen.length, 3);
@@ -231,19 +235,19 @@ describe('an append that is passed on', () => {
     });
   }
 
-  it('may have been made though only a proxy has answered', async (t) => {
+  it('gets 504 if only a proxy has responded', async (t) => {
     const { append } = await memberOf(t, proxy);
     assert.equal((await append({ message: 'a' }, { prefer: 'wait=0.05' })).status, 504);
   });
 
-  it('was not made if a master that has looked for its key says so', async (t) => {
+  it('returns a 412 after a lost attempt, because that master has looked up its key', async (t) => {
     const differs = problem(412, 'length-differs', { length: 7 });
     const { append } = await memberOf(t, breaksOff, says(412, differs));
     const { status, body } = await append({ message: 'a', expectedLength: 6 });
     assert.deepEqual([status, body], [412, differs]);
   });
 
-  it('may have been made though this node, the master by now, refuses it', async (t) => {
+  it('gets 504 if this node becomes the master after a lost attempt and rejects it', async (t) => {
     const member = await memberOf(t, (res) => {
       member.core.activeMaster = {};
       breaksOff(res);
@@ -251,14 +255,18 @@ describe('an append that is passed on', () => {
     const { status } = await member.append({ message: 'a' }, { prefer: 'wait=0.1' });
     assert.equal(status, 504);
     const { body } = await member.append({ message: 'a' });
-    assert.deepEqual([body.status, body.type], [503, '/problems/recovering'], 'not passed on');
+    assert.deepEqual(
+      [body.status, body.type],
+      [503, '/problems/recovering'],
+      'an append that was never forwarded',
+    );
   });
 
-  it('is still answered by a node that stops, which passes on no other', async (t) => {
+  it('still gets its response during shutdown, while new appends get 503', async (t) => {
     const held: ServerResponse[] = [];
     const { append, stops, seen } = await memberOf(t, (res) => held.push(res));
     const answers = [append({ message: 'a' }), append({ message: 'b' })];
-    await waitFor('both to be at the master', () => held.length === 2);
+    await waitFor('both appends to reach the master', () => held.length === 2);
     stops();
     json(held[0] as ServerResponse, 201, RECEIPT);
     const late = await append({ message: 'c' });
@@ -268,13 +276,13 @@ describe('an append that is passed on', () => {
     assert.equal(seen.length, 2);
   });
 
-  it('was not made where the master was none any more', async (t) => {
+  it('gets 503, not 504, if every attempt got 421', async (t) => {
     const { append } = await memberOf(t, notMaster);
     const { status, body } = await append({ message: 'a' }, { prefer: 'wait=0.05' });
     assert.deepEqual([status, body.appended], [503, undefined]);
   });
 
-  it('is given up when its client leaves', async (t) => {
+  it('is cancelled at the master when its client disconnects', async (t) => {
     let isLeft = false;
     const { append, seen } = await memberOf(t, (res) => {
       res.on('close', () => {
@@ -283,21 +291,24 @@ describe('an append that is passed on', () => {
     });
     const leaving = new AbortController();
     const answer = append({ message: 'a' }, {}, leaving.signal);
-    await waitFor('the master to be asked', () => seen.length === 1);
+    await waitFor('the request to reach the master', () => seen.length === 1);
     leaving.abort();
     await assert.rejects(answer);
-    await waitFor('the master to be left as well', () => isLeft);
+    await waitFor('the request to the master to close', () => isLeft);
     assert.equal(seen.length, 1);
   });
 
-  it('was not made where no master is', async (t) => {
+  it('gets 503 with the reason if there is no master', async (t) => {
     const { append } = await memberOf(t);
     const { status, body } = await append({ message: 'a' }, { prefer: 'wait=0' });
-    assert.deepEqual([status, body.reason, body.appended], [503, 'nobody is elected', undefined]);
+    assert.deepEqual(
+      [status, body.reason, body.appended],
+      [503, 'an election is in progress', undefined],
+    );
   });
 });
 
-describe('appends that a member passes on together', () => {
+describe('appends forwarded on a bulk stream', () => {
   interface Line {
     readonly at: number;
     readonly messages: readonly string[];
@@ -345,14 +356,17 @@ describe('appends that a member passes on together', () => {
     /** Waits until the member has a bulk stream. Until then each append is a separate request. */
     const called = async () => {
       const { alone } = seen;
-      await waitFor('a call', async () => (await member.append({ message: '' })).body.seq === 99);
+      await waitFor(
+        'a bulk stream',
+        async () => (await member.append({ message: '' })).body.seq === 99,
+      );
       seen.alone = alone;
     };
     await called();
     return { ...member, seen, called };
   }
 
-  it('share one call, and each gets its own receipt', async (t) => {
+  it('share one stream, and each gets its own receipt', async (t) => {
     const { append, seen } = await calling(t, ({ at }, tell) => tell(201, { ...RECEIPT, seq: at }));
     const texts = range(1, 50).map((i) => `${i} "ß"`);
     const answers = await Promise.all(texts.map((message) => append({ message })));
@@ -368,7 +382,7 @@ describe('appends that a member passes on together', () => {
     assert.deepEqual([seen.calls, seen.alone], [1, 0]);
   });
 
-  it('are in lines of their own if they ask for something else', async (t) => {
+  it('use separate lines if their options differ', async (t) => {
     const { append, seen } = await calling(t, (_, tell) => tell(201, RECEIPT));
     const waits = append({ message: 'a' }, { prefer: 'wait=0' });
     await Promise.all([waits, append({ message: 'b', w: 2 }), append({ message: 'c' })]);
@@ -383,14 +397,14 @@ describe('appends that a member passes on together', () => {
     assert.equal((await waits).headers.get('preference-applied'), 'wait=0');
   });
 
-  it('get a problem as of their own request', async (t) => {
-    const trimmed = problem(410, 'trimmed', { seq: 5, requestId: 'of the call' });
+  it('get their own request id in a problem', async (t) => {
+    const trimmed = problem(410, 'trimmed', { seq: 5, requestId: 'of the stream' });
     const { append } = await calling(t, (_, tell) => tell(410, trimmed));
     const { body, headers } = await append({ message: 'a' });
     assert.deepEqual([body.seq, body.requestId], [5, headers.get('x-request-id')]);
   });
 
-  it('are asked again when the master steps down, however long they have waited', async (t) => {
+  it('are retried when the master steps down, however long they have waited', async (t) => {
     const { append, seen, clock } = await calling(t, ({ at }, tell) => {
       clock.aheadMs += DEADLINE_MS;
       if (at === 1) tell(503, problem(503, 'fenced', { appended: true }));
@@ -401,11 +415,11 @@ describe('appends that a member passes on together', () => {
   });
 
   const failures: Record<string, (res: ServerResponse) => void> = {
-    'breaks off': breaksOff,
-    'has a line that is no answer': (res) => res.write('{"at":0}\n'),
+    'is dropped': breaksOff,
+    'returns an invalid line': (res) => res.write('{"at":0}\n'),
   };
   for (const [what, fail] of Object.entries(failures)) {
-    it(`go alone after a call that ${what}, and later ones get another call`, async (t) => {
+    it(`are retried singly after a stream that ${what}, and later appends open a new stream`, async (t) => {
       const { append, seen, called } = await calling(t, (_line, _tell, res) => fail(res));
       assert.deepEqual((await append({ message: 'a' })).body, RECEIPT);
       await called();
@@ -413,14 +427,14 @@ describe('appends that a member passes on together', () => {
     });
   }
 
-  it('are given up at the master when their clients have left', async (t) => {
+  it('are cancelled at the master when their clients disconnect', async (t) => {
     const { append, seen } = await calling(t, () => {});
     const leaving = new AbortController();
     const answer = append({ message: 'a' }, {}, leaving.signal);
     await waitFor('the append', () => seen.lines.length === 1);
     leaving.abort();
     await assert.rejects(answer);
-    await waitFor('the notice', () => seen.left.length === 1);
+    await waitFor('the cancellation', () => seen.left.length === 1);
     assert.deepEqual(seen.left, [1]);
   });
 });
@@ -486,7 +500,7 @@ describe('a forwarded bulk request', () => {
   });
 });
 
-describe('a master that may have been replaced', () => {
+describe('a master that may have been deposed', () => {
   const refusals: readonly Refusal[] = [
     { kind: 'refused', problem: 'length-differs', length: 1 },
     { kind: 'refused', problem: 'idempotency-key-reused', seq: 1 },
@@ -505,7 +519,7 @@ describe('a master that may have been replaced', () => {
   };
 
   for (const refusal of refusals) {
-    it(`refuses with ${refusal.problem} only if it was not`, async (t) => {
+    it(`rejects with ${refusal.problem} if it is confirmed, and forwards if it is deposed`, async (t) => {
       const { append, port, core, seen } = await memberOf(t, says(201, RECEIPT));
       core.activeMaster = {};
       port.append = () => refusal;
@@ -519,7 +533,7 @@ describe('a master that may have been replaced', () => {
     });
   }
 
-  it('passes on what only the master can do', async (t) => {
+  it('forwards trims and entry waits once it is deposed', async (t) => {
     for (const [method, path] of [
       ['DELETE', '/messages?before=5'],
       ['GET', '/messages/3?w=2'],
@@ -530,11 +544,11 @@ describe('a master that may have been replaced', () => {
         method,
         headers: { [FORWARDED]: '1' },
       });
-      assert.equal(status, 421, 'the member that has passed it on looks further');
+      assert.equal(status, 421, 'the forwarding member retries elsewhere');
     }
   });
 
-  it('is not ready as the master', async (t) => {
+  it('returns 503 for /readyz?role=master once it is deposed', async (t) => {
     const { ask, core, port } = await deposed(t);
     core.role = 'master';
     const { confirmMaster } = port;
@@ -546,7 +560,7 @@ describe('a master that may have been replaced', () => {
     assert.deepEqual([status, body.detail], [503, 'this node is not the master']);
   });
 
-  it('refuses what nobody confirms, and does not ask itself', async (t) => {
+  it('returns 503 if no majority confirms it, and does not forward to itself', async (t) => {
     const { append, ask, core, port, seen } = await memberWaiting(t, 50, says(201, RECEIPT));
     core.activeMaster = {};
     port.confirmMaster = (_, onEnd) => {
@@ -561,7 +575,7 @@ describe('a master that may have been replaced', () => {
     assert.equal((await ask('/messages?before=5', { method: 'DELETE', headers })).status, 421);
   });
 
-  it('says why it cannot ask', async (t) => {
+  it('returns the reason why the leadership check cannot run', async (t) => {
     const { ask, core, port } = await memberOf(t);
     core.activeMaster = {};
     port.confirmMaster = () => ({ kind: 'refused', problem: 'overloaded', limit: 1 });
@@ -576,7 +590,7 @@ describe('a master that may have been replaced', () => {
 });
 
 describe('other requests for the master', () => {
-  it('are passed on as they are, and read while they arrive', async (t) => {
+  it('are forwarded with their method, path and query', async (t) => {
     const { ask, seen } = await memberOf(t, says(200, { start: 5 }));
     for (const [method, path] of [
       ['DELETE', '/messages?before=5'],
@@ -588,7 +602,7 @@ describe('other requests for the master', () => {
     }
   });
 
-  it('are passed on however they are written', async (t) => {
+  it('are forwarded with a percent-encoded query or an absolute target', async (t) => {
     const { ask, seen } = await memberOf(t, says(200, { seq: 3 }));
     assert.equal((await ask('/messages/3?%77=2')).status, 200);
     const raw = openRaw(t, ask);
@@ -600,7 +614,7 @@ describe('other requests for the master', () => {
     );
   });
 
-  it('get the headers that the master gives, also without its body', async (t) => {
+  it("return the master's headers, also for HEAD", async (t) => {
     const headers = { 'content-length': '10', 'cache-control': 'no-cache' };
     const { ask } = await memberOf(t, (res) => res.writeHead(200, headers).end('{"seq":3}\n'));
     for (const method of ['GET', 'HEAD']) {
@@ -610,7 +624,7 @@ describe('other requests for the master', () => {
     }
   });
 
-  it('are not passed on twice', async (t) => {
+  it('get 421 instead of being forwarded twice', async (t) => {
     const { seen, ask } = await memberOf(t, says(200, {}));
     const answer = await ask('/messages?before=5', {
       method: 'DELETE',

@@ -39,14 +39,14 @@ describe('POST /handover', () => {
     ['a member', '{"to":"b"}', 'b'],
   ];
   for (const [what, body, to] of handed) {
-    it(`with ${what} hands over to ${to ?? 'whom the master chooses'}`, async (t) => {
+    it(`with ${what} transfers leadership to ${to ?? "the master's choice"}`, async (t) => {
       const answer = await post(t, '/handover', body);
       assert.deepEqual([answer.status, answer.body], [200, { master: 'b', epoch: 5 }]);
       assert.deepEqual(answer.asked, [{ to }]);
     });
   }
 
-  it('refuses another media type, a body that is too large, and a query', async (t) => {
+  it('returns 415 for another media type, 413 for an oversized body, and 400 for a query', async (t) => {
     const text = { 'content-type': 'text/plain' };
     assert.equal((await post(t, '/handover', '{}', text)).status, 415);
     const large = JSON.stringify({ to: 'b'.repeat(20_000) });
@@ -54,7 +54,7 @@ describe('POST /handover', () => {
     assert.equal((await post(t, '/handover?to=b', null)).status, 400);
   });
 
-  it('by a browser must be JSON, which a page of another site cannot send unasked', async (t) => {
+  it('returns 415 to a browser that sends no JSON (CSRF)', async (t) => {
     const origin = { origin: 'http://elsewhere.example' };
     const { status, asked } = await post(t, '/handover', null, origin);
     assert.deepEqual([status, asked], [415, []]);
@@ -74,7 +74,7 @@ const BAD = {
   ],
 };
 for (const [path, fields] of Object.entries(BAD)) {
-  it(`POST ${path} refuses what it does not know`, async (t) => {
+  it(`POST ${path} returns 400 for invalid or unknown fields`, async (t) => {
     for (const body of ['[]', ...fields.map((some) => `{${some}}`)]) {
       const { status, asked } = await post(t, path, body);
       assert.deepEqual([status, asked], [400, []], body);
@@ -82,7 +82,7 @@ for (const [path, fields] of Object.entries(BAD)) {
   });
 }
 
-it('POST /recovery wants a body', async (t) => {
+it('POST /recovery returns 400 without a body', async (t) => {
   const { status, asked } = await post(t, '/recovery', null);
   assert.deepEqual([status, asked], [400, []]);
 });

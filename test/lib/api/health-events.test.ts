@@ -15,30 +15,36 @@ const body = ([lastSeenMsAgo, nextAttemptInMs]: Times, more: object = {}) => ({
   secondaries: [{ id: 's1', lastSeenMsAgo, nextAttemptInMs }],
 });
 
-describe('the health of a node as events', () => {
+describe('change detection for health events', () => {
   const table: [what: string, before: Times, after: Times, elapsedMs: number, isNews: boolean][] = [
-    ['time that goes by', [20, null], [520, null], 500, false],
-    ['a heartbeat just before the look, as the last time', [20, null], [20, null], 1000, false],
-    ['a heartbeat that came in time', [1990, null], [0, null], 1000, false],
-    ['a heartbeat that is late', [20, null], [2001, null], 1981, true],
-    ['that it goes on being late', [2001, null], [9001, null], 7000, false],
-    ['a heartbeat that came too late', [2001, null], [10, null], 500, true],
-    ['one that came too late, as the next is', [9000, null], [2500, null], 3000, true],
-    ['an attempt that comes nearer', [20, 800], [520, 300], 500, false],
-    ['an attempt that is due', [20, 100], [520, 0], 500, false],
-    ['an attempt that was put off', [20, 100], [520, 700], 500, true],
-    ['an attempt that was put off, of who was never heard', [null, 100], [null, 700], 500, true],
-    ['an attempt that is planned', [20, null], [520, 700], 500, true],
-    ['a secondary heard of', [null, 0], [10, 0], 100, true],
-    ['a secondary not heard of', [null, 0], [null, 0], 100, false],
+    ['elapsed time', [20, null], [520, null], 500, false],
+    ['a fresh heartbeat that leaves lastSeenMsAgo the same', [20, null], [20, null], 1000, false],
+    ['an on-time heartbeat', [1990, null], [0, null], 1000, false],
+    ['a heartbeat that becomes overdue', [20, null], [2001, null], 1981, true],
+    ['a heartbeat that stays overdue', [2001, null], [9001, null], 7000, false],
+    ['the arrival of an overdue heartbeat', [2001, null], [10, null], 500, true],
+    [
+      'the arrival of an overdue heartbeat when the next is overdue too',
+      [9000, null],
+      [2500, null],
+      3000,
+      true,
+    ],
+    ['the countdown to a retry', [20, 800], [520, 300], 500, false],
+    ['a retry that becomes due', [20, 100], [520, 0], 500, false],
+    ['a postponed retry', [20, 100], [520, 700], 500, true],
+    ['a postponed retry for a secondary that was never seen', [null, 100], [null, 700], 500, true],
+    ['a newly scheduled retry', [20, null], [520, 700], 500, true],
+    ['the first contact with a secondary', [null, 0], [10, 0], 100, true],
+    ['a secondary that is still unseen', [null, 0], [null, 0], 100, false],
   ];
   for (const [what, before, after, elapsedMs, expected] of table) {
-    it(`${expected ? 'tells' : 'does not tell'} ${what}`, () => {
+    it(`${expected ? 'reports' : 'ignores'} ${what}`, () => {
       assert.equal(isNews(body(before), body(after), elapsedMs, ON_TIME_MS), expected);
     });
   }
 
-  it('tells of readers what it tells of secondaries, and who comes or goes', () => {
+  it('treats read replicas like secondaries, and reports added and removed nodes', () => {
     const [s1, s2] = ['s1', 's2'].map((id) => ({ id, lastSeenMsAgo: 20, nextAttemptInMs: null }));
     const late = { ...s2, lastSeenMsAgo: 2001 };
     const isTold = (before: object, after: object) => isNews(before, after, 1981, ON_TIME_MS);
@@ -51,7 +57,7 @@ describe('the health of a node as events', () => {
     assert.equal(isTold({ secondaries: [s1, s2] }, { secondaries: [s2] }), true);
   });
 
-  it('tells all that does not move by itself', () => {
+  it('reports a change of any field that does not depend on time', () => {
     assert.equal(isNews(body([1, 1]), body([1, 1], { length: 2 }), 0, ON_TIME_MS), true);
     assert.equal(isNews({ secondaries: [] }, { secondaries: [] }, 5000, ON_TIME_MS), false);
   });
@@ -156,7 +162,7 @@ class Follower {
 const event = (length: number) => `data: {"length":${length}}\n\n`;
 
 describe('HealthFeed', () => {
-  it('looks once for all who follow, and writes the text once', async () => {
+  it('computes the health once per poll for 1000 subscribers, and sends each change once', async () => {
     const node = new Node();
     const followers = follow(node, 1000);
     await node.settles();
@@ -168,7 +174,7 @@ describe('HealthFeed', () => {
     assert.equal(node.looks, 10);
   });
 
-  it('has a comment every 2 s for who gets no news, and none for who does not read', async () => {
+  it('sends a comment every 2 s without changes, but not to a stalled subscriber', async () => {
     const node = new Node();
     const [one, deaf] = [new Follower(node), new Follower(node)];
     deaf.isDeaf = true;
@@ -177,7 +183,7 @@ describe('HealthFeed', () => {
     assert.deepEqual(deaf.written, [event(0)]);
   });
 
-  it('tells who reads slowly the newest, soon after he has read, and what was between not at all', async () => {
+  it('sends a slow subscriber only the latest state once it has drained', async () => {
     const node = new Node();
     const [one, slow] = [new Follower(node), new Follower(node)];
     slow.isDeaf = true;
@@ -192,7 +198,7 @@ describe('HealthFeed', () => {
     assert.deepEqual([one.news(), slow.news()], [[], [event(3)]]);
   });
 
-  it('tells who comes later how things are then, at once, and all that follows', async () => {
+  it('sends a new subscriber the current state immediately, and then the changes', async () => {
     const node = new Node();
     new Follower(node);
     await node.passes(350);
@@ -205,7 +211,7 @@ describe('HealthFeed', () => {
     assert.equal(late.news().at(-1), event(2));
   });
 
-  it('does nothing while nobody follows, and begins anew with the next one', async () => {
+  it('stops polling without subscribers, and resumes for the next one', async () => {
     const node = new Node();
     const one = new Follower(node);
     one.close();
@@ -219,7 +225,7 @@ describe('HealthFeed', () => {
     assert.deepEqual([one.written, next.news()], [[event(0)], [event(5)]]);
   });
 
-  it('pauses for longer than it takes to tell all', async () => {
+  it('pauses for three times as long as a broadcast takes', async () => {
     const node = new Node();
     const followers = follow(node, 500);
     for (const one of followers) {
@@ -236,7 +242,7 @@ describe('HealthFeed', () => {
     assert(length >= 5 && length <= 7, `${length}`);
   });
 
-  it('writes nothing to who has gone while others were told', async () => {
+  it('skips a subscriber that disconnects during a broadcast', async () => {
     const node = new Node();
     const followers = follow(node, 300);
     await node.settles();
@@ -248,7 +254,7 @@ describe('HealthFeed', () => {
     assert.deepEqual(followers[1]?.news(), [event(0), event(1)]);
   });
 
-  it('ends with the node, and does not begin again', async () => {
+  it('ends its responses when the node stops, and does not restart', async () => {
     const node = new Node();
     const one = new Follower(node);
     const gone = new Follower(node);
@@ -261,7 +267,7 @@ describe('HealthFeed', () => {
     assert.deepEqual([late.news(), late.isEnded], [[event(0)], true]);
   });
 
-  it('sends the headers alone for HEAD', async () => {
+  it('sends only headers for HEAD', async () => {
     const node = new Node();
     const head = new Follower(node, 'HEAD');
     await node.passes(100);

@@ -24,7 +24,7 @@ async function start(t: TestContext) {
 }
 
 describe('a body without its double quotes', () => {
-  it('is refused with a line for PowerShell, which has no double quote itself', async (t) => {
+  it('gets 400 with a PowerShell command that has no double quotes', async (t) => {
     const { line, send } = await start(t);
     for (const sent of ['{message:Hello,w:2}', '{message:Hello', "'{message:Hello world,w:2}'"]) {
       const { status, body } = await send(JSON_TYPE, sent);
@@ -34,7 +34,7 @@ describe('a body without its double quotes', () => {
     }
   });
 
-  it('is known as well if the shell has cut the header in two', async (t) => {
+  it('gets 415 with that command if the shell has also split the Content-Type argument', async (t) => {
     const { line, send } = await start(t);
     const { status, body } = await send(FORM, "'{message:Hello,w:2}'");
     assert.equal(status, 415);
@@ -50,13 +50,13 @@ describe('a body', () => {
     assert.deepEqual(await messages(master), ['é漢']);
   });
 
-  it('of another type is refused with the header that is missing', async (t) => {
+  it('of another type gets 415 with the curl option that sets the type', async (t) => {
     const { send } = await start(t);
     for (const type of [FORM, 'text/plain']) {
       const { status, body } = await send(type, '{"message":"Hello"}');
       assert.equal(status, 415);
       assert.match(body.detail, /\(curl: -H content-type:application\/json\)$/);
     }
-    assert.equal((await send(FORM, "'".repeat(20_000))).status, 415, 'also if it is large');
+    assert.equal((await send(FORM, "'".repeat(20_000))).status, 415, 'a large body gets 415 too');
   });
 });

@@ -56,13 +56,16 @@ class FakePort {
 
 async function serve(t: TestContext) {
   const port = new FakePort();
-  return { port, ask: await serveRoutes(t, port, () => assert.fail('it asks nobody')) };
+  return {
+    port,
+    ask: await serveRoutes(t, port, () => assert.fail('the master must not fetch a read index')),
+  };
 }
 
 const LIST = '/messages?readConcern=linearizable';
 
 describe('readConcern=linearizable on the master', () => {
-  it('shows all that was there when the request came, once it is committed', async (t) => {
+  it('returns every entry that existed at the time of the request, once it is committed', async (t) => {
     const { port, ask } = await serve(t);
     const { status, body, headers } = await ask(LIST);
     assert.deepEqual([status, body], [200, ['A', 'B', 'C', 'D', 'E']]);
@@ -81,7 +84,7 @@ describe('readConcern=linearizable on the master', () => {
     [{ kind: 'refused', problem: 'overloaded', limit: 9 }, 503, 'overloaded'],
   ];
   for (const [end, status, problem] of refusals) {
-    it(`is refused with ${problem} after ${JSON.stringify(end)}`, async (t) => {
+    it(`is rejected with ${problem} after ${JSON.stringify(end)}`, async (t) => {
       const { port, ask } = await serve(t);
       port.confirmation = end;
       for (const path of [LIST, '/messages/1?readConcern=linearizable', '/read-index']) {
@@ -90,18 +93,18 @@ describe('readConcern=linearizable on the master', () => {
     });
   }
 
-  it('is refused where what was there is not committed in time, or the node stops', async (t) => {
+  it('gets 503 if the entries are not committed in time, or the node stops', async (t) => {
     const { port, ask } = await serve(t);
     port.committing = [1, 'time-is-up'];
     const body = await is('503 not-linearizable', ask(LIST));
-    assert.match(body.detail, /knows 4 messages to be committed, not yet 5$/);
+    assert.match(body.detail, /commit index is 4, and has not reached the read index 5 yet$/);
     port.committing = [0, 'stopping'];
     await is('503 shutting-down', ask(LIST));
   });
 });
 
 describe('GET /read-index', () => {
-  it('tells the length when the request came, and the epoch', async (t) => {
+  it('returns the length at the time of the request, and the epoch', async (t) => {
     const { port, ask } = await serve(t);
     assert.deepEqual((await ask('/read-index')).body, { length: 5, epoch: 1 });
     assert.equal((await ask('/read-index?waitMs=70')).status, 200);

@@ -68,21 +68,21 @@ async function askerOf(t: TestContext, { core, clusterToken }: Fake = {}) {
 }
 
 describe('/members', () => {
-  it('is told to clients alone', async (t) => {
+  it('requires the client token for GET', async (t) => {
     const { ask } = await askerOf(t);
     const headers = { authorization: 'Bearer of clients' };
     assert.deepEqual((await ask('GET', '/members', headers)).body, { ...LIST, readers: [READER] });
     assert.equal((await ask('GET', '/members')).status, 401);
   });
 
-  it('is not changed by a reader that has found no master', async (t) => {
+  it('returns 421 for a change at a read replica that has found no master', async (t) => {
     const core = { members: null, activeMaster: null, hasHeardMaster: false };
     const { ask, asked } = await askerOf(t, { core });
     const { body } = await ask('PUT', '/members/d');
     assert.deepEqual([body.type, asked], ['/problems/not-master', []]);
   });
 
-  it('is changed with the token of nodes, and not by pages of other sites', async (t) => {
+  it('requires the cluster token for a change, and returns 403 to cross-site pages', async (t) => {
     const { ask, asked } = await askerOf(t, { clusterToken: 'of nodes' });
     const refused = await ask('PUT', '/members/d', { authorization: 'Bearer of clients' });
     assert.equal(refused.status, 401);
@@ -99,7 +99,7 @@ describe('/members', () => {
 describe('POST /readers', () => {
   const own = { id: 'r-1', bootId: 'B', port: 8081 };
 
-  it('takes the address that it comes from, or the one that it names', async (t) => {
+  it('uses the source address, or the given url', async (t) => {
     const { announce, asked } = await askerOf(t);
     const { status, body } = await announce({ ...own, later: true });
     const reader = { id: 'r-1', url: 'http://127.0.0.1:8081' };
@@ -116,7 +116,7 @@ describe('POST /readers', () => {
     ]);
   });
 
-  it('works without a token within one machine alone', async (t) => {
+  it('works without a token only on loopback', async (t) => {
     const far = { id: 'r-1', bootId: 'B', url: 'http://10.0.0.7:8081' };
     const open = await askerOf(t);
     const { status, headers, body } = await open.announce(far);
@@ -143,7 +143,7 @@ describe('POST /readers', () => {
       (url) => ({ ...own, url }),
     ),
   ];
-  it('refuses what is no name or address of a node', async (t) => {
+  it('returns 400 for an invalid id or address, 415 for another type, and 413 for a large body', async (t) => {
     const { announce, asked } = await askerOf(t);
     for (const body of bad) {
       const { status } = await announce(body);

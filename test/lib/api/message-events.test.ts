@@ -41,7 +41,7 @@ async function serveSlow(t: TestContext, path: string, accept: string) {
   return { response, long };
 }
 
-describe('what is streamed', () => {
+describe('a streamed response', () => {
   const events = { headers: { accept: 'text/event-stream' } };
   const frames = {
     method: 'POST',
@@ -53,7 +53,7 @@ describe('what is streamed', () => {
     ['/health', events],
     ['/replicate', frames],
   ] as const) {
-    it(`may not be compressed on its way from ${path}, which would hold it back`, async (t) => {
+    it(`of ${path} has no-transform, so that a compressing proxy does not buffer it`, async (t) => {
       const { url } = await serveSecondary(t);
       const { headers, body } = await fetch(url + path, init);
       assert.equal(headers.get('cache-control'), 'no-store, no-transform');
@@ -62,7 +62,7 @@ describe('what is streamed', () => {
   }
 });
 
-describe('the beginning of a tail', () => {
+describe('the first events of a tail', () => {
   /** The first `count` blocks of the stream, which end in blank lines. */
   const beginning = async (node: ServedSecondary, query: string, count = 1, headers = {}) => {
     const leaving = new AbortController();
@@ -102,7 +102,7 @@ describe('the beginning of a tail', () => {
     ['', ['A', 'B', 'C'], '0'],
     ['?lastEventId=1', ['B', 'C']],
   ] as const) {
-    it(`has an entry in each block with '${query}'${resumed && ` after ${resumed}`}`, async (t) => {
+    it(`have an entry in each block with '${query}'${resumed && ` after ${resumed}`}`, async (t) => {
       const node = await serveTimed(t);
       const headers = resumed === '' ? {} : { 'last-event-id': resumed };
       const blocks = await beginning(node, query, messages.length, headers);
@@ -110,24 +110,24 @@ describe('the beginning of a tail', () => {
     });
   }
 
-  it('names the place before the first entry where earlier clients look for it', async (t) => {
+  it('include the id of the start position in the first block, where older clients expect it', async (t) => {
     const [block = ''] = await beginning(await serveTimed(t), '?last=2');
     assert.match(block, /^id: 1-\S+\nid: 2-\S+\ndata: .*$/);
   });
 
   for (const query of ['', '?from=1', '?readConcern=majority']) {
-    it(`is the first entry with '${query}', however late that comes`, async (t) => {
+    it(`begin with the first entry with '${query}', however late it arrives`, async (t) => {
       const node = await serveSecondary(t);
       const tail = follow(t, node, '', query);
       const blocks = beginning(node, query);
       await waitFor('the headers', () => tail.status === 200);
-      assert.equal(tail.lastId, '', 'the same request leads here again');
+      assert.equal(tail.lastId, '', 'no id is needed, because the same request starts here again');
       node.feed(1, 1, ['A'], { epochs: [FIRST], committed: 1 });
       assert.deepEqual((await blocks).map(messageIn), ['A']);
     });
   }
 
-  it('is an id alone where the place would be lost before the next entry', async (t) => {
+  it('are a bare id if a reconnect before the next entry would lose the position', async (t) => {
     for (const query of [
       '?last=0',
       '?last=0&readConcern=majority',
@@ -144,10 +144,10 @@ describe('the beginning of a tail', () => {
   });
 });
 
-describe('the newest entries at a node that is still filling', () => {
+describe('last=N at a node that is catching up', () => {
   const first = { epochs: [FIRST], committed: 3 };
 
-  it('are those of the cluster, also if it has not heard a master yet', async (t) => {
+  it("counts from the end of the cluster's log, even before a master has contacted the node", async (t) => {
     const node = await serveSecondary(t);
     const [two, none] = ['?last=2', '?last=0'].map((query) => follow(t, node, '', query));
     assert(two !== undefined && none !== undefined);
@@ -164,7 +164,7 @@ describe('the newest entries at a node that is still filling', () => {
     assert.deepEqual((await late.until(2)).messages, ['C', 'D']);
   });
 
-  it('are its own in a tail if it had all and finds no master any more', async (t) => {
+  it('counts from the local end in a tail if the node had caught up and has lost its master', async (t) => {
     const node = await serveSecondary(t);
     node.feed(1, 1, ['A', 'B', 'C'], first);
     node.core.heartbeat(preparing({ logId: 'L', epoch: 2, writer: 'B' }));
@@ -172,7 +172,7 @@ describe('the newest entries at a node that is still filling', () => {
     assert.deepEqual(tail.messages, ['C']);
   });
 
-  it('are refused if it does not get them in time, and end with it', async (t) => {
+  it('gets 503 if the entries do not arrive in time, and ends when the node stops', async (t) => {
     const node = await serveSecondary(t);
     const read = async () => {
       const headers = { prefer: 'wait=0.1' };
@@ -184,7 +184,7 @@ describe('the newest entries at a node that is still filling', () => {
     const tail = follow(t, node, '', '?last=1');
     await waitFor('the headers', () => tail.status === 200);
     node.stop();
-    await waitFor('the end', () => tail.isClosed);
+    await waitFor('the tail to close', () => tail.isClosed);
     assert.deepEqual(await read(), [503, '/problems/shutting-down', undefined]);
     const filling = await serveSecondary(t);
     filling.feed(1, 1, ['A'], first);
@@ -195,7 +195,7 @@ describe('the newest entries at a node that is still filling', () => {
 });
 
 describe('a tail', () => {
-  it('is told before anything else comes, when a newer master has less', async (t) => {
+  it('gets a reset before any new entry when a newer master has a shorter log', async (t) => {
     const node = await serveOld(t);
     const live = await follow(t, node).until(5);
     node.feed(2, 3, [], cutAt(3));
@@ -211,7 +211,7 @@ describe('a tail', () => {
     assert.deepEqual([later.resets, later.messages], [[], ['x', 'y']]);
   });
 
-  it('is told of a cut by a seq alone while it listens; before that nobody can know', async (t) => {
+  it('that resumes at a bare seq is reset only by truncations while it is connected', async (t) => {
     const node = await serveOld(t);
     const live = follow(t, node, '5');
     await waitFor('the headers', () => live.status === 200);
@@ -222,7 +222,7 @@ describe('a tail', () => {
     assert.deepEqual([late.resets, late.messages], [[], ['F']]);
   });
 
-  it('begins at a time also where the messages before it come late', async (t) => {
+  it('with `since` skips older messages that arrive after it has started', async (t) => {
     const node = await serveSecondary(t);
     const late = follow(t, node, '', '?since=1970-01-01T00:00:00.030Z');
     await waitFor('the headers', () => late.status === 200);
@@ -234,7 +234,7 @@ describe('a tail', () => {
     assert.deepEqual(late.messages, ['30', '40']);
   });
 
-  it('ends after `limit` messages in all, also when a reset comes between', async (t) => {
+  it('ends after `limit` messages in total, even across a reset', async (t) => {
     const node = await serveOld(t);
     const live = await follow(t, node, '', '?limit=8').until(5);
     const { lastId } = live;
@@ -247,7 +247,7 @@ describe('a tail', () => {
     assert.deepEqual([rest.resets.length, rest.messages], [0, ['z', 'F']]);
   });
 
-  it('that is slow is told so in the middle of what it is sent', async (t) => {
+  it('that is slow gets the reset in the middle of its backlog', async (t) => {
     const { response, long } = await serveSlow(t, '/messages?limit=310', 'text/event-stream');
     let text = '';
     const until = async (wanted: string) => {
@@ -270,8 +270,8 @@ describe('a tail', () => {
   });
 });
 
-describe('lines', () => {
-  it('break off visibly when the log is cut meanwhile', async (t) => {
+describe('an NDJSON response', () => {
+  it('is aborted when the log is truncated during the read', async (t) => {
     const { response } = await serveSlow(t, '/messages', 'application/x-ndjson');
     await assert.rejects(async () => {
       for await (const _ of response);

@@ -10,7 +10,7 @@ describe('readyForMore', () => {
   const answer = (state: { writableNeedDrain: boolean; destroyed: boolean }) =>
     Object.assign(new EventEmitter(), state) as EventEmitter & ServerResponse;
 
-  it('lets others have their turn though all was drained at once', async () => {
+  it('yields to the event loop even if the response drains immediately', async () => {
     const res = answer({ writableNeedDrain: true, destroyed: false });
     let hadTheirTurn = false;
     setImmediate(() => {
@@ -22,7 +22,7 @@ describe('readyForMore', () => {
     assert.deepEqual(res.eventNames(), []);
   });
 
-  it('does not wait for a reader that is gone', async () => {
+  it('does not wait for a client that has disconnected', async () => {
     await readyForMore(answer({ writableNeedDrain: false, destroyed: true }));
     const res = answer({ writableNeedDrain: true, destroyed: false });
     process.nextTick(() => res.emit('close'));
@@ -32,7 +32,7 @@ describe('readyForMore', () => {
 });
 
 describe('Log-Epoch', () => {
-  it('is of who wrote the log: what is cut off later was shown under another', async (t) => {
+  it('is the epoch that wrote the log, so truncated entries were served under an older epoch', async (t) => {
     const { url, core, feed } = await serveSecondary(t);
     const old = { epoch: 1, writer: 'A', firstSeq: 1 };
     feed(1, 1, ['a', 'x'], { writer: 'A', epochs: [old] });

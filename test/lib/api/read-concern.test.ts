@@ -27,7 +27,7 @@ const read = ({ url }: ServedSecondary, path: string, headers = {}) =>
   request(url + path, { headers });
 
 describe('readConcern=majority', () => {
-  it('shows pages and lines up to what is committed', async (t) => {
+  it('returns JSON and NDJSON pages up to the commit index', async (t) => {
     const node = await serve(t);
     const lines = { accept: 'application/x-ndjson' };
     const all = await read(node, '/messages');
@@ -42,7 +42,7 @@ describe('readConcern=majority', () => {
     assert.equal(body, '{"seq":2,"message":"B"}\n');
   });
 
-  it('has entity tags of its own', async (t) => {
+  it('has different entity tags than a local read', async (t) => {
     const node = await serve(t);
     const tagOf = async (path: string) => (await read(node, path)).headers.get('etag') as string;
     const local = await tagOf('/messages?limit=2');
@@ -54,7 +54,7 @@ describe('readConcern=majority', () => {
     assert.deepEqual([again.status, again.headers.get('log-committed')], [304, '2']);
   });
 
-  it('waits with `minSeq` until that is committed', async (t) => {
+  it('waits with `minSeq` until that seq is committed', async (t) => {
     const node = await serve(t);
     const path = `${MAJORITY}&minSeq=4`;
     const early = await read(node, path, { prefer: 'wait=0' });
@@ -69,7 +69,7 @@ describe('readConcern=majority', () => {
     assert.equal((await read(node, '/messages?minSeq=5')).status, 200);
   });
 
-  it('resets no tail for what was cut off, as it was not told that', async (t) => {
+  it('does not reset a tail when uncommitted entries are truncated', async (t) => {
     const node = await serve(t);
     const tail = await watch(t, node.url + MAJORITY).until(2);
     const all = await watch(t, `${node.url}/messages`).until(5);
@@ -81,7 +81,7 @@ describe('readConcern=majority', () => {
     assert.deepEqual(all.resets, [{ from: 3, logId: 'L', reason: 'cut' }]);
   });
 
-  it('waits with a reader who comes from a node that knew more to be committed', async (t) => {
+  it('waits for a consumer that resumes from a node with a higher commit index', async (t) => {
     const first = await serveSecondary(t);
     first.feed(2, 1, ['A', 'B', 'C', 'D', 'E'], { epochs: EPOCHS, committed: 5 });
     const { lastId } = await watch(t, first.url + MAJORITY).until(5);
@@ -97,13 +97,13 @@ describe('readConcern=majority', () => {
 });
 
 describe('readConcern', () => {
-  it('is refused where it is none, or where a secondary cannot confirm it', async (t) => {
+  it('gets 400 for an unknown value, and for linearizable at a permanent secondary', async (t) => {
     const node = await serve(t);
     for (const path of ['/messages', '/messages/1']) {
       for (const value of ['', 'majorities', 'all', '1', 'linearizable']) {
         const { status, body, headers } = await read(node, `${path}?readConcern=${value}`);
         assert.deepEqual([status, body.type], [400, '/problems/bad-request'], value);
-        if (value === 'linearizable') assert.match(body.detail, /is for the master/);
+        if (value === 'linearizable') assert.match(body.detail, /send this read to the master/);
         assert.equal(headers.get('log-committed'), '2');
       }
     }

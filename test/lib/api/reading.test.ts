@@ -22,7 +22,7 @@ function linesOf(texts: readonly string[], from = 1): string {
 }
 
 describe('entries as lines and events', () => {
-  it('are what JSON.stringify would write, for random texts and ranges', () => {
+  it('match JSON.stringify, for random strings and ranges', () => {
     for (const seed of seeds(100)) {
       const dice = new Dice(seed);
       const texts = Array.from({ length: dice.integer(1, 30) }, () => dice.text(40));
@@ -46,7 +46,7 @@ describe('entries as lines and events', () => {
 });
 
 describe('GET /messages as NDJSON', () => {
-  it('has a line for each entry, pages, and says 304', async (t) => {
+  it('returns a line for each entry, and supports paging and 304', async (t) => {
     const { url, feed } = await serveSecondary(t);
     const empty = await read(`${url}/messages`, LINES);
     assert.deepEqual([empty.body, empty.headers.get('log-id')], ['', null]);
@@ -60,12 +60,16 @@ describe('GET /messages as NDJSON', () => {
     assert.equal(page.body, linesOf(['b"\n'], 2));
     const etag = page.headers.get('etag') as string;
     assert.equal((await read(path, { ...LINES, 'if-none-match': etag })).status, 304);
-    assert.equal((await read(path, { 'if-none-match': etag })).status, 200, 'another form');
+    assert.equal(
+      (await read(path, { 'if-none-match': etag })).status,
+      200,
+      'the JSON list has another entity tag',
+    );
   });
 });
 
 describe('GET /messages as events', () => {
-  it('is 200 in every state of the node: at any other status a browser gives up for good', async (t) => {
+  it('returns 200 in every state of the node, because EventSource gives up on any other status', async (t) => {
     const { url, feed, stop } = await serveSecondary(t);
     const reader = follow(t, { url });
     await waitFor('the headers of an empty node', () => reader.status === 200);
@@ -75,11 +79,15 @@ describe('GET /messages as events', () => {
     await reader.closed();
     for (const [id, messages] of Object.entries({ 0: ['a', 'b'], 2: [] })) {
       const late = await follow(t, { url }, id).closed();
-      assert.deepEqual([late.status, late.messages], [200, messages], 'what there is, and the end');
+      assert.deepEqual(
+        [late.status, late.messages],
+        [200, messages],
+        'the existing entries, then the end of the stream',
+      );
     }
   });
 
-  it('gets a comment every 15 s, also when nothing comes', async (t) => {
+  it('sends a keep-alive comment every 15 s while idle', async (t) => {
     let clock = 0;
     const core = { log: new Log(), length: 0, committed: 0, logId: null, logEpoch: 0 };
     const waits: number[] = [];
@@ -103,7 +111,7 @@ describe('GET /messages as events', () => {
   });
 });
 
-describe('what is negotiated', () => {
+describe('content negotiation', () => {
   const lines = { accept: 'application/x-ndjson' };
   const events = { accept: 'text/event-stream' };
   const page = { accept: 'text/html' };
@@ -117,7 +125,7 @@ describe('what is negotiated', () => {
     ['/health', 406, page],
   ];
 
-  it('says that it varies by `Accept`, once, whatever the answer is', async (t) => {
+  it('sets Vary: Accept exactly once, for every status', async (t) => {
     const { url } = await serveSecondary(t);
     for (const [path, status, ...all] of asked) {
       for (const init of all.flatMap((headers) => [{ headers }, { headers, method: 'HEAD' }])) {
@@ -128,6 +136,6 @@ describe('what is negotiated', () => {
       }
     }
     const fixed = await read(`${url}/livez`);
-    assert.equal(fixed.headers.get('vary'), null, 'there is one type only');
+    assert.equal(fixed.headers.get('vary'), null, 'a route with one media type does not vary');
   });
 });

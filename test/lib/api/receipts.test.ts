@@ -32,17 +32,17 @@ describe('a receipt', () => {
   const headers = { 'content-type': 'application/json' };
   const repeat = { method: 'POST', headers, body: '{"message":"a","w":2}' };
   for (const [how, path, init] of [
-    ['a repeat of an append', '/messages', repeat],
-    ['a question about an entry', '/messages/1?w=2', {}],
+    ['a duplicate append', '/messages', repeat],
+    ['GET /messages/{seq}?w=', '/messages/1?w=2', {}],
   ] as const) {
-    it(`that answers ${how} at once names who held it then`, async (t) => {
+    it(`for ${how} that needs no wait lists the acks at that moment`, async (t) => {
       const ask = await serveRoutes(t, losingPort());
       const { status, body } = await ask(path, init);
       assert.deepEqual([status, body.acked, body.pending], [200, ['master', 's1'], []]);
     });
   }
 
-  it('of an append that waited says of how many nodes that was in the end', async (t) => {
+  it('for an append that waited reports the final value of w', async (t) => {
     // The client requested all of three nodes, and one member has since been removed.
     const wait = { seq: 1, w: 3 };
     const append = (_: unknown, listener: WaitListener) => {

@@ -120,7 +120,7 @@ function viewOf({ log }: Held, logEpoch: number): LogView {
 }
 
 describe('GET /messages on every node', () => {
-  it('gives the same bytes for any history, key, text and page', async (t) => {
+  it('returns identical bytes for any history, key, message and page', async (t) => {
     const { views, urls } = await serveViews(t, 4);
     const directory = newDirectory(t);
     let runs = 0;
@@ -175,7 +175,7 @@ describe('GET /messages on every node', () => {
       }),
       { numRuns: 60, seed: 7 },
     );
-    assert(cuts > 5, `in ${cuts} histories something was cut off`);
+    assert(cuts > 5, `only ${cuts} histories had a truncation`);
   });
 });
 

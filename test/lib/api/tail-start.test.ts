@@ -40,7 +40,7 @@ describe('the start of a tail', () => {
     });
   }
 
-  it('precedes messages appended before a new node has heard from its master', async (t) => {
+  it('precedes messages appended before the master has contacted a new node', async (t) => {
     const node = await serveSecondary(t);
     const old = stamped(Date.now() - 1000, 'A', 'B');
     const none = follow(t, node, '', '?last=0');
@@ -57,7 +57,7 @@ describe('the start of a tail', () => {
   });
 
   for (const query of ['?last=0', '?last=0&readConcern=majority']) {
-    it(`is reset if a failover truncates entries that the node lacks, with ${query}`, async (t) => {
+    it(`is reset if a failover truncates entries that the node has not received, with ${query}`, async (t) => {
       const node = await serveSecondary(t);
       node.feed(1, 1, ['A'], { epochs: [FIRST], committed: 1, completeFrom: 4 });
       const tail = follow(t, node, '', query);

@@ -18,7 +18,7 @@ describe('readBody', () => {
   };
   const endOfTurn = () => new Promise((resolve) => setImmediate(resolve));
 
-  it('listens to a request that is only a stream', () => {
+  it('reads a request that is a plain stream', () => {
     const { req, context } = streaming();
     const bodies: string[] = [];
     readBody(context, 100, (bytes) => bodies.push(Buffer.from(bytes).toString()));
@@ -28,10 +28,10 @@ describe('readBody', () => {
     assert.deepEqual(bodies, ['abcd']);
   });
 
-  it('waits for nothing when the client was gone before the turn was over', async (t) => {
+  it('starts no timeout if the client disconnected within the same turn', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const { req, failures, context } = streaming({ destroyed: true });
-    readBody(context, 100, () => assert.fail('there is no body'));
+    readBody(context, 100, () => assert.fail('onBody must not be called'));
     req.emit('data', Buffer.from('ab'));
     await endOfTurn();
     t.mock.timers.tick(BODY_TIMEOUT_MS);

@@ -5,7 +5,7 @@ import { BUFFER_FREE_BYTES } from '../../../src/lib/http/limits.ts';
 import { Dice, seeds } from '../support.ts';
 
 describe('ByteBuffer', () => {
-  it('gives what a plain list of pieces gives, for 200 random cuts', () => {
+  it('returns the concatenation of its chunks, for 200 random splits', () => {
     for (const seed of seeds(200)) {
       const dice = new Dice(seed);
       const budget = new ByteBudget(1_000_000);
@@ -23,7 +23,7 @@ describe('ByteBuffer', () => {
     }
   });
 
-  it('leaves the pieces it was given as they were', () => {
+  it('does not modify the chunks that it was given', () => {
     const buffer = new ByteBuffer(10);
     const piece = Buffer.from('abcdef');
     buffer.push(piece.subarray(0, 2));
@@ -32,7 +32,7 @@ describe('ByteBuffer', () => {
     assert.equal(Buffer.from(buffer.takeAll()).toString(), 'abXY');
   });
 
-  it('takes just as many bytes as it may', () => {
+  it('accepts exactly bytesMax bytes, and throws above that', () => {
     const buffer = new ByteBuffer(5);
     buffer.push(Buffer.from('abc'));
     buffer.push(Buffer.from('de'));
@@ -40,7 +40,7 @@ describe('ByteBuffer', () => {
     assert.equal(buffer.length, 5);
   });
 
-  it('shares a budget with others, of which the first bytes of each are free', () => {
+  it('charges a shared budget for all but the first bytes, and throws 503 when it is exhausted', () => {
     const budget = new ByteBudget(10_000);
     const large = new ByteBuffer(1_000_000, budget);
     large.push(new Uint8Array(BUFFER_FREE_BYTES + 9000));
@@ -56,7 +56,7 @@ describe('ByteBuffer', () => {
     assert.equal(budget.used, 10_000);
   });
 
-  it('uses a run again that nobody looks at any more, one at a time', () => {
+  it('reuses a buffer only after reuse(), and for one owner at a time', () => {
     const budget = new ByteBudget(1_000_000);
     const fill = (buffer: ByteBuffer, letter: string) => {
       for (const half of [1, 2]) buffer.push(Buffer.alloc(half * 50_000, letter));
@@ -75,7 +75,7 @@ describe('ByteBuffer', () => {
     assert.equal(budget.used, 0);
   });
 
-  it('never uses again what was not its own', () => {
+  it("never reuses the caller's chunk", () => {
     const budget = new ByteBudget(1_000_000);
     const buffer = new ByteBuffer(1_000_000, budget);
     buffer.push(Buffer.alloc(100_000, 'a'));

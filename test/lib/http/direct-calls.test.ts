@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { callDirectly } from '../../../src/lib/http/direct-calls.ts';
 
-describe('callDirectly', () => {
+describe('bypassProxy', () => {
   const table: [before: NodeJS.ProcessEnv, hosts: string, after: string][] = [
     [{}, 'localhost,::1', 'localhost,::1'],
     [{ NO_PROXY: 'a.test' }, 'localhost', 'a.test,localhost'],

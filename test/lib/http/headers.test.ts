@@ -33,14 +33,14 @@ describe('requireContentType', () => {
     [{}, false],
   ];
   for (const [headers, accepted] of table) {
-    it(`${accepted ? 'accepts' : 'refuses'} ${JSON.stringify(headers)} for JSON`, () => {
+    it(`${accepted ? 'accepts' : 'rejects'} ${JSON.stringify(headers)} for JSON`, () => {
       const check = () => requireContentType(request(headers), 'application/json');
       if (accepted) check();
       else assert.throws(check, { problem: 'unsupported-media-type' });
     });
   }
 
-  it('says what it needs and what it got', () => {
+  it('reports the expected and the received type', () => {
     const check = (headers = {}) => requireContentType(request(headers), 'application/json');
     assert.throws(check, /no content-type/);
     assert.throws(
@@ -115,14 +115,14 @@ describe('parsePrefer', () => {
     ['waiting=5, wait-for=6, wait.ms=7', null],
   ];
   for (const [header, preference] of table) {
-    it(`reads ${JSON.stringify(header)} as ${JSON.stringify(preference)}`, () => {
+    it(`parses ${JSON.stringify(header)} as ${JSON.stringify(preference)}`, () => {
       assert.deepEqual(parsePrefer(header), preference);
     });
   }
 
   const unreadable = ['wait=-1', 'wait=soon', 'wait', 'wait=', 'wait="5', 'wait:5', 'wait=5m'];
   for (const header of [...unreadable, 'respond-async, wait=x, wait=5']) {
-    it(`refuses '${header}', or the client would wait for ever`, () => {
+    it(`rejects '${header}' instead of waiting forever`, () => {
       assert.throws(() => parsePrefer(header), {
         problem: 'bad-request',
         message: /number of seconds, such as wait=5/,
@@ -141,18 +141,18 @@ describe('parseIdempotencyKey', () => {
     [`"${'x'.repeat(255)}"`, 'x'.repeat(255)],
   ];
   for (const [value, key] of table) {
-    it(`reads ${value.slice(0, 40)} as the key ${key.slice(0, 40)}`, () => {
+    it(`parses ${value.slice(0, 40)} as the key ${key.slice(0, 40)}`, () => {
       assert.equal(parseIdempotencyKey(request({ 'idempotency-key': value })), key);
     });
   }
 
-  it('is null without the header', () => {
+  it('returns null without the header', () => {
     assert.equal(parseIdempotencyKey(request({})), null);
   });
 
   const bad = ['', '""', '"abc', '"a"b"', '"a\\b"', 'é', 'a\tb', 'x'.repeat(256), ['a', 'b'], []];
   for (const value of bad) {
-    it(`refuses ${JSON.stringify(value).slice(0, 40)}`, () => {
+    it(`rejects ${JSON.stringify(value).slice(0, 40)}`, () => {
       assert.throws(() => parseIdempotencyKey(request({ 'idempotency-key': value })), {
         problem: 'bad-idempotency-key',
         status: 400,
@@ -173,7 +173,7 @@ describe('matchesEtag', () => {
     ['', false],
   ];
   for (const [header, matches] of table) {
-    it(`says ${matches} of "L.1.3" for 'If-None-Match: ${header}'`, () => {
+    it(`returns ${matches} for "L.1.3" with 'If-None-Match: ${header}'`, () => {
       assert.equal(matchesEtag(header, '"L.1.3"'), matches);
     });
   }
@@ -196,13 +196,13 @@ describe('hasBearerToken', () => {
     [undefined, false],
   ];
   for (const [authorization, admitted] of table) {
-    it(`${admitted ? 'admits' : 'refuses'} 'Authorization: ${authorization}'`, () => {
+    it(`${admitted ? 'accepts' : 'rejects'} 'Authorization: ${authorization}'`, () => {
       const headers: Record<string, string> = authorization === undefined ? {} : { authorization };
       assert.equal(hasBearerToken(request(headers), 'secret'), admitted);
     });
   }
 
-  it('takes quotes for a part of the token where others are around them', () => {
+  it('requires the quotes of a token that is configured with quotes', () => {
     for (const [sent, admitted] of [
       [`'"secret"'`, true],
       ['"secret"', true],
@@ -213,7 +213,7 @@ describe('hasBearerToken', () => {
     }
   });
 
-  it('compares in constant time: digests of one length, whatever was sent', (t) => {
+  it('compares digests of equal length in constant time, for any input', (t) => {
     const compare = t.mock.method(crypto, 'timingSafeEqual');
     syncBuiltinESMExports();
     t.after(() => syncBuiltinESMExports());

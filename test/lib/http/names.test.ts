@@ -58,8 +58,8 @@ function isNameError(code: string, message: RegExp) {
 
 const inTime = /the name s2 did not resolve in time/;
 
-describe('names of peers', () => {
-  it('are looked up once at a time, each apart from the others', async () => {
+describe('DnsCache', () => {
+  it('runs one lookup per name at a time, independently of other names', async () => {
     const resolver = new Resolver();
     const { names, asked } = resolver;
     const calls = [names.find('s2'), names.find('s1'), names.find('s2'), names.find('s1')];
@@ -75,7 +75,7 @@ describe('names of peers', () => {
     assert.equal(names.problemOf('s3'), null);
   });
 
-  it('are not waited for long while no address is known, and not again and again', async (t) => {
+  it('times out a hanging lookup once, and then fails immediately', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const resolver = new Resolver();
     const { names, asked } = resolver;
@@ -83,15 +83,19 @@ describe('names of peers', () => {
     t.mock.timers.tick(LOOKUP_MS_MAX);
     await assert.rejects(first, isNameError('EAI_AGAIN', inTime));
     resolver.nowMs = LOOKUP_MS_MAX;
-    await assert.rejects(names.find('s2'), isNameError('EAI_AGAIN', inTime), 'at once');
-    assert.equal(asked.length, 1, 'the same look-up is still under way');
+    await assert.rejects(
+      names.find('s2'),
+      isNameError('EAI_AGAIN', inTime),
+      'fails without waiting',
+    );
+    assert.equal(asked.length, 1, 'the same lookup is still in flight');
     assert.match(names.problemOf('s2')?.message ?? '', inTime);
     await resolver.end('s2', ['10.0.0.2']);
     await resolver.finds('10.0.0.2');
     assert.equal(names.problemOf('s2'), null);
   });
 
-  it('are not waited for by a context that was given up', async () => {
+  it('stops waiting when the signal aborts', async () => {
     const { names } = new Resolver();
     const abort = new AbortController();
     const found = names.find('s2', abort.signal);
@@ -100,7 +104,7 @@ describe('names of peers', () => {
     await assert.rejects(names.find('s2', abort.signal), isNameError('EAI_AGAIN', inTime));
   });
 
-  it('say what is wrong with them, and are looked up anew by the next call', async () => {
+  it('reports the lookup error, and looks the name up again for the next request', async () => {
     const resolver = new Resolver();
     const { names, asked } = resolver;
     for (const code of ['ENOTFOUND', 'EAI_FAIL']) {
@@ -113,32 +117,32 @@ describe('names of peers', () => {
     assert.equal(asked.length, 4);
   });
 
-  it('go on with what was known last while they are looked up again, or cannot be', async () => {
+  it('serves the cached addresses while a refresh is in flight or has failed', async () => {
     const resolver = new Resolver();
     const { names } = resolver;
     await resolver.known('s2', '10.0.0.2');
     resolver.nowMs += LOOKUP_REFRESH_MS;
     await names.find('s2');
-    assert.equal(resolver.isAsked('s2'), false, 'not yet');
+    assert.equal(resolver.isAsked('s2'), false, 'no refresh yet');
     resolver.nowMs += 1;
     await resolver.finds('10.0.0.2');
     assert.equal(resolver.isAsked('s2'), true);
     resolver.nowMs += 10 * LOOKUP_REFRESH_MS;
-    await resolver.finds('10.0.0.2', 'the name server is silent');
+    await resolver.finds('10.0.0.2', 'the name server is unresponsive');
     await resolver.end('s2', 'ENOTFOUND');
-    await resolver.finds('10.0.0.2', 'and knows no node that answers');
+    await resolver.finds('10.0.0.2', 'ENOTFOUND does not evict an address that works');
     resolver.nowMs += LOOKUP_REFRESH_MS + 1;
     await names.find('s2');
     await resolver.end('s2', ['10.0.0.3']);
-    await resolver.finds('10.0.0.3', 'it is somewhere else now');
+    await resolver.finds('10.0.0.3', 'the address has changed');
   });
 
-  it('are looked up after a context that failed, and followed to where they are', async () => {
+  it('refreshes after a failed request, and picks up the new address', async () => {
     const resolver = new Resolver();
     const { names, asked } = resolver;
     await resolver.known('s2', '10.0.0.2');
     names.failed('s2');
-    assert.equal(resolver.isAsked('s2'), false, 'it was looked up just now');
+    assert.equal(resolver.isAsked('s2'), false, 'the last lookup is too recent');
     resolver.nowMs += LOOKUP_PAUSE_MS + 1;
     names.failed('s2');
     names.failed('s2');
@@ -148,7 +152,7 @@ describe('names of peers', () => {
     await resolver.finds('10.0.0.3');
   });
 
-  it('have no address when there is none, and nobody is reached where they were', async () => {
+  it('evicts the addresses only after both ENOTFOUND and a failed request', async () => {
     const resolver = new Resolver();
     const { names } = resolver;
     await resolver.known('s2', '10.0.0.2');
@@ -158,18 +162,18 @@ describe('names of peers', () => {
       await resolver.end('s2', code);
     };
     await fails('EAI_AGAIN');
-    assert.equal(names.problemOf('s2'), null, 'a name server that fails says nothing');
+    assert.equal(names.problemOf('s2'), null, 'a name server failure does not evict');
     names.reached('s2');
     resolver.nowMs += LOOKUP_REFRESH_MS + 1;
     await names.find('s2');
     await resolver.end('s2', 'ENOTFOUND');
-    assert.equal(names.problemOf('s2'), null, 'it was reached there');
+    assert.equal(names.problemOf('s2'), null, 'the last request succeeded');
     await fails('ENOTFOUND');
     assert.match(names.problemOf('s2')?.message ?? '', /has no address \(ENOTFOUND\)/);
     await resolver.known('s2', '10.0.0.2');
   });
 
-  it('with several addresses go on to the next one when a context fails', async () => {
+  it('rotates to the next address after a failed request', async () => {
     const resolver = new Resolver();
     const { names } = resolver;
     await resolver.known('s2', '::1', '127.0.0.1');
@@ -177,7 +181,7 @@ describe('names of peers', () => {
     names.failed('s2');
     assert.deepEqual(names.known('s2'), [at('127.0.0.1'), at('::1')]);
     await resolver.end('s2', ['::1', '127.0.0.1']);
-    assert.deepEqual(names.known('s2'), [at('127.0.0.1'), at('::1')], 'and stay there');
+    assert.deepEqual(names.known('s2'), [at('127.0.0.1'), at('::1')], 'a refresh keeps the order');
     resolver.nowMs += LOOKUP_REFRESH_MS + 1;
     await names.find('s2');
     await resolver.end('s2', ['::1', '127.0.0.2']);

@@ -11,10 +11,10 @@ describe('problemOf', () => {
     [
       { problem: 'read-only', required: 2, available: 1, missing: ['s1', 's2'] },
       503,
-      /need 2 available nodes.* there are 1; missing: s1, s2/,
+      /need 2 available nodes.* available: 1; missing: s1, s2/,
     ],
-    [{ problem: 'recovering', reason: null }, 503, /is looking for the log to go on with$/],
-    [{ problem: 'recovering', reason: 'so' }, 503, /is looking for the log to go on with: so$/],
+    [{ problem: 'recovering', reason: null }, 503, /is recovering its log$/],
+    [{ problem: 'recovering', reason: 'so' }, 503, /is recovering its log: so$/],
     [{ problem: 'fenced', epoch: 4 }, 503, /a master of epoch 4 has taken over/],
     [{ problem: 'fenced', epoch: 0 }, 503, /another master has taken over/],
     [
@@ -25,34 +25,34 @@ describe('problemOf', () => {
     [
       { problem: 'not-master', master: { id: 'b', url: 'http://b', epoch: 2 } },
       421,
-      /ask the master, which is b at http:\/\/b/,
+      /send this request to the master, which is b at http:\/\/b/,
     ],
     [{ problem: 'no-master', reason: null }, 503, /knows of no master$/],
     [{ problem: 'no-master', reason: 'so' }, 503, /knows of no master: so$/],
-    [{ problem: 'members-mismatch', members: 'a,b' }, 409, /the members of this node are a,b/],
-    [{ problem: 'fixed-members' }, 409, /those of SECONDARIES/],
-    [{ problem: 'change-under-way' }, 409, /repeat this one later/],
-    [{ problem: 'is-master' }, 409, /let it hand over first/],
-    [{ problem: 'old-member' }, 409, /update all of them first/],
-    [{ problem: 'no-disk' }, 409, /start the reader with DATA_DIR/],
-    [{ problem: 'name-taken' }, 409, /set NODE_ID to one of its own/],
-    [{ problem: 'no-such-reader', id: 'd' }, 404, /no reader is called d/],
-    [{ problem: 'reader-behind', length: 2, needed: 3 }, 409, /2 of the 3 messages/],
+    [{ problem: 'members-mismatch', members: 'a,b' }, 409, /this node's member list is a,b/],
+    [{ problem: 'fixed-members' }, 409, /set by SECONDARIES/],
+    [{ problem: 'change-under-way' }, 409, /in progress; retry later/],
+    [{ problem: 'is-master' }, 409, /transfer leadership first/],
+    [{ problem: 'old-member' }, 409, /upgrade all members first/],
+    [{ problem: 'no-disk' }, 409, /start the read replica with DATA_DIR/],
+    [{ problem: 'name-taken' }, 409, /set NODE_ID to a unique value/],
+    [{ problem: 'no-such-reader', id: 'd' }, 404, /no read replica has the id d/],
+    [{ problem: 'reader-behind', length: 2, needed: 3 }, 409, /2 of the 3 committed messages/],
     [{ problem: 'too-few-members', available: 1, required: 2 }, 409, /1 members would be .* 2 are/],
-    [{ problem: 'boot-mismatch', bootId: 'B' }, 409, /this one is B/],
+    [{ problem: 'boot-mismatch', bootId: 'B' }, 409, /the current one is B/],
     [{ problem: 'epochs-missing' }, 409, /must carry the 'epochs'/],
-    [{ problem: 'shutting-down' }, 503, /takes no more appends/],
+    [{ problem: 'shutting-down' }, 503, /no longer accepts appends/],
     [{ problem: 'overloaded', limit: 9 }, 503, /limit of 9/],
     [{ problem: 'log-full', limit: 9, used: 8 }, 507, /8 of at most 9 bytes/],
     [{ problem: 'stale-epoch', epoch: 4 }, 409, /has seen epoch 4/],
-    [{ problem: 'log-mismatch', logId: 'M' }, 409, /holds the log M/],
+    [{ problem: 'log-mismatch', logId: 'M' }, 409, /stores the log M/],
     [{ problem: 'diverged', seq: 2, length: 3 }, 409, /from seq 2 on/],
-    [{ problem: 'gap', length: 3 }, 409, /shows 3 messages/],
-    [{ problem: 'injected-fault', applied: true }, 500, /the ack withheld/],
+    [{ problem: 'gap', length: 3 }, 409, /has 3 messages/],
+    [{ problem: 'injected-fault', applied: true }, 500, /its ack was dropped/],
     [{ problem: 'injected-fault', applied: false }, 500, /nothing was applied/],
   ];
   for (const [refusal, status, detail] of table) {
-    it(`puts ${JSON.stringify(refusal)} in HTTP as ${status}, its facts as members`, () => {
+    it(`maps ${JSON.stringify(refusal)} to ${status}, with its fields in the body`, () => {
       const problem = problemOf({ kind: 'refused', ...refusal } as Refusal);
       const { problem: name, ...facts } = refusal;
       const { title, detail: text, requestId, ...rest } = JSON.parse(problem.body('r1'));
@@ -64,11 +64,11 @@ describe('problemOf', () => {
     });
   }
 
-  it('takes a disk without room for one way of a log to be full', () => {
+  it('maps disk-full to 507 log-full', () => {
     const { type, status, detail } = JSON.parse(
       problemOf({ kind: 'refused', problem: 'disk-full' }).body('r1'),
     );
     assert.deepEqual([type, status], ['/problems/log-full', 507]);
-    assert.match(detail, /no room on the disk/);
+    assert.match(detail, /out of disk space/);
   });
 });

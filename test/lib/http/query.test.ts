@@ -9,13 +9,13 @@ import {
 
 describe('parseQuery', () => {
   const bad: [query: string, known: string[], detail: RegExp][] = [
-    ['form=3', ['from', 'limit'], /unknown query parameter 'form'; known are from, limit/],
-    ['from=3', [], /unknown query parameter 'from'; there are none here/],
-    ['w=2', [], /there are none here: an append has 'w' in its body/],
+    ['form=3', ['from', 'limit'], /unknown query parameter 'form'; known parameters: from, limit/],
+    ['from=3', [], /unknown query parameter 'from'; this route has none/],
+    ['w=2', [], /this route has none; an append takes 'w' in its body/],
     ['from=3&from=3', ['from'], /'from' is given twice/],
   ];
   for (const [query, known, message] of bad) {
-    it(`refuses '${query}' where [${known}] are known`, () => {
+    it(`rejects '${query}' if the known parameters are [${known}]`, () => {
       assert.throws(() => parseQuery(query, known), { problem: 'bad-request', message });
     });
   }
@@ -24,7 +24,7 @@ describe('parseQuery', () => {
 describe('positiveParameter', () => {
   const values = new Map(Object.entries({ from: '3', limit: '0' }));
 
-  it('refuses what is no integer from 1, by name', () => {
+  it('rejects 0, and names the parameter', () => {
     assert.throws(() => positiveParameter(values, 'limit', 9), {
       problem: 'bad-range',
       message: /'limit' must be an integer from 1/,
@@ -46,7 +46,7 @@ describe('timeParameter', () => {
     ['1798135200', '2026-12-24T18:00:00.000Z'],
   ];
   for (const [text, time] of table) {
-    it(`reads ${text} as ${time}`, () => {
+    it(`parses ${text} as ${time}`, () => {
       const read = () => timeParameter(new Map([['since', text]]), 'since');
       if (time === null) assert.throws(read, { problem: 'bad-range' });
       else assert.equal(read(), Date.parse(time));
@@ -54,9 +54,9 @@ describe('timeParameter', () => {
   }
 });
 
-it('timeParameter says what a time without a zone is in UTC', () => {
+it('timeParameter rejects a time without a zone, and suggests its UTC form', () => {
   const read = () => timeParameter(new Map([['since', '2026-12-22 10:00']]), 'since');
-  const message = "'since' must say its time zone; in UTC it is 2026-12-22T10:00:00.000Z";
+  const message = "'since' must include a time zone; in UTC it would be 2026-12-22T10:00:00.000Z";
   assert.throws(read, { problem: 'bad-range', message });
 });
 
@@ -76,7 +76,7 @@ describe('parsePosition', () => {
     ['', null],
   ];
   for (const [text, position] of table) {
-    it(`reads '${text.slice(0, 20)}' as ${position}`, () => {
+    it(`parses '${text.slice(0, 20)}' as ${position}`, () => {
       assert.equal(parsePosition(text), position);
     });
   }

@@ -50,8 +50,8 @@ const post = (length: number, path = '/length') =>
   `POST ${path} HTTP/1.1\r\nHost: x\r\nContent-Length: ${length}\r\n\r\n`;
 const CHUNKED = 'POST /length HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n';
 
-describe('a connection that ends with an answer', () => {
-  it('does nothing that was sent behind it', async (t) => {
+describe('a response that closes its connection', () => {
+  it('prevents later pipelined requests from being handled', async (t) => {
     let taken = 0;
     const handle: Route['handle'] = ({ res }) => {
       taken += 1;
@@ -64,7 +64,7 @@ describe('a connection that ends with an answer', () => {
     assert.equal(taken, 1);
   });
 
-  it('is told so while the server stops, so that nobody sends more on it', async (t) => {
+  it('has Connection: close while the server shuts down', async (t) => {
     const waiting: RequestContext[] = [];
     const handle = (context: RequestContext) => void waiting.push(context);
     const { open, connections } = await serve(t, [{ ...NEVER, handle }]);
@@ -77,21 +77,24 @@ describe('a connection that ends with an answer', () => {
   });
 });
 
-describe('a path that is not there', () => {
-  it('is answered with the one that was meant, or where they are listed', async (t) => {
+describe('an unknown path', () => {
+  it('gets a suggestion, or a pointer to /openapi.json', async (t) => {
     const { open } = await serve(t, [NEVER, { ...NEVER, path: '/secondaries/{}/faults' }]);
     const detailOf = async (path: string) => {
       const answer = await open(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).until('"requestId"');
       return /"detail":"([^"]*)"/.exec(answer)?.[1];
     };
-    assert.equal(await detailOf('/Never/'), 'there is no /Never/, but /never');
-    assert.equal(await detailOf('/faults'), 'there is no /faults, but /secondaries/{id}/faults');
-    assert.equal(await detailOf('/ever'), 'there is no /ever; /openapi.json says what there is');
+    assert.equal(await detailOf('/Never/'), 'no route matches /Never/; did you mean /never?');
+    assert.equal(
+      await detailOf('/faults'),
+      'no route matches /faults; did you mean /secondaries/{id}/faults?',
+    );
+    assert.equal(await detailOf('/ever'), 'no route matches /ever; /openapi.json lists all routes');
   });
 });
 
-describe('the limits of the server', () => {
-  it('ends a body that takes too long, and what follows a refusal for ever', async (t) => {
+describe('the server', () => {
+  it('returns 408 for a slow body, and limits how long it discards a rejected body', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const { open } = await serve(t, [ECHO]);
     const slow = open(post(100));
@@ -102,27 +105,27 @@ describe('the limits of the server', () => {
     await realWait('417', has(unwanted, '/problems/expectation-failed'));
     await realWait('413', has(large, '/problems/content-too-large'));
     t.mock.timers.tick(DISCARD_MS);
-    await realWait('both to be closed', () => unwanted.isClosed && large.isClosed);
+    await realWait('both connections to close', () => unwanted.isClosed && large.isClosed);
     t.mock.timers.tick(BODY_TIMEOUT_MS - DISCARD_MS);
-    await realWait('the slow one to be closed', () => slow.isClosed);
+    await realWait('the slow connection to close', () => slow.isClosed);
     assert.match(slow.received, /^HTTP\/1.1 408 .*Connection: close/s);
   });
 
-  it('closes what only the other side keeps open', async (t) => {
+  it('closes half-open connections after a parse error or CONNECT', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const { open, count } = await serve(t, [ECHO]);
     const garbage = open('garbage\r\n\r\n', true);
     const tunnel = open('CONNECT x:1 HTTP/1.1\r\nHost: x\r\n\r\n', true);
     const received = () => garbage.received !== '' && tunnel.received !== '';
-    await realWait('their answers', received);
+    await realWait('both responses', received);
     assert.match(garbage.received, /^HTTP\/1.1 400 /);
     assert.match(tunnel.received, /^HTTP\/1.1 405 .*Allow: /s);
     assert.equal(await count(), 2);
     t.mock.timers.tick(DISCARD_MS);
-    await realWait('no connection', async () => (await count()) === 0);
+    await realWait('all connections to close', async () => (await count()) === 0);
   });
 
-  it('closes the connection of a reader that takes nothing, not of one who waits', async (t) => {
+  it('closes the connection of a client that stops reading, but not of one that awaits a response', async (t) => {
     const log = new Log();
     for (let i = 0; i < 20; i += 1)
       log.append(packMessages(['x'.repeat(1_000_000)]), { epoch: 1, writer: '' });
@@ -134,13 +137,13 @@ describe('the limits of the server', () => {
     const reader = open(get('/messages'));
     await reader.until('HTTP/1.1 200');
     reader.pause();
-    await waitFor('only the waiting one to be open', async () => (await count()) === 1);
+    await waitFor('only the waiting connection to be open', async () => (await count()) === 1);
     reader.resume();
     assert((await reader.closed()).length < 20_000_000);
     assert(!waiting.isClosed);
   });
 
-  it('keeps bodies apart that arrive at the same time, or one after the other', async (t) => {
+  it('does not mix up concurrent or consecutive bodies', async (t) => {
     const letters = route('POST', '/length', 'open', JSON_ONLY, (context) => {
       readBody(context, BODY_BYTES_MAX, (bytes) => {
         const of = String.fromCharCode(...new Set(bytes));
@@ -159,7 +162,7 @@ describe('the limits of the server', () => {
     }
   });
 
-  it('takes no more bodies at once than fit, but small ones always', async (t) => {
+  it('returns 503 when bodies exceed the memory budget, but still accepts small ones', async (t) => {
     const { open } = await serve(t, [ECHO]);
     const part = 'x'.repeat(32 * 1024 * 1024);
     const some: RawConnection[] = [];
@@ -167,16 +170,18 @@ describe('the limits of the server', () => {
       some.push(open(post(BODY_BYTES_MAX) + part));
     }
     const refused = () => some.filter(({ received }) => received.includes('503'));
-    await waitFor('one that is refused', () => refused().length > 0);
+    await waitFor('a 503', () => refused().length > 0);
     assert.match(refused()[0]?.received ?? '', /^HTTP\/1.1 503 .*Retry-After.*overloaded/s);
     assert.match(await open(`${post(5)}hello`).until('}'), /{"length":5}/);
     for (const connection of some) connection.destroy();
     const again = () => open(post(part.length) + part).until('}');
-    await waitFor('room again', async () => (await again()).includes(`"length":${part.length}`));
+    await waitFor('the budget to be released', async () =>
+      (await again()).includes(`"length":${part.length}`),
+    );
   });
 });
 
-describe('the limits of a stream', () => {
+describe('a replication stream', () => {
   const head =
     'POST /replicate HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-ndjson\r\nTransfer-Encoding: chunked\r\n\r\n';
   const chunk = (text: string) => `${text.length.toString(16)}\r\n${text}\r\n`;
@@ -186,14 +191,14 @@ describe('the limits of a stream', () => {
     return { open: (text: string) => openRaw(t, { url }).send(head + chunk(text)), stop };
   }
 
-  it('are told to who sends too long a line', async (t) => {
+  it('gets 413 with the limit for a line that is too long', async (t) => {
     const { open } = await serveStreams(t);
     const line = 'x'.repeat(FRAME_LINE_BYTES_MAX + 1);
     const answer = await open(line).until('"requestId"');
     assert.match(answer, /^HTTP\/1.1 413 .*"limit":67108864,/s);
   });
 
-  it('ends one that stands still in the middle of a line', async (t) => {
+  it('is closed if it stalls within a line, but not while it is idle', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const { open, stop } = await serveStreams(t);
     const line = '{"logId":"L","epoch":1,"from":1,"messages":["a"]}\n';
@@ -202,11 +207,11 @@ describe('the limits of a stream', () => {
     const isAcked = ({ received }: RawConnection) => received.includes('"length"');
     await realWait('acks', () => [idle, stuck].every(isAcked));
     t.mock.timers.tick(FRAME_LINE_STALL_MS);
-    await realWait('the stuck one to be closed', () => stuck.isClosed);
+    await realWait('the stalled stream to close', () => stuck.isClosed);
     assert(!idle.isClosed);
     stop();
     const late = open(line);
-    await realWait('a refusal', () => late.received.includes('/problems/shutting-down'));
+    await realWait('a rejection', () => late.received.includes('/problems/shutting-down'));
   });
 });
 
@@ -214,7 +219,7 @@ describe('the limits of a stream', () => {
 async function realWait(what: string, probe: () => boolean | Promise<boolean>): Promise<void> {
   const end = performance.now() + 20_000;
   while (!(await probe())) {
-    if (performance.now() > end) throw new Error(`waited for ${what}`);
+    if (performance.now() > end) throw new Error(`timed out waiting for ${what}`);
     await new Promise((resolve) => setImmediate(resolve));
   }
 }

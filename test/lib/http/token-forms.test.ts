@@ -24,16 +24,16 @@ function nodeWith(known: string) {
 }
 
 for (const [given, known] of PAIRS) {
-  it(`sends ${given} to a node that knows ${known}`, async () => {
+  it(`authenticates with ${given} at a node that expects ${known}`, async () => {
     const { sent, send } = nodeWith(known);
     assert.equal(await send(`Bearer ${given}`), 200);
     sent.length = 0;
     assert.equal(await send(`Bearer ${given}`, true), 200);
-    assert.deepEqual(sent, [`Bearer ${known}`], 'it remembers the form');
+    assert.deepEqual(sent, [`Bearer ${known}`], 'the accepted form is remembered');
   });
 }
 
-it('sends a wrong token once in each form, or only once if it must', async () => {
+it('tries a wrong token once in each form, and only once for a one-shot request', async () => {
   const { sent, send } = nodeWith('another');
   assert.equal(await send('Bearer secret'), 401);
   assert.deepEqual(
@@ -43,5 +43,5 @@ it('sends a wrong token once in each form, or only once if it must', async () =>
   assert.equal(await send('Bearer secret', true), 401);
   assert.deepEqual(sent.slice(3), ['Bearer secret']);
   assert.equal(await send(), 401);
-  assert.deepEqual(sent.slice(4), [undefined], 'there may be no token');
+  assert.deepEqual(sent.slice(4), [undefined], 'a request without a token is sent once');
 });

@@ -23,7 +23,7 @@ describe('parseTrace', () => {
     [`cc-${TRACE}-${SPAN}-01-${'x'.repeat(255)}`, null],
   ];
   for (const [header, isSampled] of table) {
-    it(`says ${isSampled} of '${header?.slice(0, 70)}'`, () => {
+    it(`returns ${isSampled === null ? 'null' : `isSampled=${isSampled}`} for '${header?.slice(0, 70)}'`, () => {
       const trace = parseTrace(header);
       assert.equal(trace?.isSampled ?? null, isSampled);
       if (trace !== null) assert.equal(trace.parent, header);
@@ -35,12 +35,12 @@ describe('the traces of a frame', () => {
   const frame = (traces: unknown) =>
     parseFrame({ logId: 'L', epoch: 1, from: 2, messages: ['b', 'c'], traces }).traces;
 
-  it('are those of its entries', () => {
+  it('are parsed for its entries', () => {
     assert.deepEqual(frame({ 3: GOOD }), [{ seq: 3, parent: GOOD, isSampled: true }]);
     assert.equal(frame(undefined), undefined);
   });
 
-  it('are left out where they are none: no frame is refused for them', () => {
+  it('are dropped if invalid, without rejecting the frame', () => {
     for (const none of [null, 1, 'x', [], [GOOD], { 1: GOOD, 4: GOOD, x: GOOD, 2: 5, 3: 'y' }]) {
       assert.deepEqual(frame(none), []);
     }

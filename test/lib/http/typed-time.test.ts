@@ -4,7 +4,7 @@ import { parseTime } from '../../../src/lib/http/typed-time.ts';
 
 const NOW = Date.parse('2026-12-24T18:00:00Z');
 
-describe('a typed time', () => {
+describe('parseTime', () => {
   for (const [text, time, isClear] of [
     ['10m', '2026-12-24T17:50:00Z', true],
     ['1h30m', '2026-12-24T16:30:00Z', true],
@@ -30,7 +30,7 @@ describe('a typed time', () => {
     ['2026-12-22T10:00:00 01:00', '2026-12-22T09:00:00Z', true],
     ['2026-12-22T10:00:00-0130', '2026-12-22T11:30:00Z', true],
   ] as const) {
-    it(`is ${time} for '${text}'`, () => {
+    it(`parses '${text}' as ${time}`, () => {
       assert.deepEqual(parseTime(text, 'Z', NOW), { time: Date.parse(time), isClear });
     });
   }
@@ -49,16 +49,16 @@ describe('a typed time', () => {
     '10:60',
     '10:00 +99:99',
   ]) {
-    it(`is none for '${text}'`, () => assert.equal(parseTime(text, 'Z', NOW), null));
+    it(`returns null for '${text}'`, () => assert.equal(parseTime(text, 'Z', NOW), null));
   }
 
-  it('is none if it is long, which is found at once', () => {
+  it('returns null quickly for a very long input', () => {
     const begin = process.cpuUsage().user;
     assert.equal(parseTime('1'.repeat(1_000_000), 'Z', NOW), null);
-    assert(process.cpuUsage().user - begin < 1_000_000, 'less than a second');
+    assert(process.cpuUsage().user - begin < 1_000_000, 'less than a second of CPU time');
   });
 
-  it('is that of this machine where nothing else is said', () => {
+  it('uses local time if no zone is given', () => {
     const now = new Date(2026, 2, 1, 9).getTime();
     const typed = (text: string) => parseTime(text, '', now)?.time;
     assert.equal(typed('yesterday'), new Date(2026, 1, 28).getTime());

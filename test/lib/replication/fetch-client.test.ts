@@ -9,7 +9,7 @@ import { serve } from './serve.ts';
 
 /** Long enough for a busy machine, but short enough for a test to wait out. */
 const QUIET_MS = 1500;
-const NOTHING_CAME = /^nothing came in time$/;
+const NOTHING_CAME = /^timed out waiting for data$/;
 const line = (from: number, ...messages: string[]) =>
   `${JSON.stringify({ logId: 'L', epoch: 1, from, messages })}\n`;
 
@@ -23,15 +23,19 @@ async function fetchAll(url: string, from = 1, quietMs = 10_000) {
 }
 
 describe('fetchLog', () => {
-  it('passes on every frame of a log, from where it was asked', async (t) => {
+  it('delivers every frame from the requested seq on', async (t) => {
     const url = await serve(t, (req, res) => {
       const from = Number(req.url?.replace('/replicate?from=', ''));
       res.end(line(from, 'a') + line(from + 1, 'b') + line(from + 2, 'c').trim());
     });
-    assert.deepEqual(await fetchAll(url, 5), [null, [5, 6, 7]], 'also the last, without a newline');
+    assert.deepEqual(
+      await fetchAll(url, 5),
+      [null, [5, 6, 7]],
+      'including a last line without a newline',
+    );
   });
 
-  it('does not take the time that frames need here for silence of the other side', async (t) => {
+  it('does not count the time spent in onFrame as idle time', async (t) => {
     const url = await serve(t, (_, res) => {
       res.write(line(1, 'a'));
       // A separate packet, which is queued while the first is processed.
@@ -46,7 +50,7 @@ describe('fetchLog', () => {
     assert.deepEqual([outcome, froms], [null, [1, 2]]);
   });
 
-  it('stops when nobody wants more, and lets the connection go', async (t) => {
+  it('stops and closes the connection when onFrame returns false', async (t) => {
     let isClosed = false;
     const url = await serve(t, (_, res) => {
       res.write(line(1, 'a') + line(2, 'b'));
@@ -69,17 +73,17 @@ describe('fetchLog', () => {
     ['a problem', /^HTTP 409 x: why$/, 0, (res) => res.writeHead(409).end(problem)],
     ['204', /^HTTP 204$/, 0, (res) => res.writeHead(204).end()],
     ['HTML', /not valid JSON/, 0, (res) => res.end('<html>\n')],
-    ['no frame', /'logId' must be/, 1, (res) => res.end(`${line(1, 'a')}{}\n`)],
+    ['an invalid frame', /'logId' must be/, 1, (res) => res.end(`${line(1, 'a')}{}\n`)],
     ['a torn last line', /not valid JSON/, 1, (res) => res.end(`${line(1, 'a')}{"logId":`)],
-    ['a connection that breaks', /./, 1, breakOff],
+    ['a dropped connection', /./, 1, breakOff],
     ['a redirect', /./, 0, (res) => res.writeHead(307, { location }).end()],
     ['silence', NOTHING_CAME, 0, () => {}],
-    ['headers and silence', NOTHING_CAME, 0, (res) => res.writeHead(200).flushHeaders()],
-    ['a frame and silence', NOTHING_CAME, 1, (res) => res.write(line(1, 'a'))],
-    ['a refusal that stalls', NOTHING_CAME, 0, (res) => res.writeHead(500).write('{')],
+    ['a stall after the headers', NOTHING_CAME, 0, (res) => res.writeHead(200).flushHeaders()],
+    ['a stall after a frame', NOTHING_CAME, 1, (res) => res.write(line(1, 'a'))],
+    ['an error response that stalls', NOTHING_CAME, 0, (res) => res.writeHead(500).write('{')],
   ];
   for (const [what, reason, count, fetch] of broken) {
-    it(`takes ${what} for a log that is not complete`, async (t) => {
+    it(`reports ${what} as a failure`, async (t) => {
       const quietMs = reason === NOTHING_CAME ? QUIET_MS : 10_000;
       const [outcome, froms] = await fetchAll(await serve(t, (_, res) => fetch(res)), 1, quietMs);
       assert.match(outcome as string, reason);
@@ -87,12 +91,12 @@ describe('fetchLog', () => {
     });
   }
 
-  it('takes a refused connection for the same', async () => {
+  it('reports a refused connection as a failure', async () => {
     const [outcome] = await fetchAll(`http://127.0.0.1:${await freePort()}`);
     assert.match(outcome as string, /ECONNREFUSED|[Cc]onnect/);
   });
 
-  it('has patience with a log that comes slowly, as long as something comes', async (t) => {
+  it('does not time out on a slow log while data keeps arriving', async (t) => {
     const url = await serve(t, (_, res) => {
       let seq = 0;
       const timer = setInterval(() => {

@@ -36,7 +36,7 @@ async function refusalOf({ url }: ServedSecondary, path: string, options = {}) {
 }
 
 describe('GET /replicate on a secondary', () => {
-  it('gives its log as frames, the first with the epochs', async (t) => {
+  it('exports the log as frames, the first with the epoch list', async (t) => {
     const node = await serveSecondary(t);
     node.feed(1, 1, ['a', 'b']);
     node.feed(2, 3, ['c'], { keys: [[3, 'k']] });
@@ -48,7 +48,7 @@ describe('GET /replicate on a secondary', () => {
     assert.deepEqual(frames, [{ ...frame, from: 3, messages: ['c'] }]);
   });
 
-  it('tells a long list of epochs in parts, of which the last brings the first entries', async (t) => {
+  it('splits a long epoch list into parts, of which the last carries the first entries', async (t) => {
     const node = await serveSecondary(t);
     const count = 2 * FRAME_EPOCHS_MAX + 5;
     for (let epoch = 1; epoch <= count; epoch += 1) node.feed(epoch, epoch, [`${epoch}`]);
@@ -66,7 +66,7 @@ describe('GET /replicate on a secondary', () => {
     ]);
   });
 
-  it('gives a frame without messages where there are none, so that logs can be compared', async (t) => {
+  it('sends an empty frame beyond the end of the log, so that the logs can be compared', async (t) => {
     const node = await serveSecondary(t);
     node.feed(1, 1, ['a']);
     const frame = { logId: 'L', epoch: 1, bootId: 'B', epochs: [[1, 1]], messages: [] };
@@ -75,7 +75,7 @@ describe('GET /replicate on a secondary', () => {
     }
   });
 
-  it('names the master whose prepare it has heard', async (t) => {
+  it('reports the ballot of the last prepare that it accepted', async (t) => {
     const node = await serveSecondary(t);
     node.feed(1, 1, ['a']);
     const prepare = { logId: 'L', epoch: 4, writer: 'W' };
@@ -85,7 +85,7 @@ describe('GET /replicate on a secondary', () => {
     assert.deepEqual(frames, [{ ...prepare, bootId: 'B', ...entries }]);
   });
 
-  it('gives what is durable, and nothing beyond', async (t) => {
+  it('exports only durable entries', async (t) => {
     const journal = new SlowDisk();
     const node = await serveSecondary(t, { journal });
     node.feed(1, 1, ['a', 'b', 'c']);
@@ -94,7 +94,7 @@ describe('GET /replicate on a secondary', () => {
     assert.deepEqual([frames[0]?.messages, length], [['a', 'b'], '2']);
   });
 
-  it('ends a frame as a master does: by messages and bytes, never in a keyed append', async (t) => {
+  it('splits frames by message count and bytes, but never within a keyed append', async (t) => {
     const node = await serveSecondary(t);
     const count = FRAME_MESSAGES_MAX + 5;
     const keys = Array.from({ length: 10 }, (_, i) => [count - 9 + i, 'batch'] as const);
@@ -112,14 +112,14 @@ describe('GET /replicate on a secondary', () => {
     ]);
   });
 
-  it('answers HEAD with the headers alone', async (t) => {
+  it('sends only headers for HEAD', async (t) => {
     const node = await serveSecondary(t);
     node.feed(1, 1, ['a']);
     const { status, headers, body } = await request(`${node.url}/replicate`, { method: 'HEAD' });
     assert.deepEqual([status, headers.get('log-length'), body], [200, '1', '']);
   });
 
-  it('says what is wrong with a question', async (t) => {
+  it('returns 404 without a log, 400 for an invalid query, and 405 for PUT', async (t) => {
     const node = await serveSecondary(t);
     for (const empty of [node, await serveSecondary(t, { logId: 'L' })]) {
       assert.deepEqual(await refusalOf(empty, '/replicate'), [404, 'not-found']);
@@ -139,7 +139,7 @@ describe('GET /replicate on a secondary', () => {
   });
 });
 
-describe('a long answer of a secondary', () => {
+describe('a long response of a secondary', () => {
   /** Serves a secondary with a log of 40 MB. */
   async function serveLarge(t: TestContext): Promise<ServedSecondary> {
     const node = await serveSecondary(t);
@@ -159,7 +159,7 @@ describe('a long answer of a secondary', () => {
   }
 
   for (const path of ['/replicate', '/messages']) {
-    it(`to ${path} breaks off when the log is cut under it`, async (t) => {
+    it(`to ${path} is aborted when the log is truncated`, async (t) => {
       const node = await serveLarge(t);
       await breaksOff(t, node, path, () => {
         const epochs = [{ epoch: 2, writer: 'W', firstSeq: 1 }];
@@ -170,7 +170,7 @@ describe('a long answer of a secondary', () => {
     });
   }
 
-  it('to /replicate breaks off when a newer master is heard: nobody may rely on it any more', async (t) => {
+  it('to /replicate is aborted when a newer master prepares', async (t) => {
     const node = await serveLarge(t);
     for (const writer of ['A', 'B']) {
       await breaksOff(t, node, '/replicate', () => {
@@ -182,7 +182,7 @@ describe('a long answer of a secondary', () => {
 });
 
 describe('GET /messages on a secondary', () => {
-  it('has another tag when another incarnation of the same epoch wrote what is shown', async (t) => {
+  it('has a different entity tag for each writer of the same epoch', async (t) => {
     const tags = new Set<string | null>();
     for (const writer of ['', 'A', 'B']) {
       const node = await serveSecondary(t);

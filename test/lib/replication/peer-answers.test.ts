@@ -40,19 +40,19 @@ describe('isDown', () => {
     ...[...byCode(down, true), ...byCode(silent, false)],
     ['ECONNREFUSED without a cause', coded('ECONNREFUSED'), true],
     ['ECONNREFUSED two causes deep', failed(failed(coded('ECONNREFUSED'))), true],
-    ['two addresses that refuse', failed(several('ECONNREFUSED', 'ENETUNREACH')), true],
-    ['two addresses without a way there', failed(several('EADDRNOTAVAIL', 'ENETUNREACH')), false],
-    ['two addresses, one of them silent', failed(several('ECONNREFUSED', 'ETIMEDOUT')), false],
-    ['two addresses, first a silent one', failed(several('ETIMEDOUT', 'ECONNREFUSED')), false],
-    ['a connection that broke', failed(broken), false],
-    ['no error at all', failed(nobody), false],
-    ['a failure without a reason', new TypeError('fetch failed'), false],
-    ['a cause that is no error', failed('ECONNREFUSED'), false],
-    ['a time-out', new DOMException('', 'TimeoutError'), false],
-    ['an answer that is too long', new Error('the answer is too long'), false],
+    ['a refused and an unroutable address', failed(several('ECONNREFUSED', 'ENETUNREACH')), true],
+    ['two unroutable addresses', failed(several('EADDRNOTAVAIL', 'ENETUNREACH')), false],
+    ['a refused address, then a timeout', failed(several('ECONNREFUSED', 'ETIMEDOUT')), false],
+    ['a timeout, then a refused address', failed(several('ETIMEDOUT', 'ECONNREFUSED')), false],
+    ['a failure on an established connection', failed(broken), false],
+    ['an empty AggregateError', failed(nobody), false],
+    ['a failure without a cause', new TypeError('fetch failed'), false],
+    ['a cause that is not an Error', failed('ECONNREFUSED'), false],
+    ['a timeout', new DOMException('', 'TimeoutError'), false],
+    ['an oversized response', new Error('the response is too large'), false],
   ];
   for (const [what, error, isIt] of table) {
-    it(`is ${isIt} of ${what}`, () => assert.equal(isDown(error), isIt));
+    it(`returns ${isIt} for ${what}`, () => assert.equal(isDown(error), isIt));
   }
 });
 
@@ -72,7 +72,7 @@ describe('readProblem', () => {
     [409, 'null', null, false],
   ];
   for (const [status, body, staleBy, isRestarted] of table) {
-    it(`finds in ${status} ${body}: stale by ${staleBy}, restarted ${isRestarted}`, async () => {
+    it(`parses ${status} ${body} as staleBy=${staleBy}, isRestarted=${isRestarted}`, async () => {
       const response = new Response(body, { status });
       const problem = await readProblem(response, new AbortController().signal, null);
       assert.deepEqual([problem.staleBy, problem.isRestarted], [staleBy, isRestarted]);
@@ -80,18 +80,18 @@ describe('readProblem', () => {
   }
 });
 
-describe('askHeartbeat', () => {
+describe('sendHeartbeat', () => {
   const outcomeOf = async (url: string, timeoutMs = LONG_MS) => {
     const answer = await askHeartbeat(url, null, POLL, timeoutMs);
-    return 'reason' in answer ? answer : { reason: 'an answer', isDown: false };
+    return 'reason' in answer ? answer : { reason: 'a valid response', isDown: false };
   };
 
-  it('finds that nobody is there where the connection is refused', async () => {
+  it('reports the peer as down if the connection is refused', async () => {
     const outcome = await outcomeOf(`http://127.0.0.1:${await freePort()}`);
     assert.equal(outcome.isDown, true, outcome.reason);
   });
 
-  it('finds out whether a peer has the token in quotes, as earlier versions may', async (t) => {
+  it('falls back to a quoted token for older versions, and streams reuse that form', async (t) => {
     const token = 'the-token-of-nodes';
     const seen: string[] = [];
     const url = await serve(t, (req, res) => {
@@ -110,7 +110,7 @@ describe('askHeartbeat', () => {
     assert.equal(seen.at(-1), `/replicate Bearer "${token}"`);
   });
 
-  it('ends in time also where `fetch` has lost its signal', async (t) => {
+  it('times out even if `fetch` has lost its signal', async (t) => {
     const url = await serve(t, () => {});
     t.mock.method(globalThis, 'fetch', () => new Promise(() => {}));
     assert.deepEqual(await outcomeOf(url, 20), { reason: 'no answer in time', isDown: false });
@@ -118,14 +118,18 @@ describe('askHeartbeat', () => {
 
   const unauthorized = '{"type":"/problems/unauthorized","detail":"no"}';
   const there: [what: string, answer: RequestListener, reason: RegExp, timeoutMs?: number][] = [
-    ['says nothing', () => {}, /^no answer in time$/, 100],
-    ['breaks off', (req) => req.socket.resetAndDestroy(), /fetch failed/],
-    ['talks nonsense', (_, res) => res.end('<html>'), /^the answer is not a heartbeat$/],
+    ['never responds', () => {}, /^no answer in time$/, 100],
+    ['resets the connection', (req) => req.socket.resetAndDestroy(), /fetch failed/],
+    ['sends an invalid response', (_, res) => res.end('<html>'), /^invalid heartbeat response$/],
     ['fails', (_, res) => res.writeHead(503).end(), /^HTTP 503$/],
-    ['refuses', (_, res) => res.writeHead(401).end(unauthorized), /^HTTP 401 unauthorized: no$/],
+    [
+      'rejects the request',
+      (_, res) => res.writeHead(401).end(unauthorized),
+      /^HTTP 401 unauthorized: no$/,
+    ],
   ];
   for (const [what, answer, reason, timeoutMs] of there) {
-    it(`does not find that of who is there and ${what}`, async (t) => {
+    it(`does not report a peer as down that ${what}`, async (t) => {
       const outcome = await outcomeOf(await serve(t, answer), timeoutMs);
       assert.equal(outcome.isDown, false, outcome.reason);
       assert.match(outcome.reason, reason);

@@ -47,8 +47,8 @@ const POLL = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
 const ask = (url: string, timeoutMs = DEADLINE_MS) => askHeartbeat(url, null, POLL, timeoutMs);
 const nodeIdOf = (answer: object | string) => (answer as { nodeId?: string }).nodeId;
 
-describe('a context to a peer by its name', () => {
-  it('goes to the address that is known, with the name in Host; the name is looked up once', async (t) => {
+describe('a request to a peer by name', () => {
+  it('goes to the cached address with the name in Host, after a single lookup', async (t) => {
     const asked = mockNames(t, { 'one.test': ['127.0.0.1'] });
     const hosts: (string | undefined)[] = [];
     const port = await serve(t, ({ headers }, res) => {
@@ -63,10 +63,10 @@ describe('a context to a peer by its name', () => {
     assert.deepEqual(asked, ['one.test']);
     await (await fetchPeer(`http://127.0.0.1:${port}/x`, {})).text();
     assert.equal(hosts[3], `127.0.0.1:${port}`);
-    assert.equal(asked.length, 1, 'an address is none');
+    assert.equal(asked.length, 1, 'an IP address needs no lookup');
   });
 
-  it('that never resolves costs other names nothing, and says so soon', async (t) => {
+  it('fails quickly if the name never resolves, without blocking other names', async (t) => {
     mockNames(t, { 'well.test': ['127.0.0.1'] });
     const port = await serve(t, answerHeartbeat('well'));
     const hanging = Array.from({ length: 20 }, (_, i) => `http://hangs-${i}.test:${port}`);
@@ -74,7 +74,7 @@ describe('a context to a peer by its name', () => {
     assert.equal(nodeIdOf(await ask(`http://well.test:${port}`)), 'well');
     for (const [i, answer] of (await lost).entries()) {
       const reason = `the name hangs-${i}.test did not resolve in time`;
-      assert.deepEqual(answer, { reason, isDown: false }, 'the peer may run');
+      assert.deepEqual(answer, { reason, isDown: false }, 'the peer may be running');
     }
     const url = hanging[0] as string;
     assert.equal(unresolved(url)?.code, 'EAI_AGAIN');
@@ -88,13 +88,13 @@ describe('a context to a peer by its name', () => {
     assert.equal(fetched, 'the name hangs-0.test did not resolve in time');
   });
 
-  it('goes on to the next address when the first one refuses', async (t) => {
+  it('falls back to the next address when the first refuses the connection', async (t) => {
     mockNames(t, { 'two.test': ['::1', '127.0.0.1'] });
     const port = await serve(t, answerHeartbeat('two'));
     assert.equal(nodeIdOf(await ask(`http://two.test:${port}`)), 'two');
   });
 
-  it('follows the name to another address, also when the old one is silent', {
+  it('follows an address change, even if the old address is unresponsive', {
     skip: process.platform !== 'linux',
   }, async (t) => {
     const names: Record<string, string[]> = { 'moves.test': ['127.0.0.1'] };
@@ -112,13 +112,13 @@ describe('a context to a peer by its name', () => {
     const end = performance.now() + DEADLINE_MS;
     let answer = await ask(url, 300);
     while ('reason' in answer && performance.now() < end) {
-      assert.equal(answer.isDown, false, 'the old address swallows what is sent to it');
+      assert.equal(answer.isDown, false, 'the old address accepts requests and never responds');
       answer = await ask(url, 300);
     }
     assert.equal(nodeIdOf(answer), 'new');
   });
 
-  it('leaves the connection over which somebody else has answered, and looks the name up again', async (t) => {
+  it('discards the connection and resolves the name again after a response from another server', async (t) => {
     const asked = mockNames(t, { 'passed.test': ['127.0.0.1'] });
     const url = 'http://passed.test:';
     const connections = new Set<unknown>();
@@ -136,7 +136,7 @@ describe('a context to a peer by its name', () => {
     assert.equal(asked.length, before + 1);
   });
 
-  it('leaves the look-up of all other names, and of other families, to the system', async (t) => {
+  it('leaves lookups of other names and address families to the OS', async (t) => {
     mockNames(t, { 'six.test': ['127.0.0.1', '::1'] });
     await PEER_NAMES.find('six.test');
     await fetchPeer('http://six.test:9999/', { signal: AbortSignal.abort() }).catch(() => {});

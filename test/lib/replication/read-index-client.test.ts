@@ -23,8 +23,8 @@ function finderOf(url: string | null) {
 
 const notLinearizable = (message: RegExp) => ({ problem: 'not-linearizable', message });
 
-describe('askMasterLength', () => {
-  it('gives the length that the master has confirmed, and any time that a client may prefer', async (t) => {
+describe('fetchReadIndex', () => {
+  it("returns the master's length, and clamps waitMs to the timer limit", async (t) => {
     const { asked, finder } = await master(t, (res) => res.end('{"length":42,"epoch":3}'));
     for (const timeoutMs of [4000.7, 2 ** 31, 1e18]) {
       assert.equal(await askMasterLength(finder, 'sesame', timeoutMs), 42);
@@ -35,7 +35,7 @@ describe('askMasterLength', () => {
     assert.equal(asked[0]?.headers.authorization, 'Bearer sesame');
   });
 
-  it('gives the master a moment, also where the client does not wait', async (t) => {
+  it('sends waitMs=1 for a timeout of 0', async (t) => {
     const { asked, finder } = await master(t, (res) => res.end('{"length":0}'));
     // The response may arrive too late; only the request matters here.
     await askMasterLength(finder, null, 0).catch(() => {});
@@ -46,21 +46,21 @@ describe('askMasterLength', () => {
     );
   });
 
-  it('is refused where no master is known', async () => {
+  it('rejects if no master is known', async () => {
     const expected = notLinearizable(/^this node knows of no master$/);
     await assert.rejects(askMasterLength(finderOf(null), null, 1000), expected);
   });
 
   const lengths = ['{"length":-1}', '{"length":"1"}', '{"length":1.5}'];
   for (const text of ['{}', '[]', 'null', '', '<', ...lengths]) {
-    it(`is refused if the master answers ${text || 'nothing'}`, async (t) => {
+    it(`rejects if the master returns ${text || 'an empty body'}`, async (t) => {
       const { finder } = await master(t, (res) => res.end(text));
-      const expected = notLinearizable(/^the master, a, has answered with nonsense$/);
+      const expected = notLinearizable(/^the master, a, sent an invalid response$/);
       await assert.rejects(askMasterLength(finder, null, 10_000), expected);
     });
   }
 
-  it('tells why the master has not confirmed it, and waits no longer than the client', async (t) => {
+  it('rejects with the reason for a 421, a timeout or a refused connection', async (t) => {
     const problem = '{"type":"/problems/not-master","detail":"appends go to the master"}';
     const table: [url: string, timeoutMs: number, why: string][] = [
       [
@@ -72,7 +72,9 @@ describe('askMasterLength', () => {
       [`http://127.0.0.1:${await freePort()}`, 10_000, '.*ECONNREFUSED'],
     ];
     for (const [url, timeoutMs, why] of table) {
-      const expected = notLinearizable(new RegExp(`^the master, a, has not confirmed it: ${why}`));
+      const expected = notLinearizable(
+        new RegExp(`^the master, a, has not confirmed the read: ${why}`),
+      );
       await assert.rejects(askMasterLength(finderOf(url), null, timeoutMs), expected);
     }
   });

@@ -4,8 +4,8 @@ import { askReaders } from '../../../src/lib/replication/readers-client.ts';
 import { freePort } from '../../support/port.ts';
 import { serve } from './serve.ts';
 
-describe('askReaders', () => {
-  it('gives the readers in the health of the master, also of a large cluster', async (t) => {
+describe('fetchReaders', () => {
+  it("returns the read replicas from the master's /health, even 500 of them", async (t) => {
     const readers = Array.from({ length: 500 }, (_, index) => ({
       ...{ id: `r${index}`, url: `http://r${index}:8081`, status: 'Healthy' },
       lastError: 'x'.repeat(100),
@@ -19,12 +19,12 @@ describe('askReaders', () => {
 
   const answers = ['{}', '{"readers":1}', '{"readers":[null,1,{"id":"r"},{"url":"http://r:1"}]}'];
   for (const text of ['', '<', 'null', ...answers]) {
-    it(`gives none if the answer is ${text || 'empty'}`, async (t) => {
+    it(`returns an empty list if the response is ${text || 'empty'}`, async (t) => {
       assert.deepEqual(await askReaders(await serve(t, (_, res) => res.end(text))), []);
     });
   }
 
-  it('gives none if the master refuses, is silent, or is gone', async (t) => {
+  it('returns an empty list if the master fails, is unresponsive, or is down', async (t) => {
     const refusing = await serve(t, (_, res) => res.writeHead(500).end('{"readers":[]}'));
     const silent = await serve(t, () => {});
     for (const url of [refusing, silent, `http://127.0.0.1:${await freePort()}`]) {

@@ -14,7 +14,7 @@ function open() {
 }
 
 describe('FrameBody', () => {
-  it('passes on at once what is waited for, which is no progress', async () => {
+  it('hands a chunk straight to a pending read, without reporting progress', async () => {
     const { body, told, reader } = open();
     const first = reader.read();
     await Promise.resolve();
@@ -23,7 +23,7 @@ describe('FrameBody', () => {
     assert.equal(told.taken, 0);
   });
 
-  it('gives nothing before it is asked, and then piece by piece, each a view', async () => {
+  it('releases queued bytes only on demand, in chunks that are views', async () => {
     const { body, told, reader } = open();
     const bytes = new Uint8Array(3 * FRAME_PIECE_BYTES - 1);
     body.push(bytes);
@@ -39,7 +39,7 @@ describe('FrameBody', () => {
     assert.deepEqual(sizes, [FRAME_PIECE_BYTES, FRAME_PIECE_BYTES, FRAME_PIECE_BYTES - 1]);
   });
 
-  it('passes on all there is, in order, however it is written and read', async () => {
+  it('delivers all bytes in order, for random interleavings of writes and reads', async () => {
     for (const seed of seeds(50)) {
       const dice = new Dice(seed);
       const { body, reader } = open();
@@ -64,7 +64,7 @@ describe('FrameBody', () => {
     }
   });
 
-  it('forgets what waits when nobody reads any more, and takes more all the same', async () => {
+  it('accepts writes after the reader has cancelled, without reporting progress', async () => {
     const { body, told, reader } = open();
     const waiting = reader.read();
     await reader.cancel();

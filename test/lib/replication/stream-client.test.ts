@@ -33,7 +33,7 @@ describe('ReplicationStream', () => {
     assert.equal(fake.frames.length, 1);
   });
 
-  it('lets go of a secondary that does not end its answer', async (t) => {
+  it('aborts the connection after close() if the secondary does not end its response', async (t) => {
     const fake = await new FakeSecondary({ end: () => {} }).listen(t);
     const { stream, told } = open(fake);
     await waitFor('the ack', () => told.lengths.length === 1);
@@ -42,7 +42,7 @@ describe('ReplicationStream', () => {
     assert.deepEqual(told.failures, []);
   });
 
-  it('tells of its failure once, and of nothing after it was aborted', async (t) => {
+  it('reports a failure once, and nothing after abort()', async (t) => {
     const fake = await new FakeSecondary({ frame: (_, res) => res.writeHead(500).end() }).listen(t);
     const failed = open(fake);
     await waitFor('the failure', () => failed.told.failures.length === 1);
@@ -63,19 +63,19 @@ describe('ReplicationStream', () => {
     staleBy?: number,
   ][] = [
     [
-      'a refusal for a newer master',
+      'a stale-epoch rejection, with the newer epoch',
       (res) => res.writeHead(409).end(stale),
       'HTTP 409 stale-epoch: x',
       7,
     ],
     [
-      'blank lines without an end for no answer',
+      'endless blank lines as an invalid ack',
       (res) => res.write('\n'.repeat(20_000)),
-      'the answer is not an ack',
+      'the response is not an ack',
     ],
   ];
   for (const [what, answer, reason, staleBy = null] of failures) {
-    it(`takes ${what}`, async (t) => {
+    it(`reports ${what}`, async (t) => {
       const fake = await new FakeSecondary({ frame: (_, res) => answer(res) }).listen(t);
       const { told } = open(fake);
       await waitFor('the failure', () => told.failures.length === 1);

@@ -7,7 +7,7 @@ import { tlsProblemOf } from '../../../src/lib/replication/tls-problems.ts';
 const coded = (code: string, more = {}) => Object.assign(new Error(code), { code, ...more });
 const failed = (cause: unknown) => new TypeError('fetch failed', { cause });
 
-describe('tlsProblemOf', () => {
+describe('describeTlsError', () => {
   const subjectaltname = 'DNS:a.test, IP Address:10.0.0.1';
   const table: [error: unknown, problem: string | null][] = [
     [failed(coded('CERT_HAS_EXPIRED')), 'its certificate has expired (CERT_HAS_EXPIRED)'],
@@ -24,16 +24,19 @@ describe('tlsProblemOf', () => {
     [new DOMException('', 'TimeoutError'), null],
   ];
   for (const [error, problem] of table) {
-    it(`says ${problem}`, () => assert.equal(tlsProblemOf(error), problem));
+    it(`returns ${problem}`, () => assert.equal(tlsProblemOf(error), problem));
   }
 
-  it('is the reason of a failed call, and all other errors keep theirs', () => {
+  it('is used by reasonOf for TLS errors only', () => {
     assert.match(reasonOf(failed(coded('SELF_SIGNED_CERT_IN_CHAIN'))), /NODE_EXTRA_CA_CERTS/);
-    assert.match(reasonOf(failed(coded('ERR_SSL_WRONG_VERSION_NUMBER'))), /not to speak TLS/);
+    assert.match(
+      reasonOf(failed(coded('ERR_SSL_WRONG_VERSION_NUMBER'))),
+      /does not seem to use TLS/,
+    );
     assert.equal(reasonOf(failed(coded('ECONNRESET'))), 'fetch failed: ECONNRESET');
   });
 
-  it('does not let a certificate fill the log', () => {
+  it('truncates a long list of certificate names', () => {
     const cert = { subjectaltname: 'DNS:a.test, '.repeat(1000) };
     const error = coded('ERR_TLS_CERT_ALTNAME_INVALID', { host: 'b.test', cert });
     assert((tlsProblemOf(error) ?? '').length < 300);

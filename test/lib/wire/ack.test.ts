@@ -7,7 +7,7 @@ describe('parseAck', () => {
   const ack = { bootId: 'B', logId: 'L', epoch: 1, length: 6 };
   const parse = (value: unknown) => parseAck(bytes(JSON.stringify(value)));
 
-  it('reads an ack, and only its own fields', () => {
+  it('parses an ack, and drops unknown fields', () => {
     assert.deepEqual(parse({ ...ack, more: 1 }), ack);
     for (const good of [{ length: 0 }, { epoch: 2 ** 48 }]) {
       assert.deepEqual(parse({ ...ack, ...good }), { ...ack, ...good });
@@ -23,12 +23,12 @@ describe('parseAck', () => {
     length: [-1, 1.5, undefined],
   });
   for (const changes of bad) {
-    it(`takes one with ${shown(changes)} for none`, () => {
+    it(`returns null for an ack with ${shown(changes)}`, () => {
       assert.equal(parse({ ...ack, ...changes }), null);
     });
   }
 
-  it('takes what is no JSON, or no object, for none', () => {
+  it('returns null for invalid JSON, and for JSON that is not an ack', () => {
     for (const value of [null, [], 'ack', {}]) assert.equal(parse(value), null);
     for (const line of [bytes('<html>'), Uint8Array.of(0xff)]) assert.equal(parseAck(line), null);
   });

@@ -15,12 +15,15 @@ describe('parseAppend', () => {
     [/not a number/, 7],
     [/either 'message' .* or 'messages'/, {}, { message: 'a', messages: ['a'] }],
     [/unknown field 'user'; .*; if this is the message, .*JSON\.stringify/, { user: 'anna' }],
-    [/unknown field 'W'; known are message, messages, w, expectedLength$/, { message: 'a', W: 1 }],
+    [
+      /unknown field 'W'; known fields: message, messages, w, expectedLength$/,
+      { message: 'a', W: 1 },
+    ],
     [/unknown field '__proto__'/, JSON.parse('{"message":"a","__proto__":{}}')],
     [/'message' must be a string, not a number/, { message: 7 }],
     [/'message' must be a string, not an object; .*JSON\.stringify/, { message: { user: 'anna' } }],
     [/'message' must be a string, not null$/, { message: null }],
-    [/'message' must be a string, not a list; a batch is 'messages'/, { message: ['a'] }],
+    [/'message' must be a string, not a list; use 'messages' for a batch/, { message: ['a'] }],
     [/'expectedLength' must be an integer from 0; got/, ...lengths],
     [/'message' has a lone surrogate/, { message: '\ud800' }],
     [/'messages' must be a list of 1 to 10000 strings/, ...each({ messages: ['a', []] })],
@@ -28,7 +31,7 @@ describe('parseAppend', () => {
     [/'messages\[1\]' has a lone surrogate/, { messages: ['a', '\udc00'] }],
   ]);
   refuses(parse, 'content-too-large', [
-    [/'message' has 12 bytes; a message may have 10/, { message: 'éééééé' }],
+    [/'message' has 12 bytes; the limit for a message is 10/, { message: 'éééééé' }],
     [/'messages\[1\]' has 11 bytes/, { messages: ['a', 'x'.repeat(11)] }],
   ]);
   refuses(parse, 'bad-w', [
@@ -36,13 +39,13 @@ describe('parseAppend', () => {
     [/got null/, { message: 'a', w: null }],
   ]);
 
-  it(`takes ${BATCH_MESSAGES_MAX} messages at once, and not one more`, () => {
+  it(`accepts a batch of ${BATCH_MESSAGES_MAX} messages, and rejects one more`, () => {
     const batch = (count: number) => ({ messages: Array<string>(count).fill('') });
     assert.equal(parse(batch(BATCH_MESSAGES_MAX)).messages.ends.length, BATCH_MESSAGES_MAX);
     assert.throws(() => parse(batch(BATCH_MESSAGES_MAX + 1)), { problem: 'bad-request' });
   });
 
-  it('tells a client the limit that its message exceeds', () => {
+  it('rejects an oversized message with 413 and the limit', () => {
     const expected = { status: 413, fields: { limit: 8 } };
     assert.throws(() => parseAppend({ message: 'too large' }, 8), expected);
   });
@@ -50,9 +53,9 @@ describe('parseAppend', () => {
 
 describe('parseW', () => {
   for (const w of [1, 3, 'majority', 'all', Number.MAX_SAFE_INTEGER]) {
-    it(`takes ${w}`, () => assert.equal(parseW(w), w));
+    it(`accepts ${w}`, () => assert.equal(parseW(w), w));
   }
-  it('takes words in any case', () => {
+  it('ignores the case of majority and all', () => {
     assert.deepEqual(['Majority', ' ALL '].map(parseW), ['majority', 'all']);
   });
 
@@ -65,11 +68,11 @@ describe('parseW', () => {
 });
 
 describe('parseWText', () => {
-  it('reads numbers and words', () => {
+  it('parses numbers, majority and all', () => {
     const texts = ['2', '007', 'all', 'majority', 'Majority', 'ALL'];
     assert.deepEqual(texts.map(parseWText), [2, 7, 'all', 'majority', 'majority', 'all']);
   });
   for (const text of ['', '0', '-1', '+1', '1.0', '1e3', '0x1', ' 1', 'Alle', '1234567890123456']) {
-    it(`refuses '${text}'`, () => assert.throws(() => parseWText(text), { problem: 'bad-w' }));
+    it(`rejects '${text}'`, () => assert.throws(() => parseWText(text), { problem: 'bad-w' }));
   }
 });

@@ -17,8 +17,8 @@ function logOf(...writers: string[]): Log {
 const textAt = (log: Log, seq: number, logId = 'L') =>
   `${seq}${eventIdAt({ log, logId }, seq).rest}`;
 
-describe('the id of an event', () => {
-  it('begins with the seq, and says where the entry is from', () => {
+describe('an event id', () => {
+  it('encodes the seq, the log and the ballots, and parses back', () => {
     const log = logOf('one', '', 'two');
     const [one, two] = ['one', 'two'].map(ID_DIGESTS.writer);
     const origins = [
@@ -28,7 +28,7 @@ describe('the id of an event', () => {
     ];
     for (const seq of [1, 2, 3, 4, 5, 6]) {
       const text = textAt(log, seq, 'Löwe\n');
-      assert.match(text, /^[\x21-\x7e]+$/, 'it can be a header, and a line');
+      assert.match(text, /^[\x21-\x7e]+$/, 'it is valid in a header and in an SSE line');
       const position = parseEventId(text) as LogPosition;
       const compared = { logId: 'Löwe\n', start: 1, starts: log.epochs, length: 6, shown: 6 };
       assert.equal(comparePosition(compared, position, ID_DIGESTS), 'same');
@@ -37,14 +37,14 @@ describe('the id of an event', () => {
     }
   });
 
-  it('is the same but for the seq up to the end of what one master wrote', () => {
+  it('differs only in the seq among the entries of one ballot', () => {
     const log = logOf('one', 'two');
     const lasts = [1, 2, 3, 4].map((seq) => eventIdAt({ log, logId: 'L' }, seq).last);
     assert.deepEqual(lasts, [2, 2, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]);
     assert.equal(eventIdAt({ log, logId: 'L' }, 3).rest, eventIdAt({ log, logId: 'L' }, 4).rest);
   });
 
-  it('differs for other logs and other writers, however many there are', () => {
+  it('is unique among 3000 logs and 3000 writers', () => {
     const ids = new Set<string>();
     for (let i = 0; i < 3000; i += 1) {
       ids.add(textAt(logOf('one'), 1, `log ${i}`)).add(textAt(logOf(`writer ${i}`), 1));
@@ -52,7 +52,7 @@ describe('the id of an event', () => {
     assert.equal(ids.size, 6000);
   });
 
-  it('is a position in any log when it is a seq alone', () => {
+  it('that is a bare seq resumes at the next seq', () => {
     assert.deepEqual(['0', '7', '0012'].map(parseEventId), [1, 8, 13]);
   });
 
@@ -64,7 +64,7 @@ describe('the id of an event', () => {
     good.replace(/\.[\w-]{5}\./, '.four.'),
   ];
   for (const text of bad) {
-    it(`is not ${JSON.stringify(text)}`, () => {
+    it(`is rejected if it is ${JSON.stringify(text)}`, () => {
       assert.throws(() => parseEventId(text), { problem: 'bad-range' });
     });
   }

@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { Histogram } from '../../../src/lib/runtime/metrics/histogram.ts';
 import { exposed } from '../../../src/lib/wire/exposition.ts';
 
-describe('the exposition of a metric', () => {
-  it('has its samples with their labels, escaped', () => {
+describe('formatMetric', () => {
+  it('formats samples with escaped labels', () => {
     const text = exposed('b_total', 'counter', 'Two.', [
       [1.5],
       [1, { node: 'x"y\\z\n' }],
@@ -20,7 +20,7 @@ describe('the exposition of a metric', () => {
     assert.equal(text, `${lines.join('\n')}\n`);
   });
 
-  it('has buckets that hold all below', () => {
+  it('formats cumulative histogram buckets', () => {
     const histogram = new Histogram();
     for (const seconds of [0.00005, 0.0001, 0.003, 1000]) histogram.observe(seconds);
     const text = exposed('h_seconds', 'histogram', 'H.', histogram.samples({ w: 2 }));

@@ -6,7 +6,7 @@ import { each, refuses, shown } from './refusals.ts';
 describe('parseFaults', () => {
   const good = each({ delayMs: [0, FAULT_DELAY_MS_MAX], reorder: [true, false] });
   for (const body of [{}, ...good, { delayMs: 10, errorRate: 0.5, errorAfterApplyRate: 1 }]) {
-    it(`takes ${shown(body)}`, () => assert.deepEqual(parseFaults(body), body));
+    it(`accepts ${shown(body)}`, () => assert.deepEqual(parseFaults(body), body));
   }
 
   const delays = each({ delayMs: [1.5, -1, FAULT_DELAY_MS_MAX + 1, '5'] });

@@ -6,12 +6,12 @@ import { bytes, refuses } from './refusals.ts';
 describe('parseJson', () => {
   const parse = (text: string) => parseJson(bytes(text));
 
-  it('reads UTF-8 JSON, a byte order mark or not', () => {
+  it('parses UTF-8 JSON, with or without a byte order mark', () => {
     assert.deepEqual(parse('{"a":"é"}'), { a: 'é' });
     assert.equal(parse('\ufeff1'), 1);
   });
 
-  it('refuses what is not UTF-8, and goes on reading the next', () => {
+  it('rejects invalid UTF-8, without affecting the next call', () => {
     const expected = { problem: 'bad-json', message: /not valid UTF-8/ };
     assert.throws(() => parseJson(Uint8Array.of(0x22, 0xc3, 0x22)), expected);
     assert.equal(parse('"é"'), 'é');
@@ -35,12 +35,12 @@ describe('parseJson', () => {
     '{ }',
   ];
   for (const text of once) {
-    it(`takes ${text}`, () => assert.deepEqual(parse(text), JSON.parse(text)));
+    it(`accepts ${text}`, () => assert.deepEqual(parse(text), JSON.parse(text)));
   }
 });
 
-describe('inUtf8', () => {
-  it('reads UTF-16, as the programs of Windows save it', () => {
+describe('toUtf8', () => {
+  it('converts UTF-16 in either byte order, with or without a byte order mark', () => {
     const text = '{"a":"é漢"}';
     const little = Buffer.from(text, 'utf16le');
     const marked = Buffer.concat([Buffer.from([0xff, 0xfe]), little]);
@@ -50,7 +50,7 @@ describe('inUtf8', () => {
     }
   });
 
-  it('leaves UTF-8 as it is', () => {
+  it('returns UTF-8 unchanged', () => {
     for (const sent of ['', '1', '{"a":"é漢"}', '\ufeff{}'].map(bytes)) {
       assert.equal(inUtf8(sent), sent);
     }
@@ -64,9 +64,9 @@ describe('inUtf8', () => {
 
 describe('requireObject', () => {
   const known =
-    /unknown field 'delayMs'; known are message, messages, w, expectedLength; 'delayMs' is for PUT \/faults/;
+    /unknown field 'delayMs'; known fields: message, messages, w, expectedLength; 'delayMs' is for PUT \/faults/;
   refuses<unknown>((value) => requireObject(value, 'POST /messages'), 'bad-request', [
     [known, { delayMs: 1 }],
-    [/JSON that was made a JSON text once more/, '{"message":"a"}'],
+    [/the JSON was encoded twice/, '{"message":"a"}'],
   ]);
 });

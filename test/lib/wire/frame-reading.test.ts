@@ -9,24 +9,24 @@ const USUAL = { logId: 'L', epoch: 9, from: 5, messages: ['é', 'b'] };
 const read = (members: string) => parseFrame({ ...USUAL, ...JSON.parse(`{${members}}`) });
 
 describe('parseFrame', () => {
-  it('reads keys in the order of their seqs, also those of runs', () => {
+  it('returns keys in seq order, and expands seq ranges', () => {
     const keysOf = (keys: string) => JSON.stringify(read(`"keys":${keys}`).keys);
     assert.equal(keysOf('{"6":"l","5":"k"}'), '[[5,"k"],[6,"l"]]');
     assert.equal(keysOf('{"6-6":"l","5-5":"k"}'), '[[5,"k"],[6,"l"]]');
     assert.equal(keysOf('{"5-6":"k"}'), '[[5,"k"],[6,"k"]]');
   });
 
-  it('may have no messages, and fields of later versions', () => {
+  it('accepts a frame without messages, and ignores unknown fields', () => {
     assert.deepEqual(read('"messages":[],"later":[[1,1]]').messages.ends, []);
   });
 
-  it('reads epochs without writers, and takes an empty list for none', () => {
+  it('accepts epochs without writers, and treats an empty list as absent', () => {
     const { epochs, writer } = read('"epochs":[[1,1]],"writer":null');
     assert.deepEqual([epochs, writer], [[{ epoch: 1, writer: '', firstSeq: 1 }], '']);
     assert.equal(read('"epochs":[]').epochs, null);
   });
 
-  it('reads one epoch of two writers, in their order', () => {
+  it('accepts two writers of one epoch only in ascending order', () => {
     const readWriters = (writers: string) => read(`"epochs":[[1,1],[1,4]],"writers":${writers}`);
     const second = readWriters('["A","B"]').epochs?.at(1);
     assert.deepEqual(second, { epoch: 1, writer: 'B', firstSeq: 4 });
@@ -35,7 +35,7 @@ describe('parseFrame', () => {
     }
   });
 
-  it('reads a part of a long list of epochs, which need not begin with the first entry', () => {
+  it('accepts a part of an epoch list, which need not start at the first entry', () => {
     const last = '"epochsPart":[[4,7]],"epochsOffset":3,"epochsMore":false,"writers":["W"]';
     const { epochs, part } = read(last);
     assert.deepEqual(epochs, [{ epoch: 4, writer: 'W', firstSeq: 7 }]);
@@ -45,7 +45,7 @@ describe('parseFrame', () => {
   });
 });
 
-describe('a frame that is refused', () => {
+describe('parseFrame with an invalid frame', () => {
   const changed = (changes: object) => parseFrame({ ...USUAL, ...changes });
   const names = ['', 'x'.repeat(256), 1, '\ud800', '\udfff'];
   const counts = [null, -1, 1.5, '1', true, [], 2 ** 53];
@@ -65,8 +65,8 @@ describe('a frame that is refused', () => {
     [/'committed' must be an integer from 0/, ...each({ committed: counts })],
     [/must be a list of strings/, { messages: 'a' }],
     [/must be strings without lone/, ...each({ messages: [[1], ['\ud800']] })],
-    [/'keys' must map seqs of the frame/, ...each({ keys })],
-    [/a JSON object is needed/, { keys: ['k'] }],
+    [/'keys' must map seqs or seq ranges of the frame/, ...each({ keys })],
+    [/expected a JSON object/, { keys: ['k'] }],
   ]);
 
   const lists = [
@@ -75,7 +75,7 @@ describe('a frame that is refused', () => {
   ];
   refuses((changes) => changed({ epochs: [[1, 1]], ...changes }), 'bad-request', [
     [/'epochs' must be a list of/, ...each({ epochs: lists })],
-    [/must not go beyond its 'epoch'/, ...each({ epochs: json('[[1,1],[10,5]]') })],
+    [/must not exceed its 'epoch'/, ...each({ epochs: json('[[1,1],[10,5]]') })],
     [/'writers' must be a list as long/, ...each({ writers: ['A', [], ['A', 'B']] })],
     [/'writers' must be strings, or null/, { writers: [1] }],
   ]);
@@ -91,7 +91,10 @@ describe('a frame that is refused', () => {
     [/the first seq 1/, { epochsOffset: 0 }],
   ]);
 
-  it('may be no object at all', () => {
-    assert.throws(() => parseFrame([]), { problem: 'bad-request', message: /object is needed/ });
+  it('rejects a value that is not an object', () => {
+    assert.throws(() => parseFrame([]), {
+      problem: 'bad-request',
+      message: /expected a JSON object/,
+    });
   });
 });

@@ -27,15 +27,15 @@ describe('encodeFrame', () => {
   const told = { epoch: 3, writer: 'W', bootId: 'B', completeFrom: 0, committed: 7 };
   const part = { offset: 6, hasMore: true, start: 3 };
   const table: [what: string, frame: Partial<OutgoingFrame>, line: string][] = [
-    ['no more than is known', {}, '"epoch":1,"from":1,"messages":["a"]'],
+    ['only the required fields', {}, '"epoch":1,"from":1,"messages":["a"]'],
     [
-      'all there can be',
+      'all optional fields',
       { ...told, from: 2, to: 3, epochs: [unnamed, named] },
       '"epoch":3,"writer":"W","bootId":"B","completeFrom":0,"committed":7,"from":2,' +
         '"epochs":[[1,1],[3,60]],"writers":[null,"W"],"messages":["b\\"","c"],"keys":{"3":"client-key"}',
     ],
     [
-      'a part of a long list of epochs, under another name',
+      'a part of an epoch list as epochsPart',
       { to: 0, epochs: [named], part },
       '"epoch":1,"from":1,"epochsPart":[[3,60]],"writers":["W"],"epochsOffset":6,"epochsMore":true,"epochsStart":3,"messages":[]',
     ],
@@ -47,7 +47,7 @@ describe('encodeFrame', () => {
     });
   }
 
-  it('copies a small frame, and not the messages of a large one', () => {
+  it('copies a small frame into one chunk, but not the messages of a large frame', () => {
     const text = 'x'.repeat(FRAME_JOINED_BYTES_MAX / 2);
     const frame = frameOf(['a', text, text]);
     assert.equal(encodeFrame({ ...frame, to: 2 }).length, 1);
@@ -55,7 +55,7 @@ describe('encodeFrame', () => {
     assert.equal(slice?.buffer, frame.log.slices(2, 3)[0]?.buffer);
   });
 
-  it('writes no key for it where the log begins within a keyed append', () => {
+  it('writes no key in an empty frame when the log starts within a keyed append', () => {
     const frame = frameOf(['a', 'b', 'c']);
     for (const seq of [1, 2, 3]) frame.keys.record('k', seq);
     frame.log.trim(3);
@@ -85,7 +85,7 @@ describe('encodeFrame', () => {
     }
   });
 
-  it('says with the epochs how new the newest of the trimmed messages is', () => {
+  it('writes trimmedTime only together with the epoch list', () => {
     const frame = frameOf(['a']);
     frame.log.restart({ start: 3, epochs: [], trimmedTime: 9 });
     const read = (changes: Partial<OutgoingFrame>) => {
@@ -95,7 +95,7 @@ describe('encodeFrame', () => {
     assert.deepEqual([read({}), read({ epochs: [unnamed] })], [undefined, 9]);
   });
 
-  it('is read back as it was meant, for 200 random logs', () => {
+  it('round-trips through parseFrame, for 200 random logs', () => {
     for (const seed of seeds(200)) {
       const dice = new Dice(seed);
       const messages = dice.list(dice.integer(1, 20), () => dice.text(8));

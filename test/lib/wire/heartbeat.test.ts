@@ -33,30 +33,34 @@ describe('heartbeatHeaders', () => {
   const ofBirth = { ...MEMBER_HEADERS, 'log-candidate': 'true', 'log-birth': 'true' };
   const table: [what: string, request: HeartbeatRequest, headers: Record<string, string>][] = [
     ['a poll', poll, { 'log-poll': 'true' }],
-    ['a prepare to whoever hears it', prepare, HEADERS],
-    ['one with all that it can tell', { ...prepare, ...told }, { ...HEADERS, ...toldHeaders }],
+    ['a prepare for any incarnation', prepare, HEADERS],
+    ['a prepare with all optional fields', { ...prepare, ...told }, { ...HEADERS, ...toldHeaders }],
     ['the poll of a member', { ...poll, ...SENDER }, { 'log-poll': 'true', ...SENDER_HEADERS }],
-    ['by whose handover it asks', { ...MEMBER, handover }, { ...MEMBER_HEADERS, ...ofHandover }],
-    ['that a candidate begins a log', { ...MEMBER, isCandidate: true, isBirth: true }, ofBirth],
+    [
+      'the ballot of a leadership transfer',
+      { ...MEMBER, handover },
+      { ...MEMBER_HEADERS, ...ofHandover },
+    ],
+    ['a candidate that creates a log', { ...MEMBER, isCandidate: true, isBirth: true }, ofBirth],
   ];
   for (const [what, request, headers] of table) {
-    it(`say ${what}, and are read back`, () => {
+    it(`encodes ${what}, which parses back`, () => {
       assert.deepEqual(heartbeatHeaders(request), headers);
       assert.deepEqual(parseHeartbeatRequest(headers), request);
     });
   }
 
-  it('of a poll say nothing of whom it is for: it changes nothing', () => {
+  it('omits the bootId from a poll, which has no side effects', () => {
     assert.deepEqual(heartbeatHeaders({ ...poll, bootId: 'B' }), { 'log-poll': 'true' });
   });
 
-  it('say nothing of candidates and handovers where no member asks', () => {
+  it('omits candidacy and leadership transfer if the sender is not a member', () => {
     assert.deepEqual(heartbeatHeaders({ ...prepare, isCandidate: true, handover }), HEADERS);
     const headers = { ...HEADERS, 'log-candidate': 'true', 'log-handover': 'x' };
     assert.deepEqual(parseHeartbeatRequest(headers), prepare);
   });
 
-  it('are what a header may carry, and read back, whatever the names are', () => {
+  it('produces valid header values that parse back, for random names', () => {
     for (const seed of seeds(300)) {
       const dice = new Dice(seed);
       const longest = '漢'.repeat(PEER_NAME_LENGTH_MAX);
@@ -82,7 +86,7 @@ describe('heartbeatHeaders', () => {
 });
 
 describe('parseHeartbeatRequest', () => {
-  it('finds nobody in particular where there is neither a poll nor a prepare', () => {
+  it('returns null without a poll or a prepare', () => {
     const strangers = [
       { host: 'x' },
       { 'log-poll': 'false' },
@@ -91,11 +95,11 @@ describe('parseHeartbeatRequest', () => {
     for (const headers of strangers) assert.equal(parseHeartbeatRequest(headers), null);
   });
 
-  it('takes a prepare for one, though it says that it is a poll', () => {
+  it('treats a prepare with Log-Poll as a prepare', () => {
     assert.deepEqual(parseHeartbeatRequest({ ...HEADERS, 'log-poll': 'true' }), preparing(PREPARE));
   });
 
-  it('lets nobody but a candidate begin a log, and takes no word but `true` for one', () => {
+  it('ignores Log-Birth unless Log-Candidate is exactly `true`', () => {
     const words = each({ 'log-candidate': ['false', 'TRUE', '1', ''] });
     for (const headers of [{ 'log-birth': 'true' }, ...words]) {
       assert.deepEqual(parseHeartbeatRequest({ ...MEMBER_HEADERS, ...headers }), MEMBER);
@@ -124,11 +128,11 @@ describe('parseHeartbeatRequest', () => {
       ...each({ 'log-epoch': epochs }),
     ],
     [
-      /^Boot-Id must be percent-encoded, 1 to 255 characters, and Log-Complete-From/,
+      /^Boot-Id must be 1 to 255 percent-encoded characters; Log-Complete-From/,
       ...each({ 'boot-id': names, 'log-complete-from': lengths, 'log-committed': lengths }),
     ],
     [
-      /^Member-Id, Member-Boot-Id and Log-Members go together/,
+      /^Member-Id, Member-Boot-Id and Log-Members must be sent together/,
       ...Object.keys(SENDER_HEADERS).flatMap((name) => each({ [name]: [undefined, ...names] })),
     ],
     [
@@ -138,13 +142,13 @@ describe('parseHeartbeatRequest', () => {
   ]);
 });
 
-describe('the answer to a heartbeat', () => {
+describe('a heartbeat response', () => {
   const beat = { nodeId: 's1', bootId: 'B', logId: 'L', epoch: 1, length: 6 };
   const parse = (value: unknown) => parseHeartbeat(bytes(JSON.stringify(value)));
   const names = { writer: 'W', lastWriter: 'V' };
   const agreed = { ...beat, lastEpoch: 1, agreed: true };
 
-  it('says null of a writer without a name', () => {
+  it('encodes an unnamed writer as null', () => {
     const rest = { lastEpoch: 1, isLogMatched: false, isComplete: true };
     const text = (writer: string, lastWriter: string) =>
       heartbeatJson({ ...beat, held: 2, prepareReply: { writer, lastWriter, ...rest } });
@@ -154,7 +158,7 @@ describe('the answer to a heartbeat', () => {
     assert.equal(text('', 'V'), `${began}"writer":null,"lastWriter":"V",${ended}`);
   });
 
-  it('is read, also that of an empty node, without fields of later versions', () => {
+  it('parses back, also for an empty node, and drops unknown fields', () => {
     const empty = { ...beat, logId: null, epoch: 0, length: 0 };
     for (const one of [beat, empty]) {
       assert.equal(heartbeatJson({ ...one, prepareReply: null }), JSON.stringify(one));
@@ -162,7 +166,7 @@ describe('the answer to a heartbeat', () => {
     }
   });
 
-  it('has a reply to a prepare, if there was one', () => {
+  it('includes the reply to a prepare, if there was one', () => {
     const reply = { ...names, lastEpoch: 1, isLogMatched: true, isComplete: true };
     const replyTo = (more: object) => parse({ ...agreed, ...names, complete: true, ...more });
     assert.deepEqual(replyTo({}), { ...beat, prepareReply: reply });
@@ -170,12 +174,12 @@ describe('the answer to a heartbeat', () => {
       assert.deepEqual(replyTo({ writer })?.prepareReply, { ...reply, writer: '' });
     }
     const silent = replyTo({ complete: undefined })?.prepareReply;
-    assert.deepEqual(silent, { ...reply, isComplete: false }, 'who does not say so is not');
+    assert.deepEqual(silent, { ...reply, isComplete: false }, 'complete defaults to false');
     const named = parse({ ...beat, writer: 'W' });
-    assert.equal(named?.prepareReply, null, 'a writer alone says nothing');
+    assert.equal(named?.prepareReply, null, 'a writer alone is not a reply');
   });
 
-  it('has what a member adds, and is read back', () => {
+  it('parses back with the additional fields of a member', () => {
     const prepareReply = { ...names, lastEpoch: 1, isLogMatched: false, isComplete: true };
     const member = { ...beat, held: 2, receivedBytes: 9, members: 'digest' };
     const said = { ...member, master: { id: 'a', epoch: 1 } };
@@ -204,10 +208,11 @@ describe('the answer to a heartbeat', () => {
     lastWriter: [1],
   });
   for (const changes of bad) {
-    it(`is none with ${shown(changes)}`, () => {
+    it(`is invalid with ${shown(changes)}`, () => {
       assert.notEqual(parse(agreed), null);
       assert.equal(parse({ ...agreed, ...changes }), null);
     });
   }
-  it('is an object with its fields', () => assert.deepEqual([null, {}].map(parse), [null, null]));
+  it('is invalid if it is null or an empty object', () =>
+    assert.deepEqual([null, {}].map(parse), [null, null]));
 });

@@ -10,33 +10,33 @@ const table: [text: string, mistake: RegExp | null][] = [
   [' \r\n', /empty/],
   ['{\0"\0a\0', /UTF-16/],
   ['// today\n{"message":"Hello"}', /begins with a comment/],
-  ['```json\n{"message":"Hello"}\n```', /marks of code/],
+  ['```json\n{"message":"Hello"}\n```', /Markdown backticks/],
   ['{"message":"Hello","w":NaN}', /JavaScript/],
   ['{message:Hello,w:2}', /shell has removed its double quotes/],
   ['[object Object]', /JSON.stringify/],
-  ['message=Hello&w=2', /fields of a form/],
-  ['hello.json', /name of a file.*@/],
+  ['message=Hello&w=2', /form data/],
+  ['hello.json', /file name.*@/],
   ['Hello', /plain text/],
   ['{\\"message\\":\\"Hello\\",\\"w\\":2}', /backslashes before its quotes/],
   [`'{"message":"Hello"}'`, /single quotes around it/],
   [`{'message': 'Hello'}`, /has single quotes/],
   ['{\u201cmessage\u201d:\u201cHello\u201d}', /curly quotes/],
-  ['{"message":"it\'s \u201cso\u201d # , }",}', /comma behind the last value/],
+  ['{"message":"it\'s \u201cso\u201d # , }",}', /trailing comma/],
   ['{"message":"Hello","w":None}', /Python/],
   ['{"message":"Hello" /* all */}', /comment/],
   ['{"message":"Hello", w:2}', /name has no double quotes/],
   ['{message:"Hello"}', /name has no double quotes/],
-  ['{"message":"say "hi" now"}', /double quote in a text/],
+  ['{"message":"say "hi" now"}', /double quote in a string/],
   ['{"message":"a"}\n{"message":"b"}', /several objects/],
   ['{"message":"Hello" "w":2}', /comma or a colon/],
   ['{"message":"two\nlines"}', /line break/],
-  ['{"message":"C:\\Users"}', /backslash in a text/],
+  ['{"message":"C:\\Users"}', /backslash in a string/],
   ['{"message":"C:\\\\Users", "w":}', null],
   ['{"message":"Hello"', /ends too early/],
   [`{"message":"${'x'.repeat(5000)}",}`, null],
 ];
 
-describe('mistakeIn', () => {
+describe('jsonHintFor', () => {
   for (const [text, mistake] of table) {
     it(`explains ${JSON.stringify(text.slice(0, 60))}`, () => {
       assert.throws(() => JSON.parse(text));
@@ -46,7 +46,7 @@ describe('mistakeIn', () => {
     });
   }
 
-  it('takes no longer for a text that is made to be slow', () => {
+  it('stays fast on input crafted for regex backtracking', () => {
     const began = process.cpuUsage().user;
     for (const part of ['"\\"', '\\', '"', "'", '{a', ' ', '{ a:', 'a.'])
       mistakeIn(part.repeat(4096));
@@ -60,9 +60,9 @@ describe('isUnquoted', () => {
   // cmd, which keeps the single quotes.
   const cmd = ["'{message:Hello,w:2}'", "'{message:Hello world,w:2}'", "'{message:", "'{"];
   for (const text of [...powershell, '{ message: Hello }', ...cmd])
-    it(`knows ${text}`, () => assert(isUnquoted(text)));
+    it(`is true for ${text}`, () => assert(isUnquoted(text)));
 
   for (const text of ['{"message":"a"}', '{message:"a"}', `'{"message":"a"}'`, '{', 'Hello', '']) {
-    it(`is not so of '${text}'`, () => assert(!isUnquoted(text)));
+    it(`is false for '${text}'`, () => assert(!isUnquoted(text)));
   }
 });

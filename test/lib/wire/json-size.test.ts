@@ -11,12 +11,12 @@ const isAffordable = (text: string) => isAffordableJson(Buffer.from(text));
 /** Pads the JSON to the size from which its values are counted. */
 const large = (text: string) => text + ' '.repeat(JSON_COUNTED_BYTES);
 
-describe('isAffordableJson', () => {
-  it('takes whatever is small', () => {
+describe('isWithinJsonLimits', () => {
+  it('accepts any small input', () => {
     assert(isAffordable('['.repeat(JSON_COUNTED_BYTES)));
   });
 
-  it('counts lists and objects, and commas', () => {
+  it('limits the number of arrays and objects, and of commas', () => {
     assert(isAffordable(large('['.repeat(JSON_CONTAINERS_MAX))));
     assert(!isAffordable(large('['.repeat(JSON_CONTAINERS_MAX + 1))));
     assert(!isAffordable(large('{"a":'.repeat(JSON_CONTAINERS_MAX + 1))));
@@ -24,13 +24,13 @@ describe('isAffordableJson', () => {
     assert(!isAffordable(large('"",'.repeat(JSON_MEMBERS_MAX + 1))));
   });
 
-  it('counts nothing within strings, whatever is escaped in them', () => {
+  it('ignores the contents of strings, including escapes', () => {
     const inside = '[{,'.repeat(JSON_MEMBERS_MAX);
     assert(isAffordable(`"${inside}"`));
     assert(isAffordable(`"\\"${inside}"`));
     assert(isAffordable(`"\\\\\\"${inside}"`));
     assert(!isAffordable(`"\\\\"${inside}"`));
     assert(!isAffordable(`""${inside}""`));
-    assert(isAffordable(`"${inside}`), 'a string without an end');
+    assert(isAffordable(`"${inside}`), 'an unterminated string');
   });
 });

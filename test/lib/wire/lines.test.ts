@@ -34,20 +34,20 @@ describe('LineSplitter', () => {
     });
   }
 
-  it('takes a line of just the bytes it may have, and no longer one', () => {
+  it('accepts a line of exactly bytesMax bytes, and throws for a longer one', () => {
     assert.deepEqual(split(['abc\ndef\n'], 3), ['abc', 'def']);
     assert.throws(() => split(['ab', 'cd\n'], 3), LineTooLong);
-    assert.throws(() => split(['a\nbcde'], 3), { message: 'a line may have 3 bytes' });
+    assert.throws(() => split(['a\nbcde'], 3), { message: 'a line exceeds the limit of 3 bytes' });
   });
 
-  it('gives the lines of a chunk before it finds that the next is too long', () => {
+  it('yields the earlier lines of a chunk before it throws for an oversized line', () => {
     const splitter = new LineSplitter(3);
     const lines = splitter.push(Buffer.from('a\nbcde\n'));
     assert.equal(textOf(lines.next().value as Uint8Array), 'a');
     assert.throws(() => lines.next(), LineTooLong);
   });
 
-  it('splits 300 random texts alike, wherever their chunks are cut', () => {
+  it('yields the same lines for 300 random texts, wherever the chunks are split', () => {
     for (const seed of seeds(300)) {
       const dice = new Dice(seed);
       const text = dice.list(20, () => dice.text(4)).join(dice.pick(['\n', '\n\n', '']));

@@ -30,7 +30,7 @@ export function refuses<Value>(
 ): void {
   for (const [message, ...values] of table) {
     for (const value of values) {
-      it(`refuses ${shown(value)}`, () => {
+      it(`rejects ${shown(value)}`, () => {
         assert.throws(() => read(value), { name: 'Error', problem, message });
       });
     }

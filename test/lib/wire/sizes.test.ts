@@ -56,8 +56,8 @@ function frameOf(body: Uint8Array, messageBytesMax: number, name: string, epochs
   return { texts, line, count: length };
 }
 
-describe('what an append may bring', () => {
-  it('fits a frame, and all frames that arrive at once, whatever is configured', () => {
+describe('the largest append', () => {
+  it('fits the frame limit and the memory budgets, for any MAX_MESSAGE_BYTES', () => {
     fc.assert(
       fc.property(configured, (messageBytesMax) => {
         assert(frameLineBytesMax(messageBytesMax) <= FRAME_LINE_BYTES_MAX);
@@ -78,7 +78,7 @@ describe('what an append may bring', () => {
     fc.integer({ min: 0, max: 300 }).map((length) => `"${'\\u0001'.repeat(length)}"`),
   );
 
-  it('becomes a line that is longer than its body by no more than there is room for', () => {
+  it('encodes to a line that exceeds its body by at most the reserved overhead', () => {
     const around = frameLineBytesMax(1) - appendBodyBytesMax(1);
     fc.assert(
       fc.property(

@@ -177,7 +177,7 @@ const WAYS = [
   },
 ];
 
-describe('the two ways to read', () => {
+describe('the fast path and the full parse', () => {
   for (const { what, cases = CASES, bodyOf, quick, thorough } of WAYS) {
     it(`agree on ${cases} random ${what}`, () => {
       const counts = { found: 0, refused: 0 };
@@ -201,21 +201,24 @@ describe('the two ways to read', () => {
   const lists = (count: number) => `"later":[${'[],'.repeat(count)}1]`;
   const tables: Record<string, [what: string, body: string][]> = {
     appends: [
-      ['as many messages as may be', `{"messages":${texts(10_000)}}`],
-      ['one more', `{"messages":${texts(10_001)}}`],
-      ['a message that is long only as it is written', '{"message":"\\u0001\\u0001\\u0001"}'],
-      ['a w too deep to be parsed', `{"message":"a","w":${'['.repeat(70_000)}}`],
-      ['a w that is just affordable', `{"message":"a","w":${'['.repeat(9999)}${']'.repeat(9999)}}`],
+      ['the maximum number of messages', `{"messages":${texts(10_000)}}`],
+      ['one message too many', `{"messages":${texts(10_001)}}`],
+      ['a message that exceeds the limit only when escaped', '{"message":"\\u0001\\u0001\\u0001"}'],
+      ['a w nested too deeply to parse', `{"message":"a","w":${'['.repeat(70_000)}}`],
+      [
+        'a w nested just within the limit',
+        `{"message":"a","w":${'['.repeat(9999)}${']'.repeat(9999)}}`,
+      ],
     ],
     frames: [
-      ['as many messages as may be', frame('', texts(100_000))],
-      ['one more', frame('', texts(100_001))],
+      ['the maximum number of messages', frame('', texts(100_000))],
+      ['one message too many', frame('', texts(100_001))],
       ['too many values before the messages', frame(`${lists(10_001)},`, texts(20_000))],
-      ['too many values behind the messages', frame('', `${texts(20_000)},${lists(10_001)}`)],
-      ['as many values as may be', frame('', `${texts(20_000)},${lists(9997)}`)],
-      ['messages that begin late', frame(`"later":"${'x'.repeat(100_000)}",`)],
+      ['too many values after the messages', frame('', `${texts(20_000)},${lists(10_001)}`)],
+      ['the maximum number of values', frame('', `${texts(20_000)},${lists(9997)}`)],
+      ['messages that start late in the line', frame(`"later":"${'x'.repeat(100_000)}",`)],
       ['many keys', frame('', `${texts(5000)},"keys":{${keys(5000)}}`)],
-      ['more keys than a frame may have messages', frame('', `["a"],"keys":{${keys(100_001)}}`)],
+      ['more keys than the message limit', frame('', `["a"],"keys":{${keys(100_001)}}`)],
       ['keys and one message too many', frame('', `${texts(100_001)},"keys":{${keys(1)}}`)],
       ['keys and no messages', frame('', `[],"keys":{${keys(1)}}`)],
       ['a comma after the keys', frame('', `["a"],"keys":{${keys(1)}},`)],

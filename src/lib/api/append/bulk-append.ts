@@ -69,7 +69,7 @@ export function parseAppendHeaders(raw: AppendHeaders['raw']): AppendHeaders {
   const value = `${raw[AFTER_KEY]}`;
   const afterKey = value.startsWith('"') ? unquote(value) : value;
   if (afterKey !== null && isIdempotencyKey(afterKey)) return { raw, preference, afterKey };
-  throw new HttpProblem('bad-idempotency-key', 'Log-After-Key must be one idempotency key');
+  throw new HttpProblem('bad-idempotency-key', 'Log-After-Key must be a single idempotency key');
 }
 
 /** The bulk append for a body of `POST /appends`, or for a line of it. */

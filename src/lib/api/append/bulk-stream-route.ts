@@ -143,7 +143,10 @@ export class BulkStreamRequest {
     const { headers = {}, messages } = body;
     const deferred = this.#deferred;
     if (Buffer.byteLength(Object.entries(headers).join()) > HEADER_BYTES_MAX)
-      throw new HttpProblem('headers-too-large', `all headers may have ${HEADER_BYTES_MAX} bytes`);
+      throw new HttpProblem(
+        'headers-too-large',
+        `the headers exceed the limit of ${HEADER_BYTES_MAX} bytes`,
+      );
     if (deferred.lines >= DEFERRED_LINES_MAX || deferred.bytes >= DEFERRED_LINES_BYTES_MAX) {
       const detail = 'too many lines of this request are waiting for the master';
       throw new HttpProblem('overloaded', detail, { limit: DEFERRED_LINES_MAX });

@@ -25,26 +25,26 @@ export function statusOf(end: WaitEnd, isDuplicate: boolean): number {
 }
 
 const SEND_AGAIN =
-  'send it there again, with the same idempotency key; without one it may be there twice then';
+  'retry at the new master with the same idempotency key; without a key the message may be stored twice';
 
 const WRITE_CONCERN_ERRORS = {
   stopping: [
     'shutting-down',
-    'the message is stored, but this node stops before the write concern holds',
+    'the message is stored, but this node is shutting down before the write concern is met',
   ],
   fenced: [
     'fenced',
-    'the message is stored here, but another master has taken over and may not have it; ' +
+    'the message is stored on this node, but another master has taken over and may not have it; ' +
       SEND_AGAIN,
   ],
   'stepped-down': [
     'fenced',
-    'the message is stored here, but this node is not the master any more, and the next one may not have it; ' +
+    'the message is stored on this node, but it is no longer the master, and the next master may not have the message; ' +
       SEND_AGAIN,
   ],
   trimmed: [
     'trimmed',
-    'the message was stored, and is not kept any more; the nodes that do not have it will not get it',
+    'the message was stored and has since been trimmed; nodes that do not have it will not receive it',
   ],
 } as const;
 

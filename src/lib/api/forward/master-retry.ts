@@ -181,12 +181,12 @@ export class MasterRetry {
         : { kind: 'refused', problem: 'no-master', reason: port.core.noMasterReason(now) },
     );
     const master = isStopping ? null : port.core.masterAt(now);
-    const failure = key === null ? 'does not answer' : 'gives no receipt';
+    const failure = key === null ? 'does not respond' : 'has not returned a receipt';
     let reason = problem.message;
     if (port.core.activeMaster) reason = 'no majority has confirmed that this node is the master';
     else if (master !== null) reason = `the master, ${master.id} at ${master.url}, ${failure}`;
     if (key === null) return new HttpProblem(problem.problem, reason, problem.fields);
-    const detail = `${reason}; repeat the append with \`key\` as its Idempotency-Key, and the log has it once`;
+    const detail = `${reason}; retry the append with \`key\` as its Idempotency-Key, and it will be stored exactly once`;
     return new HttpProblem('maybe-appended', detail, { appended: 'unknown', key });
   }
 }
