@@ -1,14 +1,17 @@
-/** Where the examples find their nodes: `NODES=http://...,http://...`, or what `make up` starts. */
+/**
+ * Shared setup of the examples. They use the nodes in `NODES=http://...,http://...`, or the cluster
+ * of `make up`.
+ */
 import type { ClientOptions } from '../src/client.ts';
 
-/** The URLs of the nodes, or their ports on this machine, the master among them. */
+/** The URLs of the nodes, or their ports on this machine. The list must include the master. */
 export const nodes = (process.env.NODES || '8080,8081,8082').split(',');
 
-/** How long a call is silent before it says for whom it waits, in ms. */
+/** How long a call may fail before the example prints a warning, in ms. */
 const PATIENCE_MS = 2000;
 let isTold = false;
 
-/** What every client of the examples is made with; `API_TOKEN` is the clients' token, if the nodes want one. */
+/** The client options of all examples. Set `API_TOKEN` if the nodes require a token. */
 export const options: ClientOptions = {
   nodes,
   token: process.env.API_TOKEN || undefined,
@@ -20,7 +23,9 @@ export const options: ClientOptions = {
   },
 };
 
-/** The number behind `--name` on the command line; ends the program if it is none. */
+/**
+ * Parses the positive number after `--name` on the command line. Exits with 64 if it is invalid.
+ */
 export function numberOf(name: string, otherwise: number): number {
   const index = process.argv.indexOf(`--${name}`);
   const value = index < 0 ? otherwise : Number(process.argv[index + 1]);

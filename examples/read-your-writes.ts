@@ -1,4 +1,7 @@
-/** Writes on the master with w=1, and reads it at once on every node, however far behind that is. */
+/**
+ * Read-your-writes: appends with w=1, then reads the message from every node, however far that node
+ * lags.
+ */
 import { ReplicatedLogClient } from '../src/client.ts';
 import { nodes, options } from './nodes.ts';
 
@@ -7,7 +10,8 @@ const { seq } = await writer.append('mine', { w: 1 });
 
 for (const node of nodes) {
   const reader = new ReplicatedLogClient({ ...options, nodes: [node] });
-  // `minSeq` is what a client tells another one; for its own appends `afterMyWrites: true` says the same.
+  // `minSeq` works across clients. To read its own appends, a client can pass `afterMyWrites: true`
+  // instead.
   const { messages } = await reader.read({ from: seq, limit: 1, minSeq: seq });
   const { nodeId } = await reader.health();
   console.log(`${nodeId} shows '${messages[0]}' at seq ${seq}`);

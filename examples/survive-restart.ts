@@ -1,6 +1,7 @@
 /**
- * Appends numbered messages, and shows that none is lost or doubled. Hurt the cluster meanwhile: stop
- * and start the master (`make stop NODE=master`, `make start NODE=master`), or a secondary.
+ * Appends numbered messages and verifies that none is lost or duplicated. While it runs, stop and
+ * start the master (`make stop NODE=master`, `make start NODE=master`) or a secondary.
+ *
  *   examples/survive-restart.ts [--count 100] [--every-ms 100]
  */
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,7 +1,8 @@
 #!/usr/bin/env node
-/** The command `replicated-log`. */
+/** Entry point of the `replicated-log` command. */
 import { requireNode } from './lib/runtime/node-version.ts';
 
 requireNode();
-// Loaded only now, because an older Node could not read it; nor could Node 12 read an `await` here.
+// Imported after the version check, because an older Node cannot parse it. Node 12 cannot parse a
+// top-level `await` either.
 import('./lib/cli/main.ts').then(({ run }) => run(process.argv.slice(2)));

@@ -1,8 +1,8 @@
 /**
- * A client of the replicated log: `append`, `read`, `readAll`, `get`, `tail`, `health`, and for operators `trim`, `handOver`,
- * `members`, `addMember`, `removeMember`, on any number of nodes. It finds the master, and sends every append with an
- * idempotency key: however often it retries, the log has the message once. Reads and tails go on at another node when one
- * fails.
+ * The TypeScript client: `append`, `read`, `readAll`, `get`, `tail` and `health`, plus the admin
+ * calls `trim`, `handOver`, `members`, `addMember` and `removeMember`. It discovers the master
+ * among its nodes and sends every append with an idempotency key, so retries never duplicate a
+ * message. Reads and tails fail over to another node.
  */
 import { AppendQueue } from './lib/client/append/append-queue.ts';
 import { Caller } from './lib/client/caller.ts';
@@ -54,7 +54,7 @@ export {
   ProblemError,
   TrimmedError,
 } from './lib/client/errors.ts';
-// Programs make values of these types as well, for their tests: a field that comes later must be optional.
+// Users also construct these types in their tests, so any new field must be optional.
 export type { HandoverOptions, Successor } from './lib/client/handover.ts';
 export type {
   CandidateHealth,
@@ -87,8 +87,11 @@ export type { Entry, HeldEntry, LogReset, Page, Receipt, Retry, TailEntry, Write
 const NOTHING_WRITTEN: Written = { seq: 0, logId: null };
 
 /**
- * `get`, and reads with `afterMyWrites`, show the log that this client appended to last. Once its nodes have another one,
- * the first such call fails with a NoAnswerError, and from then on the client takes that log as if it had appended nothing.
+ * A client of one cluster.
+ *
+ * `get` and reads with `afterMyWrites` are pinned to the log that this client last appended to. If
+ * the nodes have replaced that log with another, the first such call fails with a NoAnswerError.
+ * The client then continues with the new log as if it had appended nothing.
  */
 export class ReplicatedLogClient {
   readonly #caller: Caller;
@@ -98,9 +101,10 @@ export class ReplicatedLogClient {
   #written = NOTHING_WRITTEN;
 
   /**
-   * Opens no connection yet.
-   * @throws TypeError if `nodes` is empty, a URL cannot be that of a node, or the token cannot be sent; RangeError
-   *   if `timeoutMs` is none; an Error if this runtime has no `fetch`
+   * Creates a client without opening a connection.
+   * @throws TypeError if `nodes` is empty, or a URL or the token is invalid
+   * @throws RangeError if `timeoutMs` is not above 0
+   * @throws Error if the runtime has no `fetch`
    */
   constructor(options: ClientOptions) {
     if (typeof fetch === 'undefined') {
@@ -119,28 +123,32 @@ export class ReplicatedLogClient {
     );
   }
 
-  /** The URLs of its nodes. */
+  /** The normalized URLs of the nodes. */
   get nodes(): readonly string[] {
     return this.#nodes.urls;
   }
 
-  /** The highest seq of this client's appends to the log that it keeps to; 0 before the first. */
+  /**
+   * The highest seq that this client has appended to the current log; 0 before its first append.
+   */
   get lastWritten(): number {
     return this.#written.seq;
   }
 
   /**
-   * Appends a message once, or several at consecutive positions, and resolves when `w` nodes hold it (or after
-   * `waitMs`: then the receipt says `pending`). Retries without limit while there is no answer or no node can take
-   * it, as during an election. `signal` ends that, but the message may have been appended already: `onSent` tells.
-   * Appends get their positions in the order of the calls, also across retries and failover.
-   * @throws ProblemError if it is refused for good (4xx, or the log is full): nothing was appended. 421 `not-master`
-   *   comes when its nodes have named a master for `2 * timeoutMs` that is none of them; an earlier attempt may have
-   *   appended it
-   * @throws TypeError, RangeError for a message, key or `waitMs` that cannot be sent
+   * Appends one message, or an atomic batch at consecutive seqs, exactly once. Resolves when `w`
+   * nodes have stored it, or after `waitMs` with the status `pending`. Appends are stored in call
+   * order, also across retries and failover.
+   *
+   * Retries without limit while no node responds or accepts appends, as during an election.
+   * `signal` aborts the call, but the message may already be stored if `onSent` has been called.
+   * @throws ProblemError if the append is rejected permanently (4xx, or the log is full); nothing
+   *   was appended. The exception is 421 `not-master`, thrown when the nodes have reported a master
+   *   outside `nodes` for `2 * timeoutMs`: an earlier attempt may have appended the message.
+   * @throws TypeError or RangeError for an invalid message, key or `waitMs`
    */
   append(messages: string | readonly string[], options: AppendOptions = {}): Promise<Receipt> {
-    // Not `async`: another promise for each append would cost a busy program a fifth of its speed.
+    // Not `async`: an extra promise per append would cost a busy program a fifth of its throughput.
     return this.#appends.append(messages, options);
   }
 
@@ -156,17 +164,19 @@ export class ReplicatedLogClient {
 
   #wrote(seq: number, logId: string | null): void {
     const { seq: before, logId: last } = this.#written;
-    // An older master does not say which log it is.
+    // Older masters do not send the log id.
     const isSame = last === null || logId === null || last === logId;
     this.#written = { seq: Math.max(isSame ? before : 0, seq), logId };
   }
 
   /**
-   * A page of the log as one node shows it. That may be less than other nodes show, or old if the master cannot
-   * reach the node. With `minSeq` or `afterMyWrites` only a node that shows that much answers.
-   * @throws ProblemError if it is refused, such as `not-caught-up` when no node shows `minSeq` in time; a TrimmedError if
-   *   `from` is before the first message that is kept
-   * @throws NoAnswerError if no node answers
+   * Reads a range of messages from one node. By default the result may be stale: the node may lag,
+   * or be partitioned from the master. With `minSeq` or `afterMyWrites`, only a node that has
+   * caught up that far serves the read.
+   * @throws ProblemError if the read is rejected, such as `not-caught-up` when no node reaches
+   *   `minSeq` in time
+   * @throws TrimmedError if `from` is before the start of the log
+   * @throws NoAnswerError if no node responds
    */
   async read(options: ReadOptions = {}): Promise<Page> {
     const snapshot = snapshotReadOptions(options);
@@ -176,8 +186,8 @@ export class ReplicatedLogClient {
   }
 
   /**
-   * The log up to its present end, entry by entry as they arrive. Goes on at the next node if one fails. Throws as
-   * `read` does.
+   * Streams the entries up to the current end of the log. If the node fails, the stream resumes at
+   * the next node. Throws as `read` does.
    */
   readAll(options: ReadOptions = {}): AsyncGenerator<Entry, void> {
     // The body of a generator would read the options only at the first `next()`.
@@ -196,11 +206,12 @@ export class ReplicatedLogClient {
   }
 
   /**
-   * One entry. With `w` the master is asked, with retries as in `append`, and answers when that many nodes hold the
-   * entry (or after `waitMs`). Without `w` any node that shows it answers.
-   * @throws TrimmedError if it is not kept any more; ProblemError `not-found` beyond the end of the log, or of its
-   *   committed part with `majority`
-   * @throws NoAnswerError if no node answers, without `w`
+   * Reads one entry from any node that has it. With `w`, the request goes to the master, is retried
+   * as in `append`, and resolves when that many nodes have stored the entry (or after `waitMs`).
+   * @throws TrimmedError if the entry has been trimmed
+   * @throws ProblemError `not-found` beyond the end of the log, or beyond its committed part with
+   *   `majority`
+   * @throws NoAnswerError if no node responds (only without `w`)
    */
   get(seq: number, options: WaitOptions & { readonly w: WriteConcern }): Promise<HeldEntry>;
   get(seq: number, options?: EntryOptions): Promise<Entry>;
@@ -220,13 +231,18 @@ export class ReplicatedLogClient {
   }
 
   /**
-   * Follows the log from seq `from` (default its first message), or after the entry with the id `after`, without end:
-   * every entry once and in order, while nodes come and go. If entries that it gave are cut off, another log begins, or
-   * what it would give next is trimmed, it calls `onReset` and goes on at the first seq that may differ. If its node
-   * stays behind another one, because the master cannot reach it or it hangs, the tail changes to the other one within
-   * `(nodes + 1) * tailCheckMs`; one that hangs costs `2 * timeoutMs` more.
-   * @throws LogResetError in place of a call of `onReset`, if there is none; the signal's reason when it aborts;
-   *   ProblemError if a node refuses (4xx)
+   * Follows the log indefinitely from seq `from` (default: its start), or after the entry whose id
+   * is `after`. Yields each entry once and in order, across node failures.
+   *
+   * If yielded entries are truncated, the log is replaced, or the next entry has been trimmed, the
+   * tail calls `onReset` and resumes at the first seq that may differ.
+   *
+   * If its node keeps lagging behind another, because it is partitioned from the master or hangs,
+   * the tail switches nodes within `(nodes + 1) * tailCheckMs`. A hanging node adds
+   * `2 * timeoutMs`.
+   * @throws LogResetError on a reset, if there is no `onReset`
+   * @throws ProblemError if a node rejects the request (4xx)
+   * @throws the signal's reason on abort
    */
   tail(options: TailOptions = {}): AsyncGenerator<TailEntry, void> {
     return this.#tail(snapshotTailOptions(options));
@@ -242,8 +258,8 @@ export class ReplicatedLogClient {
   }
 
   /**
-   * Deletes the messages before seq `before`, as far as they are committed, and resolves with the seq at which the log begins
-   * then. Waits for a master as `append` does.
+   * Deletes the committed messages before seq `before`, and resolves with the new start of the log.
+   * Waits for a master as `append` does.
    */
   async trim(before: number, options: CallOptions = {}): Promise<number> {
     const request = { call: 'trim', method: 'DELETE', path: `/messages?before=${before}` } as const;
@@ -257,8 +273,8 @@ export class ReplicatedLogClient {
   }
 
   /**
-   * The health of `node`, or of the first node that answers.
-   * @throws NoAnswerError if it does not answer
+   * The health of `node`, or by default of the first node that responds.
+   * @throws NoAnswerError if there is no response
    */
   async health(node?: string, options: CallOptions = {}): Promise<Health> {
     return this.#during(options.signal, (scope) => {
@@ -270,9 +286,11 @@ export class ReplicatedLogClient {
   }
 
   /**
-   * Makes another member the master of a cluster that elects it, and resolves when that one has taken over. Appends
-   * wait meanwhile. Asks once: after a NoAnswerError the master may have changed or not, which `health` tells.
-   * @throws ProblemError if the master goes on: `handover-failed` says why, `not-found` that this cluster elects none
+   * Transfers leadership to another member of a cluster that elects its master, and resolves when
+   * that member is the master. Appends wait meanwhile. The request is not retried: after a
+   * NoAnswerError, call `health` to see whether the master has changed.
+   * @throws ProblemError if the master stays: `handover-failed` gives the reason, and `not-found`
+   *   means that the master is fixed
    */
   async handOver(options: HandoverOptions = {}): Promise<Successor> {
     return this.#during(options.signal, (scope) =>
@@ -281,27 +299,30 @@ export class ReplicatedLogClient {
   }
 
   /**
-   * The members and readers as the master knows them, or another node if it does not answer.
-   * @throws NoAnswerError if no node answers
+   * Lists the members and read replicas according to the master, or to another node if the master
+   * does not respond.
+   * @throws NoAnswerError if no node responds
    */
   async members(options: CallOptions = {}): Promise<MemberList> {
     return this.#during(options.signal, (scope) => readMembers(this.#caller, this.#nodes, scope));
   }
 
   /**
-   * Makes the reader `id` a member, and resolves when a majority knows it (or after `waitMs`: then the status is
-   * `pending`). Waits until the reader has caught up, and for a master, as `append` does.
-   * @throws ProblemError if that cannot be, such as `no-such-reader`, or `reader-behind` after `waitMs`; nothing has
-   *   changed then
+   * Promotes the read replica `id` to a member. Resolves when a majority has stored the change, or
+   * after `waitMs` with the status `pending`. Waits for the replica to catch up, and for a master
+   * as `append` does.
+   * @throws ProblemError if the change is rejected, such as `no-such-reader`, or `reader-behind`
+   *   after `waitMs`; the membership is unchanged
    */
   async addMember(id: string, options: ChangeOptions = {}): Promise<ChangedMembers> {
     return this.#changeMembers(id, true, options);
   }
 
   /**
-   * Makes the member `id` a reader, which may be stopped then; else as `addMember`. For a name that is not in the list
-   * nothing changes.
-   * @throws ProblemError if it has to stay, as the master itself (`is-master`): nothing has changed
+   * Demotes the member `id` to a read replica, which can then be stopped. Resolves as `addMember`
+   * does. An unknown id is a no-op.
+   * @throws ProblemError if the member cannot be removed, such as `is-master`; the membership is
+   *   unchanged
    */
   async removeMember(id: string, options: ChangeOptions = {}): Promise<ChangedMembers> {
     return this.#changeMembers(id, false, options);
@@ -333,7 +354,9 @@ export class ReplicatedLogClient {
     }
   }
 
-  /** The error of a call. If it tells of another log, the next call takes that one. */
+  /**
+   * Returns `error`. If it shows that the pinned log was replaced, unpins the log for later calls.
+   */
   #failed(error: unknown): unknown {
     const isOver = error instanceof OtherLogError && error.wanted === this.#written.logId;
     if (isOver) this.#written = NOTHING_WRITTEN;

@@ -1,4 +1,7 @@
-/** How the client treats answers: valid ones, refusals, and those of broken servers and proxies. */
+/**
+ * How the client handles valid responses, rejections, and responses from broken servers and
+ * proxies.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { NoAnswerError, ProblemError, ReplicatedLogClient } from '../../src/client.ts';

@@ -1,4 +1,4 @@
-/** Programs that append all the time: over one long call, where there is one. */
+/** A program that appends continuously uses a bulk stream where the route supports it. */
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { describe, it } from 'node:test';
@@ -13,7 +13,7 @@ import { clientOf } from './support.ts';
 
 const MESSAGES = range(1, 200).map((n) => `m${n}`);
 
-/** Whether the bodies of all requests have ended, also those of long calls. */
+/** Whether all request bodies have ended, including those of bulk streams. */
 const haveEnded = (requests: readonly IncomingMessage[]) => requests.every((one) => one.complete);
 
 describe('a program that appends all the time', () => {
@@ -22,7 +22,7 @@ describe('a program that appends all the time', () => {
     const proxy = await startProxy(t, master);
     const client = clientOf([proxy]);
     const sent: string[] = [];
-    // Without a pause, which would be a rest.
+    // No pause between appends, because the client would treat it as an idle period.
     for (let inCall = 0; inCall < 20; ) {
       assert(sent.length < 10_000, 'it makes a request for each append');
       const { length: before } = proxy.requests;

@@ -1,4 +1,4 @@
-/** The client against real nodes that die, come back, lag and lose acks. */
+/** The client against real nodes that crash, restart, lag and lose acks. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FaultyProxy } from '../chaos/proxy.ts';
@@ -92,7 +92,7 @@ describe('a client of real nodes', () => {
     assert.deepEqual((await reading).messages, ['mine']);
     await setFaults(s1, late);
     await client.append('also mine', { w: 1 });
-    // The secondary must not wait, so the next node is asked.
+    // With `waitMs: 0` the secondary rejects at once, so the read fails over to the master.
     const now = await client.read({ afterMyWrites: true, waitMs: 0 });
     assert.deepEqual(now.messages, ['mine', 'also mine']);
   });
@@ -101,7 +101,7 @@ describe('a client of real nodes', () => {
     const { master, secondaries, s1, s2 } = await startCluster(t);
     const client = clientOf([s1, s2, master]);
     await client.append('before');
-    // With one secondary stopped, all of these are under way when the master dies.
+    // With one secondary paused, all these appends are pending when the master is killed.
     s2.pause();
     const texts = range(1, 10).map((number) => `m${number}`);
     const appends = texts.map((text) => client.append(text, { w: 3 }));
@@ -128,7 +128,7 @@ describe('a client of real nodes', () => {
     await spare.stop();
     const appending = client.append('b');
     const ports = secondaries.map(({ port }) => port);
-    // Master and secondary have exchanged their addresses.
+    // The master and a secondary swap addresses.
     await startSecondary(t, { NODE_ID: 'other', PORT: master.port });
     await startMaster(t, ports, { ...FAST, PORT: spare.port });
     assert.deepEqual((({ seq, epoch }) => [seq, epoch])(await appending), [2, 2]);
@@ -149,7 +149,7 @@ describe('a client of real nodes', () => {
     await tail.until(2);
     link.disturb('cut');
     await writer.append(['c', 'd'], { w: 2 });
-    // The first node waits in vain, the next one has it.
+    // The first node times out waiting for `minSeq`, and the second serves the read.
     const other = clientOf([s1, s2]);
     assert.equal((await other.read({ minSeq: 4, waitMs: 1000 })).length, 4);
     await tail.until(4);

@@ -1,4 +1,7 @@
-/** The client against real members that elect their master: what was acknowledged is there once, in one order. */
+/**
+ * The client against real members with elections: every acknowledged append is stored once, in the
+ * same order on all members.
+ */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { type LogReset, type Receipt, ReplicatedLogClient } from '../../src/client.ts';
@@ -10,16 +13,19 @@ import { waitFor } from '../support/wait.ts';
 import { RecordedTail } from './support.ts';
 
 const PAUSES = { backoffBaseMs: 10, backoffMaxMs: 200 };
-/** For handovers: they take longer on a busy machine, and nobody is to seem away who is only slow. */
+/**
+ * For leadership transfers, which are slow on a busy machine. A slow node must not be taken for a
+ * failed one.
+ */
 const UNHURRIED = { ELECTION_TIMEOUT_MS: 5000, HEARTBEAT_TIMEOUT_MS: 5000 };
 
-/** A client whose calls end with the test, also where it fails. */
+/** A client whose calls are aborted when the test ends, even if it fails. */
 function clientOf(t: TestContext, nodes: readonly string[]): ReplicatedLogClient {
   const { signal } = t;
   return new ReplicatedLogClient({ nodes, signal, timeoutMs: 2000, tailCheckMs: 500, ...PAUSES });
 }
 
-/** Appends texts of its own, several at a time and without end. */
+/** Appends unique messages from three concurrent loops until it is stopped. */
 class Writer {
   readonly acknowledged: { readonly text: string; readonly receipt: Receipt }[] = [];
   readonly #running: Promise<unknown>;
@@ -28,7 +34,7 @@ class Writer {
 
   constructor(name: string, client: ReplicatedLogClient) {
     this.#running = Promise.all(range(1, 3).map(() => this.#write(name, client)));
-    this.#running.catch(() => {}); // `stop` tells it.
+    this.#running.catch(() => {}); // `stop` rethrows the error.
   }
 
   async #write(name: string, client: ReplicatedLogClient): Promise<void> {
@@ -39,7 +45,7 @@ class Writer {
     }
   }
 
-  /** Waits until appends that were sent from now on are acknowledged, by the master of now. */
+  /** Waits until new appends are acknowledged, which shows that the current master is reached. */
   async goesOn(): Promise<void> {
     const before = this.acknowledged.length;
     await waitFor('appends to go on', () => this.acknowledged.length > before + 10);
@@ -52,7 +58,10 @@ class Writer {
   }
 }
 
-/** Follows the log, and keeps what is valid of it. What is committed is never taken back: such a tail would fail. */
+/**
+ * Records a tail. A `local` tail drops truncated entries. A `majority` tail has no `onReset`, so
+ * any reset fails the test.
+ */
 function follower(t: TestContext, client: ReplicatedLogClient, readConcern: 'local' | 'majority') {
   const onReset = ({ from }: LogReset) => void tail.entries.splice(from - 1);
   const options = readConcern === 'local' ? { readConcern, onReset } : { readConcern };
@@ -60,7 +69,7 @@ function follower(t: TestContext, client: ReplicatedLogClient, readConcern: 'loc
   return tail;
 }
 
-/** Two clients write unique texts and follow the log, while `disturb` is at work. */
+/** Two clients append unique messages and tail the log while `injectFaults` runs. */
 async function runAppends(
   t: TestContext,
   environment: Environment,
@@ -82,7 +91,10 @@ async function runAppends(
   await checkLogs(members, writers, followers);
 }
 
-/** Every acknowledged text is at its seq on every member, once, and every tail saw each entry once. */
+/**
+ * Checks that every member has each acknowledged message once at its seq, and that every tail saw
+ * each entry once.
+ */
 async function checkLogs(
   members: Members,
   writers: readonly Writer[],

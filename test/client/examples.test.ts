@@ -1,4 +1,7 @@
-/** Runs every example as a program on a cluster of its own. An example without a check here fails. */
+/**
+ * Runs every example as a program against its own cluster. An example without a check in this file
+ * fails.
+ */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
@@ -21,13 +24,13 @@ import { waitFor } from '../support/wait.ts';
 
 const EXAMPLES = fileURLToPath(new URL('../../examples', import.meta.url));
 
-/** Where an example finds its nodes. */
+/** The nodes that an example is given. */
 interface Nodes {
   readonly master: { readonly url: string };
   readonly secondaries: readonly { readonly url: string }[];
 }
 
-/** For a program in Python that gets the directory of the examples first. */
+/** Imports `Log` in a Python program whose first argument is the examples directory. */
 const IMPORT = 'import sys; sys.path.append(sys.argv[1]); from log import Log';
 const skip = spawnSync('python3', ['--version']).status !== 0 && 'there is no python3';
 
@@ -44,7 +47,7 @@ function start(
   return new CommandRun(t, [...command, ...args], { NODES });
 }
 
-/** Waits until it exits with 0; returns the lines that it printed. */
+/** Waits for exit code 0, and returns the lines of stdout. */
 async function linesOf(example: CommandRun): Promise<string[]> {
   return (await example.succeeded()).trimEnd().split('\n');
 }
@@ -74,13 +77,13 @@ const CHECKS: Record<string, (t: TestContext, cluster: Cluster<RunningNode>) => 
   },
 };
 
-/** Those in Python. */
+/** The checks of the Python examples. */
 const PYTHON_CHECKS: typeof CHECKS = {
   'log.py': async (t, { master, secondaries }) => {
     const program = `${IMPORT}; next(Log(sys.argv[2]).follow(query="since=x"))`;
     const refused = new CommandRun(t, ['python3', '-Bc', program, EXAMPLES, master.url], {});
     assert.match((await refused.ended).errors, /HTTPError: HTTP Error 400/);
-    // It asks a secondary first, which takes no appends.
+    // The first node is a secondary, which rejects appends.
     const nodes = { master: secondaries[0] as RunningNode, secondaries: [master] };
     const followed = start(t, 'log.py', nodes, ['follow']);
     const receipts = await linesOf(start(t, 'log.py', nodes, ['append', 'a "ß"', 'b']));
@@ -103,7 +106,7 @@ const PYTHON_CHECKS: typeof CHECKS = {
 };
 
 const files = readdirSync(EXAMPLES);
-/** Shared by the examples, and no program. */
+/** A module that the examples import; not an example itself. */
 const SHARED = 'nodes.ts';
 
 describe('the example', () => {

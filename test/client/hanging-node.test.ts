@@ -19,7 +19,7 @@ function clientWithoutTimeouts(nodes: readonly { readonly url: string }[]) {
   return clientOf(nodes, { timeoutMs: never, tailCheckMs: never, signal });
 }
 
-/** A node that holds its responses until the test sends them. */
+/** A node that does not respond until the test ends its responses. */
 async function hangingNode(t: TestContext) {
   const open = new Set<ServerResponse>();
   const node = await fakeNode(t, (res) => {

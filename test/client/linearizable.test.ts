@@ -1,4 +1,4 @@
-/** Linearizable reads: they go on at another node, and again, until one has confirmed them or their time is up. */
+/** Linearizable reads fail over and retry until a node confirms them or `waitMs` passes. */
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
@@ -17,7 +17,7 @@ import {
 const readConcern = 'linearizable';
 const LOG = { 'log-length': '3', 'log-epoch': '1', 'log-committed': '2' };
 
-/** The ways of reading, each with the answer that a node gives. */
+/** Each read method, with a successful response to it. */
 const READS: Record<
   string,
   {

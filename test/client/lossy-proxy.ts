@@ -1,4 +1,7 @@
-/** A proxy for tests of the append path, with the habits of real proxies and with faults that a test switches on and off. */
+/**
+ * A proxy for tests of the append path. It imitates the limits of real proxies, and injects faults
+ * on demand.
+ */
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import type { TestContext } from 'node:test';
@@ -11,7 +14,7 @@ export type Fault = 'reset' | 'bad-gateway' | 'late' | 'lose-response' | 'delay'
 export interface ProxyRules {
   /** The URL of the node for the next request. */
   target(): string;
-  /** Whether it holds requests and responses back until they are complete. */
+  /** Whether it buffers requests and responses until they are complete. */
   readonly buffers?: boolean;
   /** Whether it returns 403 for `/appends`. */
   readonly blocksBulk?: boolean;

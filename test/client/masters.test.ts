@@ -1,4 +1,7 @@
-/** How the client follows a master that is elected: by its id, at the URLs that it was given, to the newest epoch. */
+/**
+ * How the client follows an elected master: by id, only at its configured URLs, and to the highest
+ * epoch.
+ */
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
@@ -16,14 +19,14 @@ import {
   refusing,
 } from './support.ts';
 
-/** What a fake member says in `/health`, and how it answers an append. */
+/** What a fake member reports in `/health`, and how it responds to an append. */
 interface Fake {
   role?: string;
   status?: string;
-  /** The id and epoch of the master that it names; null for none. */
+  /** The id and epoch of the master that it reports; null for none. */
   names: readonly [id: string, epoch: number] | null;
   onAppend?: (res: ServerResponse, index: number) => void;
-  /** Whether `/health` is never answered. */
+  /** Whether `/health` hangs. */
   hangs?: boolean;
 }
 
@@ -33,14 +36,14 @@ function masterOf(names: Fake['names']): object | null {
   return names && { id: names[0], url: `http://${names[0]}.invalid:8080`, epoch: names[1] };
 }
 
-/** The refusal of a member that is not the master, or knows of none. */
+/** Rejects with 421 and a master hint, or with 503 if the member knows of no master. */
 function refuse(res: ServerResponse, names: Fake['names']): void {
   if (names === null) {
     json(res, 503, problem(503, 'no-master', { reason: null }), { 'retry-after': '60' });
   } else json(res, 421, problem(421, 'not-master', { master: masterOf(names) }));
 }
 
-/** A member whose answers follow `fake`, which a test may change. */
+/** A member that behaves as `fake` describes. A test may change `fake` at any time. */
 function fakeMember(t: TestContext, id: string, fake: Fake): Promise<FakeNode> {
   let appends = 0;
   return fakeNode(t, async (res, { url, method }) => {
@@ -66,18 +69,18 @@ function keyIn(headers: NodeJS.Dict<string | string[]>): string {
   return String(headers['idempotency-key']).replace(/"/g, '');
 }
 
-/** A client of fake members a, b, c, as far as they are given. */
+/** A client of up to three fake members, named a, b and c. */
 async function clientOfMembers(t: TestContext, fakes: Fake[], options = {}) {
   const ids = MEMBERS.map(({ id }) => id);
   const nodes = await Promise.all(fakes.map((fake, i) => fakeMember(t, ids[i] as string, fake)));
-  // Also where a test fails, no call goes on.
+  // Aborts the remaining calls, even if the test fails.
   const end = new AbortController();
   t.after(() => end.abort());
   const client = clientOf(nodes, { signal: end.signal, ...options });
   return { client, nodes: nodes as [FakeNode, FakeNode, FakeNode] };
 }
 
-/** Members that follow b, of epoch 1. */
+/** Members whose master is b, at epoch 1. */
 function followersOfB(): [Fake, Fake, Fake] {
   return [{ names: ['b', 1] }, { role: 'master', names: ['b', 1] }, { names: ['b', 1] }];
 }
@@ -99,7 +102,7 @@ describe('a client of members', () => {
   it('knows of a handover also when another node tells first that it has come about', async (t) => {
     const fakes = followersOfB();
     const { client } = await clientOfMembers(t, fakes);
-    // It hands over, and never answers.
+    // The master transfers leadership but never responds.
     fakes[1].onAppend = () => {
       fakes[0].names = ['a', 2];
       fakes[2].names = ['a', 2];
@@ -181,7 +184,7 @@ describe('a client of members', () => {
 
   it('does not go round between two that name each other', async (t) => {
     const fakes = followersOfB();
-    // With a short time-out it would soon say that the master is none of its nodes.
+    // With a short timeout, the client would soon conclude that the master is not among its nodes.
     const { client, nodes } = await clientOfMembers(t, fakes, { backoffBaseMs: 20 });
     fakes[1].onAppend = (res) => refuse(res, ['c', 1]);
     fakes[2].onAppend = (res) => refuse(res, ['b', 1]);
@@ -194,7 +197,7 @@ describe('a client of members', () => {
 
   it('leaves a master that hangs when the others have another one', async (t) => {
     const fakes = followersOfB();
-    // By its own time-out it would wait for a minute.
+    // The request timeout alone would take a minute.
     const { client, nodes } = await clientOfMembers(t, fakes);
     fakes[1].onAppend = () => {
       fakes[1].hangs = true;
@@ -222,7 +225,7 @@ describe('a client of members', () => {
     const behind = await clientOfMembers(t, [strange]);
     const appending = behind.client.append('one', { signal: AbortSignal.timeout(DEADLINE_MS) });
     await waitFor('some refusals', () => appendsAt(behind.nodes[0]).length > 2);
-    // As behind a load balancer that now goes to another one.
+    // Simulates a load balancer that now routes to the master.
     strange.role = 'master';
     await appending;
   });

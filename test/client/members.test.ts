@@ -1,4 +1,4 @@
-/** How a client reads the list of members, and has it changed. */
+/** How the client reads and changes the membership. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { Retry } from '../../src/client.ts';
@@ -20,7 +20,10 @@ const LIST = {
   readers: [{ id: 'd', url: 'http://d:8080' }],
 };
 
-/** A client of one node that gives these answers, the last one from then on. */
+/**
+ * A fake node that sends these responses in order and repeats the last one, with its client's
+ * retries.
+ */
 async function answering(t: TestContext, ...answers: Answering[]) {
   const retries: Retry[] = [];
   const onRetry = (retry: Retry) => retries.push(retry);

@@ -1,4 +1,4 @@
-/** What is decided by where the log ends, or by the clock: conditional appends, and reads and tails of a part of it. */
+/** Calls that depend on the end of the log or on time: `expectedLength`, `last` and `since`. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { ProblemError } from '../../src/client.ts';
@@ -9,7 +9,7 @@ import { checkAnswers, clientOf, collected, fakeNode, refusing, seqsOf } from '.
 
 checkAnswers();
 
-/** A master alone that has these messages, and its client. */
+/** Starts a single master with these messages, and a client of it. */
 async function startWith(t: TestContext, messages: readonly string[]) {
   const master = await startMaster(t, []);
   const client = clientOf([master]);
@@ -78,7 +78,7 @@ describe('the newest messages', () => {
     const following = tail.next().then(({ value }) => {
       next = value?.message;
     });
-    // It may begin after this append, and then before the next one.
+    // The tail may connect after any of these appends, so keep appending until it yields.
     while (next === undefined) await client.append('d');
     assert.equal(next, 'd');
     await following;

@@ -1,4 +1,6 @@
-/** A client that has appended is not shown another log, which a node may still have from before. */
+/**
+ * After an append, the client does not read from a different log that a stale node may still have.
+ */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';

@@ -1,4 +1,4 @@
-/** `examples/log.py` as programs use it: with real nodes, and with a balancer or a proxy between. */
+/** `examples/log.py` against real nodes, directly and through load balancers and proxies. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { type IncomingMessage, request, type ServerResponse } from 'node:http';
@@ -25,7 +25,7 @@ const EXAMPLES = fileURLToPath(new URL('../../examples', import.meta.url));
 const PYTHON = process.env.PYTHON ?? 'python3';
 const skip = spawnSync(PYTHON, ['--version']).status !== 0 && 'there is no python3';
 
-/** Runs a program that has `Log` and the nodes as `nodes`. */
+/** Runs a Python program with `Log` imported and the node URLs in `nodes`. */
 function python(
   t: TestContext,
   nodes: readonly { readonly url: string }[],
@@ -66,7 +66,7 @@ for thread in threads: thread.join()
 print(errors, len(log.read()))`,
     );
     assert.equal(await run.succeeded(), '[] 200\n');
-    // Without keeping them there are 200; a machine that is busy may lose some.
+    // Without reuse there would be 200 connections. A busy machine may lose a few.
     assert.ok(new Set(before.requests.map(({ socket }) => socket)).size < 50);
   });
 
@@ -250,7 +250,7 @@ except TimeoutError as error: print(error)`,
 
   it('uses the proxy that it is told, and none of the environment', async (t) => {
     const master = await startRecovered(t, []);
-    // A proxy is asked for whole URLs.
+    // Requests to a proxy use absolute URLs.
     const { server: proxy, url, requests } = await startProxy(t, { url: '' });
     const asked = () => requests.map(({ method, url }) => `${method} ${url}`);
     proxy.on('connect', (req, client: Socket) => {
@@ -274,7 +274,8 @@ except TimeoutError as error: print(error)`,
   it('follows on at another node, and after a reset, without gap or repeat', async (t) => {
     const { master, secondaries } = await startCluster(t, { count: 1 });
     await append(master, { messages: ['a', 'b', 'c', 'd'], w: 2 });
-    // Each answer breaks off after an event and a half; one of two nodes is not told where the reader was.
+    // Each response is interrupted after one and a half events. One of the two proxies drops
+    // `Last-Event-ID`.
     const breaking = (node: { readonly url: string }, isDeaf: boolean) =>
       fakeNode(t, (res, { url, headers }) => {
         const id = isDeaf ? {} : { 'last-event-id': String(headers['last-event-id']) };

@@ -1,4 +1,6 @@
-/** `onRetry`: a call that goes on without limit says whom it tries, and why in vain. */
+/**
+ * `onRetry` reports the nodes and the error of each backoff of a call that retries without limit.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ProblemError, type Retry } from '../../src/client.ts';
@@ -19,7 +21,7 @@ describe('onRetry', () => {
   it('is told of each pause of an append, until there is an answer', async (t) => {
     const told: Retry[] = [];
     const recovering = refusing(503, 'recovering');
-    // Not enough nodes hold it yet, so the client asks again: no failure.
+    // A 202 makes the client poll again, but is not a failure.
     const pending: Answering = (res) => json(res, 202, { ...RECEIPT, pending: ['s1'] });
     const answer = inTurn(recovering, recovering, pending, (res) => res.destroy(), accept);
     const onRetry = (retry: Retry) => told.push(retry);

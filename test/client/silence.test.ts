@@ -1,19 +1,19 @@
-/** A program that passes no `onRetry` learns by a warning for whom its calls wait. */
+/** Without `onRetry`, a stalled call emits a process warning that names the cause. */
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it, mock } from 'node:test';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { accept, fakeNode, json, RECEIPT, refusing } from './support.ts';
 
-/** More than a call is silent without a word, in ms. */
+/** Longer than the stall threshold, in ms. */
 const LONG_MS = 3500;
 
 const warnings: Error[] = [];
-/** How much time has been skipped, in ms. */
+/** How far the test has advanced the clock, in ms. */
 let skippedMs = 0;
 
 const refuse = refusing(503, 'recovering');
 
-/** The warnings about a node. */
+/** The warnings that mention a URL. */
 function about(url: string): string[] {
   return warnings.map(({ message }) => message).filter((message) => message.includes(url));
 }
@@ -22,7 +22,7 @@ describe('a call that waits in silence', { timeout: DEADLINE_MS }, () => {
   before(() => {
     process.on('warning', (warning) => warnings.push(warning));
     const now = performance.now.bind(performance);
-    // Time hardly passes by itself, so that no call takes long because the machine is busy.
+    // Slows the clock 1000-fold, so that a busy machine cannot trigger a warning.
     mock.method(performance, 'now', () => now() / 1000 + skippedMs);
   });
 

@@ -1,4 +1,7 @@
-/** Answers that break off, nodes that send too much or too little, and slow readers. */
+/**
+ * `readAll` and `tail` with interrupted responses, duplicates, gaps, resets, stale nodes and slow
+ * consumers.
+ */
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
@@ -147,7 +150,7 @@ describe('a tail', () => {
 
 const resetEvent = (from: number, logId = 'M', reason = 'cut') =>
   `id: ${from - 1}-${logId}\nevent: reset\ndata: ${JSON.stringify({ from, logId, reason })}\n\n`;
-/** With an id that has more than the seq. */
+/** An event whose id includes the log id. */
 const fullEvent = (seq: number, logId = 'L') => event(seq).replace('\n', `-${logId}\n`);
 
 describe('a tail that is reset', () => {
@@ -226,14 +229,17 @@ describe('a tail that is reset', () => {
   });
 });
 
-/** The headers of `/messages` of a fake node. */
+/** The position headers of a fake node. */
 interface Shown {
   readonly length: number;
   readonly epoch?: number;
   readonly logId?: string;
 }
 
-/** A node that shows more at each request, up to the last of `shown`, but sends tails only the first. */
+/**
+ * A node whose position advances through `positions` with each HEAD request. Its tails get only the
+ * entries of the first position.
+ */
 async function showing(t: TestContext, ...shown: [Shown, ...Shown[]]) {
   let asked = 0;
   return fakeNode(t, (res, { method, headers }) => {

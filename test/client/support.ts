@@ -1,4 +1,4 @@
-/** Shared by the tests of the client: servers with scripted answers, and recorded tails. */
+/** Helpers for the client tests: fake nodes with scripted responses, and recorded tails. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { TestContext } from 'node:test';
 import { ReplicatedLogClient, type TailEntry, type TailOptions } from '../../src/client.ts';
@@ -8,18 +8,27 @@ import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
 const ask = globalThis.fetch;
 
-/** Checks what the clients of a file are answered against `openapi.yaml`; to be called by each file with real nodes. */
+/**
+ * Validates every response to the clients of a test file against `openapi.yaml`. Each file that
+ * uses real nodes calls it.
+ */
 export function checkAnswers(): void {
   globalThis.fetch = describedFetch(ask);
 }
 
-/** Short pauses, for requests that must fail and be retried. No node is given up because the machine is busy. */
+/**
+ * Short backoffs for requests that must fail and be retried, and a timeout that a busy machine does
+ * not reach.
+ */
 export const QUICK = { timeoutMs: DEADLINE_MS, backoffBaseMs: 5, backoffMaxMs: 50 };
 
-/** For a node that never answers: a test waits for this time-out, and the other nodes must answer within it. */
+/**
+ * For a node that never responds. The test waits for this timeout, and the other nodes must respond
+ * within it.
+ */
 export const IMPATIENT = { ...QUICK, timeoutMs: 1500 };
 
-/** One request that a fake node got. */
+/** A request that a fake node has received. */
 export interface Seen {
   readonly method: string;
   readonly url: string;
@@ -31,11 +40,14 @@ export interface Seen {
 export interface FakeNode {
   readonly url: string;
   readonly seen: Seen[];
-  /** A client of this node alone. */
+  /** A client of only this node. */
   readonly client: ReplicatedLogClient;
 }
 
-/** Answers the n-th request of a fake node (from 0); without an answer the client waits. */
+/**
+ * Handles the request with this index (from 0) at a fake node. If it sends no response, the client
+ * keeps waiting.
+ */
 export type Answering = (res: ServerResponse, seen: Seen, index: number) => void;
 
 /** A client of these nodes. */
@@ -43,13 +55,16 @@ export function clientOf(nodes: readonly { readonly url: string }[], options = {
   return new ReplicatedLogClient({ nodes: nodes.map(({ url }) => url), ...QUICK, ...options });
 }
 
-/** A server on loopback, closed after the test; the options are those of its client. Members pass appends on to it alone. */
+/**
+ * A server on loopback that is closed after the test; `options` configure its client. It rejects
+ * `/appends`, so clients and forwarding members send it single appends.
+ */
 export async function fakeNode(t: TestContext, answer: Answering, options = {}): Promise<FakeNode> {
   const seen: Seen[] = [];
   const server = createServer(async (req, res) => {
     let body = '';
     req.on('error', () => {});
-    // Its body has no end.
+    // Rejects before reading the body, which never ends for a bulk stream.
     if (req.url === '/appends') return json(res, 404, problem(404, 'not-found'));
     for await (const chunk of req) body += chunk;
     const { method = '', url = '', headers } = req;
@@ -60,7 +75,7 @@ export async function fakeNode(t: TestContext, answer: Answering, options = {}):
   return { url, seen, client: clientOf([{ url }], options) };
 }
 
-/** Answers with JSON. */
+/** Responds with JSON. */
 export function json(res: ServerResponse, status: number, body: object, headers = {}): void {
   const type = status < 400 ? 'application/json' : 'application/problem+json';
   res.writeHead(status, { 'content-type': type, ...headers }).end(JSON.stringify(body));
@@ -71,23 +86,23 @@ export function problem(status: number, name: string, fields: object = {}): obje
   return { type: `/problems/${name}`, title: name, status, detail: `it is ${name}`, ...fields };
 }
 
-/** Answers with a problem. */
+/** A handler that responds with a problem. */
 export function refusing(status: number, name: string, fields = {}, headers = {}) {
   return (res: ServerResponse) => json(res, status, problem(status, name, fields), headers);
 }
 
-/** Gives these answers one after the other, and the last one from then on. */
+/** Uses these handlers in order, and repeats the last one. */
 export function inTurn(...answers: Answering[]): Answering {
   return (res, seen, index) => answers[Math.min(index, answers.length - 1)]?.(res, seen, index);
 }
 
-/** Answers with a receipt. */
+/** Responds with a receipt. */
 export const accept = (res: ServerResponse) => json(res, 201, RECEIPT);
 
 export const seqsOf = (entries: readonly { readonly seq: number }[]) =>
   entries.map(({ seq }) => seq);
 
-/** A receipt as a master of one node gives it. */
+/** The receipt of a single-node cluster. */
 export const RECEIPT = { seq: 1, epoch: 1, w: 1, acked: ['master'], pending: [] };
 
 /** Follows the log until the test is over, and records the entries. */

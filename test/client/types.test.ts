@@ -1,4 +1,7 @@
-/** Programs that were written against earlier versions of the types: `npm run typecheck` compiles them. */
+/**
+ * Programs written against earlier versions of the types must still compile; `npm run typecheck`
+ * checks them.
+ */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import {
@@ -48,7 +51,7 @@ it('knows three roles, and readers only if it asks for them', async (t) => {
   assert.equal(reader.role === 'reader' && reader.held, 4);
 });
 
-/** It knows no `logId`. */
+/** Predates `Page.logId`. */
 class FakeClient implements Pick<ReplicatedLogClient, 'read' | 'lastWritten'> {
   readonly lastWritten = 0;
   async read(_options?: ReadOptions): Promise<Page> {

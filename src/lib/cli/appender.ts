@@ -1,6 +1,7 @@
 /**
- * Appends batches one after the other: each is sent when the one before is answered, so the log has all in the order of
- * the input. Counts what is stored, tells on a terminal how far it is, and everywhere for whom it waits.
+ * Appends batches sequentially, each after the response to the previous one, so the log keeps the
+ * input order. Counts the stored messages, shows progress on a terminal, and reports on stderr
+ * which nodes it is waiting for.
  */
 import {
   NoAnswerError,
@@ -15,20 +16,31 @@ import { note } from './failures.ts';
 import { PART_END } from './input.ts';
 import type { StatusLine } from './output.ts';
 
-/** How often a wait for a write concern is told, in ms. The master counts whole seconds. */
+/**
+ * How often a pending write concern is polled and reported, in ms. The master waits in whole
+ * seconds.
+ */
 const WAIT_PART_MS = 1000;
-/** How long an append may look for the master at least, in ms, if some node answers. */
+/**
+ * The minimum time that an append may spend on master discovery while some node responds, in ms.
+ */
 const SEARCH_MS = 3000;
-/** How often progress is told, in ms. */
+/** The interval between progress updates, in ms. */
 const PROGRESS_MS = 250;
 
 export interface AppenderOptions {
   readonly w: WriteConcern | undefined;
-  /** How long all batches may wait for `w` without success, in ms; Infinity for as long as it takes. */
+  /**
+   * How long consecutive batches may wait for `w` in total without an acknowledgement, in ms;
+   * Infinity for no limit.
+   */
   readonly waitMs: number;
-  /** The idempotency key of the first batch; that of a later one ends with its number. */
+  /** The idempotency key of the first batch. Later batches add `/<batch number>`. */
   readonly key: string;
-  /** How many messages the log must have before the first batch, and no others between the batches. */
+  /**
+   * The required log length before the first batch. No other writer may append between the batches
+   * either.
+   */
   readonly expectedLength: number | undefined;
 }
 
@@ -39,21 +51,21 @@ export class Appender {
   readonly #startedAt = performance.now();
   #toldAt = this.#startedAt;
   #batches = 0;
-  /** Asks once more for the last batch; null if that had time to wait itself. */
+  /** Polls the last batch again; null if that batch had time to wait for `w` itself. */
   #askAgain: ((signal: AbortSignal) => Promise<Receipt>) | null = null;
-  /** Until when batches wait, and when the last one was answered. */
+  /** When the wait for `w` ends, for the current batch and those that follow it without a pause. */
   #end = 0;
   #answeredAt = Number.NEGATIVE_INFINITY;
-  /** Whether a node has ever answered. */
+  /** Whether any node has ever responded. */
   #isHeard = false;
   #failure = 'no master answers';
-  /** For whom it waits, as it was said last; empty once a batch has not waited. */
+  /** The pending nodes that were last reported; cleared when a batch is acknowledged at once. */
   #missing = '';
-  /** How many messages are stored. */
+  /** The number of stored messages. */
   stored = 0;
-  /** How many were sent last, and may be stored or not; 0 when that is known. */
+  /** The number of messages that were sent but whose outcome is unknown. */
   unsure = 0;
-  /** The receipt of the last batch; null before the first one is stored. */
+  /** The receipt of the last batch; null until a batch is stored. */
   last: Receipt | null = null;
 
   constructor(client: ReplicatedLogClient, status: StatusLine, options: AppenderOptions) {
@@ -63,14 +75,16 @@ export class Appender {
   }
 
   /**
-   * Appends the messages as one unit.
-   * @throws as `append` of the client, and a NoAnswerError if no master answers in the time to wait
+   * Appends the messages atomically.
+   * @throws the errors of the client's `append`; NoAnswerError if no master responds before the
+   *   deadline
    */
   async append(messages: readonly string[]): Promise<Receipt> {
     const { waitMs } = this.#options;
     this.#batches += 1;
     const now = performance.now();
-    // What comes after a pause has all the time again. What came at once waits for an absent node once.
+    // A pause in the input restarts the deadline. Back-to-back batches share it, so they wait only
+    // once for a node that is down.
     if (now - this.#answeredAt > PART_END.pauseMs) this.#end = now + waitMs;
     const limit = new AbortController();
     const limitMs = Math.max(this.#end - now, SEARCH_MS);
@@ -82,7 +96,7 @@ export class Appender {
       if (receipt.status === 'acknowledged') this.#end = this.#answeredAt + waitMs;
       return receipt;
     } catch (error) {
-      // 421 comes after a search, in which an earlier attempt may have succeeded.
+      // A 421 is thrown after retries, and an earlier attempt may have stored the batch.
       if (error instanceof ProblemError && error.status !== 421) this.unsure = 0;
       if (!limit.signal.aborted) throw error;
       throw new NoAnswerError(`waited ${Math.round(limitMs / 1000)} s: ${this.#failure}`);
@@ -91,25 +105,25 @@ export class Appender {
     }
   }
 
-  /** The last seq that was given; 0 before the first. */
+  /** The seq of the last stored message; 0 if there is none. */
   get lastSeq(): number {
     return this.last === null ? 0 : this.last.seq + this.last.count - 1;
   }
 
   /**
-   * Makes `last` tell how it is in the end. Who holds the last batch holds all before it; but if one before has waited in
-   * vain, it did not wait itself.
+   * Polls the last batch again if earlier batches had used up its time to wait. A node that has the
+   * last batch has all earlier ones too, so `last` then gives the final status of the whole input.
    */
   async settle(): Promise<void> {
     const limit = AbortSignal.timeout(SEARCH_MS);
     this.#end = performance.now() + WAIT_PART_MS;
-    // Without an answer what is known stays true.
+    // Without a response, the previous receipt is still valid.
     this.last = (await this.#askAgain?.(limit).catch(() => null)) ?? this.last;
   }
 
   /**
-   * Ends the append if nobody has answered it yet: then there is no cluster. One that was there is waited for, as while
-   * its master starts again.
+   * Gives up if no node has ever responded, because then there is probably no cluster. Once a node
+   * has responded, retries continue, for example while the master restarts.
    * @throws the error of the retry
    */
   checkRetry(retry: Retry): void {
@@ -121,7 +135,10 @@ export class Appender {
     if (!this.#isHeard && failingMs + pauseMs > patienceMs) throw error;
   }
 
-  /** Waits in parts, to tell meanwhile who lacks the messages. Each part has the same key, so they are stored once. */
+  /**
+   * Waits for `w` in short polls, to report the pending nodes in between. All polls use the same
+   * key, so the batch is stored once.
+   */
   async #untilHeld(messages: readonly string[], signal: AbortSignal): Promise<Receipt> {
     const { w, key: first, expectedLength: before } = this.#options;
     const expectedLength = before === undefined ? undefined : before + this.stored;
@@ -167,7 +184,7 @@ export class Appender {
     return { ...receipt, isDuplicate };
   }
 
-  /** Shows how far it is, unless that was shown just now. */
+  /** Updates the progress line, at most every `PROGRESS_MS`. */
   showProgress(): void {
     const now = performance.now();
     if (now - this.#toldAt < PROGRESS_MS) return;

@@ -1,15 +1,23 @@
-/** Groups messages into appends. Of a file no more is in memory than a batch and the longest message of a node. */
+/**
+ * Groups messages into batches. Memory use is bounded by one batch plus the largest message that a
+ * node accepts.
+ */
 import type { Part } from './input.ts';
 import { InputLines } from './lines.ts';
 
-/** Messages in one append, and characters of them unless one alone has more. */
+/**
+ * The limits of a batch, in messages and in characters. A longer message forms a batch of its own.
+ */
 export const BATCH_MESSAGES = 1000;
 export const BATCH_LENGTH = 1024 * 1024;
 
-/** Messages that come together, for to await each would take most of the time; null ends a batch. */
+/**
+ * Messages are passed in groups, because an `await` per message would dominate the run time. Null
+ * ends the current batch.
+ */
 type Group = Iterable<string> | null;
 
-/** The messages in batches, in order. */
+/** Splits the messages into batches, in order. */
 export async function* batchesOf(groups: AsyncIterable<Group> | Group[]): AsyncGenerator<string[]> {
   const batch: string[] = [];
   let length = 0;
@@ -26,10 +34,12 @@ export async function* batchesOf(groups: AsyncIterable<Group> | Group[]): AsyncG
 }
 
 /**
- * The lines of an input. An empty line is a message as well; the last line may lack its end.
- * @param isFixed whether the same input makes the same batches each time. Else a batch ends with its part, so that no
- *   line waits for the next ones
- * @throws CommandError for a line that is no text or too long, before any line of its part
+ * Yields the lines of the input. An empty line is a message too, and the last line needs no
+ * terminator.
+ * @param isDeterministic whether the same input must always produce the same batches. Otherwise
+ *   each part ends a batch, so that no line waits for further input
+ * @throws CommandError for a line that is invalid text or too long, before any line of its part is
+ *   yielded
  */
 export async function* linesOf(
   parts: AsyncIterable<Part>,

@@ -1,38 +1,44 @@
-/** What all nodes say of their health, as one picture: a row for each node, and whether the cluster takes appends. */
+/**
+ * Merges the health of all nodes into one view: a row per node, and whether the cluster accepts
+ * appends.
+ */
 import type { Health, MasterHealth, ReaderHealth } from '../../client.ts';
 
 type AnyHealth = Health | ReaderHealth;
 
-/** What a node has answered; `health` is null if it has not. */
+/** The result of one health request; `health` is null if the node did not respond. */
 export interface Answer {
   readonly url: string;
   readonly health: AnyHealth | null;
 }
 
-/** A node as the table shows it; null where nobody knows. */
+/** A row of the table. Unknown values are null. */
 export interface NodeRow {
   readonly node: string | null;
   readonly role: AnyHealth['role'] | null;
-  /** Of a secondary or reader what the master thinks of it. */
+  /** For a secondary or read replica, its status according to the master. */
   readonly status: string;
   readonly epoch: number | null;
   readonly length: number | null;
-  /** How many messages of the master it lacks. */
+  /** How many messages the node is behind the master. */
   readonly lag: number | null;
   readonly url: string;
 }
 
 export interface ClusterView {
-  /** What the master says. If it is at none of the addresses, whether a member there knows one, as behind a balancer. */
+  /**
+   * The master's status. If no URL leads to the master, as behind a load balancer: whether a
+   * responding member knows of one.
+   */
   readonly status: MasterHealth['status'] | 'known-master' | 'no-master';
-  /** What that means, in a sentence. */
+  /** The status as a sentence. */
   readonly summary: string;
   readonly nodes: readonly NodeRow[];
 }
 
 type Secondary = MasterHealth['secondaries'][number];
 
-/** Joins what the nodes that a client knows have answered. */
+/** Merges the responses of the client's nodes. */
 export function viewOf(answers: readonly Answer[]): ClusterView {
   const master = masterIn(answers);
   const left = new Set([...(master?.secondaries ?? []), ...(master?.readers ?? [])]);
@@ -52,7 +58,7 @@ export function viewOf(answers: readonly Answer[]): ClusterView {
   };
 }
 
-/** The newest master that has not been succeeded. */
+/** The master with the highest epoch among those that are not fenced. */
 function masterIn(answers: readonly Answer[]): MasterHealth | undefined {
   const masters = answers
     .map(({ health }) => health)
@@ -60,18 +66,19 @@ function masterIn(answers: readonly Answer[]): MasterHealth | undefined {
   return (masters as MasterHealth[]).sort((one, other) => other.epoch - one.epoch)[0];
 }
 
-/** A node by its own answer, and by what the master knows of it. */
+/** Builds a row from the node's own response and the master's view of that node. */
 function rowOf({ url, health }: Answer, known?: Secondary, master?: MasterHealth): NodeRow {
   if (health !== null) {
     const { nodeId: node, role, epoch, length } = health;
-    // Counted from what this table shows: the master may have heard of the node earlier or later than this.
+    // Computed from the lengths in this table, because the master's own figure was sampled at
+    // another time.
     const isFollower = health === master || known !== undefined;
     const lag = isFollower && master ? Math.max(0, master.length - length) : null;
     return { node, role, status: known?.status ?? health.status, epoch, length, lag, url };
   }
   const { id = null, status = 'no answer' } = known ?? {};
   const role = known ? (master?.readers?.includes(known) ? 'reader' : 'secondary') : null;
-  // What a dead one showed when it was heard last says nothing of now.
+  // The last known length of an Unhealthy node may be stale, so it is not shown.
   const { length = null, lag = null } = known?.status === 'Unhealthy' ? {} : (known ?? {});
   return { node: id, role, status, epoch: null, length, lag, url };
 }

@@ -1,4 +1,4 @@
-/** How commands find and call the nodes of a cluster. */
+/** Shared by the commands that call a cluster: node selection, client setup and retry warnings. */
 import {
   type ClientOptions,
   NoAnswerError,
@@ -12,10 +12,10 @@ import { note, UsageError } from './failures.ts';
 import { ownName } from './own-name.ts';
 
 const DEFAULT_NODES = ['8080', '8081', '8082'];
-/** How long a node may take to tell its health, in ms. */
+/** The timeout of a health request, in ms. */
 const ANSWER_MS = 1000;
 
-/** The option of every command that calls nodes. */
+/** The `--nodes` option. */
 export const NODES: Options = {
   nodes: {
     value: 'URL,...',
@@ -23,25 +23,28 @@ export const NODES: Options = {
   },
 };
 
-/** What the help says of the token of clients. */
+/** The note about the client token in `--help`. */
 export const TOKEN_NOTE = 'API_TOKEN is sent to the nodes, if it is set.';
 
-/** After how long a call says for whom it waits, and after how long without any answer there seems to be no cluster. */
+/**
+ * When a call reports what it is waiting for, and when a cluster with no responding node is assumed
+ * to be down; in ms.
+ */
 export const PATIENCE = { waitMs: 2000, silenceMs: 5000 } as const;
 
-/** An environment variable as nodes read theirs. */
+/** Reads an environment variable by the same rules as a node. */
 export function variable(name: string): string | undefined {
   return new Reader(process.env).text(name) ?? undefined;
 }
 
-/** The nodes that the arguments or the environment name; null if neither does. */
+/** The nodes from `--nodes` or the environment; null if neither is set. */
 function namedNodes(call: Call): readonly string[] | null {
   const text = call.text('nodes') || variable('REPLICATED_LOG_NODES') || '';
   const nodes = text.split(/[\s,"']+/).filter((node) => node !== '');
   return nodes.length > 0 ? nodes : null;
 }
 
-/** A client of the nodes that the arguments and the environment name; it says on stderr when it tries in vain. */
+/** Creates a client for the configured nodes. It warns on stderr when retries keep failing. */
 export function clientOf(call: Call, options: Partial<ClientOptions> = {}): ReplicatedLogClient {
   const nodes = options.nodes ?? namedNodes(call) ?? DEFAULT_NODES;
   const say = sayOnce();
@@ -56,7 +59,7 @@ export function clientOf(call: Call, options: Partial<ClientOptions> = {}): Repl
   }
 }
 
-/** What each node says of its health; null for one that does not answer. */
+/** Requests the health of every node in parallel. */
 export function askAll(call: Call): Promise<Answer[]> {
   const client = clientOf(call, { timeoutMs: ANSWER_MS });
   return Promise.all(
@@ -66,7 +69,7 @@ export function askAll(call: Call): Promise<Answer[]> {
   );
 }
 
-/** Tells once for each series of failures whom a call tries, and why in vain. */
+/** Returns an `onRetry` that prints the nodes and the error once per series of failures. */
 function sayOnce(): (retry: Retry) => void {
   let isTold = false;
   return (retry) => {
@@ -81,12 +84,14 @@ function sayOnce(): (retry: Retry) => void {
   };
 }
 
-/** Whether an attempt failed because no node at all has answered. */
+/** Whether an attempt failed because no node responded. */
 export function isSilence({ nodes, error }: Pick<Retry, 'nodes' | 'error'>): boolean {
   return error instanceof NoAnswerError && error.silent.length === nodes.length;
 }
 
-/** Says how to start a cluster, if the failure is that there is none where one is looked for by default. */
+/**
+ * Prints how to start a cluster, if the command used the default nodes and none of them responded.
+ */
 export function adviseDemo(call: Call, failure: unknown): void {
   const { silent = [] } = failure as Partial<NoAnswerError>;
   if (call.isJson || namedNodes(call) !== null || silent.length < DEFAULT_NODES.length) return;

@@ -1,4 +1,4 @@
-/** What a command is: a table of options from which its arguments are read and its help is written. */
+/** Command definitions. One option table per command drives both argument parsing and `--help`. */
 import { parseArgs } from 'node:util';
 import { isDate, parseTime } from '../http/typed-time.ts';
 import { filled, inColumns } from '../runtime/help/columns.ts';
@@ -6,9 +6,9 @@ import { UsageError } from './failures.ts';
 import { nearest } from './nearest.ts';
 
 export interface Option {
-  /** What its value is called in the help; null if it takes none. */
+  /** The placeholder for its value in the help; null for a boolean flag. */
   readonly value: string | null;
-  /** One letter that stands for its name. */
+  /** The single-letter alias. */
   readonly short?: string;
   readonly help: string;
 }
@@ -19,12 +19,12 @@ export interface Command {
   readonly name: string;
   /** One line for the list of commands. */
   readonly summary: string;
-  /** What follows the options on its command line, such as `[MESSAGE...]`; empty if nothing may. */
+  /** The operands in the usage line, such as `[MESSAGE...]`; empty if the command takes none. */
   readonly operands: string;
   readonly options: Options;
-  /** What its help says below the options. */
+  /** The help text below the options. */
   readonly notes: string;
-  /** Does it; resolves with the exit code. */
+  /** Runs the command and resolves with the exit code. */
   run(call: Call): Promise<number>;
 }
 
@@ -33,7 +33,7 @@ const EVERYWHERE: Options = {
   help: { value: null, short: 'h', help: 'print this text' },
 };
 
-/** Reads the arguments behind the name of a command; throws a UsageError if they are wrong. */
+/** Parses the arguments after the command name. Throws a UsageError if they are invalid. */
 export function parseCall(command: Command, args: readonly string[]): Call {
   const all = Object.entries({ ...command.options, ...EVERYWHERE });
   const options = all.map(([name, { value, short }]) => {
@@ -55,7 +55,10 @@ export function parseCall(command: Command, args: readonly string[]): Call {
   }
 }
 
-/** The option that was meant by an unknown one, which the message names. */
+/**
+ * A "did you mean" suffix for the unknown option in a `parseArgs` error message; empty if nothing
+ * is similar.
+ */
 function hintFor(message: string, options: Options): string {
   const [, number, name] = /^Unknown option '-(?:(\d+)|-([^']+))'/.exec(message) ?? [];
   const isCount = Object.values(options).some(({ short }) => short === 'n');
@@ -64,10 +67,10 @@ function hintFor(message: string, options: Options): string {
   return meant === null ? '' : `; did you mean --${meant}?`;
 }
 
-/** The arguments of a command. Every method throws a UsageError if the value is not as it must be. */
+/** The parsed arguments of a command. The accessors throw a UsageError for an invalid value. */
 export class Call {
   readonly operands: readonly string[];
-  /** Whether `--` was there, behind which `-` does not stand for stdin. */
+  /** Whether `--` was given, after which `-` is a literal and does not mean stdin. */
   readonly isLiteral: boolean;
   readonly #values: Readonly<Record<string, unknown>>;
 
@@ -101,7 +104,7 @@ export class Call {
     throw new UsageError(`--${name} must be ${values.join(' or ')}; got '${text}'`);
   }
 
-  /** An integer from 1. */
+  /** An integer of at least 1. */
   position(name: string): number | undefined {
     return this.#number(name, /^[1-9][0-9]{0,14}$/, 'an integer from 1');
   }
@@ -112,23 +115,23 @@ export class Call {
     if (second !== undefined) throw new UsageError(`--${first} and --${second} exclude each other`);
   }
 
-  /** An integer from 0. */
+  /** An integer of at least 0. */
   count(name: string): number | undefined {
     return this.#number(name, /^(0|[1-9][0-9]{0,14})$/, 'an integer from 0');
   }
 
-  /** A time as people type it; without a zone it is that of this machine. */
+  /** A time in one of the human-friendly formats; local time unless it includes a zone. */
   time(name: string): Date | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
-    // `Date` also knows `2026-12-24 6:00 PM` and some names of zones.
+    // Falls back to `Date.parse`, which also accepts `2026-12-24 6:00 PM` and some zone names.
     const time = parseTime(text, '')?.time ?? (isDate(text) ? Date.parse(text) : Number.NaN);
     if (!Number.isNaN(time)) return new Date(time);
     const forms = "1h, 10:00, yesterday or '2026-12-24 18:00'";
     throw new UsageError(`--${name} must be a time, such as ${forms}; got '${text}'`);
   }
 
-  /** A number of seconds, in ms. */
+  /** A duration given in seconds, converted to ms. */
   seconds(name: string): number | undefined {
     const seconds = this.#number(name, /^[0-9]{1,6}(\.[0-9]+)?$/, 'a number of seconds');
     return seconds === undefined ? undefined : seconds * 1000;
@@ -142,7 +145,7 @@ export class Call {
   }
 }
 
-/** The help of a command. */
+/** Formats the `--help` text of a command. */
 export function helpOf({ name, summary, operands, options, notes }: Command): string {
   const all = Object.entries({ ...options, ...EVERYWHERE });
   const rows = all.map(([option, { value, short, help }]): [string, string] => {

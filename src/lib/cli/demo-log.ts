@@ -1,14 +1,14 @@
 /**
- * Shows the lines of several nodes in one terminal, on stderr, because stdout is for what the command itself says. Each
- * line stays whole, and they come in the order of their times, so that a message can be followed from node to node. Where
- * they are for a person, the names of the nodes make a column, on a terminal in colours.
+ * Merges the log output of the demo nodes onto stderr, leaving stdout to the command itself. Lines
+ * stay intact and are sorted by timestamp, so that a message can be traced from node to node. In
+ * the pretty format, node names are aligned in a column, and coloured on a terminal.
  */
 import { createInterface } from 'node:readline';
 
-/** Green, blue, magenta: what can be read on light and dark. */
+/** Green, blue and magenta, which are legible on light and dark backgrounds. */
 const COLOURS = [32, 34, 35];
 
-/** How long a line waits for earlier ones of other nodes, in ms. */
+/** How long lines are buffered so that they can be sorted, in ms. */
 const ORDER_MS = 100;
 
 interface Line {
@@ -17,10 +17,10 @@ interface Line {
 }
 
 export class DemoLog {
-  /** How each name is shown. */
+  /** The padded, coloured label of each node. */
   readonly #names: ReadonlyMap<string, string>;
   readonly #write: (text: string) => void;
-  /** What was not printed yet. */
+  /** Lines that have not been printed yet. */
   #lines: Line[] = [];
   #isPrinting = false;
 
@@ -37,7 +37,7 @@ export class DemoLog {
     process.once('exit', () => this.#isPrinting && this.#print());
   }
 
-  /** Takes the lines that a node writes. */
+  /** Collects the output of a node. */
   follow(name: string, lines: NodeJS.ReadableStream): void {
     createInterface({ input: lines }).on('line', (text) => {
       this.#lines.push({ name, text });
@@ -45,7 +45,7 @@ export class DemoLog {
     });
   }
 
-  /** Prints all lines from now on, and those that these nodes have written before. */
+  /** Starts printing. Of the lines buffered so far, only those of the given nodes are kept. */
   begin(names: readonly string[]): void {
     this.#lines = this.#lines.filter(({ name }) => names.includes(name));
     this.#isPrinting = true;
@@ -58,7 +58,10 @@ export class DemoLog {
     this.#write(lines.map((line) => `${this.#inColumns(line)}\n`).join(''));
   }
 
-  /** The name follows the time and the level. A line in JSON begins otherwise, and stays as it is. */
+  /**
+   * Replaces the node name, which follows the time and the level, with its label. JSON lines do not
+   * match and stay unchanged.
+   */
   #inColumns({ name, text }: Line): string {
     const [start = '', found] = /^\S+ +\w+ +(\S+)/.exec(text) ?? [];
     if (found !== name) return text;
@@ -66,7 +69,7 @@ export class DemoLog {
   }
 }
 
-/** The time of day with which a line begins, be it in JSON or not. */
+/** The time of day of a pretty or JSON line. */
 function timeOf({ text }: Line): string {
   return /\d\d:\d\d:\d\d\.\d{3}/.exec(text)?.[0] ?? '';
 }

@@ -1,7 +1,7 @@
 /**
- * The nodes of `replicated-log demo`. Each is a process in a session of its own, so that Ctrl-C reaches this process
- * alone, which then lets all of them stop in order. They end by themselves when this process is killed, because their
- * channel to it closes. A node that ends is started again, as a restart policy does.
+ * Supervises the nodes of `replicated-log demo`. Each node runs in its own session, so Ctrl-C
+ * reaches only this process, which then shuts them down in order. If this process is killed, the
+ * nodes stop when their IPC channel closes. A node that exits is restarted.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,9 +12,9 @@ import { handleSignals } from '../runtime/signals.ts';
 import { DemoLog } from './demo-log.ts';
 import { CommandError, EXIT, note } from './failures.ts';
 
-/** How long a node that has ended stays away, and how often the start is looked at, in ms. */
+/** The delay before a node is restarted, and the interval of readiness polls at startup, in ms. */
 const [AWAY_MS, LOOK_MS] = [3000, 50];
-/** After how long a start is told of, in ms. */
+/** After how long a slow startup is reported, in ms. */
 const PATIENCE_MS = 10_000;
 
 interface DemoNode {
@@ -33,11 +33,11 @@ export class DemoNodes {
   #isReady = false;
   #isStopping = false;
 
-  /** Starts a master and two secondaries on this port and the next ones. */
+  /** Starts a master on this port and two secondaries on the next two. */
   constructor(port: number) {
     this.#nodes = NAMES.map((name, index) => ({ name, port: port + index }));
     this.#ends = this.#nodes.map((node) => this.#keepRunning(node));
-    // Behind the ^C that the terminal shows.
+    // Ends the line on which the terminal has echoed ^C.
     process.once('SIGINT', () => process.stderr.isTTY && process.stderr.write('\n'));
     handleSignals({ stop: () => this.#stop(), endNow: () => this.#stopAll() });
   }
@@ -47,7 +47,9 @@ export class DemoNodes {
     return this.#nodes.map(urlOf);
   }
 
-  /** Resolves when all nodes are there. If that takes long, what they log is printed, which tells why. */
+  /**
+   * Resolves when the master reports `ok`. If startup is slow, prints the nodes' logs to show why.
+   */
   async ready(): Promise<void> {
     const client = new ReplicatedLogClient({ nodes: this.urls.slice(0, 1) });
     const isOk = async () => (await client.health().catch(() => null))?.status === 'ok';
@@ -61,7 +63,10 @@ export class DemoNodes {
     this.#isReady = true;
   }
 
-  /** Resolves when all have stopped after a signal; rejects if one ends before they were ready. */
+  /**
+   * Resolves when all nodes have stopped after a signal. Rejects if a node exits before the cluster
+   * is ready.
+   */
   async stopped(): Promise<void> {
     await Promise.all(this.#ends);
   }
@@ -70,7 +75,7 @@ export class DemoNodes {
     while (!this.#isStopping) {
       const child = this.#start(node);
       this.#running.set(node.name, child);
-      // Its last lines, which tell why, are there when it is closed.
+      // `close` fires after the last output, which explains the exit, has been read.
       const [code, signal] = await once(child, 'close');
       this.#running.delete(node.name);
       if (this.#isStopping) return;
@@ -100,10 +105,10 @@ export class DemoNodes {
       SECONDARIES: secondaries.map((node) => `${node.name}=${urlOf(node)}`).join(),
       MASTER_URL: this.urls[0],
       DATA_DIR: folder ? join(folder, name) : '',
-      // So that the page can disturb the secondaries.
+      // Lets the web UI inject faults into the secondaries.
       FAULT_INJECTION: FAULT_INJECTION || 'true',
       LOG_FORMAT: LOG_FORMAT || (process.stderr.isTTY ? 'pretty' : 'json'),
-      // So that a reader can follow a message through the cluster.
+      // Logs each step of a message's way through the cluster.
       LOG_LEVEL: LOG_LEVEL || 'debug',
     };
     const [, script] = process.argv as [string, string];
@@ -117,7 +122,7 @@ export class DemoNodes {
     return child;
   }
 
-  /** Lets the master stop, which still replicates to the secondaries, and then them. */
+  /** Stops the master first, so that it can finish replicating, and then the secondaries. */
   #stop(): void {
     this.#isStopping = true;
     const master = this.#running.get('master');

@@ -1,27 +1,27 @@
-/** How the command fails: what it says, and an exit code by which scripts can tell why. */
+/** Error reporting of the CLI: messages on stderr, and exit codes for scripts. */
 import { NoAnswerError, ProblemError } from '../../client.ts';
 import { escapeControls, printableJson } from '../runtime/printable.ts';
 
-/** The exit codes: those of sysexits.h, as nodes have them, but for `refused`. */
+/** Exit codes. Those from 64 to 75 follow sysexits.h, as the nodes' codes do. */
 export const EXIT = {
   done: 0,
-  /** A node refused, and will again: 4xx, or the log is full. */
+  /** A node rejected the request permanently: 4xx, or the log is full. */
   refused: 1,
-  /** The command line is wrong. */
+  /** The command line is invalid. */
   usage: 64,
-  /** The input is no text, or a line is too long. */
+  /** The input is not valid text, or a line is too long. */
   badInput: 65,
-  /** No node answers, or none can do it now. */
+  /** No node responds, or none can serve the request now. */
   unavailable: 69,
-  /** The command itself is wrong. */
+  /** A bug in the CLI. */
   defect: 70,
   /** The output cannot be written. */
   output: 74,
-  /** The messages are stored, but fewer nodes hold them than wanted. */
+  /** The messages are stored, but the write concern is not met yet. */
   pending: 75,
-  /** Ctrl-C ended it: 128 + SIGINT. */
+  /** Interrupted by Ctrl-C: 128 + SIGINT. */
   interrupted: 130,
-  /** Nobody reads stdout any more: 128 + SIGPIPE, as a shell reports it of other programs. */
+  /** The reader of stdout has exited: 128 + SIGPIPE, as a shell reports it for other programs. */
   readerGone: 141,
 } as const;
 
@@ -35,19 +35,19 @@ export class CommandError extends Error {
   }
 }
 
-/** The command line is wrong; the message says how. */
+/** The command line is invalid. */
 export class UsageError extends CommandError {
   constructor(message: string) {
     super(message, EXIT.usage);
   }
 }
 
-/** Writes a line for a person on stderr. */
+/** Writes a human-readable line to stderr. */
 export function note(text: string): void {
   process.stderr.write(`replicated-log: ${escapeControls(text)}\n`);
 }
 
-/** Tells on stderr why the command fails, and returns its exit code. JSON has these facts as well. */
+/** Prints the error to stderr and returns its exit code. `details` are added to the JSON form. */
 export function report(error: unknown, isJson: boolean, facts: object = {}): number {
   const exitCode = exitCodeOf(error);
   const { message, stack } = error as Error;

@@ -1,38 +1,41 @@
 /**
- * What is on stdin, in parts that can be read again: so all lines of a part are known to be good before one of them is
- * appended. A file is one part, whatever its size. Of a pipe a part is what comes without a pause, as from `cat`: a line
- * that comes alone does not wait for the next ones.
+ * Reads stdin in replayable parts, so that all lines of a part can be validated before any of them
+ * is appended. A file is one part, whatever its size. For a pipe, a part is the data that arrives
+ * without a pause, as from `cat`, so a single line is not delayed until more input arrives.
  */
 import { createReadStream, fstatSync, readSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandError, EXIT } from './failures.ts';
 
-/** What ends a part of a pipe: a pause, or a number of bytes. */
+/** A part of a pipe ends after a pause this long, or at this size. */
 export const PART_END = { pauseMs: 100, bytes: 16 * 1024 * 1024 } as const;
 
 const STDIN = 0;
 
 export interface Part {
-  /** Reads it from its beginning. */
+  /** Reads the part from its start. May be called repeatedly. */
   chunks(): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
-  /** Whether the input ends with it. */
+  /** Whether this is the last part of the input. */
   readonly isLast: boolean;
 }
 
-/** Whether stdin is a file; throws a CommandError for a folder, which would be read as nothing. */
+/**
+ * Whether stdin is a regular file. Throws a CommandError for a directory, which would otherwise
+ * read as empty.
+ */
 export function isFile(): boolean {
   const found = fstatSync(STDIN);
   if (found.isDirectory()) throw new CommandError('stdin is a folder', EXIT.badInput);
   return found.isFile();
 }
 
-/** The parts of stdin; the signal ends the reading of a file. */
+/** The parts of stdin. `signal` aborts the reading of a file. */
 export async function* partsOfInput(signal: AbortSignal): AsyncGenerator<Part> {
   if (isFile()) yield fileOnStdin(signal);
   else yield* partsOf(process.stdin);
 }
 
-/** The parts of a stream that can be read once. */
+/** Buffers a non-seekable stream into parts. */
 export async function* partsOf(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Part> {
   const source = stream[Symbol.asyncIterator]();
   let next = source.next();
@@ -57,9 +60,12 @@ async function isSoon(event: Promise<unknown>): Promise<boolean> {
   return Promise.race([event.then(() => true), over]).finally(() => pause.abort());
 }
 
-/** What is left of a file, of which a shell may have read the first lines. */
+/**
+ * The rest of the file on stdin, from its current offset: the shell may already have consumed some
+ * lines.
+ */
 function fileOnStdin(signal: AbortSignal): Part {
-  // Not `process.stdin`, which on Bun leaves the position as it is.
+  // Not `process.stdin`, which does not advance the file offset on Bun.
   const options = { fd: STDIN, autoClose: false, signal };
   let range: { readonly start: number; readonly end: number } | null = null;
   async function* chunks(): AsyncGenerator<Uint8Array> {
@@ -73,14 +79,17 @@ function fileOnStdin(signal: AbortSignal): Part {
   return { chunks, isLast: true };
 }
 
-/** How far a file on stdin has been read whose end was reached: node cannot ask for it. */
+/**
+ * The file offset of stdin after it has been read to EOF. Node has no `lseek`, so the offset is
+ * derived from the size.
+ */
 function positionOfStdin(): number {
   const later = Buffer.alloc(64 * 1024);
   let bytes = 0;
   for (;;) {
     const { size } = fstatSync(STDIN);
     const count = readSync(STDIN, later);
-    // It may grow meanwhile; its size is the position if nothing follows.
+    // The file may still be growing. Its size equals the offset only when a read returns nothing.
     if (count === 0) return size - bytes;
     bytes += count;
   }

@@ -1,8 +1,8 @@
 /**
- * Splits a stream into lines, as editors and shells of any system save them. It is UTF-8, or UTF-16 if a byte-order mark
- * says so. A line comes without the carriage return before its end and without a byte-order mark, which each file of
- * several that are joined may have. Where no line feed comes at all, each carriage return ends a line, as in a
- * "CSV (Macintosh)".
+ * Splits a byte stream into lines, accepting the conventions of all platforms. The encoding is
+ * UTF-8, or UTF-16 if there is a byte order mark. A trailing CR and a leading byte order mark are
+ * stripped from every line, since concatenated files may each have a mark. If the input has no LF
+ * at all, CR ends a line, as in "CSV (Macintosh)".
  */
 import { MESSAGE_BYTES_CEILING } from '../http/limits.ts';
 import { CommandError, EXIT } from './failures.ts';
@@ -11,12 +11,12 @@ const [NEWLINE, RETURN] = [0x0a, 0x0d];
 const TOO_LONG = `has more than ${MESSAGE_BYTES_CEILING} bytes, the most that any node takes`;
 const HAS_NUL = 'begins or ends with a NUL: if this is UTF-16, save it as UTF-8';
 
-/** `width` is the bytes of a code unit, and `low` the place of its low byte among them. */
+/** `width` is the size of a code unit in bytes, and `low` the index of its low byte. */
 const encoding = (name: string, width: number, low: number) => {
   return { decoder: new TextDecoder(name, { fatal: true }), width, low };
 };
 
-/** By the first two bytes of the stream. */
+/** Detects the encoding from the first two bytes of the stream. */
 function encodingOf([first, second]: Buffer) {
   if (first === 0xff && second === 0xfe) return encoding('utf-16le', 2, 0);
   if (first === 0xfe && second === 0xff) return encoding('utf-16be', 2, 1);
@@ -25,20 +25,20 @@ function encodingOf([first, second]: Buffer) {
 
 export class InputLines {
   #encoding = encodingOf(Buffer.of());
-  /** The unfinished line. */
+  /** The chunks of the incomplete last line. */
   #parts: Uint8Array[] = [];
   #bytes = 0;
   #number = 1;
 
   /**
-   * The lines that end in this chunk.
-   * @throws CommandError for one that is no text, or too long
+   * Yields the lines that end in this chunk.
+   * @throws CommandError for a line that is invalid text or too long
    */
   *push(chunk: Uint8Array): Generator<string> {
     this.#parts.push(chunk);
     this.#bytes += chunk.length;
     const isTooLong = () => this.#bytes > this.#encoding.width * MESSAGE_BYTES_CEILING;
-    // A long line is joined once, not for each of its chunks.
+    // Concatenates the chunks of a long line once, not after every chunk.
     if (chunk.includes(NEWLINE) || isTooLong()) yield* this.#split(NEWLINE);
     if (!isTooLong()) return;
     const isOld = this.#number === 1 && this.#parts[0]?.includes(RETURN);
@@ -46,11 +46,11 @@ export class InputLines {
     this.#fail(isOld ? TOO_LONG + advice : TOO_LONG);
   }
 
-  /** The text behind the last line end, if there is any. Throws as `push` does. */
+  /** Yields the remaining lines at the end of the input. Throws as `push` does. */
   *end(): Generator<string> {
     yield* this.#split(NEWLINE);
     if (this.#number === 1) yield* this.#split(RETURN);
-    // Nothing but a byte-order mark is how Windows saves an empty file.
+    // Windows saves an empty file as a lone byte order mark.
     const text = this.#textOf(Buffer.concat(this.#parts));
     if (text !== '') yield text;
   }
@@ -62,7 +62,7 @@ export class InputLines {
     let start = 0;
     for (let at = bytes.indexOf(lineEnd); at >= 0; at = bytes.indexOf(lineEnd, at + 1)) {
       const end = at - low;
-      // In UTF-16 this byte is also a half of other characters.
+      // In UTF-16, this byte also occurs as half of other characters.
       if (width === 2 && (end % 2 !== 0 || bytes[end + 1 - low] !== 0)) continue;
       yield this.#textOf(bytes.subarray(start, end));
       start = end + width;
@@ -73,7 +73,8 @@ export class InputLines {
 
   #textOf(bytes: Buffer): string {
     const { decoder, width } = this.#encoding;
-    // In UTF-16 that nothing marks, the line end brings a NUL, at one side or the other.
+    // In UTF-16 without a byte order mark, the line terminator leaves a NUL at the start or end of
+    // a line.
     if (width === 1 && (bytes[0] === 0 || bytes.at(-1) === 0)) this.#fail(HAS_NUL);
     let text: string;
     try {
@@ -81,7 +82,7 @@ export class InputLines {
     } catch {
       return this.#fail('is no text in UTF-8');
     }
-    // So it is in UTF-32, whose mark begins like that of UTF-16.
+    // The same happens in UTF-32, whose byte order mark starts like that of UTF-16.
     if (text.startsWith('\0') || text.endsWith('\0')) this.#fail(HAS_NUL);
     if ((width === 1 ? bytes.length : Buffer.byteLength(text)) > MESSAGE_BYTES_CEILING)
       this.#fail(TOO_LONG);

@@ -1,4 +1,4 @@
-/** Finds the command, and runs it: `replicated-log COMMAND [OPTION...]`. */
+/** Dispatches `replicated-log COMMAND [OPTION...]` to its command. */
 import { readFileSync } from 'node:fs';
 import { callDirectly } from '../http/direct-calls.ts';
 import { inColumns } from '../runtime/help/columns.ts';
@@ -31,11 +31,11 @@ export const COMMANDS: readonly Command[] = [
   streams,
 ];
 
-/** Runs the command that the arguments name, and ends the process with its exit code. */
+/** Runs the command given by the arguments, and exits with its exit code. */
 export async function run(args: readonly string[]): Promise<void> {
   callDirectly('localhost,127.0.0.1,::1');
   const exitCode = await outcomeOf(args);
-  // A shell that runs a script stops it only if Ctrl-C has really ended this process.
+  // A shell aborts its script only if this process dies of SIGINT; exit code 130 is not enough.
   if (exitCode === EXIT.interrupted) process.kill(process.pid, 'SIGINT');
   else process.exit(exitCode);
 }
@@ -43,7 +43,8 @@ export async function run(args: readonly string[]): Promise<void> {
 async function outcomeOf([first, ...rest]: readonly string[]): Promise<number> {
   const [name, args] = first === 'help' && rest[0] ? [rest[0], ['--help']] : [first, rest];
   const isJson = args.includes('--json');
-  // The image used to be started by `src/secondary.ts`, and files of its users still say so.
+  // Earlier Docker images were started with `src/secondary.ts`, which users' deployment files may
+  // still pass.
   const command = COMMANDS.find((one) => one.name === name || `src/${one.name}.ts` === name);
   let call: Call | undefined;
   try {
@@ -76,7 +77,7 @@ async function print(text: string): Promise<number> {
   return EXIT.done;
 }
 
-/** What the command can do. */
+/** The top-level help. */
 function overview(): string {
   return `Usage: replicated-log COMMAND [OPTION...]
 
@@ -91,7 +92,7 @@ Every command has --help and --json; --version prints the version.
 The settings of nodes are variables: see replicated-log master --help.`;
 }
 
-/** The version, which is in package.json alone. */
+/** Reads the version from package.json, its only source. */
 function version(): string {
   const text = readFileSync(new URL('../../../package.json', import.meta.url), 'utf8');
   return JSON.parse(text).version;

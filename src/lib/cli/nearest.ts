@@ -1,6 +1,9 @@
-/** Finds the word that was meant by a mistyped one. */
+/** Suggests a correction for a mistyped command or option. */
 
-/** The first of the nearest words; null if all differ in more than a third of their letters. */
+/**
+ * The first word with the smallest edit distance. Null if every word needs more than two edits, or
+ * more than one per three letters.
+ */
 export function nearest(typed: string, words: readonly string[]): string | null {
   const word = typed.toLowerCase();
   for (const edits of [0, 1, 2]) {
@@ -10,7 +13,10 @@ export function nearest(typed: string, words: readonly string[]): string | null 
   return null;
 }
 
-/** Whether so many letters are to be added, removed, changed, or swapped with the next one, or fewer. */
+/**
+ * Whether at most `edits` insertions, deletions, substitutions or adjacent swaps turn `from` into
+ * `to`.
+ */
 function isWithin(edits: number, from: string, to: string): boolean {
   if (from === '' || to === '') return from.length + to.length <= edits;
   if (from[0] === to[0]) return isWithin(edits, from.slice(1), to.slice(1));

@@ -1,14 +1,14 @@
-/** What the command prints: results on stdout, everything else on stderr. */
+/** CLI output: results go to stdout, everything else to stderr. */
 import { once } from 'node:events';
 import type { Entry } from '../../client.ts';
 import { escapeControls, printableJson } from '../runtime/printable.ts';
 import type { Call, Options } from './command.ts';
 import { CommandError, EXIT, report } from './failures.ts';
 
-/** Characters of lines that are written at once. */
+/** The buffer is flushed when it has this many characters. */
 const PIECE_LENGTH = 64 * 1024;
 
-/** Results on stdout. Lines that come in one turn of the event loop are written together. */
+/** Buffered stdout. Lines from the same event loop turn share one write. */
 export class Output {
   #text = '';
   #isSoon = false;
@@ -20,7 +20,7 @@ export class Output {
     });
   }
 
-  /** Writes a line; waits while the reader is slow. */
+  /** Writes a line, with back-pressure. */
   async line(text: string): Promise<void> {
     this.#text += `${text}\n`;
     if (this.#text.length >= PIECE_LENGTH) await this.flush();
@@ -30,7 +30,7 @@ export class Output {
     }
   }
 
-  /** Writes all lines, and waits until the reader has room for more. */
+  /** Writes the buffered lines, and waits for `drain` if stdout is full. */
   async flush(): Promise<void> {
     const text = this.#text;
     this.#text = '';
@@ -38,21 +38,21 @@ export class Output {
     if (text !== '' && !process.stdout.write(text)) await once(process.stdout, 'drain');
   }
 
-  /** Resolves when everything has left this process. */
+  /** Resolves when all output has been handed to the OS. */
   async end(): Promise<void> {
     await this.flush();
     await new Promise((resolve) => process.stdout.write('', resolve));
   }
 }
 
-/** Prints the one result of a command, as JSON or in words. */
+/** Prints the single result of a command, as JSON or as text. */
 export async function printResult(call: Call, value: object, words: string): Promise<void> {
   const output = new Output();
   await output.line(call.isJson ? printableJson(value) : escapeControls(words));
   await output.end();
 }
 
-/** The option of commands that print entries. */
+/** The `--long` option of commands that print entries. */
 export const LONG: Options = {
   long: {
     value: null,
@@ -62,8 +62,9 @@ export const LONG: Options = {
 };
 
 /**
- * An entry as JSON, or its message, with `--long` behind its seq and time: as it is, but to a terminal without the control
- * characters that could change more than its line.
+ * Formats an entry as JSON, or as its message, preceded by seq and time with `--long`. On a
+ * terminal, control characters are escaped so that a message cannot affect anything beyond its own
+ * line.
  */
 export function entryLine(call: Call, entry: Entry): string {
   if (call.isJson) return printableJson(entry);
@@ -71,7 +72,7 @@ export function entryLine(call: Call, entry: Entry): string {
   return call.has('long') ? `${entry.seq}\t${localTime(entry.time)}\t${message}` : message;
 }
 
-/** The time on the clock of this machine, as `--since` takes it; `-` for none. */
+/** Formats a time in the local zone, in a form that `--since` accepts; `-` if there is no time. */
 function localTime(time: string | undefined): string {
   if (time === undefined) return '-';
   const date = new Date(time);
@@ -79,13 +80,13 @@ function localTime(time: string | undefined): string {
   return local.toISOString().slice(0, -1).replace('T', ' ');
 }
 
-/** A line on the terminal that tells how far something is, and that the next one replaces. */
+/** A progress line on the terminal, overwritten by each update. */
 export class StatusLine {
   #isShown = false;
 
   show(text: string): void {
     if (!process.stderr.isTTY) return;
-    // Some terminals say that they have no columns.
+    // Some terminals report 0 columns.
     const columns = process.stderr.columns || 80;
     process.stderr.write(`\r\x1b[K${text.slice(0, columns - 1)}`);
     this.#isShown = true;

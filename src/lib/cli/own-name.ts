@@ -1,10 +1,13 @@
-/** How the command was called, so that what it prints can be pasted. */
+/** Reconstructs how the CLI was invoked, so that the commands it suggests can be pasted. */
 import { readFileSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 
 const NAME = 'replicated-log';
 
-/** `replicated-log`, or what stands for it where it is not installed: `npx --yes ./replicated-log-0.1.0.tgz`. */
+/**
+ * `replicated-log`, or its equivalent if the CLI is not installed, such as
+ * `npx --yes ./replicated-log-0.1.0.tgz`.
+ */
 export function ownName(
   env = process.env,
   [, script = NAME] = process.argv,
@@ -12,15 +15,18 @@ export function ownName(
 ): string {
   if (!script.endsWith('.ts'))
     return env.npm_command === 'exec' ? `npx ${packageOf(script)}` : NAME;
-  // Without a loader it is a runtime that reads TypeScript itself.
+  // Without a loader option, the runtime supports TypeScript natively.
   const runtime = options.length > 0 ? 'npx tsx' : basename(process.execPath);
   return `${runtime} ${relative(process.cwd(), script)}`;
 }
 
-/** What npx was given: the name of an installed package, or another one that it fetched and keeps beside the script. */
+/**
+ * The argument that npx was given: the spec of a package that it fetched into its cache, or else
+ * the installed name.
+ */
 function packageOf(script: string): string {
   try {
-    // Above node_modules/.bin/replicated-log.
+    // The package.json above node_modules/.bin/replicated-log.
     const kept = readFileSync(join(script, '../../../package.json'), 'utf8');
     const [fetched] = JSON.parse(kept)._npx.packages;
     return `--yes ${fetched}`;

@@ -1,18 +1,20 @@
 /**
- * Ends the command when nobody reads its output any more, as in `replicated-log tail | head -3`. A write would tell, but
- * hours may pass before there is something to write, and no runtime tells otherwise. Linux lists who has a pipe open;
- * elsewhere the next write tells.
+ * Exits when the reader of stdout exits, as in `replicated-log tail | head -3`. The next write
+ * would fail with EPIPE, but it may be hours away, and no runtime reports a closed pipe otherwise.
+ * On Linux, /proc shows which processes have the pipe open. Other platforms rely on EPIPE.
  */
 import { fstatSync, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { EXIT } from './failures.ts';
 
 const STDOUT = 1;
-/** How often it looks, in ms. */
+/** The polling interval, in ms. */
 const LOOK_MS = 200;
-/** The permission to read: of a descriptor in /proc it tells how it was opened. */
+/**
+ * The owner-read bit. On a link in /proc/PID/fd, it means that the descriptor is open for reading.
+ */
 const READABLE = 0o400;
 
-/** Looks from now on, if stdout is a pipe whose reader can be seen. */
+/** Starts polling, if stdout is a pipe whose reader is visible in /proc. */
 export function endWithReader(): void {
   const pipe = targetOf(`/proc/self/fd/${STDOUT}`);
   if (pipe === null || !fstatSync(STDOUT).isFIFO()) return;
@@ -22,14 +24,17 @@ export function endWithReader(): void {
     reader = readerOf(pipe);
     if (reader !== null) return;
     clearInterval(timer);
-    // It may have been handed to a program of another user, such as sudo.
+    // The pipe may have been passed to another user's process, as with sudo.
     if (!isAnyHidden()) process.exit(EXIT.readerGone);
   };
-  // One that was never seen may be in another container.
+  // A reader that was never visible may be in another container.
   const timer = reader === null ? undefined : setInterval(look, LOOK_MS).unref();
 }
 
-/** The descriptor, such as `/proc/42/fd/0`, by which another process reads the pipe; null if none is seen. */
+/**
+ * The descriptor through which another process reads the pipe, such as `/proc/42/fd/0`; null if
+ * none is visible.
+ */
 function readerOf(pipe: string): string | null {
   for (const pid of otherProcesses()) {
     const folder = `/proc/${pid}/fd`;
@@ -41,7 +46,7 @@ function readerOf(pipe: string): string | null {
   return null;
 }
 
-/** Whether there is a process in the same pipeline whose descriptors cannot be seen. */
+/** Whether the pipeline has a process whose descriptors we may not inspect. */
 function isAnyHidden(): boolean {
   const own = groupOf('self');
   return otherProcesses().some((pid) => {
@@ -49,7 +54,10 @@ function isAnyHidden(): boolean {
   });
 }
 
-/** All others, those first that were started about when this one was: the reader is among them. */
+/**
+ * All other pids, nearest first, because the reader was started at about the same time as this
+ * process.
+ */
 function otherProcesses(): number[] {
   const distance = (pid: number) => Math.abs(pid - process.pid);
   const pids = (entriesOf('/proc') ?? []).map(Number).filter((pid) => pid > 0);
@@ -58,10 +66,13 @@ function otherProcesses(): number[] {
     .sort((one, other) => distance(one) - distance(other));
 }
 
-/** The process group, in which a shell starts all of a pipeline; null if the process has ended. */
+/**
+ * The process group, which all processes of a shell pipeline share; null if the process has exited.
+ */
 function groupOf(pid: number | 'self'): string | null {
   const stat = orNull(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
-  // Behind the name, which may contain anything: state, parent, group.
+  // The command name may contain any character. It is followed by the state, the parent and the
+  // group.
   return stat?.slice(stat.lastIndexOf(')')).split(' ')[3] ?? null;
 }
 
@@ -69,7 +80,7 @@ const entriesOf = (folder: string) => orNull(() => readdirSync(folder));
 const targetOf = (link: string) => orNull(() => readlinkSync(link));
 const isReadable = (link: string) => Boolean((orNull(() => lstatSync(link).mode) ?? 0) & READABLE);
 
-/** Null for what has gone, or may not be seen. */
+/** Returns null if the process has exited or access is denied. */
 function orNull<Value>(read: () => Value): Value | null {
   try {
     return read();

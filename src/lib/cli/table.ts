@@ -1,6 +1,9 @@
-/** Writes rows as a table for a terminal. */
+/** Formats rows as a text table. */
 
-/** A column for each of these fields, below its name in capitals. Numbers stand at the right, and null is a dash. */
+/**
+ * One column per field, headed by its name in capitals. Numbers are right-aligned, and null is
+ * shown as a dash.
+ */
 export function table<Row>(rows: readonly Row[], fields: readonly (keyof Row & string)[]): string {
   const columns = fields.map((field) => {
     const texts = [field.toUpperCase(), ...rows.map((row) => String(row[field] ?? '-'))];

@@ -1,7 +1,8 @@
 /**
- * Finds out whether a tail should change its node. A node that is cut off from its master sends nothing more but
- * keeps the connection open. So while no entry comes, the other nodes are asked in turn for the length of their
- * log: one small request in each interval, none while entries come.
+ * Detects that a tail is connected to a stale node. A node that is partitioned from the master
+ * keeps the connection open but sends no entries. So while the tail is idle, the other nodes are
+ * polled in turn for their log length: one small request per interval, and none while entries
+ * arrive.
  */
 import { type ReadConcern, shownTo } from '../core/concerns/read-concern.ts';
 import type { Caller } from './caller.ts';
@@ -9,13 +10,14 @@ import { askPosition, type Position } from './position.ts';
 import type { Scope } from './scope.ts';
 
 /**
- * Resolves with a node that is ahead of `ours`: after a whole interval ours still shows less than the other one
- * showed. Whether the other one has the same log, it decides itself by the id of the tail's last entry.
- * @param others the nodes to ask
- * @param known the position of ours when the tail began; null if it gave none
- * @param last the seq of the last entry that came from ours
- * @param concern which part of a log counts
- * @throws the reason for which the scope ends
+ * Resolves with a node that is ahead of the current one: a full interval later, the current node
+ * still has not reached that node's position. The new node checks for itself, by the id of the
+ * tail's last entry, whether it has the same log.
+ * @param others the nodes to poll
+ * @param initial the position of the current node when the tail connected; null if it sent none
+ * @param lastSeq the seq of the last entry received from the current node
+ * @param concern which part of each log is compared
+ * @throws the reason why the scope ended
  */
 export async function nodeAhead(
   caller: Caller,
@@ -37,11 +39,12 @@ export async function nodeAhead(
     await scope.sleep(caller.tailCheckMs);
     const url: string = seen?.url ?? (others[turn % others.length] as string);
     const theirs = last() === before ? await ask(url) : null;
-    // Ours is asked only if the other one may be ahead.
+    // The current node is polled only if the other node may be ahead.
     const isNews = theirs !== null && mayBeAhead(theirs, own, last());
     const answer: Position | null = isNews ? await ask(ours) : null;
     own = answer ?? own;
-    // One that does not answer, as a member that hangs, shows no more than came from it.
+    // If the current node does not respond, as when it hangs, its length is taken to be the last
+    // seq received.
     const now: Position | null =
       isNews && own !== null ? (answer ?? { ...own, length: last() }) : null;
     if (theirs === null || now === null || !mayBeAhead(theirs, now, last())) {
@@ -57,20 +60,22 @@ function isOtherLog(theirs: Position, own: Position): boolean {
   return theirs.logId !== null && theirs.logId !== own.logId;
 }
 
-/** Whether both are worth a second look after another interval. */
+/** Whether the two nodes should be compared again after another interval. */
 function mayBeAhead(theirs: Position, own: Position | null, last: number): boolean {
   if (own === null || isOtherLog(theirs, own)) return true;
-  // More entries of an older master do not count: they may be the ones that were cut off here.
+  // A longer log from an older epoch does not count: its extra entries may be those that the
+  // current node has truncated.
   return theirs.epoch > own.epoch || (theirs.epoch === own.epoch && theirs.length > last);
 }
 
-/** @param theirsBefore the position of the other node an interval ago */
+/** @param otherBefore the position of the other node one interval ago */
 function isAhead(theirs: Position, own: Position, theirsBefore: Position): boolean {
-  // Which of two logs is the current one is not known, but a master writes to the one that grows.
+  // With two different logs, prefer the one that grows: it has an active master.
   if (isOtherLog(theirs, own)) {
     const isGrowing = theirs.logId === theirsBefore.logId && theirs.length > theirsBefore.length;
     return isGrowing || (own.logId === null && theirs.length > own.length);
   }
-  // Compares with what the other one showed before: a node that is slow but goes on is not left.
+  // Compares with the other node's earlier position, so that the tail stays at a node that lags but
+  // makes progress.
   return own.epoch < theirsBefore.epoch || own.length < theirsBefore.length;
 }

@@ -1,4 +1,7 @@
-/** Sends one request to one node: with the token, bounded in time, answered completely or not at all. */
+/**
+ * The HTTP transport: sends one request to one node, with authentication and a timeout. A partial
+ * response counts as no response.
+ */
 import { chunksOf } from '../http/chunks.ts';
 import { withoutQuotes } from '../http/quoted-string.ts';
 import { sendToken } from '../http/token-forms.ts';
@@ -9,26 +12,29 @@ import { Retries, type RetryOptions } from './retries.ts';
 import { Scope } from './scope.ts';
 import { Wait } from './silence.ts';
 
-/** Bytes of a refusal that are read; a proxy may send a whole page. */
+/** How much of an error body is read; a proxy may send a whole HTML page. */
 const REFUSAL_BYTES_MAX = 64 * 1024;
 
-/** Refusals that say what the log of the node has. */
+/** Rejections that describe the node's log, so they are valid only if it is the expected log. */
 const OF_THE_LOG = ['not-found', 'trimmed', 'not-caught-up'];
 
 /** A request to any node. */
 export interface NodeRequest {
   readonly method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE';
-  /** With its query. */
+  /** Includes the query string. */
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** Called by `ask` when the headers of a successful response have arrived, before the body is read. */
+  /**
+   * Called by `requestJson` when the headers of a successful response have arrived, before the body
+   * is read.
+   */
   readonly onHeaders?: () => void;
-  /** The log that it is about; null for any. */
+  /** The log id that the response must have; null for any. */
   readonly logId?: string | null;
 }
 
-/** A successful answer whose body is still to be read; the caller must close its scope. */
+/** A successful response whose body has not been read yet. The caller must close its scope. */
 export interface OpenAnswer {
   readonly response: Response;
   readonly scope: Scope;
@@ -41,14 +47,14 @@ interface CallerOptions extends RetryOptions {
 }
 
 export class Caller {
-  /** How long a node may be silent, beyond the time that it was asked to wait, in ms. */
+  /** How long a node may send nothing, beyond the wait that the request asks for, in ms. */
   readonly timeoutMs: number;
-  /** After how long without an entry a tail asks another node for its position, in ms. */
+  /** How long a tail may be idle before it checks another node's position, in ms. */
   readonly tailCheckMs: number;
   readonly #options: CallerOptions;
   readonly #headers: Readonly<Record<string, string>>;
 
-  /** @throws TypeError if the token cannot be sent */
+  /** @throws TypeError if the token is invalid */
   constructor(options: CallerOptions) {
     this.#options = options;
     this.timeoutMs = options.timeoutMs;
@@ -66,9 +72,10 @@ export class Caller {
   }
 
   /**
-   * Sends a request, and resolves when the headers of the answer are there.
-   * @param waitMs how long the node was asked to wait before it answers
-   * @throws ProblemError for any status but 2xx, NoAnswerError if there is none, OtherLogError if it is about another log
+   * Sends a request, and resolves when the response headers have arrived.
+   * @param waitMs how long the request allows the node to wait before it responds
+   * @throws ProblemError for a non-2xx status; NoAnswerError if there is no response; OtherLogError
+   *   if the node has a different log
    */
   async open(outer: Scope, url: string, request: NodeRequest, waitMs = 0): Promise<OpenAnswer> {
     const scope = new Scope([outer]);
@@ -96,14 +103,15 @@ export class Caller {
   }
 
   /**
-   * Sends a request, and reads the whole answer as JSON; `read` checks it, and throws if it is not as expected.
-   * @throws ProblemError for any status but 2xx, NoAnswerError if no such answer came
+   * Sends a request and parses the whole response as JSON. `read` validates the body, and throws if
+   * it is invalid.
+   * @throws ProblemError for a non-2xx status; NoAnswerError if the response is missing or invalid
    */
   async ask<Value>(
     outer: Scope,
     url: string,
     request: NodeRequest,
-    // biome-ignore lint/suspicious/noExplicitAny: what came is not known before it is checked
+    // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
     read: (body: any, response: Response) => Value,
     waitMs = 0,
   ): Promise<Value> {
@@ -121,9 +129,10 @@ export class Caller {
   }
 
   /**
-   * What paces the attempts of one call at these nodes.
-   * @param call the method that goes on until `scope` ends; null if it has a time limit
-   * @param since when the call began, if not now
+   * Creates the backoff state of one call.
+   * @param call the name of the client method, which retries until `scope` ends; null if the call
+   *   has a time limit
+   * @param since when the call began; default now
    */
   retries(nodes: readonly string[], scope: Scope, call: string | null, since?: number): Retries {
     const isTold = call === null || this.hasOnRetry;
@@ -135,13 +144,13 @@ export class Caller {
     );
   }
 
-  /** Warns when appends wait for long, until `scope` ends. Null if the program has an `onRetry`. */
+  /** Warns if appends stall before `scope` ends. Null if the program has an `onRetry`. */
   stallWarning(nodes: readonly string[], scope: Scope, since?: number): Wait | null {
     return this.hasOnRetry ? null : new Wait('append', nodes, scope, since);
   }
 }
 
-/** The text of an answer, of which no part may take longer than `silenceMs`. */
+/** Reads the response body. Fails if no chunk arrives for `idleTimeoutMs`. */
 async function textOf(response: Response, scope: Scope, silenceMs: number): Promise<string> {
   const decoder = new TextDecoder();
   let text = '';
@@ -153,8 +162,9 @@ async function textOf(response: Response, scope: Scope, silenceMs: number): Prom
 }
 
 /**
- * The header for a token, of which there may be none. A token from a file may have a line end, and quotes around it.
- * @throws TypeError if it cannot be sent
+ * The `Authorization` header for an optional token. Strips the newline and quotes that a token from
+ * a file may have.
+ * @throws TypeError if the token is invalid
  */
 export function authorization(given: string | undefined): Readonly<Record<string, string>> {
   const token = withoutQuotes((given ?? '').trim());
@@ -165,14 +175,17 @@ export function authorization(given: string | undefined): Readonly<Record<string
   return { authorization: `Bearer ${token}` };
 }
 
-/** Which log an answer is about; null if the node has none yet, or does not say it, as earlier versions of an entry. */
+/**
+ * The log id of a response. Null if the node has no log yet, or omits the header, as older versions
+ * do for a single entry.
+ */
 export function logIn(headers: Headers): string | null {
   return headers.get('log-id');
 }
 
 /**
- * Throws an OtherLogError if the answer is about another log.
- * @param wanted null for any
+ * Throws an OtherLogError if the response is from a different log.
+ * @param expectedLogId null for any
  */
 function requireLog({ url, headers }: Response, wanted: string | null): void {
   const logId = logIn(headers);
@@ -197,7 +210,7 @@ export async function errorText(response: Response, scope: Scope): Promise<strin
   return text + decoder.decode();
 }
 
-/** What a node has said as it is; every other error means that there was no answer. */
+/** Returns a node's rejection unchanged, and wraps any other failure in a NoAnswerError. */
 export function noAnswerUnlessProblem(url: string, error: unknown): ProblemError | NoAnswerError {
   if (error instanceof ProblemError || error instanceof OtherLogError) return error;
   if (error instanceof NoAnswerError && error.silent.includes(url)) return error;
@@ -207,10 +220,10 @@ export function noAnswerUnlessProblem(url: string, error: unknown): ProblemError
   return new NoAnswerError(`no answer from ${url}: ${why}`, { cause: error, silent: [url] });
 }
 
-/** What `fetch` throws; Bun has the code at the error itself. */
+/** An error thrown by `fetch`. Node puts the code on its cause, and Bun on the error itself. */
 type FetchError = Error & { readonly code?: string; readonly cause?: { readonly code?: string } };
 
-/** Failures before there is a connection. */
+/** Errors that occur before a connection is established. */
 const UNCONNECTED = [
   'ECONNREFUSED',
   'ConnectionRefused', // Bun
@@ -221,7 +234,7 @@ const UNCONNECTED = [
   'UND_ERR_CONNECT_TIMEOUT',
 ];
 
-/** Whether it is certain that no node has got the request that failed so. */
+/** Whether the error proves that no node has received the request. */
 export function isUnsent(error: unknown): boolean {
   if (!(error instanceof NoAnswerError) || !(error.cause instanceof Error)) return false;
   const { code, cause } = error.cause as FetchError;

@@ -1,4 +1,4 @@
-/** Reads entries as they arrive: lines of `application/x-ndjson`, or events of `text/event-stream`. */
+/** Streaming parsers for entries: `application/x-ndjson` lines and `text/event-stream` events. */
 import { chunksOf } from '../http/chunks.ts';
 import { FRAME_LINE_BYTES_MAX } from '../http/limits.ts';
 import { LineSplitter } from '../wire/lines.ts';
@@ -7,18 +7,19 @@ import { NoAnswerError } from './errors.ts';
 import { type Entry, type LogReset, readEntry, readReset } from './receipt.ts';
 
 /**
- * The entries of an NDJSON answer. Only the time in which the node is silent counts, not the time that the consumer
- * takes.
- * @param quietMsMax how long nothing may come before the answer counts as broken
- * @throws NoAnswerError if the answer breaks off, or has something else than entries
+ * Yields the entries of an NDJSON response.
+ * @param idleTimeoutMs how long the node may send nothing; time spent in the consumer does not
+ *   count
+ * @throws NoAnswerError if the response is interrupted or contains anything but entries
  */
 export function entriesIn(answer: OpenAnswer, quietMsMax: number): AsyncGenerator<Entry> {
   return itemsIn(answer, quietMsMax, (line) => readEntry(JSON.parse(line)));
 }
 
 /**
- * An event of a tail: an entry, or a reset, which says that earlier entries are no longer in the log. The first id is told as
- * soon as it comes, also alone: a tail of the newest entries, or since a time, begins behind that one.
+ * An event of a tail: an entry, a reset (earlier entries are no longer in the log), or a bare id.
+ * The first id is yielded as soon as it arrives, even without data, because it is the resume point
+ * of a tail that starts with `last` or `since`.
  */
 export type LogEvent = { readonly id: string } & (
   | { readonly entry: Entry; readonly reset?: undefined }
@@ -26,7 +27,7 @@ export type LogEvent = { readonly id: string } & (
   | { readonly entry?: undefined; readonly reset?: undefined }
 );
 
-/** The same for an answer of events. Nodes write `data` as the last line of each event. */
+/** As `entriesIn`, for server-sent events. Nodes write `data` as the last line of each event. */
 export function eventsIn(answer: OpenAnswer, quietMsMax: number): AsyncGenerator<LogEvent> {
   let [id, type] = ['', 'message'];
   let isFirst = true;
@@ -49,7 +50,7 @@ export function eventsIn(answer: OpenAnswer, quietMsMax: number): AsyncGenerator
   });
 }
 
-/** The items that `read` finds in the lines of an answer; it returns null for a line without one. */
+/** Yields the result of `read` for each line of the response, skipping nulls. */
 async function* itemsIn<Item>(
   { response, scope }: OpenAnswer,
   quietMsMax: number,

@@ -1,17 +1,24 @@
 /**
- * The errors of the client: a node refused and said why, or there was no answer. Refused connections, resets,
- * time-outs, truncated answers and HTML in place of JSON all count as no answer.
+ * The client's errors. Either a node rejected the request (ProblemError), or there was no valid
+ * response (NoAnswerError): a refused or reset connection, a timeout, a truncated body, or HTML
+ * instead of JSON.
  */
 import type { LogReset } from './receipt.ts';
 
-/** A node answered with a status other than 2xx. */
+/** A node responded with a non-2xx status. */
 export class ProblemError extends Error {
   override readonly name: string = 'ProblemError';
-  /** The last part of the problem's type, such as `read-only`; `http-<status>` without a problem. */
+  /**
+   * The last segment of the problem type, such as `read-only`; `http-<status>` if the body is not
+   * problem+json.
+   */
   readonly problem: string;
   readonly status: number;
   readonly detail: string;
-  /** All other members of the problem, such as `missing` or `length`; `requestId` is also in the node's log. */
+  /**
+   * The other fields of the problem, such as `missing` or `length`. `requestId` also appears in the
+   * node's log.
+   */
   readonly fields: Readonly<Record<string, unknown>>;
   /** How long to wait before another attempt (`Retry-After`), in ms; 0 without the header. */
   readonly retryAfterMs: number;
@@ -32,7 +39,7 @@ export class ProblemError extends Error {
   }
 }
 
-/** What was asked for is not kept any more (410): the log begins at `start`. */
+/** The requested entries have been trimmed (410). The log now begins at `start`. */
 export class TrimmedError extends ProblemError {
   override readonly name = 'TrimmedError';
   readonly start: number;
@@ -43,10 +50,13 @@ export class TrimmedError extends ProblemError {
   }
 }
 
-/** No node gave a valid answer; `cause` is the last failure. */
+/** No node returned a valid response. `cause` is the last failure. */
 export class NoAnswerError extends Error {
   override readonly name = 'NoAnswerError';
-  /** The URLs of the nodes that did not answer; empty if it is known of none, as where all answer but no master. */
+  /**
+   * The URLs of the nodes known not to have responded. May be empty, as when all nodes respond but
+   * none is the master.
+   */
   readonly silent: readonly string[];
 
   constructor(message?: string, options: { cause?: unknown; silent?: readonly string[] } = {}) {
@@ -55,9 +65,9 @@ export class NoAnswerError extends Error {
   }
 }
 
-/** A node answers, but has another log than the one that is read. */
+/** A node responded, but with a different log from the one that the read is pinned to. */
 export class OtherLogError extends NoAnswerError {
-  /** The log that is read. */
+  /** The expected log id. */
   readonly wanted: string;
 
   constructor(url: string, logId: string, wanted: string) {
@@ -66,26 +76,30 @@ export class OtherLogError extends NoAnswerError {
   }
 }
 
-/** The error for several nodes of which none answers; `last` is that of one of them. */
+/** The error for a call that no node responded to. `last` is the failure of one of the nodes. */
 export function noneAnswers(urls: readonly string[], last: NoAnswerError): NoAnswerError {
   const message = `none of ${urls.join(', ')} answers; last: ${last.message}`;
   return new NoAnswerError(message, { cause: last, silent: urls });
 }
 
-/** Most members answer, and none of them is the master: they are about to elect one. */
+/**
+ * A majority of the members responds, but none is the master, so an election is due or in progress.
+ */
 export class ElectionError extends NoAnswerError {
   constructor(message = 'no master answers, but members that elect one') {
     super(message);
   }
 }
 
-/** Entries that a tail gave are no longer in the log, or some that it was to give next; see `LogReset`. */
+/**
+ * Entries that a tail has yielded, or was about to yield, are no longer in the log; see `LogReset`.
+ */
 export class LogResetError extends Error implements LogReset {
   override readonly name = 'LogResetError';
   readonly from: number;
   readonly logId: string;
   readonly reason: LogReset['reason'];
-  /** Pass it to `tail` as `after` to go on at `from`. */
+  /** Pass this to `tail` as `after` to resume at `from`. */
   readonly id: string;
 
   constructor({ from, logId, reason }: LogReset, id: string) {
@@ -104,22 +118,24 @@ const WHY_RESET = {
 } as const satisfies Record<LogReset['reason'], (from: number) => string>;
 
 /**
- * Whether the same request may succeed later or at another node: there was no answer, or a node or proxy cannot
- * answer now. A full log is excluded, because it stays full until an operator acts, and another log, because it stays.
+ * Whether the request may succeed later or at another node: there was no response, or a 5xx. A full
+ * log is not retryable, because it needs an operator. Neither is a different log, which is
+ * permanent.
  */
 export function mayPass(error: unknown): error is ProblemError | NoAnswerError {
   if (error instanceof NoAnswerError) return !(error instanceof OtherLogError);
   return error instanceof ProblemError && error.status >= 500 && error.problem !== 'log-full';
 }
 
-/** How long to wait before another attempt at the same node, in ms; 0 if the failure does not say. */
+/** The `Retry-After` of a failure, in ms; 0 if it has none. */
 export function retryAfterMs(error: unknown): number {
   return error instanceof ProblemError ? error.retryAfterMs : 0;
 }
 
 /**
- * The more informative of two failures: a refusal rather than another log, and that rather than silence. Least of all says a
- * node that can never do what is asked, where another one could.
+ * The more informative of two failures. A rejection ranks above a different log, which ranks above
+ * no response. `bad-request` ranks lowest, because it may come from a node that can never serve a
+ * request that another node could.
  */
 export function moreTelling(before: unknown, now: unknown): unknown {
   const weightOf = (error: unknown) => {
@@ -129,7 +145,7 @@ export function moreTelling(before: unknown, now: unknown): unknown {
   return before !== undefined && weightOf(before) > weightOf(now) ? before : now;
 }
 
-/** The error for an answer with this status and any body. */
+/** Builds the error for a non-2xx response with an arbitrary body. */
 export function problemOf(
   status: number,
   headers: Pick<Headers, 'get'>,
@@ -144,13 +160,13 @@ export function problemOf(
       return new ProblemError(status, name, String(detail ?? title), fields, retryAfterMs);
     }
   } catch {
-    // The body is not JSON: a proxy answered, or another server that is not a node.
+    // The body is not JSON, so it comes from a proxy or another server.
   }
   const detail = 'the response is not problem+json; it may come from a proxy';
   return new ProblemError(status, `http-${status}`, detail, {}, retryAfterMs);
 }
 
-/** Reads seconds or a date (RFC 9110, 10.2.3) as ms from now; 0 for anything else. */
+/** Parses seconds or a date (RFC 9110, 10.2.3) into ms from now; 0 for anything else. */
 function parseRetryAfter(text: string | null): number {
   if (text === null) return 0;
   const ms = /^\d{1,9}$/.test(text) ? Number(text) * 1000 : Date.parse(text) - Date.now();

@@ -1,4 +1,4 @@
-/** Asks the master of a cluster that elects it to hand over to another member. */
+/** Leadership transfer: asks an elected master to hand over to another member. */
 import { authorization, type Caller, type NodeRequest } from './caller.ts';
 import { NoAnswerError } from './errors.ts';
 import type { Nodes } from './nodes.ts';
@@ -6,24 +6,30 @@ import type { CallOptions } from './options.ts';
 import type { Scope } from './scope.ts';
 import { masterNamedIn, untilSucceeded } from './writing.ts';
 
-/** How long the master may take before it answers, in ms; its `ELECTION_TIMEOUT_MS` is usually much shorter. */
+/**
+ * How long the master may take to respond, in ms. Its `ELECTION_TIMEOUT_MS` is usually much
+ * shorter.
+ */
 const HANDOVER_MS_MAX = 60_000;
 
 export interface HandoverOptions extends CallOptions {
-  /** The id of the member that takes over; by default the master chooses one. */
+  /** The id of the new master; by default the current master chooses one. */
   readonly to?: string | undefined;
-  /** The `CLUSTER_TOKEN` of the nodes, if they have one; that of clients is not enough. */
+  /** The nodes' `CLUSTER_TOKEN`, if they have one. The client token is not sufficient. */
   readonly clusterToken?: string | undefined;
 }
 
 /** The master after a handover. */
 export interface Successor {
-  /** Its id. */
+  /** The member id. */
   readonly master: string;
   readonly epoch: number;
 }
 
-/** Sends one request to the master. It is not repeated, because each one may change the master again. */
+/**
+ * Sends one request to the master. It is not retried, because a second request could transfer
+ * leadership again.
+ */
 export async function handOver(
   caller: Caller,
   allNodes: Nodes,
@@ -44,12 +50,12 @@ export async function handOver(
         caller.ask(attempt, master.url, request, readSuccessor, HANDOVER_MS_MAX),
       );
     } catch (error) {
-      // The old master may be slower to answer than the new one to take over.
+      // The transfer may be complete although the old master has not responded yet.
       const next = error instanceof NoAnswerError && (await nodes.newestMaster(master.url));
       if (next && next.epoch > (master.epoch ?? next.epoch) && next.id === (to ?? next.id)) {
         return { master: next.id, epoch: next.epoch };
       }
-      // A node that is not the master has changed nothing, and may know the one that is.
+      // A `not-master` rejection has no effect, so it is safe to follow its master hint once.
       const named = masterNamedIn(error);
       if (!isFirst || named === null || !nodes.follow(named, master.url)) throw error;
     } finally {
@@ -58,7 +64,7 @@ export async function handOver(
   }
 }
 
-// biome-ignore lint/suspicious/noExplicitAny: what came is not known before it is checked
+// biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
 function readSuccessor(body: any): Successor {
   const { master, epoch } = body ?? {};
   if (typeof master === 'string' && Number.isSafeInteger(epoch)) return { master, epoch };

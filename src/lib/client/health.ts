@@ -1,6 +1,6 @@
 /**
- * What `GET /health` says, typed. Members of a cluster that elects its master tell their role; whether another answer
- * is a master's is told by its having secondaries.
+ * Types and parser for `GET /health`. Members of a cluster with elections report their role. For
+ * other nodes, the presence of `secondaries` identifies the master.
  */
 import type { SecondaryHealth as SecondaryOfMaster } from '../core/replication/secondary-health.ts';
 
@@ -8,22 +8,22 @@ export type { SecondaryOfMaster };
 
 export interface Member {
   readonly id: string;
-  /** Its address for the other members, which may mean nothing to a client. */
+  /** The address that other members use, which may be unreachable from a client. */
   readonly url: string;
 }
 
-/** Who the master is, as a member says; its url is the one for the other members. */
+/** The master according to a member. Its `url` is the address that members use. */
 export interface KnownMaster extends Member {
   readonly epoch: number;
 }
 
-/** What only nodes of a cluster that elects its master say. */
+/** Fields that only nodes of a cluster with elections report. */
 export interface MemberHealth {
-  /** The master as far as the node knows; null if it knows of none. */
+  /** The master according to this node; null if it knows of none. */
   readonly master?: KnownMaster | null;
   /** All members. */
   readonly members?: readonly Member[];
-  /** Why the node was not elected when it stood last, or has stopped being the master. */
+  /** Why the node lost its last election or stepped down. */
   readonly reason?: string;
 }
 
@@ -32,54 +32,60 @@ export interface MasterHealth extends MemberHealth {
   readonly role: 'master';
   readonly status: 'ok' | 'degraded' | 'read-only' | 'recovering';
   readonly nodeId: string;
-  /** Which incarnation of the node answers; only members say so. */
+  /** Identifies the node's incarnation. Only present in a cluster with elections. */
   readonly bootId?: string;
   readonly epoch: number;
   readonly logId: string | null;
-  /** The seq of the first message that it keeps. */
+  /** The seq of the first retained message. */
   readonly start: number;
-  /** The seq of the last message that it shows. */
+  /** The seq of the last visible message. */
   readonly length: number;
-  /** Up to where a majority holds them, so that no later master can take them back. */
+  /**
+   * The commit index: a majority has stored all messages up to this seq, so no failover can lose
+   * them.
+   */
   readonly committed: number;
-  /** Whether it has lost nothing that it could have acknowledged; true once it has taken over. */
+  /**
+   * Whether the node has lost no entry that it may have acknowledged. True once it has recovered as
+   * the master.
+   */
   readonly complete: boolean;
-  /** While it recovers: whom it waits for, and why. */
+  /** During recovery: which nodes the master is waiting for, and why. */
   readonly reason?: string;
   readonly quorum: {
     readonly required: number;
     readonly available: number;
     readonly nodes: number;
   };
-  /** How many clients wait for their write concern. */
+  /** The number of requests waiting for their write concern. */
   readonly waiting: number;
   readonly secondaries: readonly SecondaryOfMaster[];
-  /** The nodes that have the log and count for nothing, if there are any. */
+  /** The read replicas, if there are any. */
   readonly readers?: readonly SecondaryOfMaster[];
-  /** Entries of its own log that were cut off in this run. */
+  /** The number of entries truncated from its log since the process started. */
   readonly discarded: number;
-  /** There if another master has taken over: this one has stopped for good. */
+  /** Present if a newer master exists. This master has then stepped down permanently. */
   readonly fenced?: { readonly byEpoch: number | null };
 }
 
-/** What all say that are no master. */
+/** Fields of all roles except the master. */
 interface FollowerHealth extends MemberHealth {
   readonly nodeId: string;
-  /** Which incarnation of the node answers. */
+  /** Identifies the node's incarnation. */
   readonly bootId: string;
   readonly epoch: number;
   readonly logId: string | null;
-  /** The seq of the first message that it keeps. */
+  /** The seq of the first retained message. */
   readonly start: number;
-  /** The seq of the last message that it shows. */
+  /** The seq of the last visible message. */
   readonly length: number;
-  /** Up to where it knows them to be committed. */
+  /** The highest seq that the node knows to be committed. */
   readonly committed: number;
-  /** Whether it has lost nothing that it could have acknowledged. */
+  /** Whether the node has lost no entry that it may have acknowledged. */
   readonly complete: boolean;
-  /** How many it has received and does not show yet. */
+  /** The number of entries that are received but not visible yet. */
   readonly held: number;
-  /** Entries that were cut off in this run. */
+  /** The number of entries truncated from its log since the process started. */
   readonly discarded: number;
 }
 
@@ -89,29 +95,33 @@ export interface SecondaryHealth extends FollowerHealth {
   readonly status: 'ok';
 }
 
-/** The health of a member that stands for election. */
+/** The health of a member that is campaigning to become the master. */
 export interface CandidateHealth extends FollowerHealth {
   readonly role: 'candidate';
   readonly status: 'recovering';
 }
 
-/** The health of a node that has the log and counts for nothing. */
+/**
+ * The health of a read replica, which replicates the log but does not vote or count toward write
+ * concerns.
+ */
 export interface ReaderHealth extends FollowerHealth {
   readonly role: 'reader';
   readonly status: 'ok';
 }
 
 /**
- * The health of a node. Programs may rely on these three roles being all: a node of another kind has a type of its own. So who
- * asks a reader writes `(await client.health(url)) as Health | ReaderHealth`.
+ * The health of a node. This union never gains a role, so programs can switch over it exhaustively;
+ * other roles have their own types. To query a read replica, write
+ * `(await client.health(url)) as Health | ReaderHealth`.
  */
 export type Health = MasterHealth | SecondaryHealth | CandidateHealth;
 
 /**
- * The body of `GET /health` with the role it tells.
- * @throws TypeError if it is none
+ * Validates the body of `GET /health` and fills in its role.
+ * @throws TypeError if the body is invalid
  */
-// biome-ignore lint/suspicious/noExplicitAny: what came is not known before it is checked
+// biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
 export function readHealth(body: any): Health {
   if (typeof body?.status !== 'string' || !Number.isSafeInteger(body.length)) {
     throw new TypeError('the answer is not the health of a node');
@@ -119,13 +129,13 @@ export function readHealth(body: any): Health {
   return { role: Array.isArray(body.secondaries) ? 'master' : 'secondary', ...body };
 }
 
-/** Whether the node is one of a cluster that elects its master. */
+/** Whether the node belongs to a cluster that elects its master. */
 export function isMember(health: Health): boolean {
   return health.members !== undefined;
 }
 
-/** The value as a master that a node names; null if it is none. */
-// biome-ignore lint/suspicious/noExplicitAny: what came is not known before it is checked
+/** Parses the `master` field of a response; null if it is missing or invalid. */
+// biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
 export function readKnownMaster(value: any): KnownMaster | null {
   const { id, url, epoch } = value ?? {};
   const isOne =

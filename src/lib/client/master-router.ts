@@ -53,7 +53,7 @@ export class MasterRouter {
     this.#signal = signal;
   }
 
-  /** The health of a node; throws a NoAnswerError or ProblemError. */
+  /** The health of a node. Throws a NoAnswerError or ProblemError. */
   async health(
     scope: Scope,
     url: string,
@@ -100,7 +100,8 @@ export class MasterRouter {
   ): Promise<AssumedMaster> {
     const scope = new Scope([outer]);
     try {
-      // A connection may lead to a node that has left this address since. The next search makes a new one.
+      // A pooled connection may still lead to a node that has since left this address, so each
+      // search uses new connections.
       const ask = (url: string) => this.health(scope, url, { connection: 'close' });
       const forwards = mayForward ? (url: string) => this.#forwards(scope, url) : undefined;
       const found = await findMaster(this.#urls, ask, scope, forwards);
@@ -149,10 +150,10 @@ export class MasterRouter {
     if (this.#route?.url === url) this.#route = null;
   }
 
-  /** See `Nodes.follow`. */
+  /** See `NodePool.followHint`. */
   follow({ id, url, epoch }: KnownMaster, refused: string): boolean {
     this.forget(refused);
-    // Another call may have found a newer one.
+    // Another call may have found a newer master.
     if (this.#route !== null && (this.#route.epoch ?? 0) >= epoch) return true;
     const named = this.#urls.find((given) => this.#ids.get(given) === id) ?? this.#sameUrl(url, id);
     if (named === undefined || named === refused) return false;
@@ -160,13 +161,13 @@ export class MasterRouter {
     return true;
   }
 
-  /** The given URL that is written like this one, unless another node has answered there. */
+  /** The configured URL that equals `url`, unless a node with another id has responded there. */
   #sameUrl(url: string, id: string): string | undefined {
     const plain = url.replace(/\/+$/, '');
     return this.#urls.find((given) => given === plain && (this.#ids.get(given) ?? id) === id);
   }
 
-  /** See `Nodes.succeeded`. */
+  /** See `NodePool.untilObsolete`. */
   async untilObsolete(outer: Scope, route: AssumedMaster, mayForward: boolean): Promise<void> {
     // Most requests end before the first check, and pay only for this timer.
     await outer.sleep(ROUTE_CHECK_MS);
@@ -229,7 +230,10 @@ export class MasterRouter {
     }
   }
 
-  /** The newest master that nodes other than this one name; concurrent calls share the question. */
+  /**
+   * The newest master that the nodes other than `master` report. Concurrent calls share the
+   * requests.
+   */
   newestMaster(master: string): Promise<KnownMaster | null> {
     const now = performance.now();
     if (this.#newest === null || now - this.#newest.at >= ROUTE_CHECK_MS / 2) {

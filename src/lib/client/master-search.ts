@@ -1,20 +1,25 @@
 /**
- * Finds the master among the nodes of a client. Where the master is elected, two nodes may claim to be it for a
- * moment: one that hung or was cut off, and its successor. The newest epoch wins. So a claim counts only if no node
- * names a newer master, once more than half of the nodes have answered, or a moment has passed.
+ * Master discovery. With elections, two nodes may briefly claim to be the master: one that hung or
+ * was partitioned, and its successor. The highest epoch wins. So a claim is accepted only if no
+ * node reports a newer master, and only once a majority has responded or a grace period has passed.
  *
- * If members follow a master that does not respond to the client, the result is a member that forwards to it. A probe must
- * succeed first, because members still name a master for a while after it has died.
+ * If members follow a master that does not respond to the client, the result is a member that
+ * forwards to it. A probe must succeed first, because members keep reporting a master for a while
+ * after it has died.
  */
 import { ElectionError, NoAnswerError, noneAnswers } from './errors.ts';
 import { type Health, isMember, type KnownMaster, readKnownMaster } from './health.ts';
 import type { Scope } from './scope.ts';
 
 /**
- * How long a claim of an elected master waits for what the other nodes say, in ms; one of them may not answer at all.
+ * How long an elected master's claim waits for the responses of the other nodes, in ms; some may
+ * never respond.
  */
 const CLAIM_MS = 200;
-/** How long the master may take to respond after a member has named it, before members are probed for forwarding, in ms. */
+/**
+ * How long the master may take to respond after a member has reported it, before members are probed
+ * for forwarding, in ms.
+ */
 const FORWARD_AFTER_MS = 300;
 
 /** A node to send an append to. */
@@ -22,22 +27,21 @@ export interface AssumedMaster {
   readonly url: string;
   /** Whether it is known to be the master. If not, and there is an epoch, it is a member that forwards to the master. */
   readonly isKnown: boolean;
-  /** The epoch of an elected master; null if another one cannot be elected, or it is not known. */
+  /** The epoch of an elected master; null if the master is fixed or the epoch is unknown. */
   readonly epoch: number | null;
 }
 
 interface Claim extends AssumedMaster {
   readonly isWritable: boolean;
-  /** By which two claims are compared, also of masters that were not elected. */
+  /** The epoch by which claims are compared. Unlike `epoch`, it is also set for a fixed master. */
   readonly rank: number;
 }
 
 /**
- * Asks all nodes at once, and does not wait for more of them than is needed.
- * @param urls all nodes
- * @param ask the health of a node
- * @param forwards probes whether a member forwards to the master, and never rejects; without it only the master is accepted
- * @throws NoAnswerError if no master answers now, but one may later
+ * Queries all nodes in parallel, and resolves as soon as enough of them have responded.
+ * @param forwards probes whether a member forwards to the master, and never rejects; without it
+ *   only the master is accepted
+ * @throws NoAnswerError if no master responds now, but one may later
  */
 export function findMaster(
   urls: readonly string[],
@@ -99,12 +103,12 @@ class MasterSearch {
     this.#urls = urls;
   }
 
-  /** Takes why a node has not told its health. */
+  /** Records a failed health request. */
   miss(error: unknown): void {
     this.#failure = error;
   }
 
-  /** Takes what a node has answered. */
+  /** Records the health of a node. */
   add(url: string, health: Health): void {
     this.#healths.set(url, health);
     const named = readKnownMaster(health.master);
@@ -116,12 +120,12 @@ class MasterSearch {
     this.#claims.sort((one, other) => other.rank - one.rank);
   }
 
-  /** Whether the only claim so far came with the last answer. */
+  /** Whether exactly one node has claimed to be the master so far. */
   get isFirstClaim(): boolean {
     return this.#claims.length === 1;
   }
 
-  /** The master, if it is certain enough before all nodes have answered. */
+  /** The master, if it can be determined before all nodes have responded. */
   found(isLate: boolean): AssumedMaster | null {
     const claim = this.#valid.find(({ isWritable }) => isWritable);
     if (claim === undefined) return null;
@@ -140,9 +144,9 @@ class MasterSearch {
       .map(([url]) => ({ url, isKnown: false, epoch: master.epoch }));
   }
 
-  /** What to do when all nodes were asked. */
+  /** The result once every node has responded or failed. */
   result(): AssumedMaster {
-    // A master that is not writable may be so soon.
+    // A master that is not writable yet may become writable soon.
     const found = this.found(true) ?? this.#valid[0];
     if (found !== undefined) return found;
     const refusing = this.#refusing();
@@ -163,19 +167,22 @@ class MasterSearch {
     );
   }
 
-  /** The claims of which no node knows that they are over. */
+  /** The claims that no reported epoch supersedes. */
   get #valid(): Claim[] {
     const newest = this.#newest?.epoch ?? 0;
     return this.#claims.filter(({ epoch }) => epoch === null || epoch >= newest);
   }
 
-  /** Whether most nodes are members that answer, and none of them is the master. */
+  /** Whether a majority of the nodes are responding members, none of which is the master. */
   get #isElection(): boolean {
     const members = [...this.#healths.values()].filter(isMember);
     return 2 * members.length > this.#urls.length && members.every(({ role }) => role !== 'master');
   }
 
-  /** A node whose refusal says why no node can be the master: all answer, and it is none of them. */
+  /**
+   * If all nodes respond and the master is not among them: a node whose rejection will explain that
+   * to the caller.
+   */
   #refusing(): string | undefined {
     const healths = [...this.#healths.values()];
     const isMissing = this.#urls.some((url) => !this.#healths.has(url));

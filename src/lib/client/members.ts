@@ -1,4 +1,4 @@
-/** Who the members of a cluster are, and the changes of them, which only its master makes. */
+/** Reads and changes the cluster membership. Only the master makes changes. */
 import { authorization, type Caller } from './caller.ts';
 import { mayPass, ProblemError } from './errors.ts';
 import type { Member } from './health.ts';
@@ -10,35 +10,52 @@ import { type Held, heldBy } from './receipt.ts';
 import { Scope } from './scope.ts';
 import { askMaster, type MasterRequest } from './writing.ts';
 
-/** Why a change is refused that may be possible soon: the reader is behind, or another change is not done. */
+/**
+ * Rejections that are retried: the read replica is still catching up, or another change is in
+ * progress.
+ */
 const FOR_NOW = ['reader-behind', 'change-under-way'];
 
 export interface ListedMember {
   readonly id: string;
-  /** Its address for the other members; a master that is fixed does not know its own. */
+  /**
+   * The address that other members use. Missing for a fixed master, which does not know its own.
+   */
   readonly url?: string;
-  /** The name of its disk, or null while the seat is vacant; only where the master is elected. */
+  /**
+   * The id of the member's disk, or null while its voter slot is vacant. Only present in a cluster
+   * with elections.
+   */
   readonly disk?: string | null;
 }
 
 export interface MemberList {
-  /** The epoch of the master that wrote the list, and how many it had written before. */
+  /**
+   * The version of the list: the epoch of the master that wrote it, and how many lists that master
+   * had written before.
+   */
   readonly epoch: number;
   readonly version: number;
   readonly members: readonly ListedMember[];
-  /** The nodes that have the log and count for nothing. */
+  /** The read replicas. */
   readonly readers: readonly Member[];
 }
 
 export interface ChangedMembers extends MemberList {
-  /** `pending`: the change counts, but the time was over before a majority had the list; repeat it to be certain. */
+  /**
+   * `pending`: the change is in effect, but `waitMs` passed before a majority stored it. Repeat the
+   * call to confirm it.
+   */
   readonly status: Held;
 }
 
 export interface ChangeOptions extends CallOptions {
-  /** The `CLUSTER_TOKEN` of the nodes, if they have one; that of clients is not enough. */
+  /** The nodes' `CLUSTER_TOKEN`, if they have one. The client token is not sufficient. */
   readonly clusterToken?: string | undefined;
-  /** How long the change may take once the master answers, in ms (rounded up to seconds); default without limit. */
+  /**
+   * How long to wait for the change once the master responds, in ms (rounded up to seconds);
+   * default no limit.
+   */
   readonly waitMs?: number | undefined;
 }
 
@@ -68,7 +85,10 @@ function ignoreRetryable(error: unknown): undefined {
   if (!mayPass(error)) throw error;
 }
 
-/** Asks the master until it is so, which does no harm: a repeat changes nothing. */
+/**
+ * Retries the change at the master until it is applied. That is safe, because changes are
+ * idempotent.
+ */
 export async function changeMembers(
   caller: Caller,
   nodes: Nodes,
@@ -101,7 +121,7 @@ export async function changeMembers(
   }
 }
 
-// biome-ignore lint/suspicious/noExplicitAny: what came is not known before it is checked
+// biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
 function readList(body: any): MemberList {
   const { epoch, version, members, readers } = body ?? {};
   if (Array.isArray(members) && Array.isArray(readers)) return { epoch, version, members, readers };

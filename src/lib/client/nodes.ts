@@ -1,7 +1,10 @@
 /**
- * The nodes of a client: which one is the master, and which one it reads from. Both are kept until they fail. An
- * elected master is followed by its id. Members have addresses for each other that may lead nowhere, or to another
- * host, from where the client is; so it calls no URL that it was not given, and its token goes nowhere else.
+ * The client's nodes, with the current master and the current read node. Both are cached until they
+ * fail.
+ *
+ * An elected master is identified by its id. The addresses that members use for each other may be
+ * unreachable from the client, or lead to another host. So the client calls only its configured
+ * URLs, and never sends its token elsewhere.
  */
 import { isRefusedPort, REFUSED_PORT_RULE } from '../http/refused-ports.ts';
 import type { Caller } from './caller.ts';
@@ -18,7 +21,7 @@ export class Nodes {
   #mayForward = true;
   #reader = 0;
 
-  /** @throws TypeError if there is no URL, or one cannot be that of a node */
+  /** @throws TypeError if `urls` is empty or contains an invalid URL */
   constructor(urls: readonly string[], caller: Caller, signal: AbortSignal | undefined) {
     if (!Array.isArray(urls) || urls.length === 0) {
       throw new TypeError('nodes must be a list of at least one URL');
@@ -36,15 +39,16 @@ export class Nodes {
     return view;
   }
 
-  /** The health of a node; throws a NoAnswerError or ProblemError. */
+  /** The health of a node. Throws a NoAnswerError or ProblemError. */
   health(scope: Scope, url: string): Promise<Health> {
     return this.#router.health(scope, url);
   }
 
   /**
-   * The node to send appends to: the master, or a member that forwards while the client cannot reach the master. If none
-   * can be the master it is one of them, whose refusal says why.
-   * @throws NoAnswerError if no master answers now, but one may later
+   * The node to send appends to: the master, or a member that forwards while the client cannot
+   * reach the master. If the master is not among the nodes, returns a node whose rejection explains
+   * that.
+   * @throws NoAnswerError if no master responds now, but one may later
    */
   master(scope: Scope): Promise<AssumedMaster> {
     return this.#router.route(scope, this.#mayForward);
@@ -55,54 +59,59 @@ export class Nodes {
     return this.#router.cached(this.#mayForward) ?? this.#router.search(scope, this.#mayForward);
   }
 
-  /** Makes the next call look for the master again, if it is this one. */
+  /** Drops the cached master if it is `url`, so that the next call searches again. */
   forgetMaster(url: string): void {
     this.#router.forget(url);
   }
 
   /**
-   * Takes the master that a node has named when it refused. False if no node is known to be that one: a search may
-   * tell.
-   * @param refused the URL that is not the master's
+   * Switches to the master named in a `not-master` rejection. Returns false if no configured URL is
+   * known to lead to that master, so that a search is needed.
+   * @param rejectedBy the URL that returned the rejection
    */
   follow(named: KnownMaster, refused: string): boolean {
     return this.#router.follow(named, refused);
   }
 
   /**
-   * Resolves when a pending request should be retried at another node: a newer master is elected, or the node is
-   * unresponsive and another route to the master works. A node that hangs keeps its connections open.
-   * @throws the reason for which the scope ends
+   * Resolves when a pending request should be retried at another node: a newer master is elected,
+   * or the node is unresponsive and another route to the master works. A node that hangs keeps its
+   * connections open.
+   * @throws the reason why the scope ended
    */
   succeeded(scope: Scope, asked: AssumedMaster): Promise<void> {
     return this.#router.untilObsolete(scope, asked, this.#mayForward);
   }
 
-  /** The newest master that nodes other than this one name; concurrent calls share the question. */
+  /**
+   * The newest master that the nodes other than `master` report. Concurrent calls share the
+   * requests.
+   */
   newestMaster(master: string): Promise<KnownMaster | null> {
     return this.#router.newestMaster(master);
   }
 
-  /** All nodes, the one that is read from first. */
+  /** All URLs, starting with the current read node. */
   readers(): string[] {
     return [...this.urls.slice(this.#reader), ...this.urls.slice(0, this.#reader)];
   }
 
-  /** Makes reads use this node. */
+  /** Makes `url` the read node. */
   readFrom(url: string): void {
     this.#reader = this.urls.indexOf(url);
   }
 
-  /** Makes reads use the next node, if they still use this one. */
+  /** Moves reads to the next node, if `url` is still the read node. */
   leaveReader(url: string): void {
     if (this.urls[this.#reader] === url) this.#reader = (this.#reader + 1) % this.urls.length;
   }
 }
 
 /**
- * The URL of a node, of what people write for it: also `host:port`, the port of a node on this machine, or the URL of a
- * request, as copied from a line of curl. Another path is where a proxy has the node.
- * @throws TypeError if it is none
+ * Normalizes a node address. Also accepts `host:port`, a bare port on this machine, and a
+ * `/messages` or `/health` URL copied from a curl command. Any other path is kept as the prefix
+ * under which a proxy serves the node.
+ * @throws TypeError if the address is invalid
  */
 export function urlOfNode(given: string): string {
   const text = /^\d+$/.test(given.trim()) ? `127.0.0.1:${given.trim()}` : given.trim();
@@ -110,11 +119,12 @@ export function urlOfNode(given: string): string {
   const url = URL.canParse(written) ? new URL(written) : null;
   const isPlain = url !== null && /^https?:$/.test(url.protocol) && url.username === '';
   if (!isPlain || url.search !== '' || url.hash !== '') {
-    // A password is nothing for an error message.
+    // Keeps credentials out of the error message.
     const shown = given.replace(/\/\/[^/]*@/, '//...@');
     throw new TypeError(`a node must be http://host:port; got '${shown}'`);
   }
-  // Port 0 cannot be called either; newer lists of bad ports include it.
+  // Port 0 cannot be connected to either; newer versions of the WHATWG list of bad ports include
+  // it.
   if (url.port === '0' || isRefusedPort(Number(url.port))) {
     throw new TypeError(`the port of a node ${REFUSED_PORT_RULE}; got '${given}'`);
   }

@@ -1,4 +1,4 @@
-/** The options of each call, and the request or range that is made of them. */
+/** The options of the client and its calls, with their validation and defaults. */
 
 import type { ReadConcern as ShownConcern } from '../core/concerns/read-concern.ts';
 import { isIdempotencyKey } from '../core/log/idempotency.ts';
@@ -8,143 +8,163 @@ import type { Retry } from './retries.ts';
 
 export interface ClientOptions {
   /**
-   * `http://host:port` or `https://host:port` of nodes, in the order in which they are read from; `host:port` and
-   * `8080`, a port of this machine, are http. Appends need the master among them, so name all members where the master
-   * is elected. No other URL is called.
+   * The nodes, in order of preference for reads: `http://host:port` or `https://host:port`.
+   * `host:port` and a bare port on this machine, such as `8080`, use http. Appends need the master,
+   * so list all members if it is elected. The client calls no other URL.
    */
   readonly nodes: readonly string[];
   /** The `API_TOKEN` of the nodes. */
   readonly token?: string | undefined;
-  /** Ends all calls of this client, with its reason. */
+  /** Aborts all calls of this client with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** How long a node may be silent when it should answer, in ms; default 5000. */
+  /** How long a node may send nothing when a response is due, in ms; default 5000. */
   readonly timeoutMs?: number;
-  /** The upper bound of the first and of the longest pause between attempts, in ms; default 50 and 2000. */
+  /**
+   * The upper bounds of the first and the longest backoff between attempts, in ms; default 50 and
+   * 2000.
+   */
   readonly backoffBaseMs?: number;
   readonly backoffMaxMs?: number;
   /**
-   * Called before each pause of a call that tries again: an append, a tail, a linearizable read. So a program can say
-   * for whom it waits. What it throws ends the call; pending appends share their pauses, and end together. Without it a warning of the process (`ReplicatedLogWarning`) says
-   * why a call has waited for 3 s, also if the master waits for nodes that are away.
+   * Called before each backoff of a call that retries, such as an append, a tail or a linearizable
+   * read. If it throws, the call rejects with that error; pending appends share their backoff and
+   * are rejected together.
+   *
+   * Without `onRetry`, the client emits a `ReplicatedLogWarning` when a call has stalled for 3 s,
+   * including an append whose write concern waits for nodes that are down.
    */
   readonly onRetry?: ((retry: Retry) => void) | undefined;
-  /** After how long without an entry a tail asks another node for its position, in ms; default 15000. */
+  /**
+   * How long a tail may be idle before it checks whether another node is ahead, in ms; default
+   * 15000.
+   */
   readonly tailCheckMs?: number;
 }
 
 export interface CallOptions {
-  /** Ends this call, with its reason. */
+  /** Aborts this call with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Which entries a read is shown; see `ConcernOptions`. */
+/** The consistency level of a read; see `ConcernOptions`. */
 export type ReadConcern = ShownConcern | 'linearizable';
 
 export interface TailOptions extends CallOptions {
   /** As for reads; a tail cannot be linearizable. */
   readonly readConcern?: ShownConcern | undefined;
-  /** The first seq; default the one with which the log begins. */
+  /** The first seq; default the start of the log. */
   readonly from?: number | undefined;
-  /** In place of `from`: begins with so many of the newest entries; 0: with what comes next. */
+  /** Instead of `from`: start with the last N entries. With 0, start with the next new entry. */
   readonly last?: number | undefined;
-  /** In place of `from`: begins with the first entry of this time or a later one. */
+  /** Instead of `from`: start with the first entry at or after this time. */
   readonly since?: Date | undefined;
-  /** In place of `from`: goes on after the entry with this `id`, which this or an earlier tail gave. */
+  /** Instead of `from`: resume after the entry with this `id`, taken from any earlier tail. */
   readonly after?: string | undefined;
   /**
-   * Called when entries that the tail gave are no longer in the log, or what it would give next is trimmed; then the
-   * tail goes on at `reset.from`. Without it the tail ends with a LogResetError.
+   * Called when yielded entries are no longer in the log, or the next entry has been trimmed. The
+   * tail then resumes at `reset.from`. Without this callback, the tail throws a LogResetError.
    */
   readonly onReset?: ((reset: LogReset) => void) | undefined;
 }
 
 export interface ConcernOptions {
   /**
-   * `local` (default): all that a node shows. `majority`: what it knows to be committed, so that it cannot be lost.
-   * `linearizable`: all that was acknowledged at `majority` before the read began, and nothing that is not committed.
-   * A node confirms that with the master, within `waitMs`; members can, and a master.
+   * - `local` (default): every entry that is visible on the node.
+   * - `majority`: the entries that the node knows to be committed, which no failover can lose.
+   * - `linearizable`: only committed entries, including all that were acknowledged at `majority`
+   *   before the read began. The node confirms this with the master within `waitMs`. Secondaries of
+   *   a fixed master do not support it.
    */
   readonly readConcern?: ReadConcern | undefined;
 }
 
 export interface WaitOptions extends CallOptions {
-  /** How many nodes must hold it; default the master's `DEFAULT_W`. */
+  /** The write concern: how many nodes must store the message; default the master's `DEFAULT_W`. */
   readonly w?: WriteConcern | undefined;
   /**
-   * How long to wait for them, in ms (rounded up to seconds); default without limit. For an append it counts from the call.
-   * The call still lasts until a master has responded.
+   * How long to wait for the write concern, in ms (rounded up to seconds); default no limit. For an
+   * append it counts from the call. The call still lasts until a master has responded.
    */
   readonly waitMs?: number | undefined;
 }
 
 export interface AppendOptions extends WaitOptions {
-  /** The idempotency key, 1 to 255 printable ASCII characters; default one that the client makes up. */
+  /** The idempotency key, 1 to 255 printable ASCII characters; generated by default. */
   readonly key?: string | undefined;
-  /** Append only if the log has so many messages by then; else a ProblemError `length-differs` tells its length. */
+  /**
+   * Append only if the log has exactly this length. Otherwise the ProblemError `length-differs`
+   * reports the actual length.
+   */
   readonly expectedLength?: number | undefined;
   /**
-   * Called whenever a node may have got the messages. If the call ends before that, as when every connection was
-   * refused, nothing was appended. It runs in the async context of the call, and what it throws rejects only that call.
+   * Called whenever a node may have received the messages. If the call ends before that, as when
+   * every connection was refused, nothing was appended. It runs in the async context of the call,
+   * and an error that it throws rejects only that call.
    */
   readonly onSent?: (() => void) | undefined;
 }
 
 export interface ReadOptions extends CallOptions, ConcernOptions {
-  /** The first seq; default the one with which the log begins. */
+  /** The first seq; default the start of the log. */
   readonly from?: number | undefined;
-  /** In place of `from`: so many of the newest messages, or fewer if there are fewer. */
+  /** Instead of `from`: the last N messages, or all if there are fewer. */
   readonly last?: number | undefined;
-  /** In place of `from`: the messages of this time, and later ones. */
+  /** Instead of `from`: the messages at or after this time. */
   readonly since?: Date | undefined;
-  /** The largest number of messages; default all. */
+  /** The maximum number of messages; default no limit. */
   readonly limit?: number | undefined;
-  /** Read only from a node that shows this seq. */
+  /** Read only from a node that has reached this seq. */
   readonly minSeq?: number | undefined;
-  /** Read only from a node that shows everything that this client has appended. */
+  /** Read-your-writes: read only from a node that has everything this client has appended. */
   readonly afterMyWrites?: boolean | undefined;
   /**
-   * How long nodes may wait until they show it, or have confirmed a linearizable read, in ms (rounded up to seconds);
-   * default 5000.
+   * How long nodes may wait to catch up or to confirm a linearizable read, in ms (rounded up to
+   * seconds); default 5000.
    */
   readonly waitMs?: number | undefined;
 }
 
 export interface EntryOptions extends CallOptions, ConcernOptions {
-  /** How long nodes may wait until they have confirmed a linearizable read, in ms (rounded up); default 5000. */
+  /**
+   * How long nodes may wait to confirm a linearizable read, in ms (rounded up to seconds); default
+   * 5000.
+   */
   readonly waitMs?: number | undefined;
 }
 
 /** Which entries to read, with all defaults filled in. */
 export interface Range {
-  /** Null: from where the log begins. */
+  /** Null for the start of the log. */
   readonly from: number | null;
   readonly last?: number | undefined;
   readonly since?: Date | undefined;
   readonly limit?: number | undefined;
-  /** Only from a node that shows this seq; 0 for any. */
+  /** The seq that the node must have reached; 0 for any node. */
   readonly minSeq: number;
   /** How long all nodes together may wait for `minSeq`, or to confirm a linearizable read, in ms. */
   readonly waitMs: number;
   readonly readConcern: ReadConcern;
-  /** Only of this log; null for any. */
+  /** The required log id; null for any. */
   readonly logId: string | null;
 }
 
-/** What a client has appended last. */
+/** The position of a client's latest append. */
 export interface Written {
   /** The highest seq of its appends to this log; 0 before the first. */
   readonly seq: number;
-  /** Null if the master has not said it. */
+  /** Null if the master did not send a log id. */
   readonly logId: string | null;
 }
 
-/** @throws RangeError if it is not a number of ms from 0 */
+/** @throws RangeError if `waitMs` is negative or not a number */
 export function requireWaitMs(waitMs: number): void {
   if (waitMs >= 0) return;
   throw new RangeError(`waitMs must be a number of milliseconds from 0; got ${waitMs}`);
 }
 
-/** Throws a TypeError if it is neither a text nor a list, and says how to make a text of it. */
+/**
+ * Throws a TypeError unless the value is a string or an array. The message suggests a conversion.
+ */
 export function requireMessages(value: unknown): void {
   if (typeof value === 'string' || Array.isArray(value)) return;
   let text = 'JSON.stringify(value)';
@@ -154,7 +174,7 @@ export function requireMessages(value: unknown): void {
   throw new TypeError(`a message must be a string${advice}`);
 }
 
-/** Throws a TypeError if no node would take this key. */
+/** Throws a TypeError if the idempotency key is invalid. */
 export function requireKey(key: string): void {
   if (!isIdempotencyKey(key)) {
     throw new TypeError('key must be 1 to 255 printable ASCII characters');
@@ -162,8 +182,8 @@ export function requireKey(key: string): void {
 }
 
 /**
- * The range that the options describe.
- * @throws RangeError if `waitMs` is not a number from 0
+ * Resolves read options into a range.
+ * @throws RangeError if `waitMs` is negative or not a number
  */
 export function rangeOf(options: ReadOptions, written: Written): Range {
   const {

@@ -1,22 +1,25 @@
-/** The position of a node: which log it has and how long it is, as the headers of `/messages` say. */
+/**
+ * A node's log position (log id, epoch, start, length and commit index), parsed from the headers of
+ * `/messages`.
+ */
 import { type Caller, logIn } from './caller.ts';
 import { NoAnswerError } from './errors.ts';
 import type { Scope } from './scope.ts';
 
 export interface Position {
-  /** The seq of the first message that the node keeps. */
+  /** The seq of the first retained message. */
   readonly start: number;
-  /** The seq of the last message that the node shows. */
+  /** The seq of the last visible message. */
   readonly length: number;
-  /** Up to where it knows them to be committed; 0 without the header. */
+  /** The highest seq that the node knows to be committed; 0 without the header. */
   readonly committed: number;
-  /** The epoch of the newest master whose log this is. */
+  /** The epoch of the newest master that the node's log comes from. */
   readonly epoch: number;
-  /** The header `Log-Id`; null if the node has no log yet. */
+  /** The `Log-Id` header; null if the node has no log yet. */
   readonly logId: string | null;
 }
 
-/** The position in these headers; null if they are not those of a node. */
+/** Parses the position; null if the response does not come from a node. */
 export function positionOrNull(headers: Headers): Position | null {
   try {
     return positionIn(headers);
@@ -25,7 +28,7 @@ export function positionOrNull(headers: Headers): Position | null {
   }
 }
 
-/** The position in these headers; throws a NoAnswerError if they are not those of a node. */
+/** Parses the position. Throws a NoAnswerError if the response does not come from a node. */
 export function positionIn(headers: Headers): Position {
   const length = Number(headers.get('log-length') ?? Number.NaN);
   const epoch = Number(headers.get('log-epoch') ?? Number.NaN);
@@ -37,7 +40,7 @@ export function positionIn(headers: Headers): Position {
   return { start, length, committed, epoch, logId: logIn(headers) };
 }
 
-/** Asks a node for its position; null if it does not answer now. */
+/** Fetches a node's position with a HEAD request; null on any failure. */
 export async function askPosition(
   caller: Caller,
   scope: Scope,

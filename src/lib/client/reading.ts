@@ -1,4 +1,6 @@
-/** Reads from any node: the next node is tried when one fails, does not show enough yet, or is slow to respond. */
+/**
+ * Reads with failover: the next node is tried when one fails, lags too far, or is slow to respond.
+ */
 import { shownTo } from '../core/concerns/read-concern.ts';
 import type { Caller, NodeRequest, OpenAnswer } from './caller.ts';
 import { entriesIn } from './entries.ts';
@@ -21,17 +23,20 @@ import { preferWait } from './writing.ts';
 
 export interface Page {
   readonly messages: string[];
-  /** The seq of the first message that the node kept; without `from` it is that of the first of `messages`. */
+  /**
+   * The seq of the node's first retained message. Without `from`, `last` or `since`, it is the seq
+   * of `messages[0]`.
+   */
   readonly start: number;
-  /** The seq of the last message that the node showed. */
+  /** The seq of the node's last message that is visible at this read concern. */
   readonly length: number;
-  /** Up to where the node knew them to be committed. */
+  /** The highest seq that the node knew to be committed. */
   readonly committed: number;
-  /** The epoch of the newest master whose log this is. */
+  /** The epoch of the newest master that the node's log comes from. */
   readonly epoch: number;
   /**
-   * Which log this is, a string; null if the node has none yet. It is `any`, because there are programs that take it for
-   * `string | null`, and others that make a page without it.
+   * The log id, a string; null if the node has no log yet. It is typed `any` for compatibility:
+   * some programs assign it to `string | null`, and others construct a page without it.
    */
   // biome-ignore lint/suspicious/noExplicitAny: no narrower type suits both
   readonly logId?: any;
@@ -39,7 +44,7 @@ export interface Page {
 
 /**
  * Sends a hedged read. Later reads start at the node that has responded.
- * @throws the most informative failure if no node has answered; the reason of an abort
+ * @throws the most informative failure if no node served the read; the reason of an abort
  */
 export function askAny<Answer>(
   nodes: Nodes,
@@ -50,8 +55,8 @@ export function askAny<Answer>(
 }
 
 /**
- * As `askAny`, but the caller must close the scope of the winner.
- * @param isPassedOver whether another node is asked after this failure
+ * As `readFromAny`, but the caller must close the scope of the winner.
+ * @param triesNextNode whether another node is tried after this failure
  */
 async function hedgeRead<Answer>(
   nodes: Nodes,
@@ -92,9 +97,10 @@ async function resultOf<Answer>(read: Promise<Winner<Answer>>): Promise<Answer> 
 }
 
 /**
- * How long nodes may wait for a read. For `minSeq` the first node may wait all the time, the next ones for what is
- * left. For a linearizable read, and one of the newest entries, each node may wait for its part: one that asks in vain for the
- * master, or is still filling, must not use up the time. A hedge runs beside other requests, so it may wait for all that is left.
+ * Divides the `waitMs` of a read among the nodes. For `minSeq`, the first node may use all of it,
+ * and later nodes what is left. For a linearizable read or `last`, each node gets an equal share,
+ * so that a node that cannot reach the master or is still catching up does not use up the budget. A
+ * hedge runs concurrently with other requests, so it may use all that is left.
  */
 class Patience {
   readonly #partMs: number | null;
@@ -116,7 +122,7 @@ class Patience {
   }
 }
 
-/** The request for a range. */
+/** Builds the request for a range. */
 class RangeQuestion {
   readonly #range: Range;
   readonly #mayWait: boolean;
@@ -144,8 +150,9 @@ class RangeQuestion {
 }
 
 /**
- * Asks the nodes in turn for a read of this concern. A linearizable one is tried again while there is time, for an
- * election may be under way; and a node that can never confirm it, as a secondary for good, is passed over.
+ * Sends a hedged read at this read concern. A linearizable read is retried while time remains,
+ * because an election may be in progress. It skips nodes that can never confirm it, such as the
+ * secondaries of a fixed master.
  */
 async function askFor<Answer>(
   caller: Caller,
@@ -167,14 +174,17 @@ async function askFor<Answer>(
   }
 }
 
-/** Whether a secondary that never becomes the master refuses a linearizable read, or a node that knows of none. */
+/**
+ * Whether the node does not support linearizable reads: it is a secondary of a fixed master, or
+ * predates them.
+ */
 function isUnableToConfirm(error: unknown): boolean {
   return error instanceof ProblemError && error.problem === 'bad-request';
 }
 
 /**
- * One entry, from any node that shows it.
- * @param logId of which log; null for any
+ * Reads one entry from any node that has it.
+ * @param logId the required log id; null for any
  */
 export function readOne(
   caller: Caller,
@@ -189,7 +199,7 @@ export function readOne(
   if (concern !== 'linearizable') {
     const ask = ({ scope, url, onHeaders }: Attempt) =>
       caller.ask(scope, url, { path, logId, onHeaders }, readEntry);
-    // Another node may show it already.
+    // After a 404, another node may already have the entry.
     return resultOf(hedgeRead(nodes, scope, ask, (error) => mayPass(error) || isNotFound(error)));
   }
   const wait = new Patience(nodes, waitMs, true);
@@ -205,7 +215,7 @@ function isNotFound(error: unknown): boolean {
   return error instanceof ProblemError && error.problem === 'not-found';
 }
 
-/** One page, from any node. */
+/** Reads one page from any node. */
 export async function readPage(
   caller: Caller,
   nodes: Nodes,
@@ -232,8 +242,8 @@ export async function readPage(
 }
 
 /**
- * The entries from `range.from` to the end that the log had at the first request, as they arrive. An answer that
- * breaks off is continued at another node that shows up to that end of the same log.
+ * Streams the entries from `range.from` to the end that the log had at the first request. An
+ * interrupted response is resumed at another node that has the same log up to that end.
  */
 export async function* readEntries(
   caller: Caller,
@@ -262,10 +272,11 @@ export async function* readEntries(
     });
     const { url } = winner;
     const { answer, shown, position } = winner.value;
-    // Up to this end the first answer has confirmed it.
+    // The first response has confirmed the log up to `end`, so a resumed read needs only
+    // `majority`.
     if (concern === 'linearizable') readConcern = 'majority';
     logId ??= position.logId;
-    // Else the first entry tells where the answer begins.
+    // With `last` or `since`, the start is known only from the first entry.
     if (last === undefined && since === undefined) next ??= position.start;
     end ??= next === null ? shown : Math.min(shown, next + left - 1);
     minSeq = Math.max(minSeq, end);
@@ -292,12 +303,15 @@ export async function* readEntries(
   }
 }
 
-/** Up to where an answer at this position shows the log: a linearizable read is shown what is committed. */
+/**
+ * The last seq that is visible at this read concern. A linearizable read sees only committed
+ * entries.
+ */
 function lengthShown(position: Pick<Page, 'length' | 'committed'>, concern: ReadConcern): number {
   return shownTo(position, concern === 'local' ? 'local' : 'majority');
 }
 
-/** The position of the node, and up to where this answer may show the log. */
+/** The node's position, and the last seq that this response may contain. */
 function extentIn(
   { response, scope }: OpenAnswer,
   concern: ReadConcern,

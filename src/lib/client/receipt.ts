@@ -1,24 +1,30 @@
-/** The answers about entries: the receipt of an append, an entry and which nodes hold it, a reset. */
+/** Types and parsers for the responses about entries: receipts, entries and tail resets. */
 
-/** How many nodes must hold a message before the answer comes, the master included. */
+/** How many nodes, including the master, must store a message before it is acknowledged. */
 export type WriteConcern = number | 'majority' | 'all';
 
-/** `pending`: the requested wait ended first; the message is stored and goes on replicating. */
+/**
+ * `pending`: the wait ended before the write concern was met. The message is stored and continues
+ * to replicate.
+ */
 export type Held = 'acknowledged' | 'pending';
 
-/** The answer to an append. */
+/** The result of an append. */
 export interface Receipt {
   readonly status: Held;
-  /** The position of the message, or of the first one of a batch. */
+  /** The seq of the message, or of the first message of a batch. */
   readonly seq: number;
   readonly count: number;
   readonly epoch: number;
   /** The requested write concern, as a number of nodes. */
   readonly w: number;
-  /** The nodes that hold all of it now. */
+  /** The ids of the nodes that have stored the whole append so far. */
   readonly acked: readonly string[];
   readonly pending: readonly string[];
-  /** Whether an earlier attempt with this key, perhaps of the same call, had appended it. */
+  /**
+   * Whether an earlier attempt with this key had already appended it. That may be a retry within
+   * the same call.
+   */
   readonly isDuplicate: boolean;
   /** The idempotency key of the append. */
   readonly key: string;
@@ -27,29 +33,41 @@ export interface Receipt {
 export interface Entry {
   readonly seq: number;
   readonly message: string;
-  /** When it got its position, by the master's clock, as `2026-12-24T18:00:00.000Z`; entries of older versions have none. */
+  /**
+   * When the master assigned the seq, by its clock, such as `2026-12-24T18:00:00.000Z`. Missing in
+   * entries from older versions.
+   */
   readonly time?: string;
 }
 
 export interface TailEntry extends Entry {
-  /** Identifies this entry at any node. Pass it to `tail` as `after` to go on behind it, also in another process. */
+  /**
+   * A cursor that is valid at any node. Pass it to `tail` as `after` to resume after this entry,
+   * also in another process.
+   */
   readonly id: string;
 }
 
-/** The entries that a tail gave from seq `from` on may no longer be in the log, or those before it are trimmed. */
+/**
+ * A discontinuity in a tail: the entries from seq `from` on may have been replaced, or those before
+ * it have been trimmed.
+ */
 export interface LogReset {
-  /** The seq with which the tail goes on: the first that may differ from what was given, or where the log begins. */
+  /**
+   * The seq at which the tail resumes: the first that may differ from the yielded entries, or the
+   * start of the log.
+   */
   readonly from: number;
-  /** The log with which the tail goes on. */
+  /** The id of the log in which the tail resumes. */
   readonly logId: string;
   /**
-   * `cut`: entries of this log were cut off; `other-log`: it is another log; `trimmed`: what the tail would have given
-   * next is not kept any more.
+   * `cut`: the log was truncated. `other-log`: the log was replaced by a different one. `trimmed`:
+   * the next entry is no longer retained.
    */
   readonly reason: 'cut' | 'other-log' | 'trimmed';
 }
 
-/** An entry, and which nodes hold it. */
+/** An entry with its replication status: which nodes have acknowledged it. */
 export interface HeldEntry extends Entry {
   readonly status: Held;
   readonly epoch: number;
@@ -58,10 +76,10 @@ export interface HeldEntry extends Entry {
 }
 
 /**
- * Reads a receipt from the body and status of an answer.
+ * Parses a receipt from the body and status of a response.
  * @throws TypeError if the body is not a receipt
  */
-// biome-ignore lint/suspicious/noExplicitAny: what came is not known before it is checked
+// biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
 export function readReceipt(body: any, status: number, key: string): Receipt {
   requireSeq(body?.seq);
   if (!Array.isArray(body.acked)) throw new TypeError('the answer is not a receipt');
@@ -80,10 +98,10 @@ export function readReceipt(body: any, status: number, key: string): Receipt {
 }
 
 /**
- * Reads an entry from the body of an answer, or a line of one.
+ * Parses an entry from a response body or one of its lines.
  * @throws TypeError if it is not an entry
  */
-// biome-ignore lint/suspicious/noExplicitAny: what came is not known before it is checked
+// biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
 export function readEntry(body: any): Entry {
   requireSeq(body?.seq);
   if (typeof body.message !== 'string') throw new TypeError('the answer is not an entry');
@@ -92,10 +110,10 @@ export function readEntry(body: any): Entry {
 }
 
 /**
- * Reads an entry and which nodes hold it from the body and status of a master's answer.
- * @throws TypeError if it is not such an entry
+ * Parses an entry and its replication status from the master's response.
+ * @throws TypeError if either is missing
  */
-// biome-ignore lint/suspicious/noExplicitAny: what came is not known before it is checked
+// biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
 export function readHeldEntry(body: any, status: number): HeldEntry {
   const entry = readEntry(body);
   if (!Array.isArray(body.acked)) throw new TypeError('the answer is not that of a master');
@@ -104,10 +122,10 @@ export function readHeldEntry(body: any, status: number): HeldEntry {
 }
 
 /**
- * Reads the data of a `reset`.
- * @throws TypeError if it is not that of a reset
+ * Parses the data of a `reset` event.
+ * @throws TypeError if it is invalid
  */
-// biome-ignore lint/suspicious/noExplicitAny: what came is not known before it is checked
+// biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
 export function readReset(data: any): LogReset {
   const { from, logId, reason } = data ?? {};
   requireSeq(from);

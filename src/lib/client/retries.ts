@@ -1,26 +1,27 @@
 /**
- * The pauses between the attempts of one call, and what `onRetry` is told of them. A call that waits without limit,
- * such as an append while no master answers, would otherwise be silent.
+ * Exponential backoff between the attempts of one call. Each backoff is reported to `onRetry`,
+ * because a call that retries without limit, such as an append while there is no master, would
+ * otherwise stall silently.
  */
 import { backoffMs } from '../core/replication/backoff.ts';
 import { ElectionError, type NoAnswerError, type ProblemError, retryAfterMs } from './errors.ts';
 import type { Scope } from './scope.ts';
 import type { Wait } from './silence.ts';
 
-/** An election is over in less than a second, as a rule: the longest pause while there is one, in ms. */
+/** The maximum backoff during an election, in ms. Elections usually take less than a second. */
 const ELECTION_PAUSE_MS_MAX = 250;
 
-/** A pause before the next attempt. */
+/** The argument of `onRetry`: a failed attempt and the backoff that follows it. */
 export interface Retry {
   /** The URLs of the nodes that are tried. */
   readonly nodes: readonly string[];
   /** Why the last attempt failed. */
   readonly error: ProblemError | NoAnswerError;
-  /** How many times in a row no node could serve the call. */
+  /** The number of consecutive failures in which no node could serve the call. */
   readonly failures: number;
-  /** How long the call has been without success, in ms: since it began, or since the last answer. */
+  /** The time since the call began or last got a successful response, in ms. */
   readonly failingMs: number;
-  /** How long the client waits now, in ms. */
+  /** The backoff that starts now, in ms. */
   readonly pauseMs: number;
 }
 
@@ -35,7 +36,9 @@ export class Retries {
   readonly #options: RetryOptions;
   #failures = 0;
   #since: number;
-  /** Says why the call waits; null if the program does so itself, or the call ends soon in any case. */
+  /**
+   * Warns if the call stalls; null if the program has an `onRetry`, or the call has a time limit.
+   */
   readonly wait: Wait | null;
 
   /** @param nodes the URLs that are tried */
@@ -51,21 +54,21 @@ export class Retries {
     this.wait = wait;
   }
 
-  /** Notes that the call got on: the next pause is a short one again. */
+  /** Records progress, which resets the backoff. */
   succeeded(): void {
     this.#failures = 0;
     this.#since = performance.now();
   }
 
-  /** Notes that a node has answered until now, though perhaps with nothing new. */
+  /** Records that a node was responding until now, even if it sent nothing new. */
   heard(): void {
     this.#since = performance.now();
     this.wait?.heard();
   }
 
   /**
-   * Waits before the next attempt: longer after each failure in a row.
-   * @param leastMs the shortest pause; by default what the failure asks for
+   * Sleeps before the next attempt, longer after each consecutive failure.
+   * @param minMs the minimum backoff; by default the `Retry-After` of the error
    */
   async pause(
     scope: Scope,

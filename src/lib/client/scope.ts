@@ -1,19 +1,23 @@
 /**
- * The lifetime of an operation: it ends when an outer signal aborts or its own time is up. It has a controller and
- * a timer of its own, because on Node 20 `AbortSignal.any` over an `AbortSignal.timeout` may be collected before
- * it fires. Nor does it rely on `fetch` to notice an abort.
+ * A cancellation scope, like Go's `context`: it ends when an outer scope or signal does, when its
+ * deadline passes, or when it is closed. It has its own controller and timer, because on Node 20 an
+ * `AbortSignal.any` over an `AbortSignal.timeout` may be garbage-collected before it fires. It also
+ * does not rely on `fetch` to notice an abort.
  */
 import { NoAnswerError } from './errors.ts';
 
-/** Made once, for it would take a trace of the stack each time. */
+/** Shared, because creating an Error captures a stack trace. */
 const OVER = new Error('the call is over');
-/** The longest delay of a timer, in ms; node fires at once for a longer one. */
+/** The maximum timer delay, in ms. Node fires a longer timer immediately. */
 const DELAY_MS_MAX = 2 ** 31 - 1;
 
-/** Browsers have none. An import would keep the client out of them. */
+/** Loaded at run time, because a static import would break the client in browsers. */
 const EVENTS = globalThis.process?.getBuiltinModule?.('node:events');
 
-/** Listens to a signal that any number of calls may share; node would warn from the eleventh listener on. */
+/**
+ * Listens to a signal that any number of calls may share. By default, Node warns above ten
+ * listeners.
+ */
 export function listenTo(
   signal: AbortSignal,
   listener: (() => void) | { handleEvent(): void },
@@ -26,13 +30,16 @@ export class Scope {
   readonly #outer: readonly (AbortSignal | Scope)[];
   /** Called once when the scope ends. */
   readonly #listeners = new Set<() => void>();
-  /** Made when somebody needs a signal: that costs more than all else here. */
+  /** Created lazily, because an AbortController costs more than the rest of the scope. */
   #controller: AbortController | null = null;
   #isOver = false;
   #reason: unknown;
   #timer: NodeJS.Timeout | undefined;
 
-  /** @param outer what ends the scope with its reason; undefined ones are ignored */
+  /**
+   * @param outer the scopes and signals that end this scope with their reason; undefined items are
+   *   ignored
+   */
   constructor(outer: readonly (AbortSignal | Scope | undefined)[]) {
     this.#outer = outer.filter((one) => one !== undefined);
     for (const one of this.#outer) {
@@ -66,7 +73,7 @@ export class Scope {
     else this.#listeners.add(() => listener(this.#reason));
   }
 
-  /** Ends the scope after `ms`, unless `expireIn` or `rest` is called before. */
+  /** Ends the scope after `ms`, unless `expireIn` or `clearDeadline` is called first. */
   expireIn(ms: number): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(
@@ -90,7 +97,7 @@ export class Scope {
     });
   }
 
-  /** Waits; rejects with the reason if the scope ends first. */
+  /** Sleeps for `ms`; rejects with the reason if the scope ends first. */
   async sleep(ms: number): Promise<void> {
     let timer: NodeJS.Timeout | undefined;
     const over = new Promise<void>((resolve) => {
@@ -99,13 +106,16 @@ export class Scope {
     await this.within(over).finally(() => clearTimeout(timer));
   }
 
-  /** Ends the scope when all has arrived: then there is nothing to cancel, which would take time. */
+  /**
+   * Closes the scope without aborting its signal. Use it once the response is complete, to save the
+   * cost of an abort.
+   */
   done(): void {
     this.#controller = null;
     this.close();
   }
 
-  /** Ends the scope: removes its timer and listeners, and cancels what still arrives. */
+  /** Ends the scope: removes its timer and listeners, and cancels the work in progress. */
   close(): void {
     clearTimeout(this.#timer);
     for (const one of this.#outer) {

@@ -1,17 +1,17 @@
 /**
- * Says for whom calls wait, by a warning of the process, or on the console of a browser: without `onRetry` a program would
- * see nothing while no node runs, or a port is mistyped. There is one warning for each time of silence, however many calls
- * and clients wait.
+ * Warns about stalled calls, with a process warning or on the browser console. Without it, a
+ * program that has no `onRetry` would hang silently while the cluster is down or a port is
+ * mistyped. There is one warning per outage, however many calls and clients are waiting.
  */
 import type { Held } from './receipt.ts';
 import type { Scope } from './scope.ts';
 
-/** After how long a call says for whom it waits, in ms. */
+/** How long a call may stall before the warning, in ms. */
 const SILENCE_MS = 3000;
-/** How often the calls are looked at, in ms. */
+/** How often the calls are checked, in ms. */
 const LOOK_MS = 250;
 
-/** What the master says of an entry, or of something else that nodes must know. */
+/** The replication status of an entry or of a change, as the master reports it. */
 export interface Holding {
   readonly status: Held;
   readonly acked?: readonly string[];
@@ -19,24 +19,24 @@ export interface Holding {
 }
 
 const waiting = new Set<Wait>();
-/** Who was named in a warning and not heard since. */
+/** The clusters and nodes that a warning has named and that have not recovered since. */
 const told = new Set<string>();
 let timer: ReturnType<typeof setInterval> | undefined;
 
-/** What one call waits for. */
+/** Tracks what one call is waiting for. */
 export class Wait {
   readonly #call: string;
   readonly #nodes: string;
   readonly #scope: Scope;
   readonly #beganAt: number;
-  /** Since when it is silent; Infinity if there is nothing more to tell. */
+  /** When the stall began; Infinity if no warning is due. */
   #since: number;
   #isAnswered = false;
   #failure: string;
-  /** Who does not hold yet what the call wants on more nodes. */
+  /** The nodes that the write concern is still waiting for. */
   #lacking: readonly string[] = [];
 
-  /** @param call the method that goes on until `scope` ends */
+  /** @param call the name of the client method, which runs until `scope` ends */
   constructor(call: string, nodes: readonly string[], scope: Scope, beganAt = performance.now()) {
     this.#beganAt = beganAt;
     this.#since = beganAt;
@@ -46,7 +46,7 @@ export class Wait {
     this.#failure = `no answer to it yet from ${this.#nodes}`;
     waiting.add(this);
     timer ??= setInterval(lookAtAll, LOOK_MS);
-    // It keeps no process alive.
+    // The timer must not keep the process alive.
     timer.unref?.();
   }
 
@@ -61,22 +61,23 @@ export class Wait {
     this.#lacking = [];
   }
 
-  /** A node has answered, and the call goes on. */
+  /** Records a response, which restarts the stall timer. */
   heard(): void {
     this.#since = performance.now();
     this.#isAnswered = true;
     told.delete(this.#nodes);
   }
 
-  /** A node has answered, and nothing is missing until the call has `heard` or `failed` again. */
+  /** Records a response, and disables the warning until the next `noteResponse` or `failed`. */
   rests(): void {
     this.heard();
     this.#since = Number.POSITIVE_INFINITY;
   }
 
   /**
-   * The master has said who holds it.
-   * @param waitMs how long the call waits for more nodes; at the end of a limit the program learns who is missing
+   * Records which nodes have acknowledged the entry.
+   * @param waitMs the call's limit for the write concern. With a finite limit there is no warning,
+   *   because the receipt will list the pending nodes
    */
   held({ acked = [], pending = [] }: Holding, waitMs: number): void {
     this.rests();
@@ -86,7 +87,7 @@ export class Wait {
     this.#lacking = pending;
   }
 
-  /** Warns if the call has waited for long, and none has said so. */
+  /** Warns if the call has stalled, unless the same cause has already been reported. */
   look(now: number): void {
     if (now - this.#since < SILENCE_MS) return;
     this.#since = Number.POSITIVE_INFINITY;
@@ -98,14 +99,17 @@ export class Wait {
       lacking === ''
         ? `goes on trying until it is answered or aborted: ${this.#failure}`
         : `waits until as many nodes hold the message as w says (default: DEFAULT_W of the master): not yet ${lacking}`;
-    // On one line, whatever a node or proxy has answered.
+    // Keeps the warning on one line, whatever a node or proxy has returned.
     const text = `${this.#call}() ${reason}`.replace(/[\s\p{Cc}]+/gu, ' ');
     // Browsers have no process.
     if (typeof globalThis.process?.emitWarning !== 'function') console.warn(text);
     else process.emitWarning(text, 'ReplicatedLogWarning');
   }
 
-  /** A node of these, by its name. */
+  /**
+   * The key of a node in `reported`. It includes the cluster, because node ids are not unique
+   * across clusters.
+   */
   #named(node: string): string {
     return `${this.#nodes} ${node}`;
   }

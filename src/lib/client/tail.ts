@@ -1,7 +1,8 @@
 /**
- * Follows the log without end: entries as any node shows them, each once and in order. When a node fails the next
- * one goes on behind the last entry that was taken. The request has the id of that entry, by which the node checks
- * that it has the same one. A pause follows when all nodes have failed in turn.
+ * Follows the log indefinitely, yielding each entry once and in order. When a node fails, the tail
+ * resumes at the next node after the last entry it received. The request carries that entry's id,
+ * so the node can verify that it has the same entry. The tail backs off after all nodes have failed
+ * in turn.
  */
 import type { ReadConcern } from '../core/concerns/read-concern.ts';
 import { TAIL_COMMENT_MS } from '../http/limits.ts';
@@ -18,9 +19,10 @@ import { Scope } from './scope.ts';
 import { watchTail } from './unresponsive.ts';
 
 /**
- * The entries from the place that the options name. Ends only by an error.
- * @throws TypeError if `after` is no id; ProblemError for a refusal that a retry cannot change; LogResetError if
- *   given entries are no longer in the log and there is no `onReset`; the reason of an abort; what `onReset` throws
+ * Yields the entries from the start position in `options`. Ends only by throwing.
+ * @throws TypeError if `after` is not an entry id; ProblemError for a rejection that is not
+ *   retryable; LogResetError on a reset without `onReset`; the reason of an abort; any error from
+ *   `onReset`
  */
 export async function* followEntries(
   caller: Caller,
@@ -28,11 +30,13 @@ export async function* followEntries(
   scope: Scope,
   options: TailOptions,
 ): AsyncGenerator<TailEntry> {
-  // A node sends a comment at least every TAIL_COMMENT_MS; one may be late.
+  // A node sends a keep-alive comment at least every TAIL_COMMENT_MS. This allows for one late
+  // comment.
   const quietMsMax = 2 * TAIL_COMMENT_MS + caller.timeoutMs;
   const { readConcern = 'local', onReset } = options;
   const query = new URLSearchParams(readConcern === 'local' ? {} : { readConcern });
-  // An id takes the place of all three as soon as there is one; that at most one is given is checked by the node.
+  // `Last-Event-ID` overrides all three once there is an id. The node checks that at most one of
+  // them is given.
   const { from, last, since } = options;
   if (from !== undefined) query.set('from', String(from));
   if (last !== undefined) query.set('last', String(last));
@@ -49,7 +53,8 @@ export async function* followEntries(
       const winner = await connect(caller, nodes, scope, { path, headers });
       const answer = winner.value;
       url = winner.url;
-      // Not if a server answers that is no node, of which nothing will come.
+      // A server that is not a node will never send entries, so the stall warning stays armed for
+      // it.
       if (positionOrNull(answer.response.headers) !== null) retries.wait?.rests();
       leaveWhenBehind(caller, nodes, answer, url, () => place.last, readConcern);
       leaveWhenUnresponsive(caller, nodes, answer, url, () => place.last);
@@ -59,10 +64,10 @@ export async function* followEntries(
           if (!place.isMoved(event, url)) continue;
           failures = 0;
           retries.succeeded();
-          // Who resumes at another node gets all from the id on.
+          // A resumed stream has all entries after the id, including those before `since`.
           if (event.entry !== undefined && isBefore(event.entry, since)) continue;
           if (event.entry !== undefined) yield { ...event.entry, id: event.id };
-          // Where the log begins now is where a tail begins that has given nothing yet.
+          // A reset before the first position only moves the start, so it is not reported.
           else if (!hasBegun || event.reset === undefined) continue;
           else if (onReset === undefined) throw new LogResetError(event.reset, event.id);
           else onReset(event.reset);
@@ -106,15 +111,18 @@ function isBefore({ time }: Entry, since: Date | undefined): boolean {
   return since !== undefined && time !== undefined && new Date(time) < since;
 }
 
-/** How far a tail has come. */
+/** The position of a tail. */
 class Place {
   /** The seq of the last entry that is still valid. */
   last: number;
-  /** The id after which nodes are asked to go on; null until there is one: from the beginning of the log, or its end. */
+  /**
+   * The id to resume after. Null until one is known; the node then chooses the start from the
+   * query.
+   */
   id: string | null;
   readonly #isAtEnd: boolean;
 
-  /** @throws TypeError if `after` is no id */
+  /** @throws TypeError if `after` is not an entry id */
   constructor({ after, from, last, since }: TailOptions) {
     if (after !== undefined && !/^\d{1,16}(-[\w.-]+)?$/.test(after)) {
       throw new TypeError(`after must be the id of an entry of a tail; got '${after}'`);
@@ -125,12 +133,13 @@ class Place {
   }
 
   /**
-   * Takes an event; false if it is an entry that was taken before.
-   * @throws NoAnswerError if the event cannot come next
+   * Applies an event. Returns false for a duplicate entry or a bare id.
+   * @throws NoAnswerError if the event would leave a gap
    */
   isMoved({ id, entry, reset }: LogEvent, url: string): boolean {
     if (entry === undefined && reset === undefined) {
-      // The end moves on while no node is asked, so a tail that begins there must keep its place.
+      // The log grows while the tail is disconnected, so a tail with `last` or `since` must pin its
+      // start.
       if (this.#isAtEnd) this.id ??= id;
       this.last = Math.max(this.last, Number.parseInt(this.id ?? '0', 10));
       return false;
@@ -142,13 +151,16 @@ class Place {
     }
     if (reset === undefined && last <= this.last) return false;
     this.last = last;
-    // An event may lack an id, as behind a proxy; the seq alone is one.
+    // An event may have no id, as behind a proxy. A bare seq is a valid id.
     this.id = id === '' ? String(last) : id;
     return true;
   }
 }
 
-/** Closes the connection when its node stays behind another one, so that the tail goes on there. */
+/**
+ * Closes the connection when its node keeps lagging behind another node, so that the tail resumes
+ * there.
+ */
 function leaveWhenBehind(
   caller: Caller,
   nodes: Nodes,
@@ -164,7 +176,7 @@ function leaveWhenBehind(
       nodes.readFrom(ahead);
       scope.close();
     },
-    () => {}, // The connection has ended before.
+    () => {}, // The connection ended first.
   );
 }
 

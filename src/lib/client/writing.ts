@@ -1,7 +1,7 @@
 /**
- * Asks the master until it has answered. A wait without limit consists of short ones: each attempt asks the master
- * to wait a few seconds, so that a dead connection is noticed. The next attempt has the same key, so it waits for
- * the same message, also at the next master.
+ * Retries requests to the master. An unlimited wait is a series of long polls of a few seconds
+ * each, so that a dead connection is detected. Every poll refers to the same message, also after a
+ * failover.
  */
 import type { Caller, NodeRequest } from './caller.ts';
 import { mayPass, NoAnswerError, ProblemError } from './errors.ts';
@@ -12,17 +12,20 @@ import type { Retries } from './retries.ts';
 import { Scope } from './scope.ts';
 import type { Holding } from './silence.ts';
 
-/** What a node answers that is not the master, or soon will not be: another node is asked without its `Retry-After`. */
+/**
+ * Problems from a node that is not the master, or is about to step down. Another node is tried,
+ * ignoring `Retry-After`.
+ */
 const ELSEWHERE = ['not-master', 'no-master', 'maybe-appended', 'fenced', 'shutting-down'];
 
-/** How long the master may wait at first, in ms: short, so that it is soon known who is missing. */
+/** The wait of the first poll, in ms. It is short, so that the pending nodes are known early. */
 const FIRST_PART_MS = 2000;
 /** The longest wait in one request, in ms, however long `timeoutMs` is: `fetch` gives up after 300 s. */
 const POLL_MS_MAX = 120_000;
 
-/** A request that only the master answers. */
+/** A request that only the master serves. */
 export interface MasterRequest extends NodeRequest {
-  /** The method of the client that makes it. */
+  /** The name of the client method, for stall warnings. */
   readonly call: string;
 }
 
@@ -34,7 +37,7 @@ export function preferWait(waitMs: number): Record<string, string> {
 /** The target of an attempt for which no master was found. */
 export const NO_MASTER: AssumedMaster = { url: '', isKnown: false, epoch: null };
 
-/** How long the master is asked to wait in one request, in ms: whole seconds. */
+/** The wait of one long poll, in ms; a whole number of seconds. */
 export function pollMsOf({ timeoutMs }: Caller, isFirst: boolean): number {
   return Math.ceil(Math.min(isFirst ? FIRST_PART_MS : POLL_MS_MAX, timeoutMs) / 1000) * 1000;
 }
@@ -49,7 +52,7 @@ export async function askMaster<Answer extends Holding>(
   nodes: Nodes,
   scope: Scope,
   request: MasterRequest,
-  // biome-ignore lint/suspicious/noExplicitAny: what came is not known before it is checked
+  // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
   read: (body: any, response: Response) => Answer,
   waitMs: number,
 ): Promise<Answer> {
@@ -65,7 +68,7 @@ export async function askMaster<Answer extends Holding>(
       const partMs = Math.min(leftMs, pollMs);
       const headers = { ...request.headers, ...preferWait(partMs) };
       const answer = await untilSucceeded(nodes, scope, asked, (attempt) =>
-        // The node counts whole seconds, and may take that long.
+        // The node rounds the wait up to whole seconds.
         caller.ask(attempt, asked.url, { ...request, headers }, read, partMs + 1000),
       );
       retry.answered(answer, waitMs);
@@ -78,7 +81,10 @@ export async function askMaster<Answer extends Holding>(
   }
 }
 
-/** Asks a master, and gives up when another one is known to have succeeded it. */
+/**
+ * Runs `send`, and aborts it with a NoAnswerError if a new master or a better route is found in the
+ * meantime.
+ */
 export async function untilSucceeded<Answer>(
   nodes: Nodes,
   scope: Scope,
@@ -102,14 +108,17 @@ export async function untilSucceeded<Answer>(
   }
 }
 
-/** Where one call looks for the master next. */
+/** The retry state of one call: which node to try next, and when. */
 export class RetryState {
   readonly #caller: Caller;
   readonly #nodes: Nodes;
   readonly #retries: Retries;
-  /** The newest master that was followed without a search. */
+  /** The highest epoch of a master hint that was followed without a search. */
   #followed = -1;
-  /** The master that nodes name and that is none of them, and since when. */
+  /**
+   * The master that rejections keep naming, which may not be among the client's nodes, and since
+   * when.
+   */
   #strange: { readonly master: KnownMaster; readonly since: number } | null = null;
 
   constructor(caller: Caller, nodes: Nodes, scope: Scope, call: string, since?: number) {
@@ -124,7 +133,10 @@ export class RetryState {
     this.#strange = null;
   }
 
-  /** Chooses the next node, and waits before it is asked unless it is news. Throws what cannot pass. */
+  /**
+   * Chooses the next node and backs off, unless the error names a newer master. Rethrows an error
+   * that is not retryable.
+   */
   async failed(scope: Scope, asked: AssumedMaster, error: unknown): Promise<void> {
     const { url } = asked;
     const named = masterNamedIn(error);
@@ -134,7 +146,7 @@ export class RetryState {
       if (!isRetryableAt(asked, error)) throw error;
     } else {
       if (this.#isStrangeTooLong(named)) throw error;
-      // A node that is behind may name the master before: following it again would go round in circles.
+      // A stale node may name the previous master. Following that hint again would loop.
       const isNews = named.epoch > this.#followed;
       this.#followed = Math.max(this.#followed, named.epoch);
       if (isNews && this.#nodes.follow(named, url)) return;
@@ -146,8 +158,9 @@ export class RetryState {
   }
 
   /**
-   * Whether refusals have named this master for so long that it is none of the nodes. During a handover they do so
-   * for a moment, and for longer behind a load balancer.
+   * Whether rejections have named this master for so long that it cannot be among the client's
+   * nodes. They name it briefly during a leadership transfer, and for longer behind a load
+   * balancer.
    */
   #isStrangeTooLong(master: KnownMaster): boolean {
     const now = performance.now();
@@ -159,7 +172,7 @@ export class RetryState {
   }
 }
 
-/** The master that a member names when it refuses; null for any other failure. */
+/** The master hint of a `not-master` rejection; null for any other failure. */
 export function masterNamedIn(error: unknown): KnownMaster | null {
   const isOne = error instanceof ProblemError && error.problem === 'not-master';
   return isOne ? readKnownMaster(error.fields.master) : null;
@@ -169,6 +182,6 @@ export function masterNamedIn(error: unknown): KnownMaster | null {
 export function isRetryableAt({ isKnown }: AssumedMaster, error: unknown): boolean {
   if (mayPass(error) || masterNamedIn(error) !== null) return true;
   const problem = error instanceof ProblemError ? error.problem : null;
-  // With a 405, a secondary now runs where the master was.
+  // A 405 means that a secondary now runs at the master's former address.
   return problem === 'out-of-order' || (isKnown && problem === 'method-not-allowed');
 }

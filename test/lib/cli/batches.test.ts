@@ -1,4 +1,4 @@
-/** Lines become messages in bounded batches, and none of a part of the input with a bad line. */
+/** Input lines are grouped into bounded batches. A part with an invalid line yields no messages. */
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
@@ -8,7 +8,7 @@ import type { Part } from '../../../src/lib/cli/input.ts';
 
 const bytes = (text: string) => Buffer.from(text);
 
-/** The batches of these parts up to the end, or up to the error that ended them. */
+/** Collects the batches of these parts until the input ends or throws. */
 async function batchesIn(parts: readonly string[] | readonly Buffer[], isFixed = false) {
   async function* input(): AsyncGenerator<Part> {
     for (const [index, text] of parts.entries()) {

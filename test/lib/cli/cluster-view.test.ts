@@ -1,4 +1,4 @@
-/** One picture from what all nodes say, also where some say nothing. */
+/** Merging the health of all nodes into one view, including nodes that do not respond. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Health, MasterHealth, ReaderHealth } from '../../../src/client.ts';

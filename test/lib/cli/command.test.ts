@@ -1,4 +1,4 @@
-/** Arguments are read by the table from which the help is written. */
+/** Argument parsing and `--help`, both driven by a command's option table. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Command, helpOf, parseCall } from '../../../src/lib/cli/command.ts';

@@ -1,11 +1,14 @@
-/** The lines of several nodes are shown so that a person can follow a message. */
+/** The merged log output of the demo nodes. */
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { describe, it } from 'node:test';
 import { DemoLog } from '../../../src/lib/cli/demo-log.ts';
 import { waitFor } from '../../support/wait.ts';
 
-/** What is printed of these lines, by node. */
+/**
+ * The output for these lines, keyed by node. Each is written once before and once after printing
+ * begins.
+ */
 async function shown(lines: Record<string, string>, early: string[] = []) {
   let text = '';
   const log = new DemoLog(Object.keys(lines), (more) => {

@@ -1,4 +1,4 @@
-/** What comes at once is one part, which is checked as a whole. */
+/** Piped input is split into parts at pauses and at a size limit. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PART_END, partsOf } from '../../../src/lib/cli/input.ts';
@@ -18,7 +18,7 @@ describe('the parts of a pipe', () => {
     for await (const { chunks, isLast } of partsOf(stream())) {
       const text = Buffer.concat([...(chunks() as Iterable<Uint8Array>)]).toString();
       seen.push([text, isLast]);
-      // The pause lasts until the part before it is there.
+      // The stream stays paused until the first part has been yielded.
       goOn();
     }
     assert.deepEqual(seen, [

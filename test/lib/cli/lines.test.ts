@@ -1,4 +1,4 @@
-/** Lines are read as people save them. */
+/** Splitting input into lines, for all common encodings and line endings. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { InputLines } from '../../../src/lib/cli/lines.ts';

@@ -1,3 +1,4 @@
+/** Suggestions for mistyped commands. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { nearest } from '../../../src/lib/cli/nearest.ts';

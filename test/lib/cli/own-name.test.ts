@@ -1,4 +1,4 @@
-/** What the command prints for pasting works where it was called. */
+/** Suggested commands use the same invocation as the running CLI. */
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** When a bulk stream is used, and when it is given up. Its appends are tested with the client and with members. */
+/**
+ * When a bulk stream is used and when it is abandoned. Appends over it are covered by the client
+ * and forwarding tests.
+ */
 import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
 import { createInterface } from 'node:readline';

@@ -1,3 +1,4 @@
+/** Master discovery: which node is chosen for each combination of health responses. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { NoAnswerError } from '../../../src/lib/client/errors.ts';
@@ -10,7 +11,7 @@ type Named = readonly [id: string, epoch: number] | null;
 
 const MEMBERS = ['a', 'b', 'c'].map((id) => ({ id, url: `http://${id}` }));
 
-/** The health of a member that names this master; that of the master itself if it is the one. */
+/** The health of a member that reports this master, which may be the member itself. */
 function member(nodeId: string, named: Named, more: object = {}): Health {
   const master = named && { id: named[0], url: `http://${named[0]}`, epoch: named[1] };
   const role = named?.[0] === nodeId ? 'master' : 'secondary';
@@ -19,14 +20,17 @@ function member(nodeId: string, named: Named, more: object = {}): Health {
   return readHealth({ ...base, epoch: named?.[1] ?? 0, ...parts, ...more });
 }
 
-/** The health of a node of a cluster whose master is configured. */
+/** The health of nodes in a cluster with a fixed master. */
 const classic = {
   secondary: (nodeId: string) => readHealth({ status: 'ok', nodeId, epoch: 1, length: 0, held: 0 }),
   master: (epoch: number, more: object = {}) =>
     readHealth({ status: 'ok', nodeId: 'master', epoch, length: 0, secondaries: [], ...more }),
 };
 
-/** What is found among nodes that answer so, in this order; null does not answer, and `never` hangs. */
+/**
+ * Runs discovery on nodes that respond with these healths, in order. Null is a failed request, and
+ * `never` hangs.
+ */
 async function found(healths: readonly (Health | null | 'never')[]) {
   const scope = new Scope([]);
   const urls = healths.map((_, index) => `http://node-${index}`);

@@ -1,3 +1,4 @@
+/** Cancel scopes that share an outer signal. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';

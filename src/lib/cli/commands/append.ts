@@ -1,4 +1,4 @@
-/** `replicated-log append`: a message for each argument, or for each line of stdin. */
+/** `replicated-log append`: appends each argument, or each line of stdin, as a message. */
 import { isUtf8 } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -14,9 +14,9 @@ import { isFile, partsOfInput } from '../input.ts';
 import { Output, StatusLine } from '../output.ts';
 import { ownName } from '../own-name.ts';
 
-/** Characters of a key: it may get the number of a batch. */
+/** The maximum length of `--key`, which leaves room for the batch number suffix. */
 const KEY_LENGTH = 240;
-/** The longest pause between two attempts, in ms: somebody waits for this command. */
+/** The maximum backoff, in ms. It is short because the command is interactive. */
 const PAUSE_MS_MAX = 500;
 
 export const append: Command = {
@@ -62,7 +62,7 @@ ${TOKEN_NOTE}`,
     const appender = new Appender(client, status, { w, waitMs, key, expectedLength });
     const input = inputOf(call, interrupt.signal);
     process.once('SIGINT', () => {
-      // Behind the ^C that the terminal shows.
+      // Ends the line on which the terminal has echoed ^C.
       if (process.stderr.isTTY) process.stderr.write('\n');
       interrupt.abort(new CommandError('interrupted', EXIT.interrupted));
       process.stdin.destroy();
@@ -82,12 +82,15 @@ ${TOKEN_NOTE}`,
   },
 };
 
-/** What is appended. */
+/** The messages to append. */
 interface Input {
   readonly batches: AsyncIterable<string[]>;
-  /** How many messages there are; null if only the end will tell. */
+  /** The number of messages; null for stdin, where it is not known in advance. */
   readonly count: number | null;
-  /** Whether the same input makes the same batches each time, so that a key is good for all of them. */
+  /**
+   * Whether the same input always produces the same batches, so that rerunning with the same key is
+   * safe.
+   */
   readonly isFixed: boolean;
 }
 
@@ -105,21 +108,24 @@ function inputOf(call: Call, signal: AbortSignal): Input {
   return { batches: batchesOf(linesOf(partsOfInput(signal), isFixed)), count: null, isFixed };
 }
 
-/** Throws if an argument is no UTF-8: what is read of it would be another text. */
+/**
+ * Throws if an argument is not valid UTF-8, because the runtime has then replaced some of its bytes
+ * with U+FFFD.
+ */
 function requireText(operands: readonly string[]): void {
   if (!operands.some((text) => text.includes('\ufffd'))) return;
   let line: Buffer;
   try {
     line = readFileSync('/proc/self/cmdline');
   } catch {
-    return; // Not on Linux: it may be what was typed.
+    return; // Only Linux exposes the raw arguments. Assume that the U+FFFD was typed.
   }
   if (!isUtf8(line)) throw new CommandError('an argument is no text in UTF-8', EXIT.badInput);
 }
 
 /**
- * Appends everything, and prints the receipts; of lines that nobody types only a summary.
- * @returns whether as many nodes as wanted hold everything
+ * Appends all batches and prints their receipts, or only a summary if stdin is a pipe or a file.
+ * @returns whether every batch met its write concern
  */
 async function appendAll(
   { isJson }: Call,
@@ -170,7 +176,7 @@ function keyIn(call: Call): string {
   throw new UsageError(`--key must be 1 to ${KEY_LENGTH} printable ASCII characters`);
 }
 
-/** A receipt in words. */
+/** Formats a receipt for humans. */
 function told(receipt: Receipt): string {
   const { seq, count, acked, isDuplicate } = receipt;
   const place = count === 1 ? `seq ${seq}` : `seq ${seq} to ${seq + count - 1}`;
@@ -182,7 +188,7 @@ function missingIn({ pending }: Receipt): string {
   return pending.length === 0 ? '' : `; not yet on ${pending.join(', ')}`;
 }
 
-/** Tells after a failure what is in the log all the same, and how to go on without appending it twice. */
+/** After a failure, describes what was stored and how to resume without duplicates. */
 function outcome({ count, isFixed }: Input, appender: Appender, key: string): string {
   const { stored, unsure, lastSeq } = appender;
   if (stored + unsure === 0) return 'nothing was appended';

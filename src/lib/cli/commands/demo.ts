@@ -1,4 +1,4 @@
-/** `replicated-log demo`: a master and two secondaries in one terminal. */
+/** `replicated-log demo`: runs a master and two secondaries in one terminal. */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { Call, Command } from '../command.ts';
@@ -34,7 +34,7 @@ Other settings of nodes count as well; see replicated-log master --help.`,
   },
 };
 
-/** Throws if a port is taken: the nodes there would answer in place of these. */
+/** Throws if a port is in use, because the server there could be mistaken for a demo node. */
 async function requireFree(first: number): Promise<void> {
   if (first + NODES > 65_536) throw new UsageError(`--port must be at most ${65_536 - NODES}`);
   for (let port = first; port < first + NODES; port += 1) {

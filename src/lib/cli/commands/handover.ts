@@ -1,4 +1,4 @@
-/** `replicated-log handover`: makes another member the master. */
+/** `replicated-log handover`: transfers leadership to another member. */
 import { NoAnswerError, ProblemError } from '../../../client.ts';
 import { clientOf, NODES, PATIENCE, variable } from '../cluster.ts';
 import type { Command } from '../command.ts';
@@ -18,7 +18,7 @@ CLUSTER_TOKEN is sent to the master, if it is set.`,
     if (more.length > 0) throw new UsageError('there can be one new master only');
     const clusterToken = variable('CLUSTER_TOKEN');
     const client = clientOf(call);
-    // A master that hangs has a minute to answer.
+    // The request times out only after a minute, so report the wait in case the master hangs.
     const say = () => note(`still waiting for the master among ${client.nodes.join(', ')}`);
     const timer = setTimeout(say, PATIENCE.waitMs);
     const successor = await client
@@ -33,7 +33,10 @@ CLUSTER_TOKEN is sent to the master, if it is set.`,
   },
 };
 
-/** The error; in place of a 404 what it means, and of a search in vain where it was. */
+/**
+ * Adds the node list to a failed master discovery, and explains a 404. Returns other errors
+ * unchanged.
+ */
 function explained(error: unknown, nodes: readonly string[]): unknown {
   if (error instanceof NoAnswerError && error.silent.length === 0) {
     return new CommandError(`${error.message}; asked: ${nodes.join(', ')}`, EXIT.unavailable);

@@ -1,4 +1,4 @@
-/** `replicated-log health`: how all nodes are, in a table. */
+/** `replicated-log health`: prints the state of all nodes as a table. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { escapeControls, printableJson } from '../../runtime/printable.ts';
 import { adviseDemo, askAll, NODES } from '../cluster.ts';
@@ -9,7 +9,7 @@ import { Output, printResult } from '../output.ts';
 import { endWithReader } from '../stdout-reader.ts';
 import { table } from '../table.ts';
 
-/** The pause before the next look, in ms. */
+/** The pause between polls with `--watch`, in ms. */
 const PAUSE_MS = 500;
 
 export const health: Command = {
@@ -44,7 +44,7 @@ async function watch(call: Call): Promise<never> {
   }
 }
 
-/** What moves a terminal back to where the text before began; elsewhere one follows the other. */
+/** The ANSI sequence that erases the previous output; empty if stdout is not a terminal. */
 function replacing(before: string): string {
   if (before === '' || !process.stdout.isTTY) return '';
   const columns = process.stdout.columns || 80;

@@ -1,4 +1,4 @@
-/** `replicated-log members`: who the members are and who only reads, and how an operator changes that. */
+/** `replicated-log members`: lists the members and read replicas, and changes the membership. */
 import type { ListedMember, MemberList, Retry } from '../../../client.ts';
 import { askAll, clientOf, isSilence, NODES, PATIENCE, variable } from '../cluster.ts';
 import { type ClusterView, viewOf } from '../cluster-view.ts';
@@ -41,7 +41,7 @@ CLUSTER_TOKEN is sent to the master with a change, and API_TOKEN to ask, if they
   },
 };
 
-/** Returns whether a majority knows it. */
+/** Applies the change, and returns whether a majority has stored it. */
 async function change(call: Call, id: string, isMember: boolean): Promise<boolean> {
   const waitMs = call.seconds('wait') ?? Number.POSITIVE_INFINITY;
   const onRetry = (retry: Retry) => {
@@ -54,7 +54,7 @@ async function change(call: Call, id: string, isMember: boolean): Promise<boolea
   return changed.status === 'acknowledged';
 }
 
-/** The list, with what is known of each node. */
+/** Joins the member list with the health of each node. */
 function rowsOf({ members, readers }: MemberList, { nodes }: ClusterView) {
   const rowOf = ({ id, url, disk }: ListedMember, role: string) => {
     const seen = nodes.find(({ node }) => node === id);

@@ -1,8 +1,11 @@
-/** `replicated-log master` and `replicated-log secondary`: the process of a node, as `src/master.ts` starts it. */
+/**
+ * `replicated-log master` and `replicated-log secondary`: run a node, as `src/master.ts` and
+ * `src/secondary.ts` do.
+ */
 import { nodeHelp } from '../../runtime/help/variables.ts';
 import type { Command, Options } from '../command.ts';
 
-/** The command that runs a node of this kind. */
+/** Defines the command that runs a node in this role. */
 function nodeCommand(
   name: 'master' | 'secondary',
   summary: string,
@@ -16,12 +19,12 @@ function nodeCommand(
     notes: nodeHelp(),
 
     async run(call) {
-      // Loaded here, because the other commands need nothing of it.
+      // Imported lazily, so that other commands do not load the server.
       const { startFrom } = await import('../../runtime/start.ts');
       endWithParent();
       if (call.isJson) process.env.LOG_FORMAT = 'json';
       const join = call.text('join');
-      // As people type it, without a scheme.
+      // The scheme is optional.
       if (join !== undefined) process.env.JOIN = join.includes('://') ? join : `http://${join}`;
       await startFrom(name, process.env);
       return new Promise(() => {});
@@ -41,11 +44,11 @@ export const secondary = nodeCommand(
   },
 );
 
-/** Lets a node that `demo` has started stop in order when that one has gone, however it ended. */
+/** Shuts down a node started by `demo` gracefully when the parent process exits for any reason. */
 function endWithParent(): void {
   if (process.send === undefined) return;
   const stop = () => process.kill(process.pid, 'SIGTERM');
-  // It may have gone while this program was loaded.
+  // The parent may have exited while this program was loading.
   if (process.connected) process.once('disconnect', stop);
   else stop();
 }

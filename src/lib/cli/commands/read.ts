@@ -1,4 +1,4 @@
-/** `replicated-log read`: the log, or a part of it, a message a line. */
+/** `replicated-log read`: prints the log or a range of it, one message per line. */
 import { clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { EXIT } from '../failures.ts';

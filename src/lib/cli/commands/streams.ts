@@ -1,4 +1,7 @@
-/** `replicated-log streams`: a front end that serves the Durable Streams protocol from the log of a cluster. */
+/**
+ * `replicated-log streams`: runs a gateway that serves the Durable Streams protocol from a
+ * cluster's log.
+ */
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,9 +15,9 @@ import type { Call, Command } from '../command.ts';
 import { CommandError, EXIT, UsageError } from '../failures.ts';
 
 const MIB = 1024 * 1024;
-/** A snapshot of all streams is read as one buffer. */
+/** The upper limit of `--max-bytes`, because a snapshot of all streams is read into one buffer. */
 const BYTES_CEILING = 1536 * MIB;
-/** How long a front end that stops waits for its last answers, in ms. */
+/** How long a graceful shutdown waits for in-flight responses, in ms. */
 const STOP_MS = 5000;
 
 export const streams: Command = {
@@ -57,7 +60,7 @@ STREAMS_READ_TOKEN can only read.`,
     const logger = new Logger('streams', 'info', isPretty ? 'pretty' : 'json');
     const connect: Connect = (signal, nodes) =>
       clientOf(call, nodes ? { signal, nodes } : { signal });
-    // Loaded here, because the other commands need nothing of it.
+    // Imported lazily, so that other commands do not load the gateway.
     const { FrontEnd } = await import('../../streams/front-end.ts');
     const { LaterFormat } = await import('../../streams/commands.ts');
     keepYoungObjectsApart();
@@ -109,7 +112,7 @@ function optionsOf(call: Call): Omit<StreamsOptions, 'log'> {
   };
 }
 
-/** As a browser says it: without a path, and without the usual port. */
+/** Normalizes an origin as browsers send it: without a path or a default port. */
 function originOf(text: string): string {
   if (text === '*') return text;
   if (/^https?:\/\//i.test(text) && URL.canParse(text)) return new URL(text).origin;

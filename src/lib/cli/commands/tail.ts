@@ -1,4 +1,4 @@
-/** `replicated-log tail`: the newest messages, and all that come, whichever nodes come and go. */
+/** `replicated-log tail`: prints the last messages and follows the log, across node failures. */
 import type { LogReset } from '../../../client.ts';
 import { printableJson } from '../../runtime/printable.ts';
 import { clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
@@ -7,7 +7,7 @@ import { EXIT, note } from '../failures.ts';
 import { entryLine, LONG, Output } from '../output.ts';
 import { endWithReader } from '../stdout-reader.ts';
 
-/** How many messages are printed that are there already, as by `tail -f`. */
+/** How many existing messages are printed first, as in `tail -f`. */
 const NEWEST = 10;
 
 export const tail: Command = {
@@ -48,7 +48,7 @@ ${TOKEN_NOTE}`,
     const isPlaced = from !== undefined || since !== undefined;
     const last = isPlaced ? undefined : (call.count('last') ?? NEWEST);
     const client = clientOf(call);
-    // If no node answers now, the command fails at once. Later it goes on without limit.
+    // Fails fast if no node responds at startup. After that, the tail retries without limit.
     await client.read({ last: 0 });
     const output = new Output();
     const onReset = (reset: LogReset) => {

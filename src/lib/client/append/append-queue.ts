@@ -22,11 +22,17 @@ import { BulkSender, FallbackError } from './bulk-sender.ts';
 import { type AppendOwner, PendingAppend } from './pending-append.ts';
 import { SendWindow } from './send-window.ts';
 
-/** The client's bulk stream ends after so long without appends, in ms, so that it delays no program's exit. */
+/**
+ * The client closes its bulk stream after this long without appends, in ms, so that it does not
+ * delay the program's exit.
+ */
 const STREAM_IDLE_MS = 25;
-/** A new call ends a backoff that has lasted so long, in ms: the cluster may have been back for a while. */
+/**
+ * A new call interrupts a backoff that has lasted this long, in ms: the cluster may have recovered
+ * in the meantime.
+ */
 const BACKOFF_INTERRUPT_MS = 500;
-/** Rejections by a master that is still in office, so earlier appends keep their positions. */
+/** Rejections by a master that is still the leader, so earlier appends keep their positions. */
 const SAME_MASTER_PROBLEMS = ['overloaded', 'read-only'];
 
 interface Failure {

@@ -2,7 +2,7 @@
 import { canShareRun } from './bulk-builder.ts';
 import { LINE_OVERHEAD_BYTES, type PendingAppend } from './pending-append.ts';
 
-/** Settled appends stay in the lists until they are half as many as the others, and so many more. */
+/** Settled appends are removed lazily, once they number half the unsettled ones plus this slack. */
 const SETTLED_SLACK = 256;
 
 export class Backlog {

@@ -30,7 +30,10 @@ import { RouteHealth } from './route-health.ts';
 /** `POST /messages`, `POST /appends`, or lines on the bulk stream. */
 export type Encoding = 'single' | 'bulk' | 'stream';
 
-/** A sender opens a bulk stream after so many requests without a rest. Browsers cannot stream a request body. */
+/**
+ * A sender opens a bulk stream after this many requests without an idle period. Browsers cannot
+ * stream a request body.
+ */
 const BUSY_REQUESTS = IS_BROWSER ? Number.POSITIVE_INFINITY : 10;
 /** The proof of a bulk stream may take a fixed time plus so many round trips, up to a limit; in ms. */
 const PROOF = { fixedMs: 100, roundTrips: 8, msMax: 2000 };
@@ -81,7 +84,10 @@ export class BulkSender {
   readonly #options: SenderOptions;
   /** `starting` until the timer that opens it fires. */
   #stream: BulkStream | 'starting' | null = null;
-  /** Plain requests that are in flight, when the last one ended, and how many were sent without a rest. */
+  /**
+   * Plain requests in flight, when the last one ended, and how many were sent since the last idle
+   * period.
+   */
   #inFlight = 0;
   #lastEndedAt = 0;
   #inARow = 0;
@@ -91,8 +97,9 @@ export class BulkSender {
   }
 
   /**
-   * The encoding for so many appends of so many bytes.
-   * @param needsPlacedNotice whether later appends are likely to wait until these have their positions
+   * The encoding for `count` appends with a total size of `bytes`.
+   * @param needsPlacedNotice whether later appends are likely to wait until these have their
+   *   positions
    */
   encodingFor(
     count: number,

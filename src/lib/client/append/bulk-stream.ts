@@ -26,9 +26,15 @@ export type Post = (
 ) => Promise<Response>;
 
 export interface StreamTimes {
-  /** The stream ends after so long without appends, in ms, because an open request keeps its process alive. */
+  /**
+   * The stream is closed after this long without appends, in ms, because an open request keeps its
+   * process alive.
+   */
   readonly idleMs: number;
-  /** The stream fails after so long without a byte while results are outstanding, in ms. A node sends one every second. */
+  /**
+   * The stream fails after this long without a byte while results are outstanding, in ms. A node
+   * sends one every second.
+   */
   readonly silenceMs: number;
 }
 

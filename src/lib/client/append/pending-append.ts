@@ -10,7 +10,7 @@ import type { Receipt, WriteConcern } from '../receipt.ts';
 import { listenTo } from '../scope.ts';
 import { utf8Length } from './bulk-sender.ts';
 
-/** Browsers have none, and an import would keep the client out of them. */
+/** Loaded at run time, because a static import would break the client in browsers. */
 const ASYNC_HOOKS = globalThis.process?.getBuiltinModule?.('node:async_hooks');
 
 /** The bytes of JSON around a message and its key. */

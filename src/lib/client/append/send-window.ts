@@ -9,7 +9,10 @@ import { afterRealMs } from './real-timer.ts';
 
 /** The unplaced bytes on the bulk stream. More would only queue in the client, while their time-outs run. */
 const PIPELINED_BYTES_MAX = 1024 * 1024;
-/** After a line with fewer appends, new ones are collected until it has a result, but for at most so many ms. */
+/**
+ * After a line with fewer appends than this, new appends linger until it has a result, but for at
+ * most `ms`.
+ */
 const LINGER = { belowAppends: 100, ms: 5 };
 /**
  * How long a response may take to show that a request is placed, before a probe is sent, in ms. `POST /appends` shows it
