@@ -159,7 +159,7 @@ export class ReplicatedLogClient {
    */
   drain(max = 0): Promise<void> {
     if (max >= 0) return this.#appends.drain(max);
-    return Promise.reject(new RangeError(`max must be a number of appends from 0; got ${max}`));
+    return Promise.reject(new RangeError(`max must be at least 0; got ${max}`));
   }
 
   #wrote(seq: number, logId: string | null): void {

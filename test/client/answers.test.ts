@@ -21,26 +21,27 @@ import {
 
 const refusals: Record<string, Answering> = {
   'a 503': refusing(503, 'recovering'),
-  'a 503 that has stored it': refusing(503, 'shutting-down', { ...RECEIPT, appended: true }),
-  'a fence': refusing(503, 'fenced', { ...RECEIPT, appended: true }),
-  'a defect of the node': refusing(500, 'internal-error'),
-  'a page of a proxy': (res) => res.writeHead(502, { 'content-type': 'text/html' }).end('<h1>'),
-  'an endless page of a proxy': (res) => {
+  'a 503 with appended: true': refusing(503, 'shutting-down', { ...RECEIPT, appended: true }),
+  'a 503 from a fenced master': refusing(503, 'fenced', { ...RECEIPT, appended: true }),
+  'a 500': refusing(500, 'internal-error'),
+  'an HTML 502 from a proxy': (res) =>
+    res.writeHead(502, { 'content-type': 'text/html' }).end('<h1>'),
+  'an HTML 502 that never ends': (res) => {
     res.writeHead(502, { 'content-type': 'text/html' });
     res.write('x'.repeat(200_000));
   },
-  'HTML that says it is well': (res) => res.writeHead(200).end('<html></html>'),
-  'JSON that is no receipt': (res) => json(res, 201, {}),
-  'a receipt without holders': (res) => json(res, 201, { seq: 1 }),
+  'a 200 with an HTML body': (res) => res.writeHead(200).end('<html></html>'),
+  'JSON that is not a receipt': (res) => json(res, 201, {}),
+  'a receipt without acked': (res) => json(res, 201, { seq: 1 }),
   'a redirect': (res) => res.writeHead(307, { location: '/elsewhere' }).end(),
   silence: () => {},
-  'half an answer': (res) => {
+  'a partial response': (res) => {
     res.writeHead(201, { 'content-length': 100 }).write('{"seq":1');
   },
-  'a reset': (res) => res.socket?.resetAndDestroy(),
+  'a connection reset': (res) => res.socket?.resetAndDestroy(),
 };
 
-describe('an append is sent again, under the same key, after', () => {
+describe('append() retries with the same key after', () => {
   for (const [name, answer] of Object.entries(refusals)) {
     it(name, async (t) => {
       const { client, seen } = await fakeNode(t, inTurn(answer, accept), IMPATIENT);
@@ -56,8 +57,8 @@ describe('an append is sent again, under the same key, after', () => {
   }
 });
 
-describe('an append', () => {
-  it('waits at least as long as Retry-After says', async (t) => {
+describe('append()', () => {
+  it('waits at least Retry-After before it retries', async (t) => {
     const later = { 'retry-after': '1' };
     const refuse = inTurn(refusing(503, 'overloaded', {}, later), accept);
     const { client, seen } = await fakeNode(t, refuse);
@@ -66,7 +67,7 @@ describe('an append', () => {
     assert(other - one >= 999, `${other - one} ms`);
   });
 
-  it('is refused for good by any 4xx, and by a full log', async (t) => {
+  it('does not retry a 4xx or a 507', async (t) => {
     for (const [status, name] of [
       [400, 'w-exceeds-cluster'],
       [401, 'unauthorized'],
@@ -84,12 +85,12 @@ describe('an append', () => {
     }
   });
 
-  it('names a refusal that is no problem by its status', async (t) => {
+  it('reports a 403 without problem+json as http-403', async (t) => {
     const { client } = await fakeNode(t, (res) => res.writeHead(403).end('<h1>no</h1>'));
     await assert.rejects(client.append('hello'), { problem: 'http-403', status: 403 });
   });
 
-  it('waits for its write concern in parts, and for no longer than it was told', async (t) => {
+  it('polls until the write concern is met, and returns pending with waitMs: 0', async (t) => {
     const { client, seen } = await fakeNode(t, (res, _, index) =>
       json(res, index < 3 ? 202 : 200, RECEIPT),
     );
@@ -103,13 +104,13 @@ describe('an append', () => {
     );
   });
 
-  it('ends when it is told to, with the reason', async (t) => {
+  it("rejects with the abort reason of the call's or the client's signal", async (t) => {
     const node = await fakeNode(t, refusing(503, 'read-only'));
     const all = new AbortController();
     const client = clientOf([node], { signal: all.signal });
     const [one, reason] = [new AbortController(), new Error('enough')];
     const appending = client.append('hello', { signal: one.signal });
-    await waitFor('some attempts', () => node.seen.length > 3);
+    await waitFor('several attempts', () => node.seen.length > 3);
     one.abort(reason);
     await assert.rejects(appending, reason);
     const others = [client.append('hello'), client.append('hello')];
@@ -120,7 +121,7 @@ describe('an append', () => {
     await assert.rejects(client.readAll().next(), reason);
   });
 
-  it('refuses what cannot be sent, before it is sent', async (t) => {
+  it('rejects invalid arguments and options without sending a request', async (t) => {
     const node = await fakeNode(t, accept);
     const client = new ReplicatedLogClient({ nodes: [node.url] });
     await assert.rejects(client.append('x', { key: 'schlüssel' }), TypeError);
@@ -148,7 +149,7 @@ describe('an append', () => {
     }
   });
 
-  it('sends a token as nodes of earlier versions have read it', async (t) => {
+  it('retries a 401 with the quoted token that older nodes expect', async (t) => {
     const { url } = await fakeNode(t, (res, { headers }) =>
       headers.authorization === 'Bearer "secret"'
         ? accept(res)
@@ -157,7 +158,7 @@ describe('an append', () => {
     assert.equal((await clientOf([{ url }], { token: 'secret' }).append('x')).seq, 1);
   });
 
-  it('sends a token without what a file leaves around it, and no empty one', async (t) => {
+  it('strips whitespace and quotes from the token, and omits an empty token', async (t) => {
     const node = await fakeNode(t, accept);
     for (const token of ['secret', ' secret\r\n', '"secret"', "'secret'", '', '""', '"']) {
       await new ReplicatedLogClient({ nodes: [node.url], token }).append('x');
@@ -170,8 +171,8 @@ describe('an append', () => {
   });
 });
 
-describe('a client', () => {
-  it('takes the address of a node as people write it', () => {
+describe('the client constructor', () => {
+  it('normalizes bare ports, host:port and request URLs', () => {
     const plain = ['http://127.0.0.1:8080', 'http://localhost:8080', 'https://x', 'http://x/log'];
     for (const nodes of [
       plain,
@@ -182,7 +183,7 @@ describe('a client', () => {
     }
   });
 
-  it('says which Node it needs where there is no fetch', () => {
+  it('names the required Node version if fetch is missing', () => {
     const { fetch } = globalThis;
     Reflect.deleteProperty(globalThis, 'fetch');
     try {
@@ -193,13 +194,13 @@ describe('a client', () => {
     }
   });
 
-  it('tells no password of an address that it refuses', () => {
+  it('redacts the password of an invalid address', () => {
     assert.throws(() => new ReplicatedLogClient({ nodes: ['http://me:secret@x:80'] }), {
       message: "a node must be http://host:port; got 'http://...@x:80'",
     });
   });
 
-  it('refuses a node at a port that fetch refuses, and says so', async () => {
+  it('throws a TypeError for a port that fetch blocks', async () => {
     for (const url of ['http://[::1]:6000/', 'https://x:10080', 'http://x:0']) {
       assert.throws(() => new ReplicatedLogClient({ nodes: ['http://127.0.0.1:8080', url] }), {
         name: 'TypeError',
@@ -209,8 +210,8 @@ describe('a client', () => {
   });
 });
 
-describe('a read', () => {
-  it('fails when no node answers, with what tells most', async (t) => {
+describe('read()', () => {
+  it('throws the most specific error when every node fails', async (t) => {
     const dead = { url: `http://127.0.0.1:${await freePort()}` };
     const client = clientOf([dead]);
     await assert.rejects(client.read(), NoAnswerError);
@@ -221,7 +222,7 @@ describe('a read', () => {
     });
   });
 
-  it('passes over what is not a node', async (t) => {
+  it('skips servers that are not nodes', async (t) => {
     const html = await fakeNode(t, (res) => res.writeHead(200).end('<html></html>'));
     const list = await fakeNode(t, (res) => json(res, 200, ['not', 'ours']));
     const log = { 'log-length': '3', 'log-epoch': '3', 'log-committed': '2' };
@@ -234,6 +235,6 @@ describe('a read', () => {
     assert.equal(node.seen[0]?.url, '/messages?from=2&limit=1&readConcern=majority');
     assert.equal((await client.health()).length, 2);
     await client.read();
-    assert.equal(html.seen.length, 1, 'reads stay with the node that answers');
+    assert.equal(html.seen.length, 1, 'later reads stay at the node that responded');
   });
 });

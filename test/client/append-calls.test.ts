@@ -100,8 +100,8 @@ describe('onSent', () => {
   });
 });
 
-describe('an append that fails', () => {
-  it('does not hold up later ones if its options cannot be encoded', async (t) => {
+describe('a failing append', () => {
+  it('does not block later appends if its options cannot be encoded', async (t) => {
     const { client } = await fakeNode(t, accept);
     await assert.rejects(
       client.append('a', { expectedLength: 1n as unknown as number }),
@@ -110,7 +110,7 @@ describe('an append that fails', () => {
     assert.equal((await client.append('b')).seq, 1);
   });
 
-  it('by onRetry, which runs in its context, leaves a later call its own retries', async (t) => {
+  it('is rejected by onRetry in its own async context, while a later call keeps retrying', async (t) => {
     const context = new AsyncLocalStorage<string>();
     const recovering = refusing(503, 'recovering');
     const contexts: unknown[] = [];
@@ -157,7 +157,7 @@ describe('isDuplicate', () => {
 });
 
 describe('drain()', () => {
-  it('resolves when no more than so many appends are unsettled', async (t) => {
+  it('resolves when at most max appends are unsettled', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1 });
     const client = clientOf([master]);
     await client.drain();

@@ -168,15 +168,16 @@ function check(
     }
     const w = typeof call.w === 'string' ? { majority: 2, all: 3 }[call.w] : call.w;
     assert.equal(receipt.w, w, `${name} has its own write concern`);
-    if (receipt.status === 'pending') assert(call.hasWaitMs, `${name} waits without limit`);
+    if (receipt.status === 'pending')
+      assert(call.hasWaitMs, `${name} is pending only if it has waitMs`);
     else assert(receipt.acked.length >= receipt.w, `${name} is on enough nodes`);
     if (!isDurable(receipt)) continue;
     assert.deepEqual(
       [receipt.seq, receipt.count],
       [seq, texts.length],
-      `${name} is where its receipt says`,
+      `${name} is at the seq of its receipt`,
     );
-    assert(receipt.seq > lastSeq, `${name} is behind all earlier calls`);
+    assert(receipt.seq > lastSeq, `${name} is stored after all earlier calls`);
     lastSeq = receipt.seq;
   }
 }

@@ -88,7 +88,7 @@ describe('unawaited appends keep their call order', () => {
     assert.deepEqual(await messages(master), range(1, 60).map(String));
   });
 
-  it('when a master that lacks earlier appends takes over unnoticed', async (t) => {
+  it('after an unnoticed failover to a master that lacks earlier appends', async (t) => {
     const { master: before, s1 } = await startCluster(t, { count: 1 });
     const { master: after } = await startCluster(t, { count: 1 });
     await setFaults(s1, { errorRate: 1 });
@@ -102,7 +102,7 @@ describe('unawaited appends keep their call order', () => {
     assert.deepEqual(await messages(after), ['a', 'b']);
   });
 
-  it('behind a size limit in bytes, which they stay below', async (t) => {
+  it('behind a proxy with a 1 MiB body limit, without any 413', async (t) => {
     const master = await startRecovered(t, []);
     const proxy = await startLossyProxy(t, { target: () => master.url, bodyBytesMax: 1024 * 1024 });
     const client = clientOf([proxy]);

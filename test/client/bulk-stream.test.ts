@@ -16,15 +16,15 @@ const MESSAGES = range(1, 200).map((n) => `m${n}`);
 /** Whether all request bodies have ended, including those of bulk streams. */
 const haveEnded = (requests: readonly IncomingMessage[]) => requests.every((one) => one.complete);
 
-describe('a program that appends all the time', () => {
-  it('makes one call for most appends, and ends it when it rests', async (t) => {
+describe('a client that appends continuously', () => {
+  it('switches to a bulk stream, and closes it when idle', async (t) => {
     const { master } = await startCluster(t);
     const proxy = await startProxy(t, master);
     const client = clientOf([proxy]);
     const sent: string[] = [];
     // No pause between appends, because the client would treat it as an idle period.
     for (let inCall = 0; inCall < 20; ) {
-      assert(sent.length < 10_000, 'it makes a request for each append');
+      assert(sent.length < 10_000, 'the client never switched to a bulk stream');
       const { length: before } = proxy.requests;
       let isSent = false;
       const onSent = () => {
@@ -38,19 +38,19 @@ describe('a program that appends all the time', () => {
       inCall = proxy.requests.length === before ? inCall + 1 : 0;
     }
     assert.deepEqual(await messages(master), sent);
-    await waitFor('the end of the call', () => haveEnded(proxy.requests));
+    await waitFor('the bulk stream to close', () => haveEnded(proxy.requests));
   });
 
-  it('goes on by requests where a proxy holds bodies back', async (t) => {
+  it('falls back to plain requests behind a proxy that buffers request bodies', async (t) => {
     const { master } = await startCluster(t);
     const proxy = await startProxy(t, master, { holds: true });
     const client = clientOf([proxy]);
     for (const message of MESSAGES) await client.append(message);
     assert.deepEqual(await messages(master), MESSAGES);
-    await waitFor('the end of the call', () => haveEnded(proxy.requests));
+    await waitFor('the bulk stream to close', () => haveEnded(proxy.requests));
   });
 
-  it('appends each message once, in order, while the call is cut', async (t) => {
+  it("stores each message once and in order when the stream's connection is reset", async (t) => {
     const { master } = await startCluster(t);
     const proxy = await new FaultyProxy(Number(new URL(master.url).port)).listen();
     t.after(() => proxy.close());
@@ -66,7 +66,7 @@ describe('a program that appends all the time', () => {
     assert.deepEqual(await messages(master), MESSAGES);
   });
 
-  it('follows the master when that hands over', async (t) => {
+  it('follows the master through a leadership transfer', async (t) => {
     const members = await startMembers(t);
     const client = clientOf(members.list);
     for (const [index, message] of MESSAGES.entries()) {

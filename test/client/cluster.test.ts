@@ -17,7 +17,7 @@ import { checkAnswers, clientOf, collected, RecordedTail, seqsOf } from './suppo
 checkAnswers();
 
 describe('a client of real nodes', () => {
-  it('finds the master, appends, reads, and asks who holds what', async (t) => {
+  it('discovers the master, then appends, reads, and reports acks and health', async (t) => {
     const { master, s1, s2 } = await startCluster(t);
     const client = clientOf([s1, s2, master]);
     const one = await client.append('a');
@@ -48,7 +48,7 @@ describe('a client of real nodes', () => {
     assert.deepEqual([ofMaster.secondaries.length, ofFirst.nodeId], [2, 's1']);
   });
 
-  it('tells what is refused', async (t) => {
+  it('throws a ProblemError with the problem name of each rejection', async (t) => {
     const { master, secondaries } = await startCluster(t, { count: 1 });
     const client = clientOf([...secondaries, master]);
     await client.append('a', { key: 'k' });
@@ -62,7 +62,7 @@ describe('a client of real nodes', () => {
     }
   });
 
-  it('sends its token', async (t) => {
+  it('authenticates with its token, and gets 401 without one', async (t) => {
     const API_TOKEN = 'the-token-of-the-clients';
     const nodes = await startCluster(t, {
       count: 1,
@@ -97,7 +97,7 @@ describe('a client of real nodes', () => {
     assert.deepEqual(now.messages, ['mine', 'also mine']);
   });
 
-  it('gets every append acknowledged, once, across the death of the master', async (t) => {
+  it('stores and acknowledges every append once across a master crash', async (t) => {
     const { master, secondaries, s1, s2 } = await startCluster(t);
     const client = clientOf([s1, s2, master]);
     await client.append('before');
@@ -105,7 +105,10 @@ describe('a client of real nodes', () => {
     s2.pause();
     const texts = range(1, 10).map((number) => `m${number}`);
     const appends = texts.map((text) => client.append(text, { w: 3 }));
-    await waitFor('all to be on s1', async () => (await client.health(s1.url)).length === 11);
+    await waitFor(
+      's1 to store all appends',
+      async () => (await client.health(s1.url)).length === 11,
+    );
     await master.stop('SIGKILL');
     s2.wake();
     const ports = secondaries.map(({ port }) => port);
@@ -119,7 +122,7 @@ describe('a client of real nodes', () => {
     assert.deepEqual([...messages].sort(), ['after', 'before', ...texts].sort());
   });
 
-  it('finds the master at another address, and leaves one that stops', async (t) => {
+  it('rediscovers the master after it restarts at another address', async (t) => {
     const { master, secondaries } = await startCluster(t);
     const spare = await startSecondary(t, { NODE_ID: 'spare' });
     const client = clientOf([master, spare, ...secondaries]);
@@ -134,7 +137,7 @@ describe('a client of real nodes', () => {
     assert.deepEqual((({ seq, epoch }) => [seq, epoch])(await appending), [2, 2]);
   });
 
-  it('leaves a secondary that its master cannot reach any more', async (t) => {
+  it('fails a tail and reads over from a secondary that is partitioned from the master', async (t) => {
     const [s1, s2] = await Promise.all(
       ['s1', 's2'].map((NODE_ID) => startSecondary(t, { NODE_ID })),
     );
@@ -155,6 +158,6 @@ describe('a client of real nodes', () => {
     await tail.until(4);
     assert.deepEqual([tail.seqs, tail.error], [range(1, 4), undefined]);
     assert.equal((await reader.health(s1.url)).length, 2);
-    assert.equal((await reader.read()).length, 4, 'its reads go to the node that has more, too');
+    assert.equal((await reader.read()).length, 4, 'reads also move to the node that is ahead');
   });
 });

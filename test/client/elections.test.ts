@@ -48,7 +48,7 @@ class Writer {
   /** Waits until new appends are acknowledged, which shows that the current master is reached. */
   async goesOn(): Promise<void> {
     const before = this.acknowledged.length;
-    await waitFor('appends to go on', () => this.acknowledged.length > before + 10);
+    await waitFor('new appends to be acknowledged', () => this.acknowledged.length > before + 10);
   }
 
   /** Resolves when the last append is acknowledged; rejects if one has failed. */
@@ -104,27 +104,27 @@ async function checkLogs(
   const last = Math.max(...acknowledged.map(({ receipt }) => receipt.seq));
   const logs: string[][] = [];
   for (const member of members.list) {
-    await waitFor(`${member.id} to show all`, async () => (await messages(member)).length >= last);
+    await waitFor(`${member.id} to catch up`, async () => (await messages(member)).length >= last);
     logs.push(await messages(member));
   }
   const [log = [], ...others] = logs;
   for (const other of others) assert.deepEqual(other, log);
-  assert.equal(new Set(log).size, log.length, 'no text is there twice');
+  assert.equal(new Set(log).size, log.length, 'no message is duplicated');
   for (const { text, receipt } of acknowledged) assert.equal(log[receipt.seq - 1], text);
   for (const tail of followers) {
     await waitFor(
-      `seq ${last} of a tail`,
+      `a tail to reach seq ${last}`,
       () => tail.error !== undefined || tail.entries.length >= last,
     );
     assert.ifError(tail.error);
-    assert.deepEqual(tail.seqs, range(1, tail.seqs.length), 'no entry is left out or repeated');
+    assert.deepEqual(tail.seqs, range(1, tail.seqs.length), 'no entry is skipped or repeated');
     const texts = tail.entries.map(({ message }) => message);
     assert.deepEqual(texts.slice(0, last), log.slice(0, last));
   }
 }
 
-describe('appends of a client ride over', () => {
-  it('the death of the master', async (t) => {
+describe('appends are stored exactly once across', () => {
+  it('two master crashes', async (t) => {
     await runAppends(t, {}, async (members, goOn) => {
       for (const _ of range(1, 2)) {
         const master = await members.master();
@@ -136,7 +136,7 @@ describe('appends of a client ride over', () => {
     });
   });
 
-  it('a master that hangs and comes back', async (t) => {
+  it('a master that hangs and resumes', async (t) => {
     await runAppends(t, {}, async (members, goOn) => {
       const master = await members.master();
       master.pause();
@@ -146,7 +146,7 @@ describe('appends of a client ride over', () => {
     });
   });
 
-  it('handovers, and a master that stops in order', async (t) => {
+  it('leadership transfers and a graceful shutdown of the master', async (t) => {
     await runAppends(t, UNHURRIED, async (members, goOn) => {
       for (const _ of range(1, 3)) {
         await members.changeMaster();
@@ -161,7 +161,7 @@ describe('appends of a client ride over', () => {
 });
 
 describe('a client of real members', () => {
-  it('asks the master who holds an entry, whoever that is', async (t) => {
+  it('sends get() with w to the new master after a leadership transfer', async (t) => {
     const members = await startMembers(t, 3, UNHURRIED);
     const client = clientOf(t, members.urls);
     await client.append('one');

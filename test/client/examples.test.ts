@@ -32,7 +32,7 @@ interface Nodes {
 
 /** Imports `Log` in a Python program whose first argument is the examples directory. */
 const IMPORT = 'import sys; sys.path.append(sys.argv[1]); from log import Log';
-const skip = spawnSync('python3', ['--version']).status !== 0 && 'there is no python3';
+const skip = spawnSync('python3', ['--version']).status !== 0 && 'python3 is not installed';
 
 /** Starts an example on these nodes. */
 function start(
@@ -97,7 +97,7 @@ const PYTHON_CHECKS: typeof CHECKS = {
     assert.equal(JSON.parse((await linesOf(appended))[0] as string).seq, 3);
     assert.deepEqual(await linesOf(start(t, 'log.py', nodes, ['read'])), ['a "ß"', 'b', 'c']);
     const entries = () => followed.output.trim().split('\n');
-    await waitFor('all of it to be followed', () => entries().length === 3);
+    await waitFor('follow to print three entries', () => entries().length === 3);
     assert.deepEqual(
       entries().map((line) => JSON.parse(line).message),
       ['a "ß"', 'b', 'c'],
@@ -124,19 +124,19 @@ describe('the example', () => {
     });
   }
 
-  it('says whom it tries when nobody answers, and goes on', async (t) => {
+  it('prints the node and the error while the cluster is down, and keeps retrying', async (t) => {
     const port = await freePort();
     const nobody = { master: { url: `http://127.0.0.1:${port}` }, secondaries: [] };
     const example = start(t, 'read-your-writes.ts', nobody);
     const trying = new RegExp(
-      `^Still trying http://127.0.0.1:${port}: no answer from .*ECONNREFUSED`,
+      `^Still trying http://127.0.0.1:${port}: no response from .*ECONNREFUSED`,
     );
-    await waitFor('it to say so', () => trying.test(example.errors));
+    await waitFor('the warning', () => trying.test(example.errors));
     await startMaster(t, [], { PORT: port });
     assert.deepEqual(await linesOf(example), ["master shows 'mine' at seq 1"]);
   });
 
-  it('is there for each check', () => {
+  it('file exists for each check', () => {
     for (const file of Object.keys(CHECKS)) assert(files.includes(file), `no examples/${file}`);
   });
 });

@@ -70,7 +70,7 @@ describe('when the first node hangs', { concurrency: true }, () => {
     });
   }
 
-  it('a read passes further nodes that hang, fail or reject it', async (t) => {
+  it('a read skips further nodes that hang, fail or reject it', async (t) => {
     const nodes = [
       await hangingNode(t),
       await fakeNode(t, (res) => res.destroy()),
@@ -81,7 +81,7 @@ describe('when the first node hangs', { concurrency: true }, () => {
     assert.equal((await clientWithoutTimeouts(nodes).read()).length, 2);
   });
 
-  it('members uses another node, also if the hanging node may be the master', async (t) => {
+  it('members() uses another node, even if the hanging node may be the master', async (t) => {
     const hanging = await hangingNode(t);
     const list = { epoch: 1, version: 1, members: [{ id: 'a' }], readers: [] };
     const other = await fakeNode(t, (res, { url }) =>

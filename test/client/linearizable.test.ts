@@ -56,7 +56,7 @@ function nodesOf(t: TestContext, ...answers: Answering[]) {
 }
 
 describe('a linearizable read', () => {
-  it('ends where its messages end, and not with what is not committed yet', async (t) => {
+  it('reports the committed length, as a majority read does', async (t) => {
     const { client } = await fakeNode(t, (res) => json(res, 200, ['a', 'b'], LOG));
     for (const concern of ['local', 'majority', readConcern] as const) {
       const { length } = await client.read({ readConcern: concern });
@@ -64,7 +64,7 @@ describe('a linearizable read', () => {
     }
   });
 
-  it('waits for a master that restarts beside secondaries that can never confirm it', async (t) => {
+  it('retries a restarting master while the secondaries return 400', async (t) => {
     const nodes = await nodesOf(
       t,
       (res, _, asked) => (asked < 3 ? res.destroy() : json(res, 200, ['a', 'b'], LOG)),
@@ -74,7 +74,7 @@ describe('a linearizable read', () => {
   });
 
   for (const [name, { read, answer, path }] of Object.entries(READS)) {
-    it(`of ${name} goes on at another node, which may wait as long`, async (t) => {
+    it(`of ${name} fails over, and gives each node an equal share of waitMs`, async (t) => {
       const dead = (res: ServerResponse) => res.socket?.resetAndDestroy();
       const nodes = await nodesOf(t, unconfirmed, dead, answer);
       await read(clientOf(nodes), 9000);
@@ -84,7 +84,7 @@ describe('a linearizable read', () => {
       );
     });
 
-    it(`of ${name} is tried again, until its time is up`, async (t) => {
+    it(`of ${name} is retried until waitMs has passed`, async (t) => {
       const nodes = await nodesOf(t, unconfirmed, inTurn(...Array(3).fill(unconfirmed), answer));
       await read(clientOf(nodes), 20_000);
       assert.equal(nodes[1]?.seen.length, 4);
@@ -94,7 +94,7 @@ describe('a linearizable read', () => {
       assert(performance.now() - begin >= 200);
     });
 
-    it(`of ${name} passes over a secondary that never becomes the master`, async (t) => {
+    it(`of ${name} skips a secondary of a fixed master`, async (t) => {
       const nodes = await nodesOf(t, cannot, answer);
       await read(clientOf(nodes), 20_000);
       const none = await nodesOf(t, cannot, cannot);
@@ -103,7 +103,7 @@ describe('a linearizable read', () => {
     });
   }
 
-  it('that breaks off goes on with what the first node has confirmed', async (t) => {
+  it('resumes an interrupted response as a majority read up to the confirmed end', async (t) => {
     const begin = (res: ServerResponse) => {
       res.writeHead(200, { 'content-type': 'application/x-ndjson', ...LOG });
       return res;

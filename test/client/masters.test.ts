@@ -85,8 +85,8 @@ function followersOfB(): [Fake, Fake, Fake] {
   return [{ names: ['b', 1] }, { role: 'master', names: ['b', 1] }, { names: ['b', 1] }];
 }
 
-describe('a client of members', () => {
-  it('goes to the master that a refusal names, at once and under the same key', async (t) => {
+describe('a client of a cluster with elections', () => {
+  it('follows the master hint of a 421 at once, with the same key', async (t) => {
     const fakes = followersOfB();
     const { client, nodes } = await clientOfMembers(t, fakes);
     for (const { url } of nodes) await client.health(url);
@@ -96,10 +96,14 @@ describe('a client of members', () => {
     const asked = nodes.flatMap(({ seen }) => seen).length;
     await client.append('two', { key: 'k' });
     assert.deepEqual([appendsAt(nodes[1]).at(-1), appendsAt(nodes[2])], ['k', ['k']]);
-    assert.equal(nodes.flatMap(({ seen }) => seen).length, asked + 2, 'without a search');
+    assert.equal(
+      nodes.flatMap(({ seen }) => seen).length,
+      asked + 2,
+      'no health requests were sent',
+    );
   });
 
-  it('knows of a handover also when another node tells first that it has come about', async (t) => {
+  it('resolves handOver() when other nodes report the new master before the old one responds', async (t) => {
     const fakes = followersOfB();
     const { client } = await clientOfMembers(t, fakes);
     // The master transfers leadership but never responds.
@@ -110,7 +114,7 @@ describe('a client of members', () => {
     assert.deepEqual(await client.handOver({ to: 'a' }), { master: 'a', epoch: 2 });
   });
 
-  it('asks the master that a refusal names for a handover, and nobody twice', async (t) => {
+  it('follows a master hint for handOver(), and sends it to no node twice', async (t) => {
     const fakes = followersOfB();
     const { client, nodes } = await clientOfMembers(t, fakes);
     for (const { url } of nodes) await client.health(url);
@@ -127,7 +131,7 @@ describe('a client of members', () => {
     assert.equal(asked[2]?.[0]?.headers.authorization, 'Bearer secret');
   });
 
-  it('takes the URL of a refusal if it was given, and nobody has said who is there', async (t) => {
+  it('follows a hint to a configured URL whose node id is still unknown', async (t) => {
     const late = await fakeMember(t, 'c', { names: ['c', 2], hangs: true, onAppend: accept });
     const named = { id: 'c', url: `${late.url}/`, epoch: 2 };
     const first = await fakeMember(t, 'a', {
@@ -140,12 +144,12 @@ describe('a client of members', () => {
     assert.deepEqual([appendsAt(first), appendsAt(late)], [['k'], ['k']]);
   });
 
-  it('goes on until there is a master, whatever the answers are meanwhile', async (t) => {
+  it('retries with the same key until a new master is elected, after any kind of failure', async (t) => {
     const appended = { ...RECEIPT, appended: true };
     const retry = { 'retry-after': '60' };
     const answers: Record<string, (res: ServerResponse) => void> = {
       'no master': (res) => refuse(res, null),
-      'nobody knows': refusing(504, 'maybe-appended', {}, retry),
+      'maybe appended': refusing(504, 'maybe-appended', {}, retry),
       fenced: refusing(503, 'fenced', appended, retry),
       stopping: refusing(503, 'shutting-down', appended, retry),
       reset: (res) => res.socket?.resetAndDestroy(),
@@ -168,7 +172,7 @@ describe('a client of members', () => {
     }
   });
 
-  it('waits briefly between attempts while members elect their master', async (t) => {
+  it('backs off at most 250 ms during an election', async (t) => {
     const fakes: Fake[] = [{ names: null }, { names: null }, { names: null, hangs: true }];
     const pauses: number[] = [];
     const onRetry = ({ pauseMs }: Retry) => pauses.push(pauseMs);
@@ -176,26 +180,29 @@ describe('a client of members', () => {
     const long = { ...IMPATIENT, backoffBaseMs: hour, backoffMaxMs: hour, onRetry };
     const { client } = await clientOfMembers(t, fakes, long);
     const appending = client.append('one', { signal: AbortSignal.timeout(DEADLINE_MS) });
-    await waitFor('some attempts', () => pauses.length > 1);
+    await waitFor('several attempts', () => pauses.length > 1);
     Object.assign(fakes[0] as Fake, { role: 'master', names: ['a', 1] });
     await appending;
     assert(Math.max(...pauses) <= 250, `${pauses}`);
   });
 
-  it('does not go round between two that name each other', async (t) => {
+  it('does not loop between two nodes whose hints point at each other', async (t) => {
     const fakes = followersOfB();
     // With a short timeout, the client would soon conclude that the master is not among its nodes.
     const { client, nodes } = await clientOfMembers(t, fakes, { backoffBaseMs: 20 });
     fakes[1].onAppend = (res) => refuse(res, ['c', 1]);
     fakes[2].onAppend = (res) => refuse(res, ['b', 1]);
     const appending = client.append('one', { signal: AbortSignal.timeout(DEADLINE_MS) });
-    await waitFor('some appends', () => appendsAt(nodes[1]).length > 3);
-    assert(appendsAt(nodes[2]).length <= 1, 'it searches in place of following');
+    await waitFor('several appends', () => appendsAt(nodes[1]).length > 3);
+    assert(
+      appendsAt(nodes[2]).length <= 1,
+      'the client searches instead of following the hint again',
+    );
     delete fakes[1].onAppend;
     await appending;
   });
 
-  it('leaves a master that hangs when the others have another one', async (t) => {
+  it('abandons a hanging master when the other members report a new one', async (t) => {
     const fakes = followersOfB();
     // The request timeout alone would take a minute.
     const { client, nodes } = await clientOfMembers(t, fakes);
@@ -209,10 +216,10 @@ describe('a client of members', () => {
     await Promise.all(texts.map((text) => client.append(text, { key: text, signal })));
     assert.deepEqual(appendsAt(nodes[0]).sort(), [...texts].sort());
     const healthOf = ({ seen }: FakeNode) => seen.filter(({ url }) => url === '/health');
-    assert(healthOf(nodes[2]).length < 6, 'all of them share the questions');
+    assert(healthOf(nodes[2]).length < 6, 'the pending appends share their health requests');
   });
 
-  it('says so when the master is none of its nodes, but not at once', async (t) => {
+  it('throws 421 after 2 * timeoutMs if the master is not among its nodes', async (t) => {
     const strange: Fake = { names: ['z', 4] };
     const { client } = await clientOfMembers(t, [strange, strange, strange], IMPATIENT);
     const begin = performance.now();
@@ -224,18 +231,18 @@ describe('a client of members', () => {
     assert(performance.now() - begin >= 2 * IMPATIENT.timeoutMs);
     const behind = await clientOfMembers(t, [strange]);
     const appending = behind.client.append('one', { signal: AbortSignal.timeout(DEADLINE_MS) });
-    await waitFor('some refusals', () => appendsAt(behind.nodes[0]).length > 2);
+    await waitFor('several rejections', () => appendsAt(behind.nodes[0]).length > 2);
     // Simulates a load balancer that now routes to the master.
     strange.role = 'master';
     await appending;
   });
 
-  it('fails at a refusal with 421 that names no master', async (t) => {
+  it('does not retry a 421 without a master hint', async (t) => {
     const { client } = await fakeNode(t, refusing(421, 'not-master'));
     await assert.rejects(client.append('one'), { problem: 'not-master' });
   });
 
-  it('tells the roles of members, the master and the members', async (t) => {
+  it('returns the role, the master and the members from health()', async (t) => {
     const candidate: Fake = { role: 'candidate', status: 'recovering', names: null };
     const { client, nodes } = await clientOfMembers(t, [candidate, ...followersOfB().slice(1)]);
     const [a, b, c] = await Promise.all(nodes.map(({ url }) => client.health(url)));

@@ -33,8 +33,8 @@ async function answering(t: TestContext, ...answers: Answering[]) {
 const done: Answering = (res) => json(res, 200, LIST);
 const pending: Answering = (res) => json(res, 202, LIST);
 
-describe('a change of the members', () => {
-  it('is asked for with the token of the nodes, by a name that may have any character', async (t) => {
+describe('a membership change', () => {
+  it('sends the cluster token and URL-encodes the id', async (t) => {
     const { client, seen } = await answering(t, done);
     const clusterToken = 'secret';
     const added = await client.addMember('d:[1]', { clusterToken });
@@ -46,7 +46,7 @@ describe('a change of the members', () => {
     );
   });
 
-  it('is asked for again while there is no master, it is not certain, or the reader is behind', async (t) => {
+  it('is retried after no-master, reader-behind, change-under-way, a reset and a 202', async (t) => {
     const { client, seen, retries } = await answering(
       t,
       refusing(503, 'no-master'),
@@ -58,10 +58,10 @@ describe('a change of the members', () => {
     );
     assert.equal((await client.addMember('d')).status, 'acknowledged');
     assert.equal(seen.length, 6);
-    assert.equal(retries.length, 4, 'a pause after each failure');
+    assert.equal(retries.length, 4, 'one backoff per failure');
   });
 
-  it('takes no longer than it may', async (t) => {
+  it('ends after waitMs, with the last rejection or the status pending', async (t) => {
     const behind = await answering(t, refusing(409, 'reader-behind'));
     await assert.rejects(behind.client.addMember('d', { waitMs: 30 }), {
       problem: 'reader-behind',
@@ -75,7 +75,7 @@ describe('a change of the members', () => {
 
   const refusals = ['no-disk', 'name-taken', 'too-few-members', 'is-master', 'fixed-members'];
   for (const name of refusals) {
-    it(`is refused once with ${name}`, async (t) => {
+    it(`is not retried after 409 ${name}`, async (t) => {
       const { client, seen } = await answering(t, refusing(409, name));
       await assert.rejects(client.addMember('d'), { name: 'ProblemError', problem: name });
       assert.equal(seen.length, 1);
@@ -83,8 +83,8 @@ describe('a change of the members', () => {
   }
 });
 
-describe('the list of members', () => {
-  it('is that of the master, or of any node if no master answers', async (t) => {
+describe('members()', () => {
+  it("returns the master's list, or another node's if no master responds", async (t) => {
     const base = { status: 'ok', epoch: 1, length: 0 };
     const nodes = await Promise.all(
       [{ role: 'secondary' }, { role: 'master', secondaries: [] }].map((told) => {

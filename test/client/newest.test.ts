@@ -17,8 +17,8 @@ async function startWith(t: TestContext, messages: readonly string[]) {
   return { master, client };
 }
 
-describe('an append that expects a length', () => {
-  it('is made only at that length, and a repeat of it is a repeat', async (t) => {
+describe('an append with expectedLength', () => {
+  it('succeeds only at that length, and a retry with its key is a duplicate', async (t) => {
     const { client } = await startWith(t, ['a']);
     const first = await client.append('b', { expectedLength: 1, key: 'k' });
     assert.equal(first.seq, 2);
@@ -29,7 +29,7 @@ describe('an append that expects a length', () => {
     assert.deepEqual((await client.read()).messages, ['a', 'b', 'd', 'e']);
   });
 
-  it('is won by one of many', async (t) => {
+  it('succeeds for exactly one of 20 concurrent calls', async (t) => {
     const { client } = await startWith(t, []);
     const racing = Array.from({ length: 20 }, (_, i) =>
       client.append(`${i}`, { expectedLength: 0 }),
@@ -44,8 +44,8 @@ describe('an append that expects a length', () => {
   });
 });
 
-describe('the newest messages', () => {
-  it('are as many as were asked for, or all', async (t) => {
+describe('the option last', () => {
+  it('returns at most the last N messages, and 400 if it is negative or combined with from', async (t) => {
     const { client } = await startWith(t, ['a', 'b', 'c']);
     const messagesOf = async (last: number) => (await client.read({ last })).messages;
     assert.deepEqual(await messagesOf(2), ['b', 'c']);
@@ -60,7 +60,7 @@ describe('the newest messages', () => {
     await assert.rejects(client.tail({ from: 1, last: 1 }).next(), refused);
   });
 
-  it('are read at another node while one is still filling, which has its part of the time', async (t) => {
+  it("fails over from a node that is catching up, after that node's share of waitMs", async (t) => {
     const filling = await fakeNode(t, refusing(503, 'not-caught-up', { length: 1, minSeq: 3 }));
     const { master } = await startWith(t, ['a', 'b', 'c']);
     const { messages } = await clientOf([filling, master]).read({ last: 2 });
@@ -68,7 +68,7 @@ describe('the newest messages', () => {
     assert.match(`${filling.seen[0]?.headers.prefer}`, /^wait=3$/);
   });
 
-  it('come first in a tail; with none it begins with the next', async (t) => {
+  it('starts a tail with the last N messages, or with the next one for 0', async (t) => {
     const { client } = await startWith(t, ['a', 'b', 'c']);
     const newest = client.tail({ last: 2 });
     assert.equal((await newest.next()).value?.message, 'b');
@@ -85,7 +85,7 @@ describe('the newest messages', () => {
     await tail.return();
   });
 
-  it('are not sought again by a tail that has seen where it begins', async (t) => {
+  it('is replaced by the first event id when a tail reconnects', async (t) => {
     const event = 'id: 6\ndata: {"seq":6,"message":"f"}\n\n';
     const node = await fakeNode(t, (res, _, index) => {
       res.writeHead(200, { 'content-type': 'text/event-stream' });
@@ -100,17 +100,17 @@ describe('the newest messages', () => {
 });
 
 describe('the time of a message', () => {
-  it('never falls, and a read or a tail can begin there', async (t) => {
+  it('never decreases, and since starts a read or a tail at it', async (t) => {
     const { client, master } = await startWith(t, []);
     const before = new Date();
     await client.append(['a', 'b']);
-    await waitFor('another ms', () => Date.now() > before.getTime() + 1);
+    await waitFor('the clock to advance', () => Date.now() > before.getTime() + 1);
     await client.append('c');
     const entries = await collected(client.readAll());
     const [first = assert.fail(), second, third = assert.fail()] = entries.map(
       ({ time = '' }) => time,
     );
-    assert.equal(second, first, 'a batch has one time');
+    assert.equal(second, first, 'all messages of a batch have the same time');
     assert(first >= before.toISOString() && third > first && third <= new Date().toISOString());
     const since = new Date(third);
     assert.deepEqual((await client.read({ since })).messages, ['c']);
@@ -121,6 +121,6 @@ describe('the time of a message', () => {
     assert.deepEqual([value?.seq, value?.time], [3, third]);
     await tail.return();
     const shown = await request(`${master.url}/messages?since=${third.replace('Z', '+00:00')}`);
-    assert.deepEqual(shown.body, ['c'], 'a + that is not encoded');
+    assert.deepEqual(shown.body, ['c'], 'an unencoded + in the zone is accepted');
   });
 });

@@ -11,14 +11,18 @@ import { checkAnswers, collected, fakeNode, json, RECEIPT } from './support.ts';
 
 checkAnswers();
 
-it('reads what it has written from no node that has another log', async (t) => {
+it('reads its own writes only from nodes with the same log id', async (t) => {
   const [old, master] = await Promise.all([startSecondary(t), startRecovered(t, [])]);
   const frame = { logId: 'before', epoch: 1, from: 1, messages: ['old 1', 'old 2'] };
   assert.equal((await replicate(old, [frame])).status, 200);
   assert.equal((await append(master, { message: 'new 1' })).status, 201);
   const nodes = [old.url, master.url];
   const client = new ReplicatedLogClient({ nodes, backoffBaseMs: 10 });
-  assert.equal((await client.get(1)).message, 'old 1', 'it has no log of its own yet');
+  assert.equal(
+    (await client.get(1)).message,
+    'old 1',
+    'the client is not pinned before its first append',
+  );
   assert.equal((await client.append('new 2')).seq, 2);
   for (const afterwards of ['at once', 'again']) {
     assert.equal((await client.get(2)).message, 'new 2', afterwards);
@@ -29,10 +33,14 @@ it('reads what it has written from no node that has another log', async (t) => {
   }
 
   await master.stop();
-  const isOther = { name: 'NoAnswerError', message: /has another log \(before\), not / };
-  assert.deepEqual((await client.read()).messages, ['old 1', 'old 2'], 'any node was asked for');
+  const isOther = { name: 'NoAnswerError', message: /has a different log \(before\); expected / };
+  assert.deepEqual(
+    (await client.read()).messages,
+    ['old 1', 'old 2'],
+    'a plain read accepts any log',
+  );
   await assert.rejects(client.get(2), isOther);
-  assert.equal((await client.get(2)).message, 'old 2', 'it was told');
+  assert.equal((await client.get(2)).message, 'old 2', 'the error has unpinned the log');
 });
 
 const CALLS: Record<string, (client: ReplicatedLogClient) => Promise<unknown>> = {
@@ -40,26 +48,26 @@ const CALLS: Record<string, (client: ReplicatedLogClient) => Promise<unknown>> =
   'an entry beyond the end': (client) =>
     client.get(3).catch((error) => assert.equal(error.problem, 'not-found', error)),
   'a committed entry': (client) => client.get(1, { readConcern: 'linearizable' }),
-  'who holds an entry': (client) => client.get(1, { w: 1 }),
+  'the acks of an entry': (client) => client.get(1, { w: 1 }),
   'a page': (client) => client.read({ afterMyWrites: true, waitMs: 0 }),
   'all entries': (client) => collected(client.readAll({ afterMyWrites: true, waitMs: 0 })),
 };
 
 for (const [what, call] of Object.entries(CALLS)) {
-  it(`says once that the log is another one, when asked for ${what}`, async (t) => {
+  it(`throws once when the log is replaced, then unpins it, on reading ${what}`, async (t) => {
     const [before, after] = await Promise.all([startRecovered(t, []), startRecovered(t, [])]);
     const client = new ReplicatedLogClient({ nodes: [before.url, after.url], backoffBaseMs: 10 });
     await client.append(['a', 'b', 'c']);
     assert.equal(client.lastWritten, 3);
     await before.stop();
     assert.equal((await append(after, { message: 'new' })).status, 201);
-    await assert.rejects(call(client), { name: 'NoAnswerError', message: /has another log/ });
+    await assert.rejects(call(client), { name: 'NoAnswerError', message: /has a different log/ });
     assert.equal(client.lastWritten, 0);
     await call(client);
   });
 }
 
-it('keeps to the log of its last append, though an earlier call finds that another one is gone', async (t) => {
+it('stays pinned to the log of its latest append when an earlier read finds a different log', async (t) => {
   const reads: (() => void)[] = [];
   const { client } = await fakeNode(t, (res, { method }, index) => {
     const log = { 'log-id': index === 0 ? 'L' : 'M' };
@@ -67,7 +75,7 @@ it('keeps to the log of its last append, though an earlier call finds that anoth
     reads.push(() => json(res, 200, { seq: 1, message: 'a' }, log));
   });
   await client.append('a');
-  const reading = assert.rejects(client.get(1), /has another log \(M\), not L/);
+  const reading = assert.rejects(client.get(1), /has a different log \(M\); expected L/);
   await waitFor('the read', () => reads.length > 0);
   await client.append('b');
   reads[0]?.();
@@ -75,7 +83,7 @@ it('keeps to the log of its last append, though an earlier call finds that anoth
   assert.equal(client.lastWritten, 1);
 });
 
-it('reads on while nodes are updated: older ones do not say of which log a receipt or an entry is', async (t) => {
+it('accepts receipts and entries without Log-Id from older nodes during an upgrade', async (t) => {
   const { client } = await fakeNode(t, (res, { method }, index) => {
     if (method === 'GET') json(res, 200, { seq: 3, message: 'c' });
     else json(res, 201, { ...RECEIPT, seq: 3 - index }, index === 0 ? { 'log-id': 'L' } : {});

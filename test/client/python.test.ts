@@ -23,7 +23,7 @@ import { fakeNode, json, problem, RECEIPT } from './support.ts';
 
 const EXAMPLES = fileURLToPath(new URL('../../examples', import.meta.url));
 const PYTHON = process.env.PYTHON ?? 'python3';
-const skip = spawnSync(PYTHON, ['--version']).status !== 0 && 'there is no python3';
+const skip = spawnSync(PYTHON, ['--version']).status !== 0 && 'python3 is not installed';
 
 /** Runs a Python program with `Log` imported and the node URLs in `nodes`. */
 function python(
@@ -47,7 +47,7 @@ const keysOf = (requests: readonly IncomingMessage[]) =>
   requests.flatMap(({ headers }) => headers['idempotency-key'] ?? []);
 
 describe('log.py', { skip, concurrency: 4 }, () => {
-  it('is shared by threads, which keep their connections', async (t) => {
+  it('is thread-safe and reuses connections', async (t) => {
     const { master, secondaries } = await startCluster(t, { count: 1 });
     const before = await startProxy(t, master);
     const run = python(
@@ -70,7 +70,7 @@ print(errors, len(log.read()))`,
     assert.ok(new Set(before.requests.map(({ socket }) => socket)).size < 50);
   });
 
-  it('has connections of its own after a fork, also for a tail', async (t) => {
+  it('opens new connections after a fork, also for a tail', async (t) => {
     const master = await startRecovered(t, []);
     const run = python(
       t,
@@ -87,7 +87,7 @@ print([next(tail)["seq"], next(tail)["seq"], log.append("d")["seq"]])`,
     assert.equal(await run.succeeded(), '[2, 3, 4]\n[2, 3, 5]\n');
   });
 
-  it('takes a token as files have it', async (t) => {
+  it('strips newlines and quotes from the token', async (t) => {
     const master = await startRecovered(t, [], { API_TOKEN: 'secret-of-a-file' });
     const program = 'print(Log(*nodes, token=os.environ["TOKEN"]).append("a")["seq"])';
     const tokens = ['secret-of-a-file\n', "'secret-of-a-file'", '"secret-of-a-file"\r\n'];
@@ -96,7 +96,7 @@ print([next(tail)["seq"], next(tail)["seq"], log.append("d")["seq"]])`,
     }
   });
 
-  it('ends at once for what nobody can mend but its caller', async (t) => {
+  it('raises at once for an invalid address, token, key or cursor', async (t) => {
     const master = await startRecovered(t, []);
     const address = 'a node must be http://host:port; got';
     const key = 'a key must be 1 to 255 printable ASCII characters; got';
@@ -121,13 +121,13 @@ print(Log(url.upper() + "/messages", "").read("since=2026-12-24 18:00:00Z"))`;
     assert.equal(lines[9], '[]');
   });
 
-  it('ends at once where TLS cannot be trusted', async (t) => {
+  it('raises at once, with a hint, for an untrusted certificate or a node without TLS', async (t) => {
     const authority = new Authority(t);
     const { certFile, keyFile } = authority.issue();
     const port = await freePort();
     const tls = { TLS_CERT_FILE: certFile, TLS_KEY_FILE: keyFile, PORT: port };
     const secure = await startProcess(t, [], tls);
-    await waitFor('it to take appends', () => secure.events('recovered')[0]);
+    await waitFor('the node to accept appends', () => secure.events('recovered')[0]);
     const node = { url: `https://127.0.0.1:${port}` };
     const { errors } = await python(t, [node], APPEND).ended;
     assert.match(errors, /SSLCertVerificationError: .*SSL_CERT_FILE/);
@@ -138,7 +138,7 @@ print(Log(url.upper() + "/messages", "").read("since=2026-12-24 18:00:00Z"))`;
     assert.match((await python(t, [wrong], APPEND).ended).errors, /SSLError: .* as http:\/\//);
   });
 
-  it('says why it is refused', async (t) => {
+  it('raises an HTTPError with the title, detail and body of the problem', async (t) => {
     const master = await startRecovered(t, []);
     const run = python(
       t,
@@ -157,7 +157,7 @@ Log(*nodes).append("a", w=2)`,
     );
   });
 
-  it('asks again under the same key whatever a balancer does', async (t) => {
+  it('retries with the same key after a 5xx, a reset, HTML or a partial response', async (t) => {
     const master = await startRecovered(t, []);
     const passes = (res: ServerResponse, index: number) => {
       if (index === 0) res.writeHead(502, { 'content-type': 'text/html' }).end('<h1>Bad</h1>');
@@ -176,7 +176,7 @@ Log(*nodes).append("a", w=2)`,
     assert.deepEqual(await messages(master), ['a']);
   });
 
-  it('names the key when a balancer refuses what it may have passed on before', async (t) => {
+  it('includes the key in a 404 that follows a 502', async (t) => {
     const master = await startRecovered(t, []);
     const passes = (res: ServerResponse, index: number) => {
       res.writeHead(index === 0 ? 502 : 404).end();
@@ -189,7 +189,7 @@ Log(*nodes).append("a", w=2)`,
     assert.deepEqual(await messages(master), ['a']);
   });
 
-  it('is not held up by a connection that was closed while nobody used it', async (t) => {
+  it('reconnects when the node has closed an idle connection', async (t) => {
     let closed = 0;
     const node = await fakeNode(t, (res) => {
       const { socket } = res;
@@ -202,14 +202,14 @@ Log(*nodes).append("a", w=2)`,
     const run = python(t, [node], 'log = Log(*nodes)\nfor line in sys.stdin: log.append(line)');
     for (const count of [1, 2, 3]) {
       run.child.stdin?.write('a\n');
-      await waitFor('the node to close it', () => closed === count);
+      await waitFor('the node to close the connection', () => closed === count);
     }
     run.child.stdin?.end();
     await run.succeeded();
     assert.equal(node.seen.length, 3);
   });
 
-  it('names the key when the caller gives up', async (t) => {
+  it('includes the key in the error after Ctrl-C, a signal handler or a timeout', async (t) => {
     const { url, seen } = await fakeNode(t, () => {});
     const handler = `
 def give_up(*_): raise TimeoutError("too long")
@@ -230,7 +230,7 @@ signal.signal(signal.SIGALRM, give_up)
     await appending('Log(*nodes).append("a", timeout=1)', `TimeoutError: .*${address}`);
   });
 
-  it('ends a wait that has a limit', async (t) => {
+  it('returns a pending receipt or raises TimeoutError when the timeout passes', async (t) => {
     const { master } = await startDegraded(t);
     const run = python(
       t,
@@ -245,10 +245,10 @@ print(receipt["seq"], receipt["pending"])
 try: log.read("minSeq=9", timeout=1)
 except TimeoutError as error: print(error)`,
     );
-    assert.match(await run.succeeded(), /^1 \['s2'\]\nno answer in time: http/);
+    assert.match(await run.succeeded(), /^1 \['s2'\]\nno response in time: http/);
   });
 
-  it('uses the proxy that it is told, and none of the environment', async (t) => {
+  it('uses its proxy argument and ignores the proxy environment variables', async (t) => {
     const master = await startRecovered(t, []);
     // Requests to a proxy use absolute URLs.
     const { server: proxy, url, requests } = await startProxy(t, { url: '' });
@@ -271,7 +271,7 @@ except TimeoutError as error: print(error)`,
     assert.deepEqual(asked(), [`POST ${master.url}/messages`, tunnel]);
   });
 
-  it('follows on at another node, and after a reset, without gap or repeat', async (t) => {
+  it('resumes a tail at another node and after a reset, without gaps or duplicates', async (t) => {
     const { master, secondaries } = await startCluster(t, { count: 1 });
     await append(master, { messages: ['a', 'b', 'c', 'd'], w: 2 });
     // Each response is interrupted after one and a half events. One of the two proxies drops
@@ -311,7 +311,7 @@ for entry in log.follow():
     assert.deepEqual((await run.succeeded()).trimEnd().split('\n'), told);
   });
 
-  it('misses no reset that breaks off', async (t) => {
+  it('receives a reset again if its event was interrupted', async (t) => {
     const reset = 'id: 0\nevent: reset\ndata: {"from":1,"reason":"other-log"}\n\n';
     const node = await fakeNode(t, (res, _, index) => {
       res.writeHead(200, { 'content-type': 'text/event-stream' });
@@ -323,7 +323,7 @@ for entry in log.follow():
     assert.equal(node.seen.map(({ headers }) => headers['last-event-id']).join(), '5-x,5-x');
   });
 
-  it('leaves a node that stays behind the others', async (t) => {
+  it('moves a tail away from a node that keeps lagging', async (t) => {
     const master = await startRecovered(t, []);
     await append(master, { message: 'a' });
     const behind = await fakeNode(t, (res, { url }) => {
@@ -336,7 +336,7 @@ for entry in log.follow():
     assert.equal(await run.succeeded(), 'a\n');
   });
 
-  it('warns once when nothing answers for 3 s, and goes on', async (t) => {
+  it('warns once after 3 s without a response, and keeps retrying', async (t) => {
     const port = await freePort();
     const run = python(t, [{ url: `http://127.0.0.1:${port}` }], APPEND);
     const warning = new RegExp(`RuntimeWarning: .*http://127.0.0.1:${port}: .*refused`);
@@ -349,7 +349,7 @@ for entry in log.follow():
     assert.equal(run.errors.match(/Warning:/g)?.length, 1);
   });
 
-  it('warns of a node that takes connections and is silent, and asks the next one', async (t) => {
+  it('warns about a node that accepts connections but hangs, and tries the next node', async (t) => {
     const silent = await fakeNode(t, () => {});
     const master = await startRecovered(t, []);
     const run = python(t, [silent, master], APPEND);
@@ -357,7 +357,7 @@ for entry in log.follow():
     assert.match(run.errors, new RegExp(`Warning: .*${silent.url}: timed out`));
   });
 
-  it('moves a read and a tail on from a node that hangs after a short timeout', async (t) => {
+  it('fails a read and a tail over from a hanging node after a short timeout', async (t) => {
     const hanging = await fakeNode(t, () => {});
     const master = await startRecovered(t, []);
     await append(master, { message: 'a' });
@@ -372,7 +372,7 @@ for entry in log.follow():
     assert.deepEqual(waits, ['wait=0', 'wait=1']);
   });
 
-  it('says for which nodes an append waits', async (t) => {
+  it('warns once with the nodes that an append is waiting for', async (t) => {
     const { master, startSecond } = await startDegraded(t);
     const run = python(t, [master], APPEND);
     await waitFor('a warning', () => /RuntimeWarning: .* waits for s2;/.test(run.errors));

@@ -18,7 +18,7 @@ import {
 } from './support.ts';
 
 describe('onRetry', () => {
-  it('is told of each pause of an append, until there is an answer', async (t) => {
+  it('is called before each backoff of an append, and a response resets the failure count', async (t) => {
     const told: Retry[] = [];
     const recovering = refusing(503, 'recovering');
     // A 202 makes the client poll again, but is not a failure.
@@ -34,11 +34,14 @@ describe('onRetry', () => {
     const [first, second, third] = told as [Retry, Retry, Retry];
     assert.deepEqual(first.nodes, [url]);
     assert(first.error instanceof ProblemError && first.error.problem === 'recovering');
-    assert.match(third.error.message, /^no answer from http/);
-    assert(second.failingMs >= first.failingMs + first.pauseMs - 2, 'it counts from the beginning');
+    assert.match(third.error.message, /^no response from http/);
+    assert(
+      second.failingMs >= first.failingMs + first.pauseMs - 2,
+      'failingMs counts from the start of the call',
+    );
   });
 
-  it('is told of a tail when all nodes have failed in turn', async (t) => {
+  it('is called for a tail after all nodes have failed in turn', async (t) => {
     const nodes = [
       await fakeNode(t, (res) => res.destroy()),
       await fakeNode(t, (res) => res.end()),
@@ -50,7 +53,7 @@ describe('onRetry', () => {
       if (failures.length === 3) throw stop;
     };
     const client = clientOf(nodes, { onRetry });
-    await assert.rejects(client.tail().next(), stop, 'what it throws ends the call');
+    await assert.rejects(client.tail().next(), stop, 'an error from onRetry rejects the call');
     assert.deepEqual(failures, [1, 2, 3]);
     assert.deepEqual(
       nodes.map(({ seen }) => seen.length),
@@ -59,8 +62,8 @@ describe('onRetry', () => {
   });
 });
 
-describe('append() at the same time', () => {
-  it('goes alone to a server that answers every POST with a receipt', async (t) => {
+describe('concurrent appends', () => {
+  it('fall back to single requests if the server returns a receipt for every POST', async (t) => {
     const url = await serve(t, (req, res) => req.resume().on('end', () => json(res, 201, RECEIPT)));
     const client = clientOf([{ url }]);
     const receipts = await Promise.all(['a', 'b', 'c'].map((text) => client.append(text)));

@@ -18,7 +18,7 @@ function about(url: string): string[] {
   return warnings.map(({ message }) => message).filter((message) => message.includes(url));
 }
 
-describe('a call that waits in silence', { timeout: DEADLINE_MS }, () => {
+describe('a stalled call', { timeout: DEADLINE_MS }, () => {
   before(() => {
     process.on('warning', (warning) => warnings.push(warning));
     const now = performance.now.bind(performance);
@@ -32,7 +32,7 @@ describe('a call that waits in silence', { timeout: DEADLINE_MS }, () => {
     warnings.length = 0;
   });
 
-  it('says why once, however many calls wait, and again in the next silence', async (t) => {
+  it('warns once per outage, however many calls are waiting', async (t) => {
     let isUp = false;
     const { client, seen, url } = await fakeNode(t, (res) => (isUp ? accept(res) : refuse(res)));
     for (const count of [1, 2]) {
@@ -50,10 +50,10 @@ describe('a call that waits in silence', { timeout: DEADLINE_MS }, () => {
       await Promise.all([...appends, later]);
       assert.equal(about(url).length, count);
     }
-    assert.match(about(url)[0] ?? '', /^append\(\) goes on trying .*: 503 recovering/);
+    assert.match(about(url)[0] ?? '', /^append\(\) keeps retrying .*: 503 recovering/);
   });
 
-  it('says so of a node that never answers', async (t) => {
+  it('warns about a node that never responds', async (t) => {
     const { client, seen, url } = await fakeNode(t, () => {});
     const { signal } = t;
     const tail = client.tail({ signal });
@@ -61,10 +61,10 @@ describe('a call that waits in silence', { timeout: DEADLINE_MS }, () => {
     await waitFor('the request', () => seen.length > 0);
     skippedMs += LONG_MS;
     await waitFor('a warning', () => about(url).length > 0);
-    assert.match(about(url)[0] ?? '', /^tail\(\) .*: no answer to it yet from http/);
+    assert.match(about(url)[0] ?? '', /^tail\(\) .*: no response yet from http/);
   });
 
-  it('names the nodes that lack what was appended', async (t) => {
+  it('names the nodes that have not acknowledged an append', async (t) => {
     const { client, seen } = await fakeNode(t, (res, _, index) => {
       if (index === 0) json(res, 202, { ...RECEIPT, w: 3, acked: ['master'], pending: ['s2'] });
     });
@@ -73,11 +73,11 @@ describe('a call that waits in silence', { timeout: DEADLINE_MS }, () => {
     skippedMs += LONG_MS;
     const warning = await waitFor('a warning', () => warnings[0]);
     assert.equal(warning.name, 'ReplicatedLogWarning');
-    assert.match(warning.message, /^append\(\) waits .*: not yet s2$/);
+    assert.match(warning.message, /^append\(\) is waiting .*; pending: s2$/);
     assert.equal(seen[0]?.headers.prefer, 'wait=2');
   });
 
-  it('says nothing where the program listens, nothing is missing, or the call is over', async (t) => {
+  it('does not warn with onRetry, with waitMs, for an idle tail, or after an abort', async (t) => {
     const { signal } = t;
     const listening = await fakeNode(t, refuse, { onRetry: () => {} });
     const left = await fakeNode(t, refuse);
@@ -100,7 +100,7 @@ describe('a call that waits in silence', { timeout: DEADLINE_MS }, () => {
       bounded.client.append('hello', { signal, waitMs: 60_000 }),
       silent.client.append('hello', { signal }),
     ].map((call) => call.catch(() => {}));
-    await waitFor('all', () => {
+    await waitFor('a second request at each node', () => {
       return [left, listening, bounded, silent].every(({ seen }) => seen.length > 1);
     });
     end.abort();

@@ -37,8 +37,8 @@ function begin(res: ServerResponse, type: string, length = 0): ServerResponse {
 const lines = (res: ServerResponse, length: number) => begin(res, 'application/x-ndjson', length);
 const events = (res: ServerResponse) => begin(res, 'text/event-stream');
 
-describe('reading all', () => {
-  it('goes on where it broke off, up to where the log ended, on a node that shows so much', async (t) => {
+describe('readAll()', () => {
+  it('resumes an interrupted response at a node that has reached the original end', async (t) => {
     const first = await fakeNode(t, (res) => {
       lines(res, 4).write(line(1) + line(2) + line(3).slice(0, 9), () => res.destroy());
     });
@@ -54,7 +54,7 @@ describe('reading all', () => {
     assert.equal(last.seen[0]?.url, '/messages?from=3&limit=2&minSeq=4');
   });
 
-  it('goes on in the same log, and gives up where only another one is left', async (t) => {
+  it('resumes only in the same log, and throws if only a different log is left', async (t) => {
     const nodeOf = (log: string, end: (res: ServerResponse) => void) =>
       fakeNode(t, (res) => end(lines(res.setHeader('log-id', log), 2)));
     const broken = (res: ServerResponse) => res.write(line(1), () => res.destroy());
@@ -67,7 +67,7 @@ describe('reading all', () => {
     await assert.rejects(entries.next(), NoAnswerError);
   });
 
-  it('gives up when no node gives anything', async (t) => {
+  it('throws a NoAnswerError when no node returns a valid entry', async (t) => {
     const bodies = ['', line(2), 'HTML\n', '{"seq":"1"}\n', '{"seq":1}\n', '\xff\n'];
     for (const body of bodies) {
       const node = await fakeNode(t, (res) => lines(res, 2).end(Buffer.from(body, 'latin1')));
@@ -79,14 +79,14 @@ describe('reading all', () => {
     await assert.rejects(collected(client.readAll()), NoAnswerError);
   });
 
-  it('leaves a node that falls silent', async (t) => {
+  it('fails over from a node that stalls mid-response', async (t) => {
     const silent = await fakeNode(t, (res) => lines(res, 2).write(line(1)));
     const good = await fakeNode(t, (res) => lines(res, 2).end(line(2)));
     const client = clientOf([silent, good], IMPATIENT);
     assert.deepEqual(seqsOf(await collected(client.readAll())), [1, 2]);
   });
 
-  it('lets who takes the entries be slow, and leave', async (t) => {
+  it('does not time out on a slow consumer, and allows an early break', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const client = clientOf([master], IMPATIENT);
     for (const _ of range(1, 4)) await client.append(Array(2000).fill('x'.repeat(500)), { w: 1 });
@@ -96,7 +96,7 @@ describe('reading all', () => {
       if (seq > 1) continue;
       const begin = performance.now();
       const isLate = () => performance.now() - begin > IMPATIENT.timeoutMs + 100;
-      await waitFor('longer than a node may be silent', isLate);
+      await waitFor('more than timeoutMs to pass', isLate);
     }
     assert.deepEqual(seqs, range(1, 8000));
     for await (const { seq } of client.readAll()) if (seq === 10) break;
@@ -104,8 +104,8 @@ describe('reading all', () => {
   });
 });
 
-describe('a tail', () => {
-  it('drops what it had, and leaves nodes that leave something out or end', async (t) => {
+describe('tail()', () => {
+  it('drops duplicates, and fails over after a gap or a closed stream', async (t) => {
     const first = await fakeNode(t, (res) => {
       events(res).write(`: hello\n\n${event(1)}${event(1)}`);
       res.end(event(3));
@@ -125,7 +125,7 @@ describe('a tail', () => {
     );
   });
 
-  it('asks for ever, with pauses, and ends when it is told to', async (t) => {
+  it('retries without limit until it is aborted', async (t) => {
     const { client, seen } = await fakeNode(t, (res, _, index) => {
       if (index % 3 === 0) json(res, 503, problem(503, 'shutting-down'));
       else if (index % 3 === 1) res.destroy();
@@ -133,16 +133,16 @@ describe('a tail', () => {
     });
     const stop = new AbortController();
     const next = client.tail({ signal: stop.signal }).next();
-    await waitFor('some attempts', () => seen.length > 8);
+    await waitFor('several attempts', () => seen.length > 8);
     stop.abort(new Error('enough'));
     await assert.rejects(next, /enough/);
   });
 
-  it('ends at once while nothing comes', async (t) => {
+  it('rejects at once when it is aborted while idle', async (t) => {
     const { client, seen } = await fakeNode(t, (res) => events(res));
     const stop = new AbortController();
     const next = client.tail({ signal: stop.signal }).next();
-    await waitFor('it to listen', () => seen.length === 1);
+    await waitFor('the tail to connect', () => seen.length === 1);
     stop.abort(new Error('enough'));
     await assert.rejects(next, /enough/);
   });
@@ -153,8 +153,8 @@ const resetEvent = (from: number, logId = 'M', reason = 'cut') =>
 /** An event whose id includes the log id. */
 const fullEvent = (seq: number, logId = 'L') => event(seq).replace('\n', `-${logId}\n`);
 
-describe('a tail that is reset', () => {
-  it('throws, and goes on after the id that the error has', async (t) => {
+describe('a tail reset', () => {
+  it('throws a LogResetError whose id resumes the tail', async (t) => {
     const { client } = await fakeNode(t, (res, { headers }) => {
       const after = headers['last-event-id'] as string | undefined;
       if (after?.endsWith('-M')) events(res).write(fullEvent(3, 'M') + fullEvent(4, 'M'));
@@ -170,7 +170,7 @@ describe('a tail that is reset', () => {
     assert(error instanceof LogResetError);
     const { from, logId, reason, id } = error;
     assert.deepEqual([from, logId, reason, id], [3, 'M', 'cut', '2-M']);
-    assert.match(error.message, /from seq 3 on .* cut off .*\(M\)/);
+    assert.match(error.message, /from seq 3 on were truncated \(M\)/);
     assert.deepEqual(seqs, [1, 2, 3, 4]);
     for await (const { seq } of client.tail({ after: id })) {
       seqs.push(seq);
@@ -179,7 +179,7 @@ describe('a tail that is reset', () => {
     assert.deepEqual(seqs, [1, 2, 3, 4, 3, 4]);
   });
 
-  it('calls `onReset` and goes on where it says, with the ids of the other log', async (t) => {
+  it('calls onReset, and resumes at its seq with the ids of the new log', async (t) => {
     const first = await fakeNode(t, (res) => {
       events(res).end(fullEvent(1) + fullEvent(2));
     });
@@ -199,7 +199,7 @@ describe('a tail that is reset', () => {
     assert.deepEqual(asked, [undefined, '2-L', '1-M']);
   });
 
-  it('ends with what `onReset` throws, and leaves nodes whose resets make no sense', async (t) => {
+  it('is retried if it is invalid, and an error from onReset ends the tail', async (t) => {
     const strange = [
       resetEvent(9),
       resetEvent(0),
@@ -220,7 +220,7 @@ describe('a tail that is reset', () => {
     assert.equal(seen.length, strange.length + 2);
   });
 
-  it('takes no `after` that is no id', async (t) => {
+  it('cannot resume from an invalid after: TypeError without a request', async (t) => {
     const { client, seen } = await fakeNode(t, (res) => res.end());
     for (const after of ['', 'x', '-1', '3-a\nb', '3 ']) {
       await assert.rejects(collected(client.tail({ after })), TypeError);
@@ -260,12 +260,12 @@ async function showing(t: TestContext, ...shown: [Shown, ...Shown[]]) {
 
 const methodsOf = ({ seen }: FakeNode) => seen.map(({ method }) => method).join(' ');
 
-describe('a tail of a node that has nothing more to tell', () => {
+describe('an idle tail', () => {
   const tailCheckMs = 40;
   const start = (t: TestContext, nodes: readonly FakeNode[], times = QUICK) =>
     new RecordedTail(t, clientOf(nodes, { tailCheckMs, ...times }));
 
-  it('goes on at one that shows more, without gap or repeat', async (t) => {
+  it('moves to a node that is ahead, without gaps or duplicates', async (t) => {
     const stuck = await showing(t, { length: 2 });
     const dead = await fakeNode(t, (res) => res.destroy());
     const other = await showing(t, { length: 5 });
@@ -274,10 +274,13 @@ describe('a tail of a node that has nothing more to tell', () => {
     assert.deepEqual(tail.seqs, range(1, 5));
     const [tailing] = other.seen.filter(({ method }) => method === 'GET');
     assert.equal(tailing?.headers['last-event-id'], '2');
-    assert(methodsOf(stuck).startsWith('GET HEAD HEAD'), 'it had time to catch up');
+    assert(
+      methodsOf(stuck).startsWith('GET HEAD HEAD'),
+      'the first node had an interval to catch up',
+    );
   });
 
-  it('leaves one that hangs', async (t) => {
+  it('leaves a node that hangs', async (t) => {
     const hung = await fakeNode(t, (res, { method }) => {
       const position = { 'log-length': 2, 'log-epoch': 1, 'log-id': 'L' };
       if (method === 'HEAD') return;
@@ -291,22 +294,22 @@ describe('a tail of a node that has nothing more to tell', () => {
     assert.equal(tailing?.headers['last-event-id'], '2');
   });
 
-  it('leaves one that has lost all it had', async (t) => {
+  it('leaves a node that has lost its log', async (t) => {
     const empty = await showing(t, { length: 0, epoch: 0 });
     const tail = start(t, [empty, await showing(t, { length: 2, epoch: 3 })]);
     await tail.until(2);
   });
 
-  it('asks one node once in an interval while none shows more, and stays', async (t) => {
+  it('polls one node per interval, and stays while none is ahead', async (t) => {
     const quiet = await showing(t, { length: 2 });
     const others = [await showing(t, { length: 2 }), await showing(t, { length: 1 })];
     const tail = start(t, [quiet, ...others]);
     const asked = () => others.flatMap(({ seen }) => seen).sort((a, b) => a.at - b.at);
-    await waitFor('some intervals', () => asked().length > 5);
+    await waitFor('several intervals', () => asked().length > 5);
     for (const [index, { method, at }] of asked().entries()) {
       assert.equal(method, 'HEAD');
       const before = asked()[index - 1]?.at ?? 0;
-      assert(at - before > tailCheckMs - 2, `${at - before} ms after the one before`);
+      assert(at - before > tailCheckMs - 2, `${at - before} ms after the previous poll`);
     }
     assert.deepEqual([methodsOf(quiet), tail.seqs], ['GET', [1, 2]]);
   });
@@ -314,37 +317,43 @@ describe('a tail of a node that has nothing more to tell', () => {
   const growing = (logId: string, epoch: number) =>
     range(1, 99).map((length) => ({ length, logId, epoch })) as [Shown];
   const left: Record<string, [own: [Shown, ...Shown[]], theirs: [Shown, ...Shown[]]]> = {
-    'a shorter log of a newer master': [[{ length: 5 }], [{ length: 3, epoch: 2 }]],
-    'another log that grows, and ours does not': [[{ length: 5, epoch: 7 }], growing('M', 1)],
-    'a shorter log, and ours is lost': [
+    'a shorter log from a newer epoch': [[{ length: 5 }], [{ length: 3, epoch: 2 }]],
+    'a different log that grows while the current one does not': [
+      [{ length: 5, epoch: 7 }],
+      growing('M', 1),
+    ],
+    'a shorter log after the current node has lost its own': [
       [{ length: 5 }, { length: 0 }],
       [{ length: 1, logId: 'M' }],
     ],
   };
   for (const [what, [own, theirs]] of Object.entries(left)) {
-    it(`goes to one that shows ${what}, and lets it compare`, async (t) => {
+    it(`moves, with its last event id, to a node that has ${what}`, async (t) => {
       const nodes = [await showing(t, ...own), await showing(t, ...theirs)] as const;
       await start(t, nodes).until(5);
       const tailing = () => nodes[1].seen.find(({ method }) => method === 'GET');
-      await waitFor('it to go there', () => tailing() !== undefined);
+      await waitFor('the tail to move', () => tailing() !== undefined);
       assert.equal(tailing()?.headers['last-event-id'], '5');
     });
   }
 
   const kept: Record<string, [own: [Shown, ...Shown[]], theirs: [Shown, ...Shown[]]]> = {
-    'the log of an older master': [[{ length: 2, epoch: 2 }], [{ length: 9, epoch: 1 }]],
-    'another log': [[{ length: 2 }], [{ length: 9, epoch: 3, logId: 'M' }]],
-    'as much, to who is slow to take it': [[{ length: 2 }, { length: 9 }], [{ length: 9 }]],
-    'what ours shows an interval later': [
+    'a longer log from an older epoch': [[{ length: 2, epoch: 2 }], [{ length: 9, epoch: 1 }]],
+    'a different log that does not grow': [[{ length: 2 }], [{ length: 9, epoch: 3, logId: 'M' }]],
+    'the same length, which the tail has not received yet': [
+      [{ length: 2 }, { length: 9 }],
+      [{ length: 9 }],
+    ],
+    'a length that the current node reaches an interval later': [
       range(1, 10).map((length) => ({ length: 2 * length })) as [Shown],
       range(2, 10).map((length) => ({ length: 2 * length })) as [Shown],
     ],
   };
   for (const [what, [own, theirs]] of Object.entries(kept)) {
-    it(`stays though another one shows ${what}`, async (t) => {
+    it(`stays when another node has ${what}`, async (t) => {
       const nodes = [await showing(t, ...own), await showing(t, ...theirs)] as const;
       start(t, nodes);
-      await waitFor('some questions', () => nodes[1].seen.length > 6);
+      await waitFor('several polls', () => nodes[1].seen.length > 6);
       assert(!methodsOf(nodes[1]).includes('GET'), methodsOf(nodes[1]));
       assert.match(methodsOf(nodes[0]), /^GET( HEAD)*$/);
     });

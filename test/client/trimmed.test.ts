@@ -11,7 +11,7 @@ checkAnswers();
 const isTrimmedAt = (start: number) => (error: unknown) =>
   error instanceof TrimmedError && error.start === start && error.status === 410;
 
-it('reads and follows it from its first message on, and says what is not kept', async (t) => {
+it('reads and tails from the new start, and reports trimmed seqs with a TrimmedError or a reset', async (t) => {
   const { master } = await startCluster(t, { count: 1 });
   const client = clientOf([master]);
   await client.append(['a', 'b', 'c', 'd', 'e'], { w: 'all' });

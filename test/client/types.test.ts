@@ -32,7 +32,7 @@ function describeNode(health: Health): string {
   }
 }
 
-it('knows three roles, and readers only if it asks for them', async (t) => {
+it('Health has exactly three roles, and a read replica needs ReaderHealth', async (t) => {
   const bodies = [
     { secondaries: [] },
     { held: 2 },
@@ -59,7 +59,7 @@ class FakeClient implements Pick<ReplicatedLogClient, 'read' | 'lastWritten'> {
   }
 }
 
-it('makes pages of its own, and takes the log of a real one for a string', async (t) => {
+it('a Page can be constructed without logId, and logId is assignable to string | null', async (t) => {
   const headers = { 'log-length': '1', 'log-epoch': '1', 'log-id': 'L' };
   const { client } = await fakeNode(t, (res) => json(res, 200, ['a'], headers));
   const clients: Pick<ReplicatedLogClient, 'read'>[] = [new FakeClient(), client];
@@ -72,6 +72,6 @@ it('makes pages of its own, and takes the log of a real one for a string', async
   assert.deepEqual(logs, [undefined, 'L']);
 });
 
-it('makes failures without a message', () => {
+it('a NoAnswerError can be constructed without arguments', () => {
   assert.deepEqual(new NoAnswerError().silent, []);
 });

@@ -58,7 +58,7 @@ export class Appender {
   #answeredAt = Number.NEGATIVE_INFINITY;
   /** Whether any node has ever responded. */
   #isHeard = false;
-  #failure = 'no master answers';
+  #failure = 'no master responds';
   /** The pending nodes that were last reported; cleared when a batch is acknowledged at once. */
   #missing = '';
   /** The number of stored messages. */
@@ -169,7 +169,7 @@ export class Appender {
     if (receipt.status === 'acknowledged') this.#missing = '';
     while (receipt.status === 'pending' && leftMs() > WAIT_PART_MS / 2) {
       const missing = receipt.pending.join(', ');
-      const text = `waiting until ${receipt.w} nodes hold seq ${receipt.seq}: not yet ${missing}`;
+      const text = `waiting for ${receipt.w} nodes to acknowledge seq ${receipt.seq}; pending: ${missing}`;
       this.#status.show(text);
       const isLong = performance.now() - beganAt >= PATIENCE.waitMs;
       if (isLong && missing !== this.#missing && !process.stderr.isTTY) {
@@ -190,6 +190,6 @@ export class Appender {
     if (now - this.#toldAt < PROGRESS_MS) return;
     this.#toldAt = now;
     const perSecond = Math.round((1000 * this.stored) / (now - this.#startedAt));
-    this.#status.show(`${this.stored} messages, ${perSecond} a second`);
+    this.#status.show(`${this.stored} messages, ${perSecond}/s`);
   }
 }

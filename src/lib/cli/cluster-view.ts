@@ -85,8 +85,8 @@ function rowOf({ url, health }: Answer, known?: Secondary, master?: MasterHealth
 
 function summaryOf(master: MasterHealth | undefined, follower?: AnyHealth | null): string {
   if (master === undefined) {
-    if (!follower?.master) return 'no appends, because no master answers';
-    return `appends are possible: ${follower.nodeId} passes them on to ${follower.master.id}`;
+    if (!follower?.master) return 'no appends: no master responds';
+    return `appends are possible: ${follower.nodeId} forwards them to ${follower.master.id}`;
   }
   const { status, reason, quorum } = master;
   if (status === 'recovering') return `no appends yet${reason === undefined ? '' : `: ${reason}`}`;

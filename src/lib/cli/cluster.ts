@@ -19,7 +19,7 @@ const ANSWER_MS = 1000;
 export const NODES: Options = {
   nodes: {
     value: 'URL,...',
-    help: `the nodes, by URL or by port of this machine; default: REPLICATED_LOG_NODES, or ${DEFAULT_NODES}`,
+    help: `node URLs, or ports on this machine; default: REPLICATED_LOG_NODES, or ${DEFAULT_NODES}`,
   },
 };
 

@@ -29,8 +29,8 @@ export interface Command {
 }
 
 const EVERYWHERE: Options = {
-  json: { value: null, help: 'print JSON, one value a line' },
-  help: { value: null, short: 'h', help: 'print this text' },
+  json: { value: null, help: 'print JSON, one value per line' },
+  help: { value: null, short: 'h', help: 'print this help' },
 };
 
 /** Parses the arguments after the command name. Throws a UsageError if they are invalid. */
@@ -106,18 +106,19 @@ export class Call {
 
   /** An integer of at least 1. */
   position(name: string): number | undefined {
-    return this.#number(name, /^[1-9][0-9]{0,14}$/, 'an integer from 1');
+    return this.#number(name, /^[1-9][0-9]{0,14}$/, 'a positive integer');
   }
 
   /** Throws if more than one of these options is given. */
   requireAtMostOne(...names: readonly string[]): void {
     const [first, second] = names.filter((name) => this.has(name));
-    if (second !== undefined) throw new UsageError(`--${first} and --${second} exclude each other`);
+    if (second !== undefined)
+      throw new UsageError(`--${first} and --${second} are mutually exclusive`);
   }
 
   /** An integer of at least 0. */
   count(name: string): number | undefined {
-    return this.#number(name, /^(0|[1-9][0-9]{0,14})$/, 'an integer from 0');
+    return this.#number(name, /^(0|[1-9][0-9]{0,14})$/, 'a non-negative integer');
   }
 
   /** A time in one of the human-friendly formats; local time unless it includes a zone. */

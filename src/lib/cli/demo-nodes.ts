@@ -54,7 +54,7 @@ export class DemoNodes {
     const client = new ReplicatedLogClient({ nodes: this.urls.slice(0, 1) });
     const isOk = async () => (await client.health().catch(() => null))?.status === 'ok';
     const slow = setTimeout(() => {
-      note('the nodes are not ready yet; this is what they say:');
+      note('the nodes are not ready yet; their logs follow:');
       this.#log.begin(NAMES);
     }, PATIENCE_MS);
     while (!(await isOk())) await sleep(LOOK_MS);
@@ -79,13 +79,13 @@ export class DemoNodes {
       const [code, signal] = await once(child, 'close');
       this.#running.delete(node.name);
       if (this.#isStopping) return;
-      const how = `${node.name} has ended (${signal ?? code})`;
+      const how = `${node.name} exited (${signal ?? code})`;
       if (!this.#isReady) {
         this.#stop();
         this.#log.begin([node.name]);
-        throw new CommandError(`${how}, so the nodes cannot start`, code || EXIT.unavailable);
+        throw new CommandError(`${how}, so the demo cannot start`, code || EXIT.unavailable);
       }
-      note(`${how}; it starts again in ${AWAY_MS / 1000} s`);
+      note(`${how}; restarting it in ${AWAY_MS / 1000} s`);
       await sleep(AWAY_MS);
     }
   }

@@ -51,7 +51,7 @@ export function note(text: string): void {
 export function report(error: unknown, isJson: boolean, facts: object = {}): number {
   const exitCode = exitCodeOf(error);
   const { message, stack } = error as Error;
-  const text = exitCode === EXIT.defect ? `this is a defect: ${stack}` : message;
+  const text = exitCode === EXIT.defect ? `internal error (this is a bug): ${stack}` : message;
   if (!isJson) note(text);
   else process.stderr.write(`${printableJson({ error: text, ...factsOf(error), ...facts })}\n`);
   return exitCode;

@@ -25,7 +25,7 @@ export interface Part {
  */
 export function isFile(): boolean {
   const found = fstatSync(STDIN);
-  if (found.isDirectory()) throw new CommandError('stdin is a folder', EXIT.badInput);
+  if (found.isDirectory()) throw new CommandError('stdin is a directory', EXIT.badInput);
   return found.isFile();
 }
 

@@ -8,8 +8,8 @@ import { MESSAGE_BYTES_CEILING } from '../http/limits.ts';
 import { CommandError, EXIT } from './failures.ts';
 
 const [NEWLINE, RETURN] = [0x0a, 0x0d];
-const TOO_LONG = `has more than ${MESSAGE_BYTES_CEILING} bytes, the most that any node takes`;
-const HAS_NUL = 'begins or ends with a NUL: if this is UTF-16, save it as UTF-8';
+const TOO_LONG = `has more than ${MESSAGE_BYTES_CEILING} bytes, the maximum that a node can accept`;
+const HAS_NUL = 'starts or ends with a NUL; if the input is UTF-16, save it as UTF-8';
 
 /** `width` is the size of a code unit in bytes, and `low` the index of its low byte. */
 const encoding = (name: string, width: number, low: number) => {
@@ -42,7 +42,7 @@ export class InputLines {
     if (chunk.includes(NEWLINE) || isTooLong()) yield* this.#split(NEWLINE);
     if (!isTooLong()) return;
     const isOld = this.#number === 1 && this.#parts[0]?.includes(RETURN);
-    const advice = "; if a carriage return ends each line, change them: tr '\\r' '\\n'";
+    const advice = "; if a carriage return ends each line, convert them: tr '\\r' '\\n'";
     this.#fail(isOld ? TOO_LONG + advice : TOO_LONG);
   }
 
@@ -80,7 +80,7 @@ export class InputLines {
     try {
       text = decoder.decode(bytes);
     } catch {
-      return this.#fail('is no text in UTF-8');
+      return this.#fail('is not valid UTF-8');
     }
     // The same happens in UTF-32, whose byte order mark starts like that of UTF-16.
     if (text.startsWith('\0') || text.endsWith('\0')) this.#fail(HAS_NUL);

@@ -48,7 +48,7 @@ async function outcomeOf([first, ...rest]: readonly string[]): Promise<number> {
   const command = COMMANDS.find((one) => one.name === name || `src/${one.name}.ts` === name);
   let call: Call | undefined;
   try {
-    if (name === undefined) throw new UsageError(`a command is needed\n\n${overview()}`);
+    if (name === undefined) throw new UsageError(`missing command\n\n${overview()}`);
     if (['--help', '-h', 'help'].includes(name)) return await print(overview());
     if (name === '--version') return await print(version());
     if (command === undefined) throw new UsageError(unknown(name));
@@ -67,7 +67,7 @@ function unknown(name: string): string {
     name,
     COMMANDS.map((one) => one.name),
   );
-  return `there is no command '${name}'; ${meant === null ? 'see --help' : `did you mean ${meant}?`}`;
+  return `unknown command '${name}'; ${meant === null ? 'see --help' : `did you mean ${meant}?`}`;
 }
 
 async function print(text: string): Promise<number> {
@@ -83,13 +83,13 @@ function overview(): string {
 
 ${inColumns(COMMANDS.map(({ name, summary }) => [name, summary]))}
 
-To try it, each in a terminal of its own:
+To try it, run each in its own terminal:
   replicated-log demo
   replicated-log tail
   replicated-log append Hello
 
 Every command has --help and --json; --version prints the version.
-The settings of nodes are variables: see replicated-log master --help.`;
+Nodes are configured by environment variables: see replicated-log master --help.`;
 }
 
 /** Reads the version from package.json, its only source. */

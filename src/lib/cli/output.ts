@@ -57,7 +57,7 @@ export const LONG: Options = {
   long: {
     value: null,
     short: 'l',
-    help: 'print seq and time before each message, with tabs between',
+    help: 'print seq and time before each message, separated by tabs',
   },
 };
 

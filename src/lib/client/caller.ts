@@ -217,7 +217,7 @@ export function noAnswerUnlessProblem(url: string, error: unknown): ProblemError
   const { message, cause } = error as FetchError;
   const told = cause?.code === undefined ? message : `${message}: ${cause.code}`;
   const why = tlsProblemOf(error) ?? told;
-  return new NoAnswerError(`no answer from ${url}: ${why}`, { cause: error, silent: [url] });
+  return new NoAnswerError(`no response from ${url}: ${why}`, { cause: error, silent: [url] });
 }
 
 /** An error thrown by `fetch`. Node puts the code on its cause, and Bun on the error itself. */

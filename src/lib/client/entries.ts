@@ -81,7 +81,7 @@ function understood<Value>(read: () => Value): Value {
   try {
     return read();
   } catch (error) {
-    throw new NoAnswerError('what came is not an entry', { cause: error });
+    throw new NoAnswerError('the response contains an invalid entry', { cause: error });
   }
 }
 
@@ -89,6 +89,6 @@ async function unbroken<Value>(reading: Promise<Value>): Promise<Value> {
   try {
     return await reading;
   } catch (error) {
-    throw new NoAnswerError('the answer broke off', { cause: error });
+    throw new NoAnswerError('the response was interrupted', { cause: error });
   }
 }

@@ -71,14 +71,14 @@ export class OtherLogError extends NoAnswerError {
   readonly wanted: string;
 
   constructor(url: string, logId: string, wanted: string) {
-    super(`${url} has another log (${logId}), not ${wanted}`);
+    super(`${url} has a different log (${logId}); expected ${wanted}`);
     this.wanted = wanted;
   }
 }
 
 /** The error for a call that no node responded to. `last` is the failure of one of the nodes. */
 export function noneAnswers(urls: readonly string[], last: NoAnswerError): NoAnswerError {
-  const message = `none of ${urls.join(', ')} answers; last: ${last.message}`;
+  const message = `no response from any of ${urls.join(', ')}; last error: ${last.message}`;
   return new NoAnswerError(message, { cause: last, silent: urls });
 }
 
@@ -86,7 +86,7 @@ export function noneAnswers(urls: readonly string[], last: NoAnswerError): NoAns
  * A majority of the members responds, but none is the master, so an election is due or in progress.
  */
 export class ElectionError extends NoAnswerError {
-  constructor(message = 'no master answers, but members that elect one') {
+  constructor(message = 'no master: an election is in progress') {
     super(message);
   }
 }
@@ -112,9 +112,10 @@ export class LogResetError extends Error implements LogReset {
 }
 
 const WHY_RESET = {
-  cut: (from) => `what the tail gave from seq ${from} on was cut off the log`,
-  'other-log': (from) => `the tail goes on at seq ${from} of another log`,
-  trimmed: (from) => `messages that the tail did not give are trimmed: the log begins at ${from}`,
+  cut: (from) => `entries that the tail returned from seq ${from} on were truncated`,
+  'other-log': (from) => `the tail resumes at seq ${from} of a different log`,
+  trimmed: (from) =>
+    `messages were trimmed before the tail read them: the log now begins at seq ${from}`,
 } as const satisfies Record<LogReset['reason'], (from: number) => string>;
 
 /**

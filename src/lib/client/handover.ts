@@ -68,5 +68,5 @@ export async function handOver(
 function readSuccessor(body: any): Successor {
   const { master, epoch } = body ?? {};
   if (typeof master === 'string' && Number.isSafeInteger(epoch)) return { master, epoch };
-  throw new TypeError('the answer does not name the new master');
+  throw new TypeError('the response does not identify the new master');
 }

@@ -124,7 +124,7 @@ export type Health = MasterHealth | SecondaryHealth | CandidateHealth;
 // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
 export function readHealth(body: any): Health {
   if (typeof body?.status !== 'string' || !Number.isSafeInteger(body.length)) {
-    throw new TypeError('the answer is not the health of a node');
+    throw new TypeError("the response is not a node's health report");
   }
   return { role: Array.isArray(body.secondaries) ? 'master' : 'secondary', ...body };
 }

@@ -156,14 +156,14 @@ class MasterSearch {
     }
     if (this.#isElection) throw this.#electionError();
     const { message } = (this.#failure ?? {}) as Partial<Error>;
-    throw new NoAnswerError(`no master answers${message === undefined ? '' : `; ${message}`}`);
+    throw new NoAnswerError(`no master responds${message === undefined ? '' : `; ${message}`}`);
   }
 
   /** Retried quickly also while members still follow a master: if it has died, they are about to notice. */
   #electionError(): ElectionError {
     if (this.forwarders.length === 0) return new ElectionError();
     return new ElectionError(
-      `no master answers: the members follow ${this.#newest?.id}, which is unreachable`,
+      `no master responds: the members follow ${this.#newest?.id}, which is unreachable`,
     );
   }
 

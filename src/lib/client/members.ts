@@ -125,5 +125,5 @@ export async function changeMembers(
 function readList(body: any): MemberList {
   const { epoch, version, members, readers } = body ?? {};
   if (Array.isArray(members) && Array.isArray(readers)) return { epoch, version, members, readers };
-  throw new TypeError('the answer is no list of members');
+  throw new TypeError('the response is not a member list');
 }

@@ -159,7 +159,7 @@ export interface Written {
 /** @throws RangeError if `waitMs` is negative or not a number */
 export function requireWaitMs(waitMs: number): void {
   if (waitMs >= 0) return;
-  throw new RangeError(`waitMs must be a number of milliseconds from 0; got ${waitMs}`);
+  throw new RangeError(`waitMs must be a non-negative number of milliseconds; got ${waitMs}`);
 }
 
 /**

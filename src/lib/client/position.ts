@@ -35,7 +35,7 @@ export function positionIn(headers: Headers): Position {
   const start = Number(headers.get('log-start') ?? 1);
   const committed = Number(headers.get('log-committed') ?? 0);
   if (!Number.isSafeInteger(length) || !Number.isSafeInteger(epoch)) {
-    throw new NoAnswerError('the answer is not that of a node: it has no Log-Length and Log-Epoch');
+    throw new NoAnswerError('the response is not from a node: Log-Length or Log-Epoch is missing');
   }
   return { start, length, committed, epoch, logId: logIn(headers) };
 }

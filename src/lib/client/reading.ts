@@ -225,7 +225,7 @@ export async function readPage(
   const asking = new RangeQuestion(nodes, range);
   const { wait } = asking;
   const read = (body: unknown, { headers }: Response): Page => {
-    if (!Array.isArray(body)) throw new TypeError('the answer is not a list');
+    if (!Array.isArray(body)) throw new TypeError('the response is not a JSON array');
     const position = positionIn(headers);
     const length = lengthShown(position, range.readConcern);
     return { messages: body as string[], ...position, length };
@@ -284,14 +284,15 @@ export async function* readEntries(
     try {
       for await (const entry of entriesIn(answer, caller.timeoutMs)) {
         if (entry.seq !== (next ?? entry.seq))
-          throw new NoAnswerError(`${url} gave seq ${entry.seq}, not ${next}`);
+          throw new NoAnswerError(`${url} returned seq ${entry.seq}; expected ${next}`);
         next = entry.seq + 1;
         left -= 1;
         fruitless = 0;
         yield entry;
       }
       if (next === null) return;
-      if (left > 0 && next <= end) throw new NoAnswerError(`${url} ended before seq ${end}`);
+      if (left > 0 && next <= end)
+        throw new NoAnswerError(`the response from ${url} ended before seq ${end}`);
     } catch (error) {
       scope.throwIfOver();
       if (!mayPass(error) || fruitless > nodes.urls.length) throw error;

@@ -82,7 +82,7 @@ export interface HeldEntry extends Entry {
 // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
 export function readReceipt(body: any, status: number, key: string): Receipt {
   requireSeq(body?.seq);
-  if (!Array.isArray(body.acked)) throw new TypeError('the answer is not a receipt');
+  if (!Array.isArray(body.acked)) throw new TypeError('the response is not a receipt');
   const { seq, count = 1, epoch, w, acked, pending, duplicate = false } = body;
   return {
     status: heldBy(status),
@@ -104,7 +104,7 @@ export function readReceipt(body: any, status: number, key: string): Receipt {
 // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
 export function readEntry(body: any): Entry {
   requireSeq(body?.seq);
-  if (typeof body.message !== 'string') throw new TypeError('the answer is not an entry');
+  if (typeof body.message !== 'string') throw new TypeError('the response is not an entry');
   const { seq, message, time } = body;
   return typeof time === 'string' ? { seq, message, time } : { seq, message };
 }
@@ -116,7 +116,8 @@ export function readEntry(body: any): Entry {
 // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
 export function readHeldEntry(body: any, status: number): HeldEntry {
   const entry = readEntry(body);
-  if (!Array.isArray(body.acked)) throw new TypeError('the answer is not that of a master');
+  if (!Array.isArray(body.acked))
+    throw new TypeError("the response is not from a master: 'acked' is missing");
   const { epoch, acked, pending } = body;
   return { ...entry, status: heldBy(status), epoch, acked, pending };
 }
@@ -130,7 +131,7 @@ export function readReset(data: any): LogReset {
   const { from, logId, reason } = data ?? {};
   requireSeq(from);
   if (typeof logId !== 'string' || !['cut', 'other-log', 'trimmed'].includes(reason)) {
-    throw new TypeError('the answer is not a reset');
+    throw new TypeError('the response has an invalid reset event');
   }
   return { from, logId, reason };
 }
@@ -140,5 +141,6 @@ export function heldBy(status: number): Held {
 }
 
 function requireSeq(seq: unknown): void {
-  if (!Number.isSafeInteger(seq) || (seq as number) < 1) throw new TypeError('there is no seq');
+  if (!Number.isSafeInteger(seq) || (seq as number) < 1)
+    throw new TypeError('the response has no valid seq');
 }

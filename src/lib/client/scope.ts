@@ -7,7 +7,7 @@
 import { NoAnswerError } from './errors.ts';
 
 /** Shared, because creating an Error captures a stack trace. */
-const OVER = new Error('the call is over');
+const OVER = new Error('the operation was cancelled');
 /** The maximum timer delay, in ms. Node fires a longer timer immediately. */
 const DELAY_MS_MAX = 2 ** 31 - 1;
 
@@ -77,7 +77,7 @@ export class Scope {
   expireIn(ms: number): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(
-      () => this.#end(new NoAnswerError(`nothing came within ${Math.round(ms)} ms`)),
+      () => this.#end(new NoAnswerError(`timed out after ${Math.round(ms)} ms`)),
       Math.min(ms, DELAY_MS_MAX),
     );
   }

@@ -43,7 +43,7 @@ export class Wait {
     this.#call = call;
     this.#nodes = nodes.join(', ');
     this.#scope = scope;
-    this.#failure = `no answer to it yet from ${this.#nodes}`;
+    this.#failure = `no response yet from ${this.#nodes}`;
     waiting.add(this);
     timer ??= setInterval(lookAtAll, LOOK_MS);
     // The timer must not keep the process alive.
@@ -97,8 +97,8 @@ export class Wait {
     for (const cause of causes) told.add(cause);
     const reason =
       lacking === ''
-        ? `goes on trying until it is answered or aborted: ${this.#failure}`
-        : `waits until as many nodes hold the message as w says (default: DEFAULT_W of the master): not yet ${lacking}`;
+        ? `keeps retrying until it succeeds or is aborted: ${this.#failure}`
+        : `is waiting for its write concern w (default: the master's DEFAULT_W); pending: ${lacking}`;
     // Keeps the warning on one line, whatever a node or proxy has returned.
     const text = `${this.#call}() ${reason}`.replace(/[\s\p{Cc}]+/gu, ' ');
     // Browsers have no process.

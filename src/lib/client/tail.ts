@@ -77,7 +77,7 @@ export async function* followEntries(
         winner.scope.close();
         retries.heard();
       }
-      throw new NoAnswerError(`${url} ended its events`);
+      throw new NoAnswerError(`${url} closed the event stream`);
     } catch (error) {
       scope.throwIfOver();
       if (!mayPass(error)) throw error;
@@ -125,7 +125,7 @@ class Place {
   /** @throws TypeError if `after` is not an entry id */
   constructor({ after, from, last, since }: TailOptions) {
     if (after !== undefined && !/^\d{1,16}(-[\w.-]+)?$/.test(after)) {
-      throw new TypeError(`after must be the id of an entry of a tail; got '${after}'`);
+      throw new TypeError(`after must be the id of a tail entry; got '${after}'`);
     }
     this.id = after ?? (from === undefined ? null : String(from - 1));
     this.last = Number.parseInt(this.id ?? '0', 10);
@@ -147,7 +147,7 @@ class Place {
     const last = reset === undefined ? entry.seq : reset.from - 1;
     const isNext = reset === undefined ? last <= this.last + 1 : last <= this.last;
     if (!isNext && this.id !== null && reset?.reason !== 'trimmed') {
-      throw new NoAnswerError(`${url} left out seq ${this.last + 1}`);
+      throw new NoAnswerError(`${url} skipped seq ${this.last + 1}`);
     }
     if (reset === undefined && last <= this.last) return false;
     this.last = last;

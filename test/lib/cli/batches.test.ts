@@ -25,18 +25,18 @@ async function batchesIn(parts: readonly string[] | readonly Buffer[], isFixed =
   }
 }
 
-describe('the lines of an input', () => {
-  it('wait for no others, unless the batches must be the same each time', async () => {
+describe('input lines', () => {
+  it('are flushed after each part, unless batching is deterministic', async () => {
     const parts = ['a\nb', 'c\nd\n'];
     assert.deepEqual((await batchesIn(parts)).batches, [['a'], ['bc', 'd']]);
     assert.deepEqual((await batchesIn(parts, true)).batches, [['a', 'bc', 'd']]);
   });
 
-  it('are not used when one of their part is bad, which may be the last', async () => {
+  it('are dropped for the whole part if any of its lines is invalid, even the last', async () => {
     const latin1 = (text: string) => Buffer.from(text, 'latin1');
     const { batches, error } = await batchesIn([bytes('a\nb\n'), latin1('c\n\xff\nd\n')]);
     assert.deepEqual(batches, [['a', 'b']]);
-    assert.match(error?.message ?? '', /^line 4 is no text/);
+    assert.match(error?.message ?? '', /^line 4 is not valid UTF-8/);
     assert.equal(error?.exitCode, EXIT.badInput);
     const many = `${'line\n'.repeat(2 * BATCH_MESSAGES)}without end\xff`;
     assert.deepEqual((await batchesIn([latin1(many)])).batches, []);
@@ -44,7 +44,7 @@ describe('the lines of an input', () => {
 });
 
 describe('a batch', () => {
-  it('ends at a number of messages, and at their length', async () => {
+  it('is limited by message count and by total length', async () => {
     const countsOf = async (messages: string[]) =>
       (await Readable.from(batchesOf([messages])).toArray()).map(({ length }) => length);
     const many = Array.from({ length: 2 * BATCH_MESSAGES + 1 }, String);

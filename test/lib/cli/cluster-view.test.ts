@@ -33,8 +33,8 @@ const rowsOf = (answers: Parameters<typeof viewOf>[0]) =>
 
 const [M, A, B] = ['http://m:8080', 'http://a:8081', 'http://b:8082'] as const;
 
-describe('the picture of a cluster', () => {
-  it('says nothing of what a dead node shows', () => {
+describe('the cluster view', () => {
+  it('omits the length and lag of an Unhealthy node', () => {
     const dead = known('s1', { url: A, status: 'Unhealthy', length: 4, lag: 3 });
     const answers = [
       { url: M, health: master([dead]) },
@@ -43,7 +43,7 @@ describe('the picture of a cluster', () => {
     assert.deepEqual(rowsOf(answers), ['master ok 7 0', 's1 Unhealthy  ']);
   });
 
-  it('has readers, whether they answer or not', () => {
+  it('lists read replicas whether or not they respond', () => {
     const readers = [known('r1', { length: 5, lag: 2 }), known('r2', { url: B })];
     const reader = { ...secondary('r1', 5), role: 'reader' } as ReaderHealth;
     const { nodes, summary } = viewOf([
@@ -56,32 +56,32 @@ describe('the picture of a cluster', () => {
       ['master master 0', 'r1 reader 2', 'r2 reader 0', 's1 secondary 0'],
     );
     const possible = 'appends are possible: 3 of 3 nodes are available, 2 are needed';
-    assert.equal(summary, possible, 'they do not count');
+    assert.equal(summary, possible, 'read replicas do not count toward the quorum');
   });
 
-  it('says why there are no appends', () => {
+  it('gives the reason when appends are not accepted', () => {
     const summaryOf = (more: Partial<MasterHealth>) =>
       viewOf([{ url: M, health: master([], more) }]).summary;
     const quorum = { required: 2, available: 1, nodes: 3 };
     const short = summaryOf({ status: 'read-only', quorum });
     assert.equal(short, 'no appends: 1 of 3 nodes are available, 2 are needed');
-    const reason = 's2 does not answer';
+    const reason = 's2 does not respond';
     assert.equal(summaryOf({ status: 'recovering', reason }), `no appends yet: ${reason}`);
     assert.equal(summaryOf({ status: 'recovering' }), 'no appends yet');
     const { status, summary } = viewOf([{ url: A, health: secondary('s1') }]);
-    assert.deepEqual([status, summary], ['no-master', 'no appends, because no master answers']);
+    assert.deepEqual([status, summary], ['no-master', 'no appends: no master responds']);
   });
 
-  it('says who passes appends on where no address is the master, as behind a load balancer', () => {
+  it('names the forwarding member if no URL leads to the master, as behind a load balancer', () => {
     const master = { id: 'a', url: M, epoch: 1 };
     const { status, summary } = viewOf([
       { url: B, health: { ...secondary('b'), master } as Health },
     ]);
-    const possible = 'appends are possible: b passes them on to a';
+    const possible = 'appends are possible: b forwards them to a';
     assert.deepEqual([status, summary], ['known-master', possible]);
   });
 
-  it('follows the newest master, and not one that has been succeeded', () => {
+  it('uses the master with the highest epoch that is not fenced', () => {
     const view = viewOf([
       { url: M, health: master([], { nodeId: 'a', epoch: 3 }) },
       { url: A, health: master([], { nodeId: 'b', epoch: 9, fenced: { byEpoch: 10 } }) },

@@ -19,8 +19,8 @@ const sing: Command = {
   run: async () => 0,
 };
 
-describe('arguments', () => {
-  it('are options and operands in any order', () => {
+describe('argument parsing', () => {
+  it('accepts options and operands in any order', () => {
     const call = parseCall(sing, 'la --times 3 la --loud --rest=1.5 -- --json'.split(' '));
     assert.deepEqual(call.operands, ['la', 'la', '--json']);
     assert.deepEqual([call.position('times'), call.seconds('rest')], [3, 1500]);
@@ -28,14 +28,14 @@ describe('arguments', () => {
     assert.equal(call.oneOf('key', ['major', 'minor']), undefined);
   });
 
-  it('may be missing', () => {
+  it('returns undefined for omitted options', () => {
     const call = parseCall(sing, []);
     for (const value of [call.position('times'), call.seconds('rest'), call.text('key')]) {
       assert.equal(value, undefined);
     }
   });
 
-  it('are times of this machine, or of the zone that they name', () => {
+  it('reads times as local unless they have a zone, and rejects invalid dates', () => {
     const timeOf = (text: string) => parseCall(sing, ['--key', text]).time('key')?.getTime();
     for (const text of ['2026-12', '2026-12-01', '2026-12-01T00:00']) {
       assert.equal(timeOf(text), new Date(2026, 11, 1).getTime(), text);
@@ -47,10 +47,11 @@ describe('arguments', () => {
   });
 
   for (const text of ['--tune', '--times', '--loud=yes']) {
-    it(`may not be ${text}`, () => assert.throws(() => parseCall(sing, [text]), UsageError));
+    it(`rejects ${text} with a UsageError`, () =>
+      assert.throws(() => parseCall(sing, [text]), UsageError));
   }
 
-  it('may have one letter', () => {
+  it('accepts single-letter options', () => {
     for (const args of [['-n', '3'], ['-n3']]) {
       assert.equal(parseCall(sing, args).position('times'), 3);
     }
@@ -62,24 +63,24 @@ describe('arguments', () => {
     ['--Loud', '--loud'],
     ['-3', '-n 3'],
   ] as const) {
-    it(`tell that ${typed} may be ${meant}`, () => {
+    it(`suggests ${meant} for ${typed}`, () => {
       const message = new RegExp(`; did you mean ${meant}\\?$`);
       assert.throws(() => parseCall(sing, [typed]), { name: 'Error', message });
     });
   }
 
-  it('may not stand alone where a command takes none', () => {
+  it('rejects operands if the command takes none', () => {
     assert.throws(() => parseCall({ ...sing, operands: '' }, ['la']), UsageError);
   });
 
   for (const text of ['0', '-1', '1.5', 'x', '', '1e3', '9999999999999999']) {
-    it(`are no position if they are '${text}'`, () => {
+    it(`rejects '${text}' as a positive integer`, () => {
       const call = parseCall(sing, [`--times=${text}`]);
-      assert.throws(() => call.position('times'), /--times must be an integer from 1/);
+      assert.throws(() => call.position('times'), /--times must be a positive integer/);
     });
   }
 
-  it('name what may be chosen', () => {
+  it('lists the valid values in its error message', () => {
     const call = parseCall(sing, ['--key', 'blue', '--rest', 'long']);
     const choose = () => call.oneOf('key', ['major', 'minor']);
     assert.throws(choose, /--key must be major or minor; got 'blue'/);
@@ -88,7 +89,7 @@ describe('arguments', () => {
 });
 
 describe('the help', () => {
-  it('has the usage, each option and the notes', () => {
+  it('has the usage line, every option and the notes', () => {
     assert.equal(
       helpOf(sing),
       `Usage: replicated-log sing [OPTION...] [WORD...]
@@ -98,15 +99,15 @@ Sing a song.
   --rest SECONDS   the pause between two times
   --key KEY        major or minor
   --loud           wake the neighbours
-  --json           print JSON, one value a line
-  --help, -h       print this text
+  --json           print JSON, one value per line
+  --help, -h       print this help
 
 Bring your own voice.
 `,
     );
   });
 
-  it('of every command fits a terminal', () => {
+  it('of every command fits in 100 columns', () => {
     for (const command of COMMANDS) {
       for (const line of helpOf(command).split('\n')) assert(line.length <= 100, line);
     }

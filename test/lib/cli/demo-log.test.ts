@@ -30,13 +30,13 @@ async function shown(lines: Record<string, string>, early: string[] = []) {
   return text;
 }
 
-describe('the log of the demo', () => {
+describe('the demo log', () => {
   const lines = {
     master: '10:00:00.002 debug master  acked',
     s1: '10:00:00.001 debug s1  frame',
   };
 
-  it('has the names in a column, and the lines in the order of their times', async () => {
+  it('aligns the node names and sorts the lines by time', async () => {
     const text = await shown(lines);
     assert.equal(
       text,
@@ -44,12 +44,12 @@ describe('the log of the demo', () => {
     );
   });
 
-  it('tells what one node has said before, if it ended at its start', async () => {
+  it('prints the buffered startup lines of only the selected node', async () => {
     const text = await shown(lines, ['s1']);
     assert.deepEqual(text.match(/\w+ +before/g), ['frame  before']);
   });
 
-  it('leaves JSON as it is', async () => {
+  it('leaves JSON lines unchanged', async () => {
     const json = {
       s1: '{"time":"2026-01-01T10:00:00.002Z","node":"s1"}',
       s2: '{"time":"2026-01-01T10:00:00.001Z","node":"s2"}',

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { PART_END, partsOf } from '../../../src/lib/cli/input.ts';
 
 describe('the parts of a pipe', () => {
-  it('end with a pause, and with the input', async () => {
+  it('end at a pause and at the end of the input', async () => {
     let goOn = () => {};
     async function* stream(): AsyncGenerator<Uint8Array> {
       yield Buffer.from('a');
@@ -27,7 +27,7 @@ describe('the parts of a pipe', () => {
     ]);
   });
 
-  it('have a bound', async () => {
+  it('end at 16 MiB without a pause', async () => {
     const chunk = new Uint8Array(PART_END.bytes / 4);
     async function* endless(): AsyncGenerator<Uint8Array> {
       for (;;) yield chunk;

@@ -17,5 +17,5 @@ for (const [typed, meant] of [
   ['add', null],
   ['', null],
 ] as const) {
-  it(`takes '${typed}' for ${meant}`, () => assert.equal(nearest(typed, WORDS), meant));
+  it(`suggests ${meant} for '${typed}'`, () => assert.equal(nearest(typed, WORDS), meant));
 }

@@ -8,19 +8,19 @@ import { newDirectory } from '../../support/directory.ts';
 
 const BINARY = 'node_modules/.bin/replicated-log';
 
-describe('the name of the command', () => {
-  it('is its own where it is installed', () => {
+describe('the program name', () => {
+  it('is replicated-log when installed globally', () => {
     assert.equal(ownName({}, ['node', '/usr/bin/replicated-log']), 'replicated-log');
   });
 
-  it('is its source in a clone', () => {
+  it('is the runtime and the source file in a clone', () => {
     const script = join(process.cwd(), 'src/cli.ts');
     const npx = { npm_command: 'exec' };
     assert.equal(ownName(npx, ['node', script], ['--import', 'tsx']), 'npx tsx src/cli.ts');
     assert.equal(ownName({}, ['node', script], []), 'node src/cli.ts');
   });
 
-  it('is npx with what it was given', (t) => {
+  it('is npx and its package argument under npx', (t) => {
     const directory = newDirectory(t);
     mkdirSync(join(directory, 'node_modules/.bin'), { recursive: true });
     const script = ['node', join(directory, BINARY)];

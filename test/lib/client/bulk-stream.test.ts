@@ -43,7 +43,7 @@ async function streamTo(t: TestContext, node: RequestListener, times = {}) {
 describe('a bulk stream', () => {
   const unusable: Record<string, [RequestListener, times?: object]> = {
     'it is rejected': [(_, res) => res.writeHead(404).end('\n')],
-    'the response is not that of a node': [(_, res) => res.end('{"seq":1}\n')],
+    'the response is not from a node': [(_, res) => res.end('{"seq":1}\n')],
     'a proxy buffers the request': [() => {}, { proofMs: 200 }],
     'a proxy delays its lines': [ponging(500, 0), { proofMs: 2000 }],
     'it occupies the only connection': [ponging(0, 'never'), { proofMs: 200 }],
@@ -55,18 +55,18 @@ describe('a bulk stream', () => {
     });
   }
 
-  it('fails its lines when the node stays silent', async (t) => {
+  it('fails its outstanding lines after silenceMs without data', async (t) => {
     const { stream, closes } = await streamTo(t, ponging(0, 500), { silenceMs: 1000 });
     const error = await new Promise((onError) => {
       stream.send('{}\n', { count: 1, onResult: () => assert.fail('no result is sent'), onError });
     });
-    assert.match(`${error}`, /nothing came within/);
+    assert.match(`${error}`, /timed out after/);
     assert.deepEqual([stream.isOpen, closes], [false, [true]]);
   });
 
   it('ends when it is idle', async (t) => {
     const { closes } = await streamTo(t, ponging(0, 500), { idleMs: 50 });
-    await waitFor('its end', () => closes.length > 0);
+    await waitFor('the stream to close', () => closes.length > 0);
     assert.deepEqual(closes, [false]);
   });
 });

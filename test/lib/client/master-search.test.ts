@@ -57,43 +57,43 @@ const A1: Named = ['a', 1];
 const A2: Named = ['a', 2];
 const B2: Named = ['b', 2];
 const TABLE: Record<string, [(Health | null | 'never')[], Awaited<ReturnType<typeof found>>]> = {
-  'the master that all name': [
+  'the master that all members report': [
     [member('c', A1), member('a', A1), member('b', A1)],
     [1, true, 1],
   ],
-  'one whose other members hang, after a moment': [
+  'the master after a grace period if the other members hang': [
     ['never', member('a', A1), 'never'],
     [1, true, 1],
   ],
-  'the newer of two': [
+  'the master with the higher epoch if two claim the role': [
     [member('a', A1), member('b', B2), member('c', A1)],
     [1, true, 2],
   ],
-  'none while a newer one than who claims it is named': [
+  "no master if a member reports a higher epoch than the claimant's": [
     [member('a', A1), null, member('c', B2)],
     null,
   ],
-  'none while nobody knows of one': [
+  'no master during an election': [
     [member('a', null), member('b', null, { role: 'candidate' }), member('c', null)],
     null,
   ],
-  'none while the one that is named does not answer': [
+  'no master if the reported master is unreachable': [
     [member('b', A1), member('c', A1), null],
     null,
   ],
-  'a master that cannot take appends now, for want of another': [
+  'a read-only master if there is no other': [
     [member('a', A2, { status: 'read-only' }), member('b', A2), null],
     [0, true, 2],
   ],
-  'a node that names the master, if that is none of the nodes': [
+  'a member that knows the master, if the master is not among the nodes': [
     [member('b', null), member('c', A1)],
     [1, false, null],
   ],
-  'the configured master, before all others have answered': [
+  'a fixed master without waiting for the other nodes': [
     [classic.master(3), 'never', 'never'],
     [0, true, null],
   ],
-  'the newest configured master if none is writable': [
+  'the fixed master with the highest epoch if none is writable': [
     [
       classic.master(3, { status: 'recovering' }),
       classic.master(4, { status: 'recovering' }),
@@ -101,18 +101,18 @@ const TABLE: Record<string, [(Health | null | 'never')[], Awaited<ReturnType<typ
     ],
     [1, true, null],
   ],
-  'no configured master that is fenced': [
+  'no master if the fixed master is fenced': [
     [classic.master(3, { fenced: { byEpoch: 4 } }), classic.secondary('s1')],
     null,
   ],
-  'the first of nodes that are secondaries for good': [
+  'the first node if all are secondaries of a fixed master': [
     [classic.secondary('s1'), classic.secondary('s2')],
     [0, false, null],
   ],
-  'none where a node is away that may be the master': [[classic.secondary('s1'), null], null],
+  'no master if an unreachable node may be the master': [[classic.secondary('s1'), null], null],
 };
 
-describe('a search for the master finds', () => {
+describe('master discovery finds', () => {
   for (const [what, [healths, expected]] of Object.entries(TABLE)) {
     it(what, async () => assert.deepEqual(await found(healths), expected));
   }

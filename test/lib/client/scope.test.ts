@@ -4,8 +4,8 @@ import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Scope } from '../../../src/lib/client/scope.ts';
 
-describe('a scope', () => {
-  it('shares a signal with any number of others, without a warning', async (t) => {
+describe('a cancel scope', () => {
+  it('shares a signal with 19 others without a MaxListeners warning', async (t) => {
     const warnings: Error[] = [];
     const keep = (warning: Error) => warnings.push(warning);
     process.on('warning', keep);

@@ -21,30 +21,30 @@ const PAUSE_MS_MAX = 500;
 
 export const append: Command = {
   name: 'append',
-  summary: 'append messages: the arguments, or the lines of stdin',
+  summary: 'append messages from the arguments or the lines of stdin',
   operands: '[MESSAGE...]',
   options: {
     w: {
       value: 'W',
-      help: "how many nodes must hold a message before it counts as appended: a number, majority or all; default: the master's DEFAULT_W",
+      help: "write concern: how many nodes must store a message; a number, majority or all; default: the master's DEFAULT_W",
     },
     wait: {
       value: 'SECONDS',
-      help: 'wait so long for these nodes at most; default: without limit. The messages are stored all the same (exit code 75)',
+      help: 'the maximum wait for the write concern; default: no limit. On a timeout the messages are still stored (exit code 75)',
     },
     key: {
       value: 'KEY',
-      help: 'an idempotency key: the same command with the same key appends once, however often it runs',
+      help: 'an idempotency key: rerunning the command with the same key appends nothing twice',
     },
     'expected-length': {
       value: 'N',
-      help: 'append only if the log has N messages by then, and nobody appends between these; else exit code 1',
+      help: 'append only if the log has exactly N messages and no other writer appends in between; otherwise exit code 1',
     },
     ...NODES,
   },
-  notes: `Without arguments, or with - alone, each line of stdin is a message, an empty one too. Up to 1000 messages are appended as one unit.
-Behind -- every argument is a message, whatever it begins with: append -- -5
-An object is a message as JSON, in single quotes: append '{"user":"anna"}'
+  notes: `Without arguments, or with only -, each line of stdin is a message, including empty lines. Up to 1000 messages are appended atomically.
+After --, every argument is a message, even if it starts with a dash: append -- -5
+To append a JSON object, put it in single quotes: append '{"user":"anna"}'
 ${TOKEN_NOTE}`,
 
   async run(call) {
@@ -120,7 +120,7 @@ function requireText(operands: readonly string[]): void {
   } catch {
     return; // Only Linux exposes the raw arguments. Assume that the U+FFFD was typed.
   }
-  if (!isUtf8(line)) throw new CommandError('an argument is no text in UTF-8', EXIT.badInput);
+  if (!isUtf8(line)) throw new CommandError('an argument is not valid UTF-8', EXIT.badInput);
 }
 
 /**
@@ -136,7 +136,7 @@ async function appendAll(
   const output = new Output();
   const isTyped = count === null && process.stdin.isTTY;
   const isSummary = count === null && !isTyped && !isJson;
-  if (isTyped) note('each line is a message; Ctrl-D ends');
+  if (isTyped) note('each line is a message; press Ctrl-D to finish');
   let isHeld = true;
   for await (const messages of batches) {
     const receipt = await appender.append(messages);
@@ -167,7 +167,7 @@ function writeConcernIn(call: Call): WriteConcern | undefined {
   const text = call.text('w')?.toLowerCase();
   if (text === undefined || text === 'majority' || text === 'all') return text;
   if (/^[1-9][0-9]{0,8}$/.test(text)) return Number(text);
-  throw new UsageError(`--w must be a number from 1, majority or all; got '${text}'`);
+  throw new UsageError(`--w must be a positive integer, majority or all; got '${text}'`);
 }
 
 function keyIn(call: Call): string {
@@ -192,14 +192,14 @@ function missingIn({ pending }: Receipt): string {
 function outcome({ count, isFixed }: Input, appender: Appender, key: string): string {
   const { stored, unsure, lastSeq } = appender;
   if (stored + unsure === 0) return 'nothing was appended';
-  const perhaps = unsure === 0 ? '' : `, and perhaps ${unsure} more`;
+  const perhaps = unsure === 0 ? '' : `, and possibly ${unsure} more`;
   const facts = `${inWords(stored)} stored${perhaps}`;
   if (stored === count) return facts;
-  if (isFixed) return `${facts}; to append all, and nothing twice, repeat it with --key ${key}`;
+  if (isFixed) return `${facts}; to append the rest without duplicates, rerun with --key ${key}`;
   if (process.stdin.isTTY) return facts;
   const command = lastSeq === 0 ? 'tail' : `read --from ${lastSeq + 1}`;
-  const look = unsure === 0 ? '' : `, which ${ownName()} ${command} shows`;
-  return `${facts}${look}; to go on behind line ${stored}: tail -n +${stored + 1}`;
+  const look = unsure === 0 ? '' : ` (check with ${ownName()} ${command})`;
+  return `${facts}${look}; to resume after line ${stored}: tail -n +${stored + 1}`;
 }
 
 function inWords(messages: number): string {

@@ -17,11 +17,11 @@ export const demo: Command = {
   options: {
     port: {
       value: 'PORT',
-      help: `the port of the master; the others have the next two; default ${PORT}`,
+      help: `the master's port; the secondaries use the next two; default ${PORT}`,
     },
   },
-  notes: `Ctrl-C stops them. Their logs are in memory; with DATA_DIR=data they are also on disk, below data.
-Other settings of nodes count as well; see replicated-log master --help.`,
+  notes: `Ctrl-C stops the nodes. Their logs are in memory; DATA_DIR=data also stores them on disk under data.
+Other node settings apply too; see replicated-log master --help.`,
 
   async run(call) {
     const port = call.position('port') ?? PORT;
@@ -43,7 +43,7 @@ async function requireFree(first: number): Promise<void> {
       await once(server, 'listening');
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      const advice = `choose others: ${ownName()} demo --port ${first + 1000}`;
+      const advice = `choose other ports: ${ownName()} demo --port ${first + 1000}`;
       throw new CommandError(`port ${port} cannot be used (${code}); ${advice}`, EXIT.unavailable);
     }
     server.close();
@@ -56,7 +56,7 @@ async function announce(call: Call, urls: readonly string[]): Promise<void> {
   const name = ownName();
   const ports = urls.map((url) => url.replace(/.*:/, ''));
   const nodes = ports[0] === String(PORT) ? '' : ` --nodes ${ports}`;
-  const text = `A master and two secondaries are ready. Their page: ${page}
+  const text = `A master and two secondaries are ready. Web UI: ${page}
 In another terminal:
   ${name} append Hello${nodes}
   ${name} tail${nodes}

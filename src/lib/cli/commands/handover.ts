@@ -7,15 +7,15 @@ import { printResult } from '../output.ts';
 
 export const handover: Command = {
   name: 'handover',
-  summary: 'make another member the master, for a cluster that elects it',
+  summary: 'transfer leadership to another member, if the master is elected',
   operands: '[MEMBER]',
   options: NODES,
-  notes: `Without a name the master chooses a member that has everything. Appends wait meanwhile.
+  notes: `Without MEMBER, the master chooses a member that is in sync. Appends wait during the transfer.
 CLUSTER_TOKEN is sent to the master, if it is set.`,
 
   async run(call) {
     const [to, ...more] = call.operands;
-    if (more.length > 0) throw new UsageError('there can be one new master only');
+    if (more.length > 0) throw new UsageError('handover takes at most one member');
     const clusterToken = variable('CLUSTER_TOKEN');
     const client = clientOf(call);
     // The request times out only after a minute, so report the wait in case the master hangs.
@@ -39,7 +39,7 @@ CLUSTER_TOKEN is sent to the master, if it is set.`,
  */
 function explained(error: unknown, nodes: readonly string[]): unknown {
   if (error instanceof NoAnswerError && error.silent.length === 0) {
-    return new CommandError(`${error.message}; asked: ${nodes.join(', ')}`, EXIT.unavailable);
+    return new CommandError(`${error.message}; tried: ${nodes.join(', ')}`, EXIT.unavailable);
   }
   const isFixed = error instanceof ProblemError && error.problem === 'not-found';
   if (!isFixed) return error;

@@ -14,14 +14,14 @@ const PAUSE_MS = 500;
 
 export const health: Command = {
   name: 'health',
-  summary: 'tell how the nodes are, and whether they take appends',
+  summary: 'show the state of each node, and whether appends are accepted',
   operands: '',
   options: {
-    watch: { value: null, help: 'go on until Ctrl-C, and print what changes' },
+    watch: { value: null, help: 'keep polling until Ctrl-C, and print each change' },
     ...NODES,
   },
-  notes: `STATUS of a secondary or reader is what the master thinks of it. LAG is how many messages it lacks.
-The exit code is 0 if the cluster takes appends, else 69.`,
+  notes: `STATUS of a secondary or read replica is its status according to the master. LAG is how many messages it is behind.
+The exit code is 0 if the cluster accepts appends, otherwise 69.`,
 
   async run(call) {
     endWithReader();

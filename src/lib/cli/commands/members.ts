@@ -9,34 +9,38 @@ import { table } from '../table.ts';
 
 export const members: Command = {
   name: 'members',
-  summary: 'tell who the members are, and make a reader one or a member none',
+  summary: 'list the members, promote a read replica or demote a member',
   operands: '[add NAME | remove NAME]',
   options: {
     wait: {
       value: 'SECONDS',
-      help: 'how long a change may take at most; default: until the reader has caught up',
+      help: 'the maximum wait for a change; default: until the read replica has caught up',
     },
     ...NODES,
   },
-  notes: `A reader is a node that was started with --join: it has the log and counts for nothing. Who is removed is a reader again, and may be stopped. To replace a machine, add the new one first.
-CLUSTER_TOKEN is sent to the master with a change, and API_TOKEN to ask, if they are set.`,
+  notes: `A read replica (role reader) is a node started with --join: it replicates the log, but does not vote or count toward write concerns. A removed member becomes a read replica and can be stopped. To replace a machine, add the new one first.
+If they are set, CLUSTER_TOKEN is sent to the master with a change, and API_TOKEN to read the list.`,
 
   async run(call) {
     const [action, id, ...more] = call.operands;
     if (action !== undefined && (!['add', 'remove'].includes(action) || !id || more.length > 0)) {
-      throw new UsageError('it is members, members add NAME or members remove NAME');
+      throw new UsageError('expected members, members add NAME or members remove NAME');
     }
     const isCertain = id === undefined || (await change(call, id, action === 'add'));
     const list = await clientOf(call).members();
     if (list.members.length === 0) {
-      throw new CommandError('no master answers, and nobody else knows', EXIT.unavailable);
+      throw new CommandError(
+        'no master responds, and no other node has the member list',
+        EXIT.unavailable,
+      );
     }
     const rows = rowsOf(list, viewOf(await askAll(call)));
     const { epoch, version } = list;
     const words = table(rows, ['node', 'role', 'status', 'length', 'url']);
     await printResult(call, { epoch, version, nodes: rows }, words);
     if (isCertain) return EXIT.done;
-    if (!call.isJson) note('too few members know it yet: repeat the command to be certain');
+    if (!call.isJson)
+      note('a majority has not stored the change yet; rerun the command to confirm it');
     return EXIT.pending;
   },
 };

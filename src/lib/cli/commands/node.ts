@@ -34,13 +34,13 @@ function nodeCommand(
 
 export const master = nodeCommand(
   'master',
-  'run a master, or a member of a cluster that elects it',
+  'run a master, or a member of a cluster that elects its master',
 );
 export const secondary = nodeCommand(
   'secondary',
-  'run a secondary, or a reader that joins by itself',
+  'run a secondary, or a read replica with --join',
   {
-    join: { value: 'URL', help: 'be a reader of the cluster of this node; the same as JOIN' },
+    join: { value: 'URL', help: "join this node's cluster as a read replica; same as JOIN" },
   },
 );
 

@@ -10,21 +10,21 @@ export const read: Command = {
   summary: 'print the log',
   operands: '',
   options: {
-    from: { value: 'SEQ', help: 'begin at this position; default 1' },
-    last: { value: 'N', short: 'n', help: 'print so many of the newest messages' },
+    from: { value: 'SEQ', help: 'start at this seq; default: the start of the log' },
+    last: { value: 'N', short: 'n', help: 'print the last N messages' },
     since: {
       value: 'TIME',
-      help: "begin with this time: 1h (ago), 10:00, yesterday, '2026-12-24 18:00'",
+      help: "start at this time: 1h (ago), 10:00, yesterday, '2026-12-24 18:00'",
     },
-    limit: { value: 'N', help: 'print at most so many messages' },
+    limit: { value: 'N', help: 'print at most N messages' },
     'read-concern': {
       value: 'C',
-      help: 'local (default): what a node shows; majority: what cannot be lost; linearizable: also all that was acknowledged before',
+      help: "local (default): the node's own log; majority: committed messages only; linearizable: committed, including all that were acknowledged before the read",
     },
     ...LONG,
     ...NODES,
   },
-  notes: `Prints each message as it is, and a line end. With --json: {"seq":1,"message":"Hello","time":"..."}.\n${TOKEN_NOTE}`,
+  notes: `Prints each message verbatim, followed by a newline. With --json: {"seq":1,"message":"Hello","time":"..."}.\n${TOKEN_NOTE}`,
 
   async run(call) {
     endWithReader();

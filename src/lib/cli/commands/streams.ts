@@ -25,29 +25,32 @@ export const streams: Command = {
   summary: 'serve the Durable Streams protocol from the log of a cluster',
   operands: '',
   options: {
-    port: { value: 'N', help: 'listen at this port; default 8090' },
-    host: { value: 'ADDRESS', help: 'listen at this address; default: HOST, or 127.0.0.1' },
+    port: { value: 'N', help: 'the port to listen on; default 8090' },
+    host: { value: 'ADDRESS', help: 'the address to listen on; default: HOST, or 127.0.0.1' },
     cors: {
       value: 'ORIGIN,...',
-      help: 'let pages of these origins use the streams, * for all; default: STREAMS_CORS',
+      help: 'origins allowed by CORS, * for all; default: STREAMS_CORS',
     },
     lifetime: {
       value: 'SECONDS',
-      help: 'a stream without an expiry of its own ends after so long without use; default 604800 (a week), 0: never',
+      help: 'the idle time after which a stream without its own expiry is deleted; default 604800 (a week), 0: never',
     },
     'long-poll': { value: 'SECONDS', help: 'how long a long poll waits; default 3' },
-    'max-stream-bytes': { value: 'N', help: 'the size of one stream; default 64 MiB' },
-    'max-bytes': { value: 'N', help: 'the size of all streams; default 512 MiB' },
+    'max-stream-bytes': { value: 'N', help: 'the maximum size of one stream; default 64 MiB' },
+    'max-bytes': { value: 'N', help: 'the maximum size of all streams; default 512 MiB' },
     'garbage-bytes': {
       value: 'N',
-      help: 'compact the log when it has so much more than twice the size of the streams; default 16 MiB',
+      help: 'compact the log when it exceeds twice the size of the streams by this much; default 16 MiB',
     },
-    'drop-foreign': { value: null, help: 'compact it although that deletes messages of others' },
+    'drop-foreign': {
+      value: null,
+      help: 'compact even if that deletes messages of other applications',
+    },
     ...NODES,
   },
-  notes: `Every path is a stream. Any number of these processes may serve the same cluster.
-Clients must send STREAMS_TOKEN, if it is set, or else API_TOKEN, which is also sent to the nodes.
-STREAMS_READ_TOKEN can only read.`,
+  notes: `Every path is a stream. Any number of gateways may serve the same cluster.
+Clients must send STREAMS_TOKEN if it is set, and otherwise API_TOKEN, which is also sent to the nodes.
+STREAMS_READ_TOKEN grants read-only access.`,
 
   async run(call) {
     const [port, host] = [
@@ -69,7 +72,7 @@ STREAMS_READ_TOKEN can only read.`,
     const { server } = frontEnd.http;
     await once(server.listen(port, host), 'listening').catch(({ code }) => {
       throw new CommandError(
-        `cannot listen at ${host}:${port}: ${code}; see --port`,
+        `cannot listen on ${host}:${port}: ${code}; see --port`,
         EXIT.unavailable,
       );
     });
@@ -93,7 +96,9 @@ function optionsOf(call: Call): Omit<StreamsOptions, 'log'> {
   const token = variable('STREAMS_TOKEN') ?? variable('API_TOKEN') ?? null;
   const readToken = variable('STREAMS_READ_TOKEN') ?? null;
   if (token === null && readToken !== null)
-    throw new UsageError('STREAMS_READ_TOKEN needs STREAMS_TOKEN, or anybody could write');
+    throw new UsageError(
+      'STREAMS_READ_TOKEN needs STREAMS_TOKEN; without it, writes would be unauthenticated',
+    );
   const all = call.position('max-bytes') ?? 512 * MIB;
   if (all > BYTES_CEILING)
     throw new UsageError(`--max-bytes must be at most ${BYTES_CEILING}; got ${all}`);

@@ -12,31 +12,31 @@ const NEWEST = 10;
 
 export const tail: Command = {
   name: 'tail',
-  summary: 'print the newest messages, and all that come',
+  summary: 'print the last messages and follow new ones',
   operands: '',
   options: {
-    from: { value: 'SEQ', help: 'begin at this position' },
+    from: { value: 'SEQ', help: 'start at this seq' },
     last: {
       value: 'N',
       short: 'n',
-      help: `begin with so many of the newest messages; default ${NEWEST}`,
+      help: `start with the last N messages; default ${NEWEST}`,
     },
     since: {
       value: 'TIME',
-      help: "begin with this time: 1h (ago), 10:00, yesterday, '2026-12-24 18:00'",
+      help: "start at this time: 1h (ago), 10:00, yesterday, '2026-12-24 18:00'",
     },
     'read-concern': {
       value: 'C',
-      help: 'local (default): what a node shows; majority: what cannot be lost',
+      help: "local (default): the node's own log; majority: committed messages only",
     },
-    follow: { value: null, short: 'f', help: 'go on with all that come, as it always does' },
+    follow: { value: null, short: 'f', help: 'ignored: tail always follows' },
     ...LONG,
     ...NODES,
   },
-  notes: `Goes on until Ctrl-C. Prints each message as it is, and a line end.
+  notes: `Runs until Ctrl-C. Prints each message verbatim, followed by a newline.
 With --json: {"seq":1,"message":"Hello","time":"...","id":"..."}.
-If messages that were printed are cut off the log, it says so and goes on where the log may differ;
-with --json by a line {"reset":{"from":3,"reason":"cut","logId":"..."}}.
+If printed messages are truncated from the log, it warns and resumes at the first seq that may differ.
+With --json, the warning is a line {"reset":{"from":3,"reason":"cut","logId":"..."}}.
 ${TOKEN_NOTE}`,
 
   async run(call) {
@@ -54,7 +54,7 @@ ${TOKEN_NOTE}`,
     const onReset = (reset: LogReset) => {
       const { from, reason, logId } = reset;
       if (call.isJson) output.line(printableJson({ reset: { from, reason, logId } }));
-      else if (reason === 'trimmed') note(`messages before seq ${from} are trimmed`);
+      else if (reason === 'trimmed') note(`messages before seq ${from} have been trimmed`);
       else note(`messages from seq ${from} on were replaced: ${WHY[reason]}`);
     };
     for await (const entry of client.tail({ from, last, since, readConcern, onReset })) {
@@ -64,4 +64,7 @@ ${TOKEN_NOTE}`,
   },
 };
 
-const WHY = { cut: 'they were cut off', 'other-log': 'this is another log' } as const;
+const WHY = {
+  cut: 'the log was truncated',
+  'other-log': 'the node now has a different log',
+} as const;

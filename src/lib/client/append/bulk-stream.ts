@@ -189,7 +189,7 @@ export class BulkStream {
       if (isIdle && this.isOpen && this.#quietMs >= idleMs) this.close(false);
       else if (isIdle && this.#state === 'closing' && this.#quietMs >= CLOSE_MS) this.#end(null);
       else if (!isIdle && this.#quietMs >= silenceMs)
-        this.#end(new Error(`nothing came within ${silenceMs} ms`));
+        this.#end(new Error(`timed out after ${silenceMs} ms`));
       this.#quietMs += intervalMs;
       this.#checkLater();
     });
