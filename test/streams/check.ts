@@ -1,6 +1,7 @@
 /**
- * `make streams-check`: the public suite for servers of Durable Streams, at a front end of three members whose master is killed
- * meanwhile. Some of its tests sleep for fixed times, so it does not run beside other tests.
+ * `make streams-check`: runs the Durable Streams conformance suite against a gateway on three
+ * members, and kills the master during the run. Some of the suite's tests sleep for fixed times, so
+ * it does not run alongside other tests.
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
@@ -9,9 +10,12 @@ import { CommandRun } from '../support/command.ts';
 import { startMembers } from '../support/members.ts';
 import { startFrontEnd } from './front-end.ts';
 
-/** The suite is of a fixed version; its six tests of subscriptions are skipped. */
+/** The suite's version is pinned. Its six subscription tests are skipped. */
 const TESTS = 332;
-/** A stream of a test that appends much, and has no fixed times. */
+/**
+ * The master is killed when this stream appears: its test appends a lot and does not depend on
+ * timing.
+ */
 const KILLED_AT = '/fc-monotonic-';
 
 it(`passes ${TESTS} tests of the suite while the master is killed`, async (t) => {

@@ -1,4 +1,4 @@
-/** Front ends of streams while masters and front ends die, and while the log is compacted. */
+/** Streams gateways under master and gateway failures, and during compaction. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DurableStream, IdempotentProducer, stream } from '@durable-streams/client';
@@ -17,7 +17,7 @@ const put = (url: string, body = '', headers = {}) =>
   fetch(url, { method: 'PUT', headers: { ...TEXT, ...headers }, body });
 const textAt = async (url: string) => (await fetch(url)).text();
 
-/** Leaves so much garbage in the log. */
+/** Leaves 300 kB of garbage in the log. */
 async function litter(url: string): Promise<void> {
   assert.equal((await put(`${url}/garbage`, 'x'.repeat(300_000))).status, 201);
   assert.equal((await fetch(`${url}/garbage`, { method: 'DELETE' })).status, 204);
@@ -28,7 +28,7 @@ describe('the official client', () => {
     const members = await startMembers(t);
     const start = () => startFrontEnd(t, members.list, ['--garbage-bytes', '0']);
     const [first, second] = await Promise.all([start(), start()]);
-    // As a balancer that turns to the other front end.
+    // Acts as a load balancer that fails over to the other gateway.
     let origin = first.url;
     const balanced: typeof fetch = (url, init) => fetch(`${url}`.replace(first.url, origin), init);
     const backoffOptions = { initialDelay: 10, maxDelay: 100, multiplier: 2 };
@@ -37,7 +37,7 @@ describe('the official client', () => {
     const read: number[] = [];
     const reader = await stream<number>({ ...options, offset: '-1', live: 'long-poll' });
     reader.subscribeJson(({ items }) => void read.push(...items));
-    // It repeats a request that has no answer only if its `fetch` does.
+    // The producer retries a request without a response only if its `fetch` does.
     const patient: typeof fetch = (...request) =>
       waitFor('an answer', () => balanced(...request).catch(() => false as const));
     const producer = new IdempotentProducer(chat, 'writer', {

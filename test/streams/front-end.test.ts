@@ -1,4 +1,7 @@
-/** What a front end of streams answers. `make streams-check` has the whole protocol; this has one case of each rule. */
+/**
+ * The gateway's responses, with one case per protocol rule. `make streams-check` covers the full
+ * protocol.
+ */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { startCluster } from '../support/local.ts';
@@ -25,7 +28,10 @@ const [CLOSE, FORK] = [{ 'stream-closed': 'true' }, { 'stream-forked-from': '/a'
 const [JSON_TYPE, NO_TYPE] = [{ 'content-type': 'application/json' }, { 'content-type': '' }];
 const FAR = '9999999999999999_0000000000000001';
 
-/** A request, its body and headers; what is said, and a header of the answer. */
+/**
+ * Each step: the request line, body and headers, then the expected status with problem type, and a
+ * response header.
+ */
 const STEPS: readonly (readonly [string, string | null, object, string, string?])[] = [
   ['PUT /a', 'one', { 'stream-ttl': '600' }, '201'],
   ['PUT /a', null, { 'stream-ttl': '600' }, '200'],

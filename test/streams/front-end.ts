@@ -17,13 +17,13 @@ export function runStreams(
 ): CommandRun {
   const { command, env } = programOf('cli');
   const own = ['--nodes', nodes.map(({ url }) => url).join(), '--port', '0', ...args];
-  // In order, or it would write no coverage.
+  // Stop it gracefully, or it would write no coverage data.
   t.after(() => run.child.kill('SIGTERM') && run.ended);
   const run = new CommandRun(t, [...command, 'streams', ...own], { ...env, ...variables });
   return run;
 }
 
-/** Resolves when it has the streams. */
+/** Starts a gateway, and resolves when it has loaded the streams. */
 export async function startFrontEnd(...all: Parameters<typeof runStreams>): Promise<FrontEndRun> {
   const run = runStreams(...all);
   await waitFor('a front end', () => run.output.includes('streams-loaded'));

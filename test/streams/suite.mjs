@@ -1,4 +1,4 @@
-/** The public suite for servers of Durable Streams, as vitest runs it for check.ts. */
+/** The Durable Streams conformance suite, run by vitest for check.ts. */
 import { runConformanceTests } from '@durable-streams/server-conformance-tests';
 
 runConformanceTests({ baseUrl: process.env.STREAMS_URL });

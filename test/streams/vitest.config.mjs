@@ -1,2 +1,5 @@
-/** What vitest runs for check.ts. An election may take longer than its usual 5 s for a test. */
+/**
+ * The vitest configuration for check.ts. An election can take longer than the default test timeout
+ * of 5 s.
+ */
 export default { test: { include: ['test/streams/suite.mjs'], testTimeout: 60_000 } };

@@ -1,4 +1,4 @@
-/** The one timer of a process: rings when the core has something to do. */
+/** The single timer that drives the core: it fires when the core next has work to do. */
 
 import { TIMER_MS_MAX } from '../http/limits.ts';
 
@@ -13,7 +13,7 @@ export class Alarm {
     this.#ring = ring;
   }
 
-  /** Rings at `at` (ms on the clock of `now`) at the latest. It may ring earlier. */
+  /** Makes the timer fire no later than `at` (ms on the `now` clock). It may fire earlier. */
   setBy(at: number): void {
     if (at >= this.#setFor) return;
     clearTimeout(this.#timer);
@@ -25,7 +25,7 @@ export class Alarm {
     }, delayMs);
   }
 
-  /** Does not ring until it is set again. */
+  /** Cancels the timer until the next `wakeBy`. */
   clear(): void {
     clearTimeout(this.#timer);
     this.#setFor = Number.POSITIVE_INFINITY;

@@ -1,6 +1,6 @@
 /**
- * What the log of a master tells of one append: its place, when its write concern is reached, and the answer. The lines
- * between, of the way to the secondaries, are written where that happens.
+ * Logs the lifecycle of one append on the master: its seq, the outcome of its write concern, and
+ * the response. The replication events in between are logged where they happen.
  */
 import type { Accepted } from '../core/appends.ts';
 import type { WaitEnd } from '../core/concerns/write-concern.ts';
@@ -14,7 +14,10 @@ export class AppendLog {
   readonly #level: LogLevel;
   readonly #origin: Readonly<Record<string, string>>;
 
-  /** Null if nothing is told. An append whose trace is recorded is told at level info. */
+  /**
+   * Returns null if nothing would be logged. Appends with a sampled trace are logged at `info`,
+   * others at `debug`.
+   */
   static of(logger: Logger, origin: Origin): AppendLog | null {
     return logger.isVerbose || origin.trace !== null ? new AppendLog(logger, origin) : null;
   }
@@ -34,7 +37,7 @@ export class AppendLog {
     } else this.#logger.log(level, 'append-refused', { problem: outcome.problem, ...origin });
   }
 
-  /** The wait of the client is over, after so many ms. */
+  /** Logs how the wait for the write concern ended, `afterMs` after the append arrived. */
   ended({ seq, count, w }: Accepted, end: WaitEnd, master: Master, afterMs: number): void {
     const level = this.#level;
     const { acked, pending } = master.holders(seq + count - 1);

@@ -1,6 +1,6 @@
 /**
- * The certificate of a node that speaks https, and its private key: read from their files at the start, and anew on
- * SIGHUP or when the files have changed. A new pair that cannot be used is an error in the log, and the old one stays.
+ * Loads a node's TLS certificate and private key at startup, and reloads them on SIGHUP or when the
+ * files change. If a new pair is invalid, the node logs an error and keeps the old one.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -11,23 +11,26 @@ import type { Logger } from './logger.ts';
 import { readFilePath } from './paths.ts';
 import type { Reader } from './reader.ts';
 
-/** How often the files are read to see whether they have changed, in ms. */
+/** How often the files are polled for changes. */
 const LOOK_MS = 2000;
 
-/** `TLS_CERT_FILE` and `TLS_KEY_FILE`, and what they held at the start. */
+/** `TLS_CERT_FILE` and `TLS_KEY_FILE`, and their contents at startup. */
 interface CertificateFiles {
   readonly certFile: string;
   readonly keyFile: string;
   readonly certificate: Certificate;
 }
 
-/** What a file holds, or why it cannot be read. */
+/** A file's contents, or the error code if it cannot be read. */
 type Content = Buffer | string;
 
-/** Why a pair cannot be used: the variable, the rule that it breaks, and the value of the variable. */
+/** Why a pair is invalid: the variable, the rule it violates, and its value. */
 type Problem = readonly [name: string, rule: string, file: string];
 
-/** Reads `TLS_CERT_FILE` and `TLS_KEY_FILE`, and the files that they name; null if neither is set. */
+/**
+ * Reads the files named by `TLS_CERT_FILE` and `TLS_KEY_FILE`. Returns null if neither is set, or
+ * after recording a problem.
+ */
 export function readCertificateFiles(reader: Reader): CertificateFiles | null {
   if (reader.text('TLS_CERT_FILE') === null && reader.text('TLS_KEY_FILE') === null) return null;
   const certFile = readFilePath(reader, 'TLS_CERT_FILE');
@@ -57,7 +60,7 @@ function codeOf(error: unknown): string {
   return code ?? message;
 }
 
-/** The pair, if a server can use it. */
+/** Returns the pair if a TLS server can use it, otherwise the problem. */
 function pairOf(
   certFile: string,
   keyFile: string,
@@ -86,22 +89,24 @@ function pairOf(
 }
 
 /**
- * Logs the certificate, and looks at its files every few seconds. Calls `use` with each new pair; if that throws, the old
- * one stays. Returns the function that looks, for SIGHUP.
+ * Logs the certificate and polls its files for changes. Calls `use` with each new pair; if `use`
+ * throws, the old pair stays in effect. Returns the poll function, so that SIGHUP can force a
+ * reload.
  */
 export function keepRenewed(
   { certFile, keyFile, certificate }: CertificateFiles,
   logger: Logger,
   use: (certificate: Certificate) => void,
 ): (isAsked: boolean) => Promise<void> {
-  // What the files held at the last look, and when they were judged last.
+  // The file contents at the last poll, and at the last validation.
   let seen = textOf(certificate);
   let judged = seen;
   const look = async (isAsked: boolean) => {
     const read = (file: string) => readFile(file).catch(codeOf);
     const [cert, key] = await Promise.all([read(certFile), read(keyFile)]);
     const found = textOf({ cert, key });
-    // The two files are not written in the same moment, so a change counts when the next look finds the same.
+    // The two files are not written atomically, so a change is applied only when two consecutive
+    // polls agree.
     const isSettled = found === seen;
     seen = found;
     if (!isAsked && (!isSettled || found === judged)) return;

@@ -1,5 +1,6 @@
 /**
- * Reads the configuration from environment variables and checks all of it before anything starts.
+ * Parses the configuration from environment variables and validates all of it before the node
+ * starts.
  */
 
 import type { WriteConcern } from '../core/concerns/write-concern.ts';
@@ -16,16 +17,19 @@ export const EXIT_CONFIG = 78;
 
 export const NO_FAULTS: Faults = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 
-/** The settings of every node. */
+/** The settings common to all nodes. */
 export type NodeConfig = Readonly<ReturnType<typeof readNode>>;
 
-/** The core's configuration as a master, without the names that each incarnation draws at its start. */
+/**
+ * The core's master configuration, without the values that are generated per incarnation or per
+ * election.
+ */
 export type MasterCore = Omit<
   MasterConfig,
   'writer' | 'newLogId' | 'election' | 'isElection' | 'handover' | 'handedOverBy'
 >;
 
-/** The configuration of a master. Throws a `ConfigError` with every problem. */
+/** Parses a master's configuration. Throws a `ConfigError` that lists every problem. */
 export function readMasterConfig(environment: Environment, isTerminal: boolean) {
   const reader = new Reader(environment);
   const node = readNode(reader, { port: 8080, id: () => 'master' }, isTerminal);
@@ -34,7 +38,7 @@ export function readMasterConfig(environment: Environment, isTerminal: boolean) 
   if (namesake !== undefined) {
     reader.problem('SECONDARIES', `must not use the master's own NODE_ID as a name`, namesake.text);
   }
-  // Invalid entries of SECONDARIES count as well, so that one problem does not cause another.
+  // Count invalid entries too, so that a bad entry does not cause a second error about DEFAULT_W.
   const nodes = itemsOf(reader, 'SECONDARIES').length + 1;
   const peers = secondaries.map(({ id, url }) => ({ id, url }));
   return reader.finish({
@@ -43,7 +47,7 @@ export function readMasterConfig(environment: Environment, isTerminal: boolean) 
   });
 }
 
-/** What a node needs that is the master, or may become it. */
+/** Parses the settings of a node that is, or can become, the master. */
 export function readMasterSettings(
   reader: Reader,
   nodeId: string,
@@ -83,7 +87,7 @@ export function readMasterSettings(
   return { core, defaultW: readDefaultW(reader, nodes, defaultW), messageBytesMax };
 }
 
-/** The configuration of a secondary. Throws a `ConfigError` with every problem. */
+/** Parses a secondary's configuration. Throws a `ConfigError` that lists every problem. */
 export function readSecondaryConfig(environment: Environment, isTerminal: boolean) {
   const reader = new Reader(environment);
   const node = readNode(reader, { port: 8081, id: (port) => `secondary-${port}` }, isTerminal);
@@ -95,7 +99,7 @@ export function readSecondaryConfig(environment: Environment, isTerminal: boolea
   return reader.finish({ ...node, masterUrl, ...readFaults(reader, node.faultInjection) });
 }
 
-/** The settings of every node; the defaults are those of its kind. */
+/** Parses the settings common to all nodes. `defaults` depends on the kind of node. */
 export function readNode(
   reader: Reader,
   defaults: { readonly port: number; readonly id: (port: number) => string },
@@ -135,7 +139,10 @@ function readDefaultW(reader: Reader, nodes: number, fallback: WriteConcern): Wr
   return w;
 }
 
-/** The artificial faults of a node that takes frames. The seed is null for a random one. */
+/**
+ * Parses the fault injection settings of a node that receives frames. A null seed means a random
+ * seed.
+ */
 export function readFaults(reader: Reader, isInjected: boolean) {
   const faults: Faults = {
     delayMs: reader.value('FAULT_DELAY_MS'),
@@ -146,7 +153,7 @@ export function readFaults(reader: Reader, isInjected: boolean) {
   return { faults: isInjected ? faults : NO_FAULTS, faultSeed: reader.value('FAULT_SEED') };
 }
 
-/** Two numbers, of which the second must not be smaller. */
+/** Parses two numeric settings and checks that `lower` <= `upper`. */
 function readOrdered(reader: Reader, lower: SettingName, upper: SettingName): [number, number] {
   const [low, high] = [Number(reader.value(lower)), Number(reader.value(upper))];
   if (low > high) reader.problem(upper, `must be at least ${lower}, which is ${low}`, String(high));

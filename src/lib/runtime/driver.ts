@@ -1,6 +1,7 @@
 /**
- * Connects the core of a node to the world, and decides nothing. It brings the core requests and the time, does the I/O
- * that the core asks for, and reports how that ended. After each such step `after` wakes the clients that wait.
+ * The I/O shell around a node's core; it makes no decisions of its own. It feeds the core requests
+ * and the current time, performs the I/O that the core requests, and reports the results back.
+ * After each such step, `after` wakes the waiting clients.
  */
 import { performance } from 'node:perf_hooks';
 import { handOver } from '../api/handover-recovery.ts';
@@ -41,13 +42,13 @@ import { metricsPage } from './metrics/metrics.ts';
 import { OtherClusters } from './other-clusters.ts';
 import { Traces } from './traces.ts';
 
-/** A frame with more bytes is encoded again for each secondary. */
+/** Larger frames are not cached, and are encoded again for each secondary. */
 const KEPT_BYTES_MAX = 1024 * 1024;
 
 export interface DriverConfig {
   readonly core: NodeConfig;
   readonly clusterToken: string | null;
-  /** Draws the numbers that are compared with the fault rates; default `Math.random`. */
+  /** Generates the numbers that are compared with the fault rates. Defaults to `Math.random`. */
   readonly faultRandom?: () => number;
 }
 
@@ -70,18 +71,21 @@ export class NodeDriver implements NodePort, NodeEffects {
     () => this.tick(),
   );
   readonly #streams = new Map<number, ReplicationStream>();
-  /** The frame that was encoded last. */
+  /** The most recently encoded frame, with its cache key. */
   #last: { readonly name: string; readonly line: readonly Uint8Array[] } = { name: '', line: [] };
-  /** Whether this turn of the event loop ends with a flush. */
+  /** Whether a flush is scheduled for the end of this event loop iteration. */
   #isFlushing = false;
-  /** What to call once its condition holds. A condition is given the master that this node knows. */
+  /**
+   * One-shot callbacks, each with the condition that triggers it. A condition receives the
+   * currently known master.
+   */
   readonly #waiting = new Map<() => void, (master: MasterFacts | null) => boolean>();
   readonly answerMs: number;
 
-  /** The port at which this node listens; 0 until it does. */
+  /** The port that this node listens on; 0 until it is listening. */
   port = 0;
   masterFrom: string | null = null;
-  /** How many streams of masters to this node have ended. */
+  /** The number of incoming replication streams that have ended. */
   streamsEnded = 0;
 
   constructor(config: DriverConfig, logger: Logger, replica: Replica) {
@@ -96,7 +100,7 @@ export class NodeDriver implements NodePort, NodeEffects {
     this.core = new Node(core, this, replica);
   }
 
-  /** Aborts when the node stops. */
+  /** Aborted when the node stops. */
   get stopping(): AbortSignal {
     return this.#stop.signal;
   }
@@ -237,9 +241,12 @@ export class NodeDriver implements NodePort, NodeEffects {
     return askHeartbeat(url, this.#config.clusterToken, poll, this.answerMs);
   }
 
-  // --- what the core asks for --------------------------------------------------------------------
+  // --- effects requested by the core -------------------------------------------------------------
 
-  /** The master that asks. It gets the outcome too, even if the node has another master by then, or none. */
+  /**
+   * The master that requested the effect. Callers capture it, so that the result goes to the same
+   * instance even if the node has stepped down or been re-elected in the meantime.
+   */
   get #master(): Master {
     return this.core.master as Master;
   }
@@ -270,7 +277,7 @@ export class NodeDriver implements NodePort, NodeEffects {
   sendFrame(secondary: number, frame: OutgoingFrame): void {
     const { from, to } = frame;
     const { id } = this.#peer(secondary);
-    // A frame without messages compares logs, or tells what is committed.
+    // A frame without messages only compares logs or carries the committed length.
     if (this.#logger.isVerbose && from <= to) {
       this.#logger.debug('frame-sent', { secondary: id, ...placeOf(from, to), from, to });
     }
@@ -279,13 +286,15 @@ export class NodeDriver implements NodePort, NodeEffects {
     this.#streams.get(secondary)?.send(line);
   }
 
-  /** Most frames go to several secondaries in a row. */
+  /**
+   * Encodes a frame, caching the last one: most frames are sent to several secondaries in a row.
+   */
   #lineOf(frame: OutgoingFrame): readonly Uint8Array[] {
     const { epochs, logId, epoch, from, to, committed, log } = frame;
     const name = epochs === null ? `${logId} ${epoch} ${from} ${to} ${committed} ${log.start}` : '';
     if (name !== '' && name === this.#last.name) return this.#last.line;
     const line = encodeFrame(frame, this.#traces.within(from, to));
-    // A line is a view of the log, and keeps that part of it from being freed.
+    // An encoded frame is a view into the log, so caching it keeps that memory from being freed.
     if (sumOfLengths(line) <= KEPT_BYTES_MAX) this.#last = { name, line };
     return line;
   }
@@ -341,30 +350,32 @@ export class NodeDriver implements NodePort, NodeEffects {
 
   // --- time --------------------------------------------------------------------------------------
 
-  /** More of what was written has become durable. */
+  /** Called when more of the written log has become durable. */
   synced(): void {
     this.core.synced();
     this.after();
   }
 
-  /** Begins to run the core. */
+  /** Starts running the core. */
   start(): void {
     this.tick();
   }
 
   /**
-   * Takes nothing new; a master hands over first, if there is anybody. Resolves when no client waits any more, after
-   * `graceMs` at the latest.
+   * Stops accepting new work. A master first transfers leadership, if it has a possible successor.
+   * Resolves when no client is waiting; clients get at most `graceMs`.
    */
   async drain(graceMs: number): Promise<void> {
-    // Who has asked for a handover before is answered first.
+    // Let a leadership transfer that is already in progress finish first.
     await this.until(() => !this.core.isHandingOver);
     if (this.core.mayHandOver) await handOver(this, null);
     this.core.stop(this.now(), graceMs);
     await this.until(() => this.core.isDrained);
   }
 
-  /** Resolves once `holds` is true after a step of the core, when the node stops, or after `ms`. */
+  /**
+   * Resolves when `condition` is true after a step of the core, when the node stops, or after `ms`.
+   */
   until(holds: (master: MasterFacts | null) => boolean, ms?: number): Promise<void> {
     return new Promise((resolve) => {
       const end = () => {
@@ -379,7 +390,7 @@ export class NodeDriver implements NodePort, NodeEffects {
     });
   }
 
-  /** Ends every stream and every reader's wait, and the alarm. The core is not run again. */
+  /** Aborts all streams and pending reads, and cancels the timer. The core does not run again. */
   close(): void {
     this.#stop.abort();
     for (const wake of this.#waiting.keys()) wake();
@@ -396,7 +407,7 @@ export class NodeDriver implements NodePort, NodeEffects {
   }
 
   after(): void {
-    // An answer of another node may come after the end.
+    // A response from another node may arrive after `close`.
     if (this.stopping.aborted) return;
     this.#readers.shows(this.core, this.core.log.revision);
     this.#alarm.setBy(Math.min(this.core.nextWakeAt(), this.#readers.nextDeadline));
@@ -404,14 +415,16 @@ export class NodeDriver implements NodePort, NodeEffects {
     const master = this.core.masterAt(this.now());
     const due: (() => void)[] = [];
     for (const [wake, holds] of this.#waiting) if (holds(master)) due.push(wake);
-    // All leave the list first, for each may append, and so come here again.
+    // Remove all due callbacks before calling any: a callback may append, which re-enters this
+    // method.
     for (const wake of due) this.#waiting.delete(wake);
     for (const wake of due) wake();
   }
 
   /**
-   * Tells the core at the end of this turn of the event loop that there may be something to send; at once if a single
-   * client waits, which will send nothing more until it is answered. When a frame leaves is up to `linger.ts`.
+   * Schedules a flush for the end of this event loop iteration. Flushes immediately if exactly one
+   * client is waiting, because that client sends nothing more until it gets its response.
+   * `linger.ts` decides when a frame is actually sent.
    */
   #flushSoon(): void {
     if (this.#isFlushing) return;

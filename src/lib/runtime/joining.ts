@@ -1,29 +1,36 @@
 /**
- * A reader announces itself: at the nodes that it was told to join, at the master that they name, and later at any
- * member that it knows. So does a member that was removed, is started at another address, or gets no log. It does so
- * until a master sends it heartbeats, and again when its stream has ended or none has come for a while.
+ * Announces a read replica to the cluster: to its `JOIN` targets, to the master they point to, and
+ * later to any known member. A member announces itself too if it was removed, restarted at a new
+ * address, or receives no log. Announcements continue until a master sends heartbeats, and resume
+ * when the replication stream ends or heartbeats stop.
  */
 import type { Node } from '../core/node.ts';
 import { announce, type JoinOutcome, type ReaderNames } from '../replication/join-client.ts';
 import type { NodeDriver } from './driver.ts';
 import type { Logger } from './logger.ts';
 
-/** How long to wait between two announcements, in ms; it doubles, since a next master is there soon. */
+/**
+ * The delay between announcements. It starts short, because a new master is usually elected
+ * quickly, and then doubles.
+ */
 const [PAUSE_MS_MIN, PAUSE_MS_MAX] = [50, 500];
 
-/** A member that has had no master for so many time-outs announces itself, too. */
+/** A member also announces itself after this many election timeouts without a master. */
 const MISSED = 5;
 
 interface JoinConfig {
-  /** The nodes that it was told to join; none for a member, which announces itself only once it may be none any more. */
+  /**
+   * The `JOIN` targets. Empty for a member, which announces itself only if it may have lost its
+   * membership.
+   */
   readonly urls: readonly string[];
   readonly reader: ReaderNames;
   readonly clusterToken: string | null;
-  /** Without a heartbeat for so long it announces itself again, in ms. */
+  /** The node announces itself again after this long without a heartbeat. */
   readonly silenceMs: number;
 }
 
-/** Runs until the node stops. */
+/** Announces this node whenever needed, until it stops. */
 export async function keepJoined(
   driver: NodeDriver,
   config: JoinConfig,
@@ -35,11 +42,12 @@ export async function keepJoined(
   let heardAt = begunAt;
   let pauseMs = PAUSE_MS_MAX;
   while (!stopping.aborted) {
-    // Who comes back without its disk may have been removed meanwhile: then nobody asks for it.
+    // A member that restarts with an empty disk may have been removed in the meantime; no master
+    // would then contact it.
     const isLeftOut = core.logId === null && driver.now() - begunAt > config.silenceMs;
     const hasMaster = core.activeMaster !== null || core.masterAt(driver.now()) !== null;
     if (hasMaster) heardAt = driver.now();
-    // The master may look for it at an old address, or at a port that is another one by now.
+    // The master may still be using this node's old address or port.
     const isMissed = driver.now() - heardAt > MISSED * config.silenceMs;
     const isWanted = config.urls.length > 0 || core.role === 'reader' || isLeftOut;
     const isAlone = isMissed || (isWanted && !core.hasHeardWithin(config.silenceMs, driver.now()));
@@ -50,15 +58,21 @@ export async function keepJoined(
   }
 }
 
-/** Returns a function that asks one node after the other, until the master sends its log. */
+/**
+ * Returns a function that announces this node to one peer after another, until the master accepts
+ * the join.
+ */
 function announcer(
   core: Node,
   { urls, reader, clusterToken, silenceMs }: JoinConfig,
   logger: Logger,
 ) {
-  /** What was logged last of each address, so that each outcome is logged once. */
+  /** The last outcome logged per address, so that repeats are not logged. */
   const said = new Map<string, string>();
-  /** @param isTold whether this node was told to join there, whichever cluster that is */
+  /**
+   * @param isJoinTarget whether `at` is a configured join target, which is accepted whatever
+   *   cluster it belongs to
+   */
   const ask = async (at: string, isTold: boolean): Promise<JoinOutcome> => {
     const { memberList: list } = core;
     const names = isTold || list === null ? reader : { ...reader, list };

@@ -1,4 +1,4 @@
-/** A node as a process: start, listen, stop by signal, exit codes. */
+/** The process lifecycle of a node: startup, listening, graceful shutdown and exit codes. */
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterPages } from '../api/cluster-pages.ts';
@@ -16,9 +16,9 @@ import { drawHashKey } from './random.ts';
 import { handleSignals, obeyNohup } from './signals.ts';
 import { keepYoungObjectsApart } from './young-objects.ts';
 
-/** How long a stopping node lets clients wait or read on, in ms. */
+/** How long a node that is shutting down lets pending appends and reads continue. */
 export const DRAIN_MS = 5000;
-/** How long it waits then for the reader of its log, in ms. */
+/** How long the node then waits for its last log lines to be written to stdout. */
 const LAST_LINES_MS = 1000;
 /** sysexits.h EX_SOFTWARE. */
 const EXIT_DEFECT = 70;
@@ -29,19 +29,22 @@ export function exitMisconfigured(...problems: string[]): never {
   process.exit(EXIT_CONFIG);
 }
 
-/** The parts of a process that depend on its role. */
+/** The role-specific parts of a node process. */
 export interface NodeRole {
   readonly driver: NodeDriver;
   readonly routes: readonly Route[];
-  /** The pages that may ask this node besides its own. */
+  /** The origins, besides its own, whose browser requests this node accepts. */
   readonly pages: ClusterPages;
-  /** Further fields of the log line `listening`. */
+  /** Extra fields for the `listening` log event. */
   readonly facts: object;
-  /** Called when the node listens, with its port. */
+  /** Called with the bound port once the node is listening. */
   readonly onListening: (port: number) => void;
 }
 
-/** Starts a node: opens its storage, begins its role, and serves the routes until a signal stops the process. */
+/**
+ * Starts a node: opens storage, sets up its role, and serves the routes until a signal stops the
+ * process.
+ */
 export async function startNode(
   config: NodeConfig & { readonly membersText?: string },
   begin: (logger: Logger, replica: Replica) => NodeRole,
@@ -70,7 +73,10 @@ export async function startNode(
   driver.start();
 }
 
-/** Listens, logs a line when it does, and calls `onListening`; exits with 78 or 1 if the address is not available. */
+/**
+ * Binds the port, logs `listening` and calls `onListening`. Exits with 78 or 1 if the address
+ * cannot be bound.
+ */
 function listen(
   { server }: NodeServer,
   config: NodeConfig,
@@ -80,7 +86,8 @@ function listen(
 ): void {
   const { host, port, clusterToken, tls } = config;
   server.once('error', (error: NodeJS.ErrnoException) => {
-    // An address that this machine does not have is an error of the configuration; an address in use is not.
+    // An address that does not belong to this machine is a configuration error; a port in use is
+    // not.
     if (error.code !== 'EADDRINUSE' && error.code !== 'EACCES') {
       const problem = `HOST must be an address of this machine (${error.code})`;
       exitMisconfigured(`${problem}; got ${printableJson(host)}`);
@@ -104,7 +111,10 @@ function listen(
   });
 }
 
-/** Told to stop, drains the driver, closes server and storage, and exits with 0. Told again, exits with 1 at once. */
+/**
+ * On the first stop signal, drains the driver, closes the server and storage, and exits with 0. On
+ * the second, exits with 1 immediately.
+ */
 function obeySignals(
   { server, connections }: NodeServer,
   logger: Logger,
@@ -118,10 +128,10 @@ function obeySignals(
     await driver.drain(DRAIN_MS);
     driver.close();
     server.close();
-    // `closeIdleConnections()` of node takes a connection that never asked anything for busy.
+    // Node's `closeIdleConnections()` treats a connection that never sent a request as busy.
     await Promise.race([connections.idle(), deadline]);
     server.closeAllConnections();
-    // The storage is closed last, because requests may write until now.
+    // Close storage last: requests may write up to this point.
     await storage.close();
     logger.info('stopped');
   };
@@ -141,22 +151,22 @@ function obeySignals(
 }
 
 /**
- * Ends the process at an error that nothing expects, until the function that it returns is called. From then on such an
- * error is logged as a defect, and the process lives on: it may hold the only copy of a message. Its state is still
- * consistent, because every step of the core checks before it changes anything.
+ * Makes uncaught errors fatal until the returned function is called. After that they are logged as
+ * `defect` and the process keeps running, because it may have the only copy of a message. Its state
+ * stays consistent, because every step of the core validates before it mutates.
  */
 function endOnDefects(logger: Logger): () => void {
   let report: (error: unknown) => void = endFailedStart;
   process.on('uncaughtException', (error) => report(error));
   process.on('unhandledRejection', (error) => report(error));
-  // A closed pipe for the log must not end the node.
+  // A broken stdout pipe must not crash the node.
   process.stdout.on('error', () => {});
   return () => {
     report = (error) => logger.error('defect', { stack: stackOf(error) });
   };
 }
 
-/** Ends the process of a node that cannot start for a reason that nothing has expected. */
+/** Prints an unexpected startup error and exits with 70. */
 export function endFailedStart(error: unknown): never {
   const reason = isSystemError(error) ? (error as Error).message : `a defect: ${stackOf(error)}`;
   process.stderr.write(`the node cannot start: ${reason}\n`);

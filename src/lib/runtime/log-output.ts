@@ -1,36 +1,42 @@
 /**
- * Where the lines of the log go. No reader may stop the node: neither one that pauses a pipe, nor Ctrl-S on a terminal.
- * Node and Bun wait for a terminal, so a node writes to it by itself, and keeps what it does not take.
+ * Non-blocking output for log lines. Neither a stalled pipe nor Ctrl-S on a terminal may block the
+ * node. Node and Bun write to terminals synchronously, so this module writes to the terminal itself
+ * and queues what it does not accept.
  */
 import { constants, openSync, writeSync } from 'node:fs';
 import { codeOf } from '../storage/disk.ts';
 
-/** Writes a line; calls `onWritten` when the line has left this process, or never will. */
+/**
+ * Writes a line, and calls `onWritten` once the line has left this process or has been discarded.
+ */
 export type WriteLine = (line: string, onWritten: () => void) => void;
 
-/** How soon a terminal that takes nothing is tried again, in ms. */
+/** The delay before retrying a write to a blocked terminal. */
 const RETRY_MS = 20;
 
-/** Writes to stdout. */
+/** Returns a non-blocking writer for stdout. */
 export function stdoutWriter(): WriteLine {
   const terminal = process.stdout.isTTY ? openTerminal() : null;
   if (terminal !== null) return terminalWriter(terminal);
   return (line, onWritten) => process.stdout.write(line, onWritten);
 }
 
-/** The terminal of stdout, opened anew: the shell, which has it open as well, is not to be told that it cannot wait. */
+/**
+ * Reopens stdout's terminal. Setting O_NONBLOCK on the inherited descriptor would also affect the
+ * shell that shares it.
+ */
 function openTerminal(): number | null {
   for (const path of ['/proc/self/fd/1', '/dev/tty']) {
     try {
       return openSync(path, constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY);
     } catch {
-      // There is no such path, or it belongs to somebody else, as after `su`.
+      // The path does not exist, or belongs to another user (after `su`, for example).
     }
   }
   return null;
 }
 
-/** Writes to an open terminal what it takes at once, and the rest as soon as it does. */
+/** Writes as much as the terminal accepts immediately, and retries the rest. */
 function terminalWriter(terminal: number): WriteLine {
   const waiting: { bytes: Uint8Array; readonly onWritten: () => void }[] = [];
   const flush = () => {
@@ -46,7 +52,8 @@ function terminalWriter(terminal: number): WriteLine {
         first.bytes = first.bytes.subarray(first.bytes.length);
       }
       if (first.bytes.length > 0) continue;
-      // It leaves the list last, so that a line which is written meanwhile waits for its turn.
+      // Dequeue after the callback, so that a line logged by the callback is queued instead of
+      // re-entering `flush`.
       first.onWritten();
       waiting.shift();
     }

@@ -1,7 +1,7 @@
 /**
- * Structured logging: one line per event on stdout, never with a message's text or a token. The node does not wait for
- * the reader of its lines, which could stop it otherwise. Lines that were not read stay in memory; beyond a limit
- * further lines are dropped and counted.
+ * Structured logging: one line per event on stdout, never containing message text or tokens.
+ * Logging never blocks, so a slow consumer of stdout cannot stall the node. Unread lines are
+ * buffered up to a limit; further lines are dropped and counted.
  */
 import { inspect } from 'node:util';
 import type { LogEvent } from '../core/refusal.ts';
@@ -12,7 +12,7 @@ export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 export type LogFormat = 'pretty' | 'json';
 
-/** Bytes of lines that were not read yet; beyond it lines are dropped. */
+/** The maximum size of buffered, unread lines. Further lines are dropped. */
 export const LOG_UNREAD_BYTES_MAX = 4 * 1024 * 1024;
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -39,7 +39,7 @@ export class Logger {
     this.#write = write;
   }
 
-  /** Whether `debug` writes anything; for places where making the fields is expensive. */
+  /** Whether `debug` is enabled. Check it where building the fields is expensive. */
   get isVerbose(): boolean {
     return this.#threshold === 0;
   }
@@ -60,7 +60,7 @@ export class Logger {
     this.log('error', event, fields);
   }
 
-  /** Writes an event of the core. */
+  /** Logs an event emitted by the core. */
   logEvent({ level, event, fields }: LogEvent): void {
     this.log(level, event, fields);
   }
@@ -69,12 +69,12 @@ export class Logger {
     if (LOG_LEVELS.indexOf(level) >= this.#threshold) this.#line(level, event, fields);
   }
 
-  /** Writes a line of level `info`, also if the log's level is higher. */
+  /** Logs at `info` regardless of the configured level. */
   announce(event: string, fields: Fields): void {
     this.#line('info', event, fields);
   }
 
-  /** Resolves when all lines have left this process, after `ms` at the latest. */
+  /** Resolves when all lines have been written, or after `ms`. */
   async written(ms: number): Promise<void> {
     if (this.#unreadBytes === 0) return;
     await new Promise<void>((resolve) => {
@@ -93,7 +93,7 @@ export class Logger {
     try {
       line = text(fields);
     } catch {
-      // Logging must not throw, not even for a bigint or a cycle.
+      // Logging must never throw, even for a bigint or a circular reference.
       line = text({ fields: inspect(fields, { customInspect: false }) });
     }
     this.#output(`${line}\n`);
@@ -101,7 +101,8 @@ export class Logger {
 
   #output(line: string): void {
     const bytes = Buffer.byteLength(line);
-    // Once a line was dropped, all are, until the number of dropped lines is logged: one gap instead of many.
+    // After the first drop, keep dropping until the count has been logged. This leaves one gap
+    // instead of many.
     if (this.#dropped > 0 || this.#unreadBytes + bytes > LOG_UNREAD_BYTES_MAX) {
       this.#dropped += 1;
       return;
@@ -121,7 +122,10 @@ export class Logger {
   }
 }
 
-/** The fields as `name=value`. A text with control characters is written as JSON, so that it cannot forge a line. */
+/**
+ * Formats fields as `name=value`. Strings with control characters are JSON-escaped to prevent log
+ * injection.
+ */
 function pretty(fields: Fields): string {
   const isPlain = (value: unknown) => typeof value === 'string' && !/\p{Cc}/u.test(value);
   return Object.entries(fields)

@@ -1,7 +1,8 @@
 /**
- * A member passes on what is for the master, so it makes sure that it can call it: on a new connection each time, for old ones
- * outlive a certificate that has expired. A master that is not where the list names it is looked for where its heartbeats come
- * from. It hears of either, and corrects its address or steps down.
+ * Checks that this member can reach the master, which it must do to forward requests. Each probe
+ * uses a new connection, because existing connections outlive an expired certificate. If the master
+ * is unreachable at its listed address, the source address of its heartbeats is tried too. The
+ * master receives the result, and either corrects its address or steps down.
  */
 
 import type { MembersConfig } from '../core/election/membership.ts';
@@ -9,15 +10,15 @@ import type { Called } from '../core/node-ports.ts';
 import { leaveConnection } from '../replication/peer-fetch.ts';
 import { isSameMaster, type NodeDriver } from './driver.ts';
 
-/** Runs until the node stops. */
+/** Probes the master periodically, until the node stops. */
 export async function keepCallingMaster(
   driver: NodeDriver,
   { timeoutMs, heartbeatIntervalMs }: MembersConfig,
 ): Promise<void> {
-  /** Since when each call has failed, in ms; null if the last one has not. */
+  /** When the current run of failed probes began, in ms; null if the last probe succeeded. */
   let failsSince: number | null = null;
   while (!driver.stopping.aborted) {
-    // That a machine is busy for a moment is no reason to change an address or the master.
+    // A brief stall is no reason to change an address or the master.
     const isLost = failsSince !== null && driver.now() - failsSince >= timeoutMs;
     const called = await callMaster(driver, isLost);
     const hasFailed = called !== null && called.problem !== null;
@@ -30,15 +31,16 @@ export async function keepCallingMaster(
 }
 
 /**
- * Null if this node hears no master, or is it.
- * @param isLost whether to look for it elsewhere, too
+ * Probes the master once. Returns null if this node knows of no live master, or is the master
+ * itself.
+ * @param isUnreachable whether to also try the source address of the master's heartbeats
  */
 async function callMaster(driver: NodeDriver, isLost: boolean): Promise<Called | null> {
   const { core, masterFrom } = driver;
   const now = driver.now();
   const master = core.heardMaster(now);
   const url = core.masterAt(now)?.url ?? '';
-  // Who is heard may have left the list.
+  // The sender of the heartbeats may no longer be in the member list.
   if (master === null || url === '') return null;
   const { id, bootId } = master;
   let problem: string | null = null;

@@ -1,6 +1,6 @@
 /**
- * The configuration of a member of a cluster that elects its master, `MEMBERS` and what goes with it; and of a reader,
- * `JOIN`, which may become one.
+ * Parses the configuration of a node in a cluster with elections: a member (`MEMBERS`), or a read
+ * replica (`JOIN`), which can be promoted to a member.
  */
 import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
@@ -10,25 +10,28 @@ import { type MasterCore, readFaults, readMasterSettings, readNode } from './con
 import { hasPath, type ListedNode, NO_PATH, readNodes } from './node-list.ts';
 import { type Environment, Reader } from './reader.ts';
 
-/** Characters of the digest of a list of members. */
+/** The length of the member list digest, in characters. */
 const DIGEST_LENGTH = 16;
 
-/** Whether this environment is that of a member, or of a reader, which may become one. */
+/** Whether the environment configures a member or a read replica. */
 export function isMember(environment: Environment): boolean {
   const reader = new Reader(environment);
   return reader.text('MEMBERS') !== null || reader.text('JOIN') !== null;
 }
 
-/** The configuration of a member. Throws a `ConfigError` with every problem. */
+/**
+ * Parses a member's or read replica's configuration. Throws a `ConfigError` that lists every
+ * problem.
+ */
 export function readMemberConfig(environment: Environment, isTerminal: boolean) {
   const reader = new Reader(environment);
   const named = readNodes(reader, 'MEMBERS');
   const own = named.find(({ id }) => id === reader.text('NODE_ID'));
-  // One environment can be that of all nodes: those that MEMBERS does not name join.
+  // All nodes can share one environment: a node that is not in MEMBERS uses JOIN.
   const join = readJoin(reader, named, own !== undefined);
   const listed = join === null ? named : [];
   const members = listed.map(({ id, url }) => ({ id, url }));
-  // A member listens where the others look for it.
+  // By default a member listens on the port of its own entry in MEMBERS.
   const defaults =
     join === null
       ? { port: own === undefined ? 8080 : portOf(own.url), id: () => 'master' }
@@ -60,7 +63,10 @@ export function readMemberConfig(environment: Environment, isTerminal: boolean) 
   return reader.finish({ ...node, ...master, ...faults, core, election, membersText, join });
 }
 
-/** Which nodes a reader asks for its cluster, and where the master reaches it; null for a node that is no reader. */
+/**
+ * Parses a read replica's join targets and advertised URL. Returns null if the node is not a read
+ * replica.
+ */
 function readJoin(reader: Reader, named: readonly ListedNode[], isNamed: boolean) {
   const url = readOrigin(reader, 'JOIN');
   const advertised = readOrigin(reader, 'ADVERTISE_URL');
@@ -77,7 +83,9 @@ function readOrigin(reader: Reader, name: 'JOIN' | 'ADVERTISE_URL'): string | nu
   return origin;
 }
 
-/** The list in one line, the same for any order, and for http and https, so that a cluster can change to TLS. */
+/**
+ * The member list as one line. It ignores order and scheme, so that a cluster can switch to TLS.
+ */
 function textOf(members: readonly ListedNode[]): string {
   const entries = members.map(({ id, address }) => `${id}=${new URL(`http://${address}`).origin}`);
   return entries.sort().join(',');
@@ -93,7 +101,10 @@ function checkMembers(reader: Reader, isListed: boolean): void {
   }
 }
 
-/** Heartbeats are so frequent, and nobody is waited for so long, that the election time-out leaves room for some. */
+/**
+ * Caps the heartbeat interval and the peer timeouts, so that several heartbeats fit into one
+ * election timeout.
+ */
 function withinTimeout(core: MasterCore, timeoutMs: number): MasterCore {
   const within = (ms: number, part: number) =>
     Math.max(1, Math.min(ms, Math.floor(timeoutMs / part)));

@@ -1,23 +1,23 @@
-/** Reads lists of nodes from the configuration: `SECONDARIES` and `MEMBERS`. */
+/** Parses the node lists `SECONDARIES` and `MEMBERS`. */
 import { isNodeId, NODE_ID_RULE, portOf } from '../http/node-address.ts';
 import { withoutQuotes } from '../http/quoted-string.ts';
 import { isRefusedPort, REFUSED_PORT_RULE } from '../http/refused-ports.ts';
 import type { Reader } from './reader.ts';
 
-/** The most nodes in one range of `SECONDARIES`, so that a typing error does not name a million. */
+/** The maximum size of a `{first..last}` range, so that a typo cannot list a million nodes. */
 const RANGE_LENGTH = 100;
 
-/** Collects a problem if no node can be reached at this port. */
+/** Records a problem if `fetch` blocks this port, which would make the node unreachable. */
 export function checkPort(reader: Reader, name: string, port: number): void {
   if (isRefusedPort(port)) reader.problem(name, REFUSED_PORT_RULE, String(port));
 }
 
-/** Collects a problem if this is no name of a node. */
+/** Records a problem if `nodeId` is not a valid node id. */
 export function checkNodeId(reader: Reader, name: string, nodeId: string): void {
   if (!isNodeId(nodeId)) reader.problem(name, NODE_ID_RULE, nodeId);
 }
 
-/** The entries of a list of nodes, ranges expanded, not checked. */
+/** Splits a node list into entries and expands ranges, without validating them. */
 export function itemsOf(reader: Reader, name: string): string[] {
   const items = (reader.text(name) ?? '').split(',');
   return items
@@ -27,8 +27,9 @@ export function itemsOf(reader: Reader, name: string): string[] {
 }
 
 /**
- * Expands a range, so that an orchestrator scales by one number: `s{1..3}=http://s{1..3}:8081` is three entries, and
- * `{1..0}` is none. Other text in braces stays as it is, and is refused later for its braces.
+ * Expands a range, so that an orchestrator can scale by changing one number:
+ * `s{1..3}=http://s{1..3}:8081` yields three entries, and `{1..0}` yields none. Any other text in
+ * braces is left as is and fails validation later.
  */
 function eachOfRange(item: string): string[] {
   const [range, first, last] = /\{([0-9]{1,4})\.\.([0-9]{1,4})\}/.exec(item) ?? [];
@@ -38,16 +39,18 @@ function eachOfRange(item: string): string[] {
   return Array.from({ length }, (_, at) => item.replaceAll(range, String(Number(first) + at)));
 }
 
-/** A node of a list, and its entry there. */
+/** A parsed node, with the `text` of its list entry. */
 export interface ListedNode {
   readonly id: string;
   readonly url: string;
-  /** `host:port`, the same for http and https. */
+  /** `host:port`, without the scheme. */
   readonly address: string;
   readonly text: string;
 }
 
-/** The nodes that a variable lists; entries that are invalid are left out. */
+/**
+ * Parses the nodes listed in a variable. Malformed entries are recorded as problems and skipped.
+ */
 export function readNodes(reader: Reader, name: 'SECONDARIES' | 'MEMBERS'): ListedNode[] {
   const nodes: ListedNode[] = [];
   for (const text of itemsOf(reader, name)) {
@@ -64,7 +67,7 @@ export function readNodes(reader: Reader, name: 'SECONDARIES' | 'MEMBERS'): List
   return nodes;
 }
 
-/** One `http://host:port` or `name=http://host:port`, or the same with https. */
+/** Parses one entry: `http://host:port` or `name=http://host:port`, or the same with https. */
 function readListedNode(reader: Reader, name: string, text: string): ListedNode | null {
   const [, given, written = ''] = /^(?:([^=/]*)=)?(.*)$/.exec(text) ?? [];
   const url = URL.canParse(written) ? new URL(written) : null;
@@ -85,7 +88,7 @@ function readListedNode(reader: Reader, name: string, text: string): ListedNode 
 
 export const NO_PATH = 'must not have a path behind http://host:port';
 
-/** Whether this is the URL of something on a node, and not of the node itself. */
+/** Whether the URL has a path, query or fragment after its origin. */
 export function hasPath(text: string): boolean {
   return /^https?:\/\/[^\s/?#]+(?:\/\S|[?#])/i.test(text);
 }

@@ -1,4 +1,7 @@
-/** Opens a node's directory, if it has one, before anything else; ends the process with a message if that fails. */
+/**
+ * Opens a node's data directory, if it has one, as the first step of startup. Exits with a message
+ * on failure.
+ */
 import { type Journal, MEMORY } from '../core/log/journal.ts';
 import type { Restored } from '../core/log/replica.ts';
 import { EXIT_IO, StorageError } from '../storage/disk.ts';
@@ -8,12 +11,12 @@ import type { Logger } from './logger.ts';
 
 export interface NodeStorage {
   readonly journal: Journal;
-  /** The log of an earlier run; null if there is none. */
+  /** The log restored from disk; null if there was none. */
   readonly restored: Restored | null;
   close(): Promise<void>;
 }
 
-/** The storage of a log in memory. */
+/** Used when `DATA_DIR` is not set. */
 const NOWHERE: NodeStorage = { journal: MEMORY, restored: null, close: async () => {} };
 
 /** Opens `DATA_DIR`, if it is set. Calls `onSynced` whenever more of the log is durable. */
@@ -48,7 +51,7 @@ export async function storageOrExit(
   }
 }
 
-/** Ends the process: after a failed sync only the next start can find out what the disk holds. */
+/** Exits the process: after a failed sync, only a restart can determine what is on disk. */
 function exitOnFailedSync(dataDir: string, logger: Logger, error: Error): void {
   logger.error('disk-failed', { dataDir, reason: error.message });
   process.exit(error instanceof StorageError ? error.exitCode : EXIT_IO);

@@ -1,23 +1,30 @@
 /**
- * Ends the process at once if this Node is older than the project needs. Entries call it before they load anything else,
- * because an older Node may not even be able to read that; so this file keeps to what Node 12 knows.
+ * Exits immediately if the Node version is too old. Entry points call this before importing
+ * anything else, because an old Node may fail to parse the other modules. This file must therefore
+ * run on Node 12.
  */
 import { readFileSync } from 'node:fs';
 
-/** sysexits.h EX_CONFIG, as for everything else that a restart does not mend. */
+/** sysexits.h EX_CONFIG, used for all errors that a restart cannot fix. */
 const EXIT_CONFIG = 78;
 
-/** Prints which Node is needed, and which this is, and exits; does nothing if this one will do. */
+/**
+ * Prints the required and the actual Node version and exits with 78, unless this version is
+ * supported.
+ */
 export function requireNode(): void {
   const needed = neededVersion();
-  // Bun says which Node it stands for; what it can do is another matter.
+  // The Node version that Bun reports does not reflect what Bun supports.
   if (needed === null || process.versions.bun || isAtLeast(process.versions.node, needed)) return;
   const found = `this is Node ${process.versions.node} (${process.execPath})`;
   process.stderr.write(`replicated-log needs Node ${needed} or later; ${found}\n`);
   process.exit(EXIT_CONFIG);
 }
 
-/** What `engines` of package.json says, such as `20.19`; null where the sources were copied without that file. */
+/**
+ * The minimum version from `engines` in package.json, such as `20.19`; null if the sources were
+ * copied without that file.
+ */
 function neededVersion(): string | null {
   try {
     const text = readFileSync(new URL('../../../package.json', import.meta.url), 'utf8');
@@ -27,7 +34,7 @@ function neededVersion(): string | null {
   }
 }
 
-/** Whether a version such as `20.19.1` is `needed` or a later one. */
+/** Whether a version such as `20.19.1` is `needed` or later. */
 export function isAtLeast(version: string, needed: string): boolean {
   const own = version.split('.');
   const least = needed.split('.');

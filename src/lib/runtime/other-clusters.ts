@@ -1,22 +1,23 @@
 /**
- * Keeps clusters apart. One wrong address in `MEMBERS`, or disks that were copied to a test cluster, lead nodes to those of
- * another cluster. Who asks tells its list of members. Where that names other addresses than ours do, this node looks who
- * answers at those it knows: two nodes that live under one name are two clusters. A member that has moved, and an address that
- * is spelled in another way, are none.
+ * Keeps separate clusters from mixing. A wrong address in `MEMBERS`, or disks copied to a test
+ * cluster, can point nodes at another cluster. Each caller sends its member list. If its addresses
+ * differ from ours, this node probes the addresses that it knows: two live nodes with the same id
+ * mean two clusters. A member that has moved, or a different spelling of the same address, does
+ * not.
  */
 import type { Member, MemberList } from '../core/member-list.ts';
 import type { Heartbeat, Sender } from '../core/protocol.ts';
 import type { Refusal } from '../core/refusal.ts';
 import type { Logger } from './logger.ts';
 
-/** So many runs of nodes are remembered; then all are looked at again. */
+/** The number of incarnations to cache. A full cache is cleared, and callers are probed again. */
 const RUNS_MAX = 100;
 
-/** Who answers at an address, or why nobody does. */
+/** Returns the heartbeat response of the node at an address, or the reason for the failure. */
 type Look = (url: string) => Promise<Heartbeat | { readonly reason: string }>;
 type Asker = Pick<Sender, 'id' | 'bootId'>;
 
-/** A member that two lists name at two addresses. */
+/** A member that has different addresses in the two lists. */
 interface Moved {
   readonly id: string;
   readonly ours: string;
@@ -27,9 +28,9 @@ export class OtherClusters {
   readonly #ownId: string;
   readonly #look: Look;
   readonly #logger: Logger;
-  /** The runs that belong to this cluster, each with the addresses that it has told. */
+  /** Incarnations verified to belong to this cluster, each keyed with the addresses it sent. */
   readonly #known = new Set<string>();
-  /** Those that do not, and were told of in the log. */
+  /** Rejected incarnations that have already been logged. */
   readonly #told = new Set<string>();
 
   constructor(ownId: string, look: Look, logger: Logger) {
@@ -39,8 +40,10 @@ export class OtherClusters {
   }
 
   /**
-   * Null if `asker`, who has this list, belongs to the cluster of `ours`; else a refusal, or null, once that is known.
-   * @param isJoining whether it asks the master to be found at a new address
+   * Checks that `caller`, whose member list is `theirs`, belongs to this cluster. Returns null if
+   * that is clear without probing; otherwise a promise of the rejection, or of null if the caller
+   * is accepted.
+   * @param isJoining whether the caller is announcing a new address to the master
    */
   refusalOf(
     asker: Asker,
@@ -48,17 +51,20 @@ export class OtherClusters {
     ours: MemberList,
     isJoining: boolean,
   ): Promise<Refusal | null> | null {
-    // Before the first master all that was configured must be the same (`members-mismatch`). A new reader knows no members.
+    // Before the first election the configured lists must be identical (`members-mismatch`). A new
+    // read replica has an empty list.
     if (ours.epoch === 0 || theirs.members.length === 0) return null;
     const known = theirs.members.filter((one) => ours.members.some((our) => isSamePlace(our, one)));
     const moved = theirs.members.flatMap((one) => this.#movedFrom(one, ours) ?? []);
-    // Who has no log has a list from its configuration: members may have left and come since then, but hardly all.
+    // A node without a log has only its configured list. Members may have changed since, but hardly
+    // all of them.
     const isNew = theirs.epoch === 0;
     const isKnown = known.some(({ id }) => id === asker.id);
     if (isKnown || (isNew ? known.length > 1 : moved.length === 0)) return null;
     const run = [asker.id, asker.bootId, ...theirs.members.map(({ url }) => url)].join(' ');
     if (this.#known.has(run)) return null;
-    // Of three and more the others elect a master without it, which it can ask then.
+    // With three or more members, the others can elect a master without the moved node, which can
+    // then announce itself.
     const mayMove = moved.length === 1 && (isJoining || ours.members.length < 3);
     return this.#problemOf(asker, moved, isNew, mayMove).then((reason) => {
       if (reason === null) remember(this.#known, run);
@@ -95,14 +101,14 @@ export class OtherClusters {
     return `${places.join(', ')}: if they have moved, tell this node by MEMBERS or JOIN`;
   }
 
-  /** Which run of this member answers there; null if none does. */
+  /** The boot id of member `id` at `url`; null if that member does not respond there. */
   async #runAt(id: string, url: string): Promise<string | null> {
     const answer = await this.#look(url);
     return 'nodeId' in answer && answer.nodeId === id ? answer.bootId : null;
   }
 }
 
-/** Adds it, without growing for ever; false if it was there. */
+/** Adds an incarnation to a bounded cache. Returns false if it was already present. */
 function remember(runs: Set<string>, run: string): boolean {
   if (runs.has(run)) return false;
   if (runs.size >= RUNS_MAX) runs.clear();
@@ -110,7 +116,10 @@ function remember(runs: Set<string>, run: string): boolean {
   return true;
 }
 
-/** Whether both name one member at one address; a cluster may change from http to https. */
+/**
+ * Whether both have the same id and address. The scheme is ignored, because a cluster may switch to
+ * https.
+ */
 function isSamePlace(a: Member, b: Member): boolean {
   return a.id === b.id && new URL(a.url).host === new URL(b.url).host;
 }

@@ -1,6 +1,7 @@
 /**
- * Paths in variables that no shell has read: `docker --env-file`, systemd and others pass on `~/data` and `"data dir"` as
- * they are written. An earlier release took them literally, and what it has stored under such a name stays in use.
+ * Expands paths that no shell has processed: `docker --env-file`, systemd and others pass `~/data`
+ * and `"data dir"` verbatim. An earlier release used such paths literally, so data already stored
+ * under the literal path stays in use.
  */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -8,7 +9,7 @@ import { resolve } from 'node:path';
 import { holdsLog } from '../storage/directory.ts';
 import type { Reader } from './reader.ts';
 
-/** What nobody means as the name of a file, and what to do about it. */
+/** Patterns that are almost certainly mistakes, each with its error message. */
 const MISTAKES: readonly (readonly [form: RegExp, rule: string])[] = [
   [/^~[^/]/, 'must not begin with the home of another user: write it in full'],
   [/^["']/, 'must not begin with a quote that does not end'],
@@ -18,14 +19,15 @@ const MISTAKES: readonly (readonly [form: RegExp, rule: string])[] = [
   [/\p{Cc}/u, 'must not have control characters'],
 ];
 
-/** The absolute path of a file that a variable names; null if it is not set. */
+/** The absolute path of the file named by a variable; null if the variable is not set. */
 export function readFilePath(reader: Reader, name: string): string | null {
   return readPath(reader, name, existsSync)?.path ?? null;
 }
 
 /**
- * The directory of the log, by its absolute path; null for a log in memory. `dataDirMeant` is what `DATA_DIR` means, if an
- * earlier release has taken it literally and `dataDir` is therefore another directory.
+ * Resolves `DATA_DIR` to an absolute path; null for an in-memory log. If an earlier release created
+ * the log under the literal path, `dataDir` is that path and `dataDirMeant` is the expanded one.
+ * Otherwise `dataDirMeant` is null.
  */
 export function readDataDirectory(reader: Reader) {
   const { path = null, meant = null } = readPath(reader, 'DATA_DIR', holdsLog) ?? {};
@@ -37,7 +39,10 @@ export function readDataDirectory(reader: Reader) {
   return { dataDir: path, dataDirMeant };
 }
 
-/** `meant` differs from `path` if the literal path is in use; it is null if the text can mean nothing else. */
+/**
+ * Returns the `path` to use and the expanded path `meant`, which is null if expansion fails. They
+ * differ if the literal path is in use.
+ */
 function readPath(reader: Reader, name: string, isInUse: (path: string) => boolean) {
   const written = reader.written(name);
   if (written === null) return null;
@@ -50,7 +55,7 @@ function readPath(reader: Reader, name: string, isInUse: (path: string) => boole
   return { path: meant ?? literal, meant };
 }
 
-/** The text with `$NAME` and `${NAME}` replaced; one that is not set stays, as a mistake. */
+/** Expands `$NAME` and `${NAME}`. An unset variable is left in place and fails validation. */
 function withVariables(reader: Reader, text: string): string {
   return text.replace(/\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)\})/g, (_, plain, braced) => {
     const name: string = plain ?? braced;

@@ -1,16 +1,17 @@
-/** Text from outside, made safe for a terminal: without control characters. */
+/** Makes untrusted text safe to print on a terminal by escaping control characters. */
 
 /**
- * The value as JSON, which is one line, in which every control character is escaped. `JSON.stringify` escapes those
- * below U+0020 alone; U+007F to U+009F would reach a terminal, where U+009B begins a control sequence.
+ * Serializes a value as one line of JSON with all control characters escaped. `JSON.stringify`
+ * escapes only those below U+0020, and would let U+007F to U+009F through; U+009B starts a terminal
+ * control sequence.
  */
 export function printableJson(value: unknown): string {
   return JSON.stringify(value).replace(/[\x7f-\x9f]/g, escaped);
 }
 
-/** The text with every control character escaped but tabs and line ends. */
+/** Escapes all control characters except tab and newline. */
 export function escapeControls(text: string): string {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: matching control characters is the point
   return text.replace(/[\0-\x08\x0b-\x1f\x7f-\x9f]/g, escaped);
 }
 

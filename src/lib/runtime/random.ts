@@ -1,10 +1,10 @@
-/** Random numbers from a seed, and secret ones. */
+/** A seeded random number generator, and secret hash keys. */
 import { randomInt } from 'node:crypto';
 import type { HashKey } from '../core/log/half-sip-hash.ts';
 
 /**
- * Numbers in [0, 1) that depend on the seed alone (mulberry32, T. Ettinger, public domain).
- * @param seed an integer; its low 32 bits count
+ * Returns a deterministic generator of numbers in [0, 1) (mulberry32, T. Ettinger, public domain).
+ * @param seed an integer; only its low 32 bits are used
  */
 export function seededRandom(seed: number): () => number {
   let state = seed | 0;
@@ -16,7 +16,10 @@ export function seededRandom(seed: number): () => number {
   };
 }
 
-/** A secret for the index of idempotency keys: clients cannot choose keys that collide. */
+/**
+ * Generates the secret hash key of the idempotency key index, so that clients cannot craft
+ * collisions.
+ */
 export function drawHashKey(): HashKey {
   return [randomInt(2 ** 32), randomInt(2 ** 32)];
 }

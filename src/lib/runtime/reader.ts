@@ -1,18 +1,19 @@
 /**
- * Reads environment variables, and collects what is wrong with them: one line for each, with the variable, the rule and
- * the value. An empty variable counts as unset, because compose files pass unset variables as empty ones. Variables often
- * come from files that no shell has read, and then have quotes around the value, or a mark of Windows before the name.
+ * Parses environment variables and collects their problems, one line each with the variable, the
+ * rule and the value. Empty variables are treated as unset, because Compose passes unset variables
+ * as empty. Env files are often not processed by a shell, so quotes around a value, and a byte
+ * order mark or `export` before a name, are stripped.
  */
 import { withoutQuotes } from '../http/quoted-string.ts';
 import { printableJson } from './printable.ts';
 import { SETTINGS, type SettingName } from './settings.ts';
 
-/** The type of a setting. */
+/** The value type of a setting. */
 type ValueOf<Name extends SettingName> = (typeof SETTINGS)[Name]['fallback'];
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** All problems of an environment, one line each. */
+/** An invalid configuration, with one line per problem. */
 export class ConfigError extends Error {
   readonly problems: readonly string[];
 
@@ -22,7 +23,7 @@ export class ConfigError extends Error {
   }
 }
 
-/** Reads variables and collects their problems. */
+/** Parses variables, collecting problems instead of throwing at the first one. */
 export class Reader {
   readonly problems: string[] = [];
   readonly #environment: Environment;
@@ -34,7 +35,7 @@ export class Reader {
     this.#environment = { ...Object.fromEntries(named), ...environment };
   }
 
-  /** The value as it was written, but for white space around it. */
+  /** The value with surrounding whitespace removed, but with its quotes. */
   written(name: string): string | null {
     return this.#environment[name]?.trim() || null;
   }
@@ -44,12 +45,15 @@ export class Reader {
   }
 
   problem(name: string, rule: string, got: string): void {
-    // JSON keeps a value of several lines on one. A password in a URL is hidden.
+    // Redact passwords in URLs. JSON keeps a multi-line value on one line.
     const shown = got.replace(/(:\/\/[^/@:]*:)[^/@]*@/g, '$1...@');
     this.problems.push(`${name} ${rule}; got ${printableJson(shown)}`);
   }
 
-  /** The value of a setting, by its row in the table; the default is another one if it depends on other settings. */
+  /**
+   * Parses a setting as defined in `SETTINGS`. Pass `fallback` if the default depends on other
+   * settings.
+   */
   value<Name extends SettingName>(name: Name): ValueOf<Name>;
   value<Name extends SettingName>(
     name: Name,
@@ -65,14 +69,14 @@ export class Reader {
     return fallback;
   }
 
-  /** A bearer token; its value never appears in a problem. */
+  /** Parses a bearer token. Its value never appears in a problem. */
   token(name: string, lengthMin: number): string | null {
     const text = this.text(name);
     if (text === null) return null;
     if (!/^[\x21-\x7e]+$/.test(text)) {
       this.problems.push(`${name} must be printable ASCII without spaces`);
     }
-    // Earlier versions counted the quotes around it.
+    // Earlier versions included the surrounding quotes in the length.
     const { length } = this.written(name) ?? text;
     if (length < lengthMin) {
       this.problems.push(`${name} must have at least ${lengthMin} characters; got ${length}`);
@@ -80,7 +84,7 @@ export class Reader {
     return text;
   }
 
-  /** The result, or all problems at once. */
+  /** Returns `settings`, or throws a `ConfigError` with all collected problems. */
   finish<Settings>(settings: Settings): Settings {
     if (this.problems.length > 0) throw new ConfigError(this.problems);
     return settings;

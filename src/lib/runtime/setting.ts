@@ -1,27 +1,30 @@
-/** One row of the table of settings, and how a row of each type is made. */
+/** The definition of a setting, with a constructor for each value type. */
 
-/** Texts of a row, in Markdown. */
+/** A setting's documentation, in Markdown. */
 interface Texts {
   readonly help: string;
-  /** The default, where it is more than a value. */
+  /** Describes the default where a plain value is not enough. */
   readonly fallbackIs?: string;
 }
 
 export interface Setting<Value> extends Texts {
-  /** Which nodes read it. With `MEMBERS` a node reads the settings of a master and of a secondary. */
+  /**
+   * Which nodes read it: `both` is every node, `all` only nodes with `MEMBERS` or `JOIN`. Those
+   * also read the `master` and `secondary` settings.
+   */
   readonly nodes: 'both' | 'master' | 'secondary' | 'all';
-  /** Null if there is none, or if it depends on other settings. */
+  /** The default; null if there is none, or if it depends on other settings. */
   readonly fallback: Value;
-  /** The value that a text stands for; undefined if it breaks the rule. */
+  /** Parses a value. Returns undefined if it violates `rule`. */
   readonly parse: (text: string) => NonNullable<Value> | undefined;
   readonly rule: string;
-  /** The smallest and the largest number. */
+  /** The inclusive range of a numeric setting. */
   readonly range?: readonly [from: number, to: number];
 }
 
 type Nodes = Setting<unknown>['nodes'];
 
-/** A text; what else must be true of it is checked where it is read. */
+/** A string. Callers validate it further. */
 export function text<Fallback extends string | null>(
   nodes: Nodes,
   fallback: Fallback,
@@ -54,7 +57,7 @@ export function rate(nodes: Nodes, texts: Texts): Setting<number> {
   return { nodes, fallback: 0, parse, rule: 'must be a number from 0 to 1', ...texts };
 }
 
-/** One of some words, in any case. */
+/** One of a fixed set of words, case-insensitive. */
 export function oneOf<const Word extends string, Fallback extends Word | null>(
   nodes: Nodes,
   words: readonly Word[],
@@ -74,14 +77,14 @@ export function flag(nodes: Nodes, fallback: boolean, texts: Texts): Setting<boo
   return { nodes, fallback, parse, rule: 'must be one of true, false', ...texts };
 }
 
-/** The default of a row as it is shown, in Markdown. */
+/** Formats a setting's default as Markdown. */
 export function shownFallback({ fallback, fallbackIs }: Setting<unknown>): string {
   if (fallbackIs !== undefined) return fallbackIs;
   if (fallback === null) return 'none';
   return typeof fallback === 'number' ? String(fallback) : `\`${fallback}\``;
 }
 
-/** What a row is for, after the kind of node if only one reads it, in Markdown. */
+/** Formats a setting's help as Markdown, prefixed with the role if only one role reads it. */
 export function meaningOf({ nodes, help }: Setting<unknown>): string {
   return nodes === 'master' || nodes === 'secondary' ? `${nodes}: ${help}` : help;
 }

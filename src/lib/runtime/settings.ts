@@ -1,20 +1,21 @@
 /**
- * The settings of a node: one row for each environment variable, with its type, its range and its default. `Reader.value`
- * reads a variable by its row; the types of the configuration, `--help` and the tables of the documentation follow.
+ * All node settings: the type, range and default of each environment variable. `EnvParser.value`
+ * parses variables from this table, and the configuration types, `--help` and the tables in the
+ * docs are derived from it.
  */
 import { KEEP_ALIVE_DEFAULT, MESSAGE_BYTES_CEILING, TIMER_MS_MAX } from '../http/limits.ts';
 import { FAULT_DELAY_MS_MAX } from '../wire/faults.ts';
 import { LOG_LEVELS } from './logger.ts';
 import { flag, integer, oneOf, rate, type Setting, text } from './setting.ts';
 
-/** The shortest `CLUSTER_TOKEN`. */
+/** The minimum length of `CLUSTER_TOKEN`. */
 export const CLUSTER_TOKEN_LENGTH_MIN = 16;
 
-/** How many misses may be asked for. */
+/** The range of the missed-heartbeat thresholds. */
 const MISSES: readonly [number, number] = [1, 1_000_000];
 const MS: readonly [number, number] = [1, TIMER_MS_MAX];
 const ANY: readonly [number, number] = [0, Number.MAX_SAFE_INTEGER];
-/** The default of a limit without which everything is kept. */
+/** How the default of a retention limit is documented. */
 const EVERYTHING = '0 (everything)';
 
 const NODE = {
@@ -179,7 +180,7 @@ const FAULTS = {
   }),
 };
 
-/** The rows by the headings under which they are shown. */
+/** The settings, grouped by their headings in `--help` and docs/configuration.md. */
 export const SECTIONS: Readonly<Record<string, Readonly<Record<string, Setting<unknown>>>>> = {
   'The node': NODE,
   'A cluster that elects its master': ELECTIONS,

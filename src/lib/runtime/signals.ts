@@ -1,21 +1,22 @@
-/** The signals that tell a process to stop, and what they mean on a terminal and without one. */
+/** Handles stop and reload signals, with and without a terminal. */
 import { closeSync } from 'node:fs';
 import { isatty } from 'node:tty';
 
 /**
- * For so long after Ctrl-C further signals are part of it, in ms: `pnpm`, `tsx` and others send their program anew what
- * the terminal has sent to both. A person who presses the keys again takes longer.
+ * Signals within this time of a Ctrl-C count as the same key press: `pnpm`, `tsx` and others
+ * forward a signal that the terminal has already sent to their child. A real second press takes
+ * longer.
  */
 const ONE_PRESS_MS = 500;
-/** How long after SIGHUP a terminal may still be there that is being closed, in ms: some shells send it first. */
+/** How long a closing terminal may outlive its SIGHUP: some shells send the signal first. */
 const CLOSING_MS = 1000;
 
 export interface SignalHandlers {
-  /** The first SIGINT or SIGTERM, or the end of the terminal on which this process runs. */
+  /** Called on the first SIGINT or SIGTERM, or when this process's terminal closes. */
   stop(signal: NodeJS.Signals): void;
-  /** Another SIGINT or SIGTERM. */
+  /** Called on a further SIGINT or SIGTERM. */
   endNow(): void;
-  /** SIGHUP, which asks a server to read its files anew. */
+  /** Called on SIGHUP, the conventional request to reload files. */
   renew?(): void;
 }
 
@@ -24,7 +25,7 @@ export function handleSignals({ stop, endNow, renew }: SignalHandlers): void {
   const told = (signal: NodeJS.Signals) => {
     const now = performance.now();
     if (sameUntil === null) {
-      // Only programs send SIGTERM, and those that do it twice mean it.
+      // SIGTERM does not come from a key press, so a second one is deliberate.
       sameUntil = signal === 'SIGTERM' ? now : now + ONE_PRESS_MS;
       stop(signal);
     } else if (signal !== 'SIGHUP' && now >= sameUntil) endNow();
@@ -40,13 +41,16 @@ export function handleSignals({ stop, endNow, renew }: SignalHandlers): void {
     stopIfClosed();
     setTimeout(stopIfClosed, CLOSING_MS);
   });
-  // Node 20 crashes when it ends with a terminal open that has gone.
+  // Node 20 crashes on exit if it still has a descriptor for a closed terminal.
   process.on('exit', () => {
     for (const fd of terminals) if (!isatty(fd)) closeSync(fd);
   });
 }
 
-/** Lets a process that `nohup` has started live on without its terminal: Node undoes that SIGHUP is ignored. */
+/**
+ * Lets a process started with `nohup` survive its terminal: Node resets the ignored SIGHUP to its
+ * default action.
+ */
 export function obeyNohup(): void {
   if (openTerminals().length === 0) process.on('SIGHUP', () => {});
 }

@@ -1,4 +1,7 @@
-/** A node from its environment, and the process that runs it: a master, a secondary, or a member that may be either. */
+/**
+ * Builds and starts a node from its environment: a master, a secondary, or a member that can be
+ * either.
+ */
 import { randomInt, randomUUID } from 'node:crypto';
 import { ClusterPages } from '../api/cluster-pages.ts';
 import { nodeRoutes } from '../api/routes.ts';
@@ -26,12 +29,12 @@ type Environment = NodeJS.ProcessEnv;
 type Kind = 'master' | 'secondary';
 type Config = ReturnType<typeof readConfig>;
 
-/** How many election time-outs a request waits for a master, unless its client prefers another wait. */
+/** How many election timeouts a request waits for a master, unless the client sets its own wait. */
 const ELECTIONS_WAITED = 3;
 
 /**
- * Starts the node that the environment describes; `kind` counts without `MEMBERS` only. The only argument is `--help`,
- * which prints the variables.
+ * Starts the node configured by `env`. `kind` applies only without `MEMBERS` and `JOIN`. The only
+ * supported argument is `--help`, which lists the variables.
  */
 export async function startFrom(
   kind: Kind,
@@ -39,7 +42,7 @@ export async function startFrom(
   args: readonly string[] = [],
 ): Promise<void> {
   if (args.length > 0) await tellVariables(args);
-  // A proxy would be sent the token of the cluster, and would hold back frames.
+  // Bypass HTTP proxies: a proxy would see the cluster token and would buffer frames.
   callDirectly('*');
   try {
     const { config, begin } = describe(kind, env, process.stdout.isTTY);
@@ -52,13 +55,16 @@ export async function startFrom(
   }
 }
 
-/** The node that the environment describes; throws a `ConfigError` with all that is wrong with it. */
+/**
+ * Parses `env`, and returns the configuration and a function that builds the node. Throws a
+ * `ConfigError` that lists every problem.
+ */
 export function describe(kind: Kind, env: Environment, isTerminal = false) {
   const config = readConfig(kind, env, isTerminal);
   return { config, begin: (logger: Logger, replica: Replica) => begin(config, logger, replica) };
 }
 
-/** The settings of any kind of node. Those that this kind does not have are null. */
+/** Parses the settings of any kind of node. Settings that do not apply to this kind are null. */
 function readConfig(kind: Kind, env: Environment, isTerminal: boolean) {
   const others = { core: null, election: null, join: null, masterUrl: null, faultSeed: null };
   if (isMember(env)) return { ...others, ...readMemberConfig(env, isTerminal) };
@@ -66,13 +72,16 @@ function readConfig(kind: Kind, env: Environment, isTerminal: boolean) {
   return { ...others, faults: NO_FAULTS, ...readMasterConfig(env, isTerminal) };
 }
 
-/** Ends the process: with the help, or because what was given would not be obeyed. */
+/**
+ * Exits: with 0 after printing `--help`, or with 78 for any other argument, which would otherwise
+ * be ignored.
+ */
 async function tellVariables([first]: readonly string[]): Promise<void> {
   if (first === '--help' || first === '-h') {
     const error = await new Promise<unknown>((resolve) => {
       process.stdout.on('error', resolve).write(`${nodeHelp()}\n`, resolve);
     });
-    // Who has read enough closes the pipe.
+    // EPIPE is normal when the output is piped to a command such as `head`.
     if (error && codeOf(error) !== 'EPIPE') endFailedStart(error);
     process.exit(0);
   }
@@ -125,20 +134,21 @@ function begin(config: Config, logger: Logger, replica: Replica): NodeRole {
   return { driver, routes: nodeRoutes(driver, options, pages), pages, facts, onListening };
 }
 
-/** A node as `SECONDARIES` and `MEMBERS` list it. */
+/** Formats a node as an entry of `SECONDARIES` or `MEMBERS`. */
 function asListed({ id, url }: Member): string {
   return `${id}=${url}`;
 }
 
 /**
- * Draws the name of a candidacy. It begins with the time, so that of two with the same epoch the later one is the newer.
- * A prepare of a dead master that arrives late then does not fence the running one.
+ * Generates the writer id of a candidacy. It starts with a timestamp, so that of two ballots with
+ * the same epoch the later one is newer. A delayed prepare from a dead master therefore cannot
+ * fence the running master.
  */
 function drawWriter(): string {
   return `${Date.now().toString(36)}-${randomUUID().slice(0, 8)}`;
 }
 
-/** Warns of tokens that this node sends where others can read them on the way. */
+/** Warns if this node sends tokens over plain http to another machine. */
 function warnOfPlainTokens(logger: Logger, config: Config): void {
   const { clusterToken, apiToken, faultInjection } = config;
   const peers = config.core?.secondaries ?? [];
@@ -146,7 +156,7 @@ function warnOfPlainTokens(logger: Logger, config: Config): void {
   const to = peers.filter(({ url }) => isReadable(new URL(url))).map(asListed);
   const tokens = [
     ...(clusterToken === null ? [] : ['CLUSTER_TOKEN']),
-    // A master sends it when it passes faults on.
+    // A master sends API_TOKEN when it forwards fault injection requests.
     ...(apiToken === null || !faultInjection ? [] : ['API_TOKEN']),
   ];
   if (to.length === 0 || tokens.length === 0) return;

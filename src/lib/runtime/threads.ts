@@ -1,16 +1,17 @@
 /**
- * The threads of libuv, which look up names and sync files. A look-up occupies a thread for as long as the name server
- * is silent. Look-ups may use at most half of the threads, so there are two for each name.
+ * Sizes the libuv threadpool, which runs DNS lookups and file syncs. A lookup blocks its thread for
+ * as long as the DNS server is unresponsive. libuv lets lookups use at most half of the pool, so
+ * two threads are added per hostname.
  */
 
-/** The default of libuv. */
+/** libuv's default pool size. */
 const THREADS = 4;
-/** The most threads that are added: with more the system's look-ups are no faster. */
+/** The maximum number of added threads. More do not speed up the OS resolver. */
 const THREADS_MORE_MAX = 124;
 
 /**
- * Sets `UV_THREADPOOL_SIZE` for this many names, unless it is set. It has no effect once a thread was used, as happens
- * with the loader that node 20 needs for the sources.
+ * Sets `UV_THREADPOOL_SIZE` for this many hostnames, unless it is already set. Has no effect once
+ * the pool has been used, as it has by the loader that Node 20 needs to run the sources.
  */
 export function provideThreads(names: number, environment: NodeJS.ProcessEnv): void {
   if (names === 0 || environment.UV_THREADPOOL_SIZE !== undefined) return;

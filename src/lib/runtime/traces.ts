@@ -1,6 +1,9 @@
-/** The traces of entries that may still have to be sent; beyond a limit the oldest are forgotten. */
+/**
+ * The trace contexts of entries that may still need to be replicated. The oldest are evicted beyond
+ * a limit.
+ */
 
-/** Traces that are kept. */
+/** The maximum number of stored traces. */
 export const TRACES_MAX = 10_000;
 
 export class Traces {

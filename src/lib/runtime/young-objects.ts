@@ -1,7 +1,8 @@
 /**
- * Keeps the objects of requests where V8 collects garbage often. Once enough objects of a kind have lived for long, as
- * those of connections do, V8 puts new ones of that kind among the old ones. There each keeps what belongs to its request,
- * dead as it is, until the next full collection: pauses grow tenfold, in some runs and not in others.
+ * Disables V8's pretenuring, so that request objects stay in the young generation. Once enough
+ * objects from an allocation site have been long-lived, as connection objects are, V8 allocates new
+ * ones directly in the old generation. There they keep the garbage of finished requests alive until
+ * the next full GC, and pauses grow tenfold in some runs but not in others.
  */
 import { setFlagsFromString } from 'node:v8';
 

@@ -1,16 +1,16 @@
 /**
- * CRC-32, as in zlib and Ethernet. A call of zlib costs more than the sum of a short record. So short runs of bytes
- * are summed here, four bytes at a time, and long ones by zlib.
+ * CRC-32, as in zlib and Ethernet. Calling zlib costs more than checksumming a short record, so
+ * short inputs are handled here (slicing-by-4) and only long ones by zlib.
  */
 import * as zlib from 'node:zlib';
 
-/** From this length on zlib is faster, as measured; the exact value is not critical. */
+/** The measured length from which zlib is faster. The exact value is not critical. */
 const NATIVE_FROM_BYTES = 320;
 
-/** That of CRC-32, without its highest power; the highest bit is the lowest power. */
+/** The CRC-32 polynomial in reversed bit order, without its highest term. */
 const POLYNOMIAL = 0xedb88320;
 
-/** What a byte adds to a sum if no byte follows it, or one, two or three. */
+/** Lookup tables for a byte that is followed by zero, one, two or three more bytes. */
 const BY_0 = tableOf(8);
 const BY_1 = tableOf(16);
 const BY_2 = tableOf(24);

@@ -1,29 +1,32 @@
 /**
- * The files of a log in their directory. A new file or name is durable only after a sync of the directory itself;
- * with `FSYNC=never` nothing is synced.
+ * File operations in the data directory. A created or renamed file is durable only after the
+ * directory itself is synced. With `FSYNC=never` the log's files and names are not synced.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { codeOf, DISK, type Disk, EXIT_CANNOT_WRITE, StorageError } from './disk.ts';
 import type { Lock } from './lock.ts';
 import { type Identity, isSame, LogFile, statAt } from './log-file.ts';
 
-/** The only file of a log in the format before this one. */
+/** The single log file of format 1. */
 const OLD_NAME = 'log.ndjson';
-/** A file that is being written anew; in that format also a log that was not begun completely. */
+/**
+ * The temporary name of a file that is being rewritten. In format 1, also a log whose creation was
+ * interrupted.
+ */
 export const NEXT_NAME = 'log.ndjson.new';
 const SEGMENT_NAME = /^log-(\d{6,15})-from-(\d{1,16})\.ndjson(\.unsynced)?$/;
 
-/** What the name of a file of the log says. */
+/** The parts of a segment's file name. */
 export interface SegmentName {
-  /** Counts the files of this directory. */
+  /** The segment's sequence number in this directory. */
   readonly number: number;
-  /** The seq of the first entry that may be in it. */
+  /** The seq of the first entry that the segment may contain. */
   readonly firstSeq: number;
-  /** Whether the file before it was synced to its end, if it needs one. */
+  /** Whether the preceding segment, if one is needed, was fully synced. */
   isSynced: boolean;
 }
 
-/** Such as `log-000002-from-5001.ndjson`. */
+/** The segment's file name, such as `log-000002-from-5001.ndjson`. */
 export function segmentFile({ number, firstSeq, isSynced }: SegmentName): string {
   if (number === 0) return OLD_NAME;
   const name = `log-${String(number).padStart(6, '0')}-from-${firstSeq}.ndjson`;
@@ -37,17 +40,17 @@ function segmentNameIn(name: string): SegmentName | null {
   return { number: Number(number), firstSeq: Number(firstSeq), isSynced: unsynced === undefined };
 }
 
-/** The first list of members, in a cluster that elects its master. */
+/** The file with the initial member list, in a cluster with elections. */
 export const MEMBERS_NAME = 'members';
 
 export class Directory {
   readonly path: string;
-  /** Whether a write counts only once it is on the disk. */
+  /** Whether writes must be synced to count as durable (`FSYNC=always`). */
   readonly isSynced: boolean;
   readonly disk: Disk;
   #identity: Identity | null = null;
   #lock: Lock | null = null;
-  /** Resolves when the files that `removeLater` was given are gone. */
+  /** Resolves when all files passed to `removeAsync` have been removed. */
   removed = Promise.resolve();
 
   constructor(path: string, isSynced: boolean, disk: Disk = DISK) {
@@ -56,22 +59,23 @@ export class Directory {
     this.disk = disk;
   }
 
-  /** Where a file in this directory is. */
+  /** The path of a file in this directory. */
   pathOf(name: string): string {
     return `${this.path}/${name}`;
   }
 
-  /** Remembers which directory this is, now that this process has locked it. */
+  /** Records the directory's inode and lock, once this process has locked it. */
   own(lock: Lock | null = null): void {
     this.#identity = statAt(this.disk, this.path);
     this.#lock = lock;
   }
 
   /**
-   * Throws unless the next start would find this file here. If the directory was removed or moved away under a running
-   * node, the file was replaced, or another machine has taken the directory, nothing that is written may count.
+   * Throws unless a restart would find `file` at its path. No write may count as durable if the
+   * directory was removed or moved under the running node, the file was replaced, or another
+   * machine has taken the lock.
    *
-   * @param file the open file of this name; null before the first log
+   * @param file the open file called `name`; null before the first log is created
    */
   mustHold(file: LogFile | null, name: string): void {
     this.#lock?.mustHold();
@@ -82,27 +86,27 @@ export class Directory {
     }
   }
 
-  /** The files of logs, in the order in which they were created. */
+  /** Lists the segments in creation order. */
   segments(): SegmentName[] {
     const names = this.disk.readdirSync(this.path).map(segmentNameIn);
     return names.filter((name) => name !== null).sort((a, b) => a.number - b.number);
   }
 
-  /** Creates a file that begins with `head`; null if there is no room. */
+  /** Creates a file that starts with `head`. Returns null if the disk is full. */
   createFile(name: string, head: Uint8Array): LogFile | null {
     let file: LogFile | null = null;
     try {
       file = this.#create(name, 'w');
       if (file.write(head)) return file;
     } catch {
-      // No room for a file is no room.
+      // Treat any failure to create the file as a full disk.
     }
     file?.close();
     this.remove(name);
     return null;
   }
 
-  /** Gives a file another name; false if that is not possible. */
+  /** Renames a file. Returns false on failure. */
   rename(from: string, to: string): boolean {
     try {
       this.disk.renameSync(this.pathOf(from), this.pathOf(to));
@@ -113,8 +117,8 @@ export class Directory {
   }
 
   /**
-   * Replaces a file by another one of these bytes, which is synced first. Null if there is no room. Throws if it cannot be
-   * synced.
+   * Atomically replaces a file: writes `chunks` to a temporary file, syncs it and renames it.
+   * Returns null if the disk is full, and throws if the sync fails for another reason.
    */
   replace(name: string, chunks: Iterable<Uint8Array>): LogFile | null {
     const file = this.createFile(NEXT_NAME, new Uint8Array());
@@ -138,7 +142,10 @@ export class Directory {
     return freeName('discarded', (name) => ({ name, file: this.#create(name, 'wx') }));
   }
 
-  /** Moves files of the log `logId` to names such as `discarded-<logId>-<n>.ndjson`, where they stay. */
+  /**
+   * Renames the segments of log `logId` to `discarded-<logId>-<n>.ndjson`. These files are never
+   * deleted.
+   */
   setAside(segments: readonly SegmentName[], logId: string): void {
     const safe = logId.replaceAll(/[^\w.-]/g, '_').slice(0, 100);
     for (const name of segments.map(segmentFile)) {
@@ -148,12 +155,12 @@ export class Directory {
         );
         this.remove(name);
       } catch {
-        // It stays under its name, and the next start tries again.
+        // The segment keeps its name, and the next startup retries.
       }
     }
   }
 
-  /** The text of a small file, without its last line end; null if there is none. */
+  /** Reads a small file and trims its text. Returns null if the file does not exist. */
   readText(name: string): string | null {
     try {
       return readFileSync(this.pathOf(name), 'utf8').trim();
@@ -163,7 +170,7 @@ export class Directory {
     }
   }
 
-  /** Replaces a small file by another one with this line, in one step, and syncs it. */
+  /** Atomically replaces a small file with `line`, and syncs it. */
   writeText(name: string, line: string): void {
     const next = `${name}.new`;
     try {
@@ -182,28 +189,31 @@ export class Directory {
     }
   }
 
-  /** Removes a file, if it is there and can be removed. */
+  /** Removes a file, ignoring errors. */
   remove(name: string): void {
     try {
       this.disk.unlinkSync(this.pathOf(name));
     } catch {
-      // A file that stays does no harm.
+      // A leftover file is harmless.
     }
   }
 
-  /** Removes files, one after the other: those that stay after a crash have no gap between them. */
+  /**
+   * Removes a file in the background. Removals run in order, so a crash leaves no gap between the
+   * remaining segments.
+   */
   removeLater(name: string): void {
-    // A large file takes long to remove. One that stays does no harm: the next start removes it.
+    // Unlinking a large file is slow. Errors are ignored: the next startup removes leftovers.
     const unlink = (done: () => void) => this.disk.unlink(this.pathOf(name), () => done());
     this.removed = this.removed.then(() => new Promise<void>(unlink));
   }
 
-  /** Makes the names in the directory durable. */
+  /** Syncs the directory, which makes its file names durable. */
   sync(): void {
     if (this.isSynced) syncDirectory(this.disk, this.path);
   }
 
-  /** As `sync`, without blocking. */
+  /** Like `sync`, but non-blocking. */
   syncLater(done: (error: Error | null) => void): void {
     this.disk.open(this.path, 'r', (error, fd) => {
       if (error !== null) done(error);
@@ -216,7 +226,10 @@ export class Directory {
   }
 }
 
-/** Whether a node has kept a log at `path`, or what belongs to one. Where that cannot be seen, it may have. */
+/**
+ * Whether `path` contains a segment or a member list. Also true if the directory exists but cannot
+ * be read.
+ */
 export function holdsLog(path: string): boolean {
   try {
     return readdirSync(path).some((name) => name === MEMBERS_NAME || segmentNameIn(name) !== null);
@@ -225,7 +238,7 @@ export function holdsLog(path: string): boolean {
   }
 }
 
-/** Syncs the names in the directory at `path`. */
+/** Syncs the directory at `path`. */
 export function syncDirectory(disk: Disk, path: string): void {
   const fd = disk.openSync(path, 'r');
   try {
@@ -235,7 +248,7 @@ export function syncDirectory(disk: Disk, path: string): void {
   }
 }
 
-/** Calls `create` with the first name `<stem>-<n>.ndjson` that is free. */
+/** Calls `create` with the first unused name `<stem>-<n>.ndjson`. */
 function freeName<Made>(stem: string, create: (name: string) => Made): Made {
   for (let n = 1; ; n += 1) {
     try {

@@ -1,6 +1,6 @@
 /**
- * Keeps the entries that are cut off a log in a file of their own, in the format of the log, for people to look at.
- * It is written in pieces, because the entries may be most of a large log.
+ * Saves truncated entries to a separate file in the log's format, for operators to inspect. The
+ * file is written in chunks, because the entries may be most of a large log.
  */
 import { type EpochStart, startAt } from '../core/log/epochs.ts';
 import type { KeyIndex } from '../core/log/idempotency.ts';
@@ -13,7 +13,10 @@ import { RecordBuffer } from './record-buffer.ts';
 const PIECE_BYTES = 1024 * 1024;
 const PIECE_ENTRIES = 1000;
 
-/** Writes the entries from `from` on to a new file; returns its name, or null if there is no room. */
+/**
+ * Writes the entries from seq `from` onward to a new file. Returns its name, or null if the disk is
+ * full.
+ */
 export function setAside(
   directory: Directory,
   logId: string,

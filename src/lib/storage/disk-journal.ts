@@ -1,6 +1,6 @@
 /**
- * The journal of a log on disk: turns each change of the core's log into records, and writes them with one write. A
- * change without room does not happen; a failed sync ends the process.
+ * The on-disk journal: encodes each change to the core's log as records, and appends them with a
+ * single write. If the disk is full, the change is rejected; a failed sync is fatal to the process.
  */
 
 import { type Ballot, compareBallots, newerBallot } from '../core/ballot.ts';
@@ -21,7 +21,7 @@ import { Reserve } from './reserve.ts';
 import type { Segments } from './segments.ts';
 
 export interface JournalOptions extends SyncOutcome {
-  /** A file is followed by the next one once it has so many bytes. */
+  /** The size at which a new segment is started. */
   readonly segmentBytes: number;
 }
 
@@ -32,21 +32,25 @@ export class DiskJournal implements Journal {
   readonly #records = new RecordBuffer();
   readonly #reserve: Reserve;
   readonly #segmentBytes: number;
-  /** The last file is followed by the next one when it has so many bytes. */
+  /** The size at which the active segment is rolled. */
   #fullAt: number;
   #logId: string | null;
-  /** The newest ballot in the files. */
+  /** The highest ballot on disk. */
   #ballot: Ballot;
-  /** The last writer in the last file; null if the next entry needs a writer record before it. */
+  /**
+   * The last writer recorded in the active segment; null if the next entry must be preceded by a
+   * writer record.
+   */
   #writer: Ballot | null;
   #isComplete: boolean;
   readonly #machineRun: string | null;
   readonly #members: MemberStore | null;
 
   /**
-   * @param isComplete whether the files say that the node is complete
-   * @param machineRun the run of the machine, without which unsynced writes may be lost; null if all writes are synced
-   * @param members what is kept of the members; null where no master is elected
+   * @param isComplete whether the files record that the node is complete
+   * @param machineRun the OS boot id, which bounds the lifetime of unsynced writes; null if all
+   *   writes are synced
+   * @param members the persisted membership; null in a cluster without elections
    */
   constructor(
     directory: Directory,
@@ -72,7 +76,8 @@ export class DiskJournal implements Journal {
     const outcome = {
       onSynced: () => options.onSynced(),
       onFailed: (error: Error) => {
-        // What is on such a disk only the next start can tell. It needs room for a trim, and takes no entries without more.
+        // Only a restart can determine what is on the disk now. Free the reserved space, so that
+        // the restarted node can trim; it accepts no entries until the space is reserved again.
         if (isFull(error)) this.#reserve.release();
         options.onFailed(error);
       },
@@ -107,7 +112,9 @@ export class DiskJournal implements Journal {
     return this.#commit.written.length;
   }
 
-  /** Begins an empty log in a new file. The files of another log with entries stay under other names. */
+  /**
+   * Starts an empty log in a new segment. The segments of a different, non-empty log are archived.
+   */
   begin(logId: string, ballot: Ballot, base: LogBase): boolean {
     if (!this.#commit.check()) return false;
     const { start: firstSeq, trimmedTime = 0 } = base;
@@ -131,7 +138,7 @@ export class DiskJournal implements Journal {
     const { logId, firstSeq, start, complete, isCut } = header;
     const ballot = { epoch: header.ballot.epoch, writer: header.ballot.writer };
     const machineRun = complete ? this.#machineRun : null;
-    // The members of a record have one order.
+    // The decoder requires a fixed field order.
     const epochs = header.epochs.map(({ epoch, firstSeq: from, writer }) => {
       return { epoch, firstSeq: from, writer };
     });
@@ -141,8 +148,10 @@ export class DiskJournal implements Journal {
   }
 
   /**
-   * Goes on in another file, from `firstSeq` on: what is behind that is cut off. False if there is no room.
-   * @param time the newest one before that, which outlives the files before
+   * Starts a new segment at `firstSeq`, which truncates any entries from that seq onward. Returns
+   * false if the disk is full.
+   * @param time the latest timestamp before `firstSeq`, repeated so that it outlives the earlier
+   *   segments
    */
   #follow(firstSeq: number, epochs: readonly EpochStart[], time: number): boolean {
     const logId = this.#logId as string;
@@ -152,7 +161,7 @@ export class DiskJournal implements Journal {
     const isCut = firstSeq <= this.#length;
     this.#addHeader({ ...place, ballot: this.#ballot, complete: this.#isComplete, isCut });
     if (time > 0) this.#records.add({ time });
-    // Another machine may have made a file of this name.
+    // If another machine has taken the lock, it may have created a file with the same name.
     if (!this.#commit.check()) return false;
     if (!this.#segments.follow(firstSeq, this.#records.bytes)) return false;
     this.#writer = null;
@@ -178,7 +187,10 @@ export class DiskJournal implements Journal {
     return this.#synced();
   }
 
-  /** Synced also with `FSYNC=never`, so that no earlier record of this kind counts. */
+  /**
+   * Syncs even with `FSYNC=never`, so that a crash cannot leave an earlier `complete` record in
+   * effect.
+   */
   complete(): boolean {
     if (!this.#writeNeeded({ complete: true, machineRun: this.#machineRun })) return false;
     if (!this.#try(() => this.#segments.syncLast())) return false;
@@ -202,10 +214,11 @@ export class DiskJournal implements Journal {
     }
     const isFull = this.#segments.lastBytes >= this.#fullAt;
     if (isFull && !this.#follow(firstSeq, log.epochs, log.newestTime)) {
-      // Without room for another file this one grows on.
+      // No space for a new segment: keep appending to this one.
       this.#fullAt = this.#segments.lastBytes + this.#segmentBytes;
     }
-    // Without syncs entries count once they are written, so the log must be at its place before the write.
+    // With `FSYNC=never` entries count as soon as they are written, so check that the log is in
+    // place before writing.
     if (this.isDurableAtOnce && !this.#commit.checkOnce()) return false;
     this.#records.clear();
     const isNewWriter = this.#writer === null || compareBallots(this.#writer, ballot) !== 0;
@@ -224,7 +237,9 @@ export class DiskJournal implements Journal {
     return !isMarked || this.#synced();
   }
 
-  /** Adds entries of several epochs; the writer record of the first epoch is already there. */
+  /**
+   * Encodes entries that span several epochs. The caller has added the first epoch's writer record.
+   */
   #addRuns(
     firstSeq: number,
     messages: PackedMessages,
@@ -266,11 +281,11 @@ export class DiskJournal implements Journal {
   noteTime(openMs: number): void {
     this.#records.clear();
     this.#records.add({ openMs });
-    // Also a node that nobody appends to learns in time that its directory was taken.
+    // The check also lets an idle node notice promptly that it has lost its directory.
     if (this.#commit.check()) this.#write();
   }
 
-  /** Waits until everything that was written is on the disk, and closes the file. */
+  /** Waits for pending syncs and removals, then closes the segments. */
   async close(): Promise<void> {
     await this.#commit.idle();
     await this.#directory.removed;
@@ -281,19 +296,25 @@ export class DiskJournal implements Journal {
     return !this.#commit.hasFailed && this.#segments.write(this.#records.bytes);
   }
 
-  /** Writes a record without which there will be no more room, or no master. */
+  /**
+   * Writes a record that is needed to free space or to elect a master, using the reserved space if
+   * necessary.
+   */
   #writeNeeded(record: RareRecord): boolean {
     this.#records.clear();
     this.#records.add(record);
     return this.#write() || (this.#reserve.release() && this.#write());
   }
 
-  /** Syncs the last write; returns whether the next start will find it. */
+  /** Syncs the last write. Returns whether a restart would find it. */
   #synced(): boolean {
     return this.#try(() => this.#segments.sync()) && this.#commit.check();
   }
 
-  /** Calls `sync`, which returns false if there is no room. If it throws the journal has failed for good. */
+  /**
+   * Calls `sync`, which returns false if the disk is full. If it throws, the journal fails
+   * permanently.
+   */
   #try(sync: () => unknown): boolean {
     try {
       return sync() !== false;

@@ -1,10 +1,10 @@
 /**
- * The disk of a node's log: the calls of `node:fs` that it makes, and the errors of storage. An error has one line for
- * people, and an exit code of sysexits.h that tells a supervisor its kind.
+ * The `node:fs` calls that storage uses, and storage errors. Each error has a one-line message and
+ * a sysexits.h exit code, by which a supervisor can classify it.
  */
 import * as fs from 'node:fs';
 
-/** Tests pass other calls, for a disk that is full, fails, or is slow. */
+/** Tests replace these calls to simulate a full, failing or slow disk. */
 export type Disk = Pick<
   typeof fs,
   | 'close'
@@ -29,15 +29,15 @@ export type Disk = Pick<
 
 export const DISK: Disk = fs;
 
-/** The log on the disk is damaged. */
+/** The log on disk is corrupt. */
 export const EXIT_DAMAGED = 65;
 /** The directory or the log in it cannot be created or written. */
 export const EXIT_CANNOT_WRITE = 73;
-/** The disk failed to read or to sync. */
+/** A read or sync failed. */
 export const EXIT_IO = 74;
-/** Another process uses the directory. */
+/** Another process has locked the directory. */
 export const EXIT_IN_USE = 75;
-/** The directory is that of a cluster with other members: the configuration is wrong. */
+/** The directory belongs to a cluster with different members, which is a configuration error. */
 export const EXIT_OTHER_MEMBERS = 78;
 
 export class StorageError extends Error {
@@ -50,17 +50,20 @@ export class StorageError extends Error {
   }
 }
 
-/** The error for a file or directory that cannot be opened or made. */
+/** The error for a file or directory that cannot be opened or created. */
 export function cannotUse(path: string, error: unknown): StorageError {
   return new StorageError(EXIT_CANNOT_WRITE, `${path}: cannot be used: ${codeOf(error)}`);
 }
 
-/** The system's error code, such as `ENOSPC`. */
+/** The OS error code, such as `ENOSPC`. */
 export function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException | null)?.code ?? String(error);
 }
 
-/** Writes all bytes at `position`, or throws. A disk that takes none and says nothing is full. */
+/**
+ * Writes all bytes at `position`, or throws. A write of zero bytes without an error is treated as
+ * ENOSPC.
+ */
 export function writeAll(disk: Disk, fd: number, bytes: Uint8Array, position: number): void {
   for (let done = 0; done < bytes.length; ) {
     const written = disk.writeSync(fd, bytes, done, bytes.length - done, position + done);
@@ -69,12 +72,12 @@ export function writeAll(disk: Disk, fd: number, bytes: Uint8Array, position: nu
   }
 }
 
-/** Whether a system call failed for want of room. */
+/** Whether a system call failed because the disk or the quota is full. */
 export function isFull(error: unknown): boolean {
   return ['ENOSPC', 'EDQUOT'].includes(codeOf(error));
 }
 
-/** Whether a system call failed, as opposed to a defect of this program. */
+/** Whether the error comes from a system call, as opposed to a bug in this program. */
 export function isSystemError(error: unknown): boolean {
   return error instanceof Error && 'syscall' in error;
 }

@@ -1,19 +1,23 @@
 /**
- * Group commit: decides when written entries are durable. A sync takes far longer than a write, so there is one sync at
- * a time, and all writes during a sync share the next one. A finished sync makes durable what was written before it
- * began. It says nothing about the file's name. So before entries count, the log must still be at its place, where
- * the next start looks for it.
+ * Group commit: decides when written entries are durable. A sync is far slower than a write, so
+ * only one runs at a time, and all writes made during a sync share the next one. A sync covers the
+ * data written before it started, but does not prove that the file still has its name. Entries
+ * therefore count as durable only after a check that the log is still where a restart would look
+ * for it.
  */
 import type { Segments } from './segments.ts';
 
 export interface SyncOutcome {
-  /** More entries are durable. */
+  /** Called when more entries have become durable. */
   readonly onSynced: () => void;
-  /** A sync failed, or the log is not at its place: what the disk holds is unknown, and no later sync can tell. */
+  /**
+   * Called when a sync fails or the log is no longer in place. The disk's contents are then
+   * unknown, and a later sync proves nothing.
+   */
   readonly onFailed: (error: Error) => void;
 }
 
-/** Which entries a log on disk has. */
+/** The range of entries in a log on disk. */
 export interface Extent {
   /** The seq of the first entry. */
   readonly start: number;
@@ -23,17 +27,17 @@ export interface Extent {
 
 export class GroupCommit {
   readonly #segments: Segments;
-  /** Whether a write counts only once it is on the disk. */
+  /** Whether writes must be synced to count as durable (`FSYNC=always`). */
   readonly #isSynced: boolean;
   readonly #outcome: SyncOutcome;
-  /** What was written, which may not be durable yet. */
+  /** The written range, which may not be durable yet. */
   written: Extent;
-  /** What the next start finds, whatever happens. */
+  /** The range that survives a crash. */
   durable: Extent;
-  /** Counts calls of `settle`, after which the result of a sync that began before does not count. */
+  /** Incremented by `settle`, to invalidate the result of a sync in flight. */
   #incarnation = 0;
   #isBusy = false;
-  /** Whether the place of the log was checked in this turn of the event loop. */
+  /** Whether `checkOnce` has run in this event loop iteration. */
   #isChecked = false;
   hasFailed = false;
   #whenIdle: (() => void)[] = [];
@@ -48,18 +52,21 @@ export class GroupCommit {
     segments.trim(extent.start);
   }
 
-  /** Notes what was written, and syncs it. */
+  /** Records a write and schedules a sync. */
   wrote({ start = this.written.start, length = this.written.length }: Partial<Extent>): void {
     this.written = { start, length };
     if (!this.#isSynced) this.#settled(this.written);
     else if (!this.#isBusy) {
       this.#isBusy = true;
-      // All appends of this turn of the event loop share the sync.
+      // All appends of this event loop iteration share the sync.
       setImmediate(() => this.#sync());
     }
   }
 
-  /** Checks that the log is still at its place, and fails if it is not. */
+  /**
+   * Checks that the log is still in place, and fails permanently if it is not. Returns false after
+   * any failure.
+   */
   check(): boolean {
     try {
       this.#segments.mustBeThere();
@@ -69,21 +76,23 @@ export class GroupCommit {
     return !this.hasFailed;
   }
 
-  /** Notes that the log now has exactly these entries, all of them durable. */
+  /** Records that the log now consists of exactly these entries, all of them durable. */
   settle(extent: Partial<Extent>): void {
     this.#incarnation += 1;
     this.written = { ...this.written, ...extent };
     this.#settled(this.written);
   }
 
-  /** The log is durable to this extent, so the files before it are not needed any more. */
+  /** Marks `extent` as durable and removes the segments before its start. */
   #settled(extent: Extent): void {
     this.durable = extent;
     // Also if the start is unchanged: a fully trimmed file can be removed only after a new file follows it.
     this.#segments.trim(extent.start);
   }
 
-  /** As `check`, but once for all appends of a turn of the event loop, whose answers leave together. */
+  /**
+   * Like `check`, but only once per event loop iteration, whose responses are all sent together.
+   */
   checkOnce(): boolean {
     if (this.#isChecked) return !this.hasFailed;
     this.#isChecked = true;
@@ -93,14 +102,14 @@ export class GroupCommit {
     return this.check();
   }
 
-  /** Fails for good, after any failed sync. */
+  /** Enters the permanent failed state and notifies the listener once. */
   fail(error: Error): void {
     if (this.hasFailed) return;
     this.hasFailed = true;
     this.#outcome.onFailed(error);
   }
 
-  /** Resolves when no sync is running or due. */
+  /** Resolves when no sync is running or scheduled. */
   idle(): Promise<void> {
     return new Promise((resolve) => {
       if (this.#isBusy) this.#whenIdle.push(resolve);

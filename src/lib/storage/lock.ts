@@ -1,14 +1,16 @@
 /**
- * Locks a directory for one process. The lock is a Unix domain socket in the directory on which the process listens.
- * The kernel knows whether a process listens: a killed holder has lost the lock, a stopped one still has it. Process
- * ids are not involved, so it also works across containers that share the directory.
+ * An exclusive lock on a directory, implemented as a listening Unix domain socket inside it. The
+ * kernel tracks the listener, so a killed process loses the lock and a suspended one keeps it. No
+ * PIDs are involved, so the lock also works across containers that share the directory.
  *
- * Every process listens on a socket of its own, with a unique name, and then looks for the sockets of others. Of two
- * that start together at least one sees the other and gives up, so there are never two holders. Only the holder
- * removes the sockets of dead processes.
+ * Each process first listens on its own uniquely named socket, and then probes the other sockets.
+ * If two start at the same time, at least one sees the other and backs off, so there are never two
+ * holders. Only the holder removes stale sockets.
  *
- * Another kernel that shares the directory (NFS) cannot reach a socket, and takes its process for dead. So the holder also
- * has a file there, which the next holder removes before it reads the log. Who misses its file keeps nothing any more.
+ * Another machine that shares the directory (NFS) cannot connect to the socket, and considers it
+ * stale. The holder therefore also creates an owner file, which the next holder removes before it
+ * reads the log. A process whose owner file has been replaced is fenced: none of its later writes
+ * count.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -17,26 +19,31 @@ import * as net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codeOf, EXIT_CANNOT_WRITE, EXIT_IN_USE, StorageError } from './disk.ts';
 
-/** The name of a process's socket. */
+/** Matches the name of a lock socket. */
 const LOCK_NAME = /^lock-[0-9a-f]{16}\.sock$/;
-/** The name of a holder's file. */
+/** Matches the name of an owner file. */
 const OWNER_NAME = /^owner-[0-9a-f]{16}$/;
-/** The longest socket path of the kernel: 108 bytes on Linux, 104 elsewhere, with a zero byte. */
+/**
+ * The kernel's limit on socket paths is 108 bytes on Linux and 104 elsewhere, including the
+ * terminating NUL.
+ */
 const SOCKET_PATH_BYTES_MAX = 103;
-/** Processes that start at the same moment may all give up; each makes so many attempts. */
+/** Processes that start at the same time may all back off, so each one retries. */
 const ATTEMPTS = 5;
 const PAUSE_MS_MAX = 50;
-/** A stopped holder accepts no connection; so many may connect before the kernel refuses one. */
+/** A suspended holder accepts no connections. This many can queue before the kernel refuses one. */
 const BACKLOG = 4096;
 
 export interface Lock {
-  /** Throws a `StorageError` if another process has taken the directory. */
+  /** Throws a `StorageError` if another process has taken the lock. */
   mustHold(): void;
-  /** Gives the directory up for other processes. */
+  /** Releases the lock. */
   release(): Promise<void>;
 }
 
-/** Locks the directory for this process. Throws a `StorageError` if another process has it. */
+/**
+ * Locks the directory for this process. Throws a `StorageError` if another process holds the lock.
+ */
 export async function lockDirectory(directory: string): Promise<Lock> {
   const fd = fs.openSync(directory, 'r');
   try {
@@ -53,7 +60,9 @@ export async function lockDirectory(directory: string): Promise<Lock> {
   }
 }
 
-/** A path of the directory that is short enough for a socket; `fd` is open on the directory. */
+/**
+ * Returns a path to the directory that is short enough for a socket. `fd` is the open directory.
+ */
 function socketPlace(directory: string, fd: number): string {
   const name = `lock-${'0'.repeat(16)}.sock`;
   if (Buffer.byteLength(`${directory}/${name}`) <= SOCKET_PATH_BYTES_MAX) return directory;
@@ -76,7 +85,7 @@ async function tryLock(directory: string, place: string, fd: number): Promise<Lo
     await new Promise((resolve) => server.close(resolve));
   };
   const others = await othersIn(directory, place, name);
-  // Before this process listened, a holder may have removed the socket as that of a dead process.
+  // A holder may have removed this socket as stale before it was listening.
   if (others.someoneLives || !fs.existsSync(`${directory}/${name}`)) {
     await release();
     return null;
@@ -99,10 +108,10 @@ function othersThan(name: string, directory: string): string[] {
   return fs.readdirSync(directory).filter((one) => OWNER_NAME.test(one) && one !== name);
 }
 
-/** Throws if the file has given way to that of another holder. */
+/** Throws if the owner file has been replaced by that of another process. */
 function mustOwn(directory: string, name: string): void {
   try {
-    // NFS asks its server when a file is opened, and not for a look at its name.
+    // NFS revalidates with the server on open, but may serve a stat from its cache.
     fs.closeSync(fs.openSync(`${directory}/${name}`, 'r'));
   } catch (error) {
     if (!['ENOENT', 'ESTALE'].includes(codeOf(error)) || !fs.existsSync(directory)) return;
@@ -111,7 +120,10 @@ function mustOwn(directory: string, name: string): void {
   }
 }
 
-/** Looks for the sockets of other processes: whether one is alive, and the names of dead ones. */
+/**
+ * Probes the sockets of other processes. Returns whether any is live, and the names of the stale
+ * ones.
+ */
 async function othersIn(directory: string, place: string, own: string) {
   const dead: string[] = [];
   for (const name of fs.readdirSync(directory)) {
@@ -122,7 +134,9 @@ async function othersIn(directory: string, place: string, own: string) {
   return { someoneLives: false, dead };
 }
 
-/** Listens at `path`; closes every connection at once, and does not keep the process alive. */
+/**
+ * Listens at `path`. The server closes connections immediately and does not keep the process alive.
+ */
 async function listen(directory: string, path: string): Promise<net.Server> {
   const server = net.createServer((socket) => socket.destroy());
   server.unref();
@@ -139,8 +153,8 @@ async function listen(directory: string, path: string): Promise<net.Server> {
 }
 
 /**
- * Whether a process may listen at `path`. Only a refused connection proves that none does; a full queue or a lack of
- * permission does not.
+ * Whether a process may be listening at `path`. Only ECONNREFUSED and ENOENT prove that none is; a
+ * full backlog or a permission error does not.
  */
 async function isListening(path: string): Promise<boolean> {
   const socket = net.connect(path);
@@ -158,6 +172,6 @@ function remove(path: string): void {
   try {
     fs.unlinkSync(path);
   } catch {
-    // Another process has removed it.
+    // Another process has already removed it.
   }
 }

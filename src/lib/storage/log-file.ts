@@ -1,6 +1,6 @@
 /**
- * A file that grows by whole writes: a write adds all its bytes or none. The rest of a failed write is cut off at
- * once, or, if that fails as well, before the next write. So nothing is ever written behind a part of a record.
+ * An append-only file with all-or-nothing writes. A partial write is truncated immediately or, if
+ * that fails too, before the next write. So nothing is ever written after a partial record.
  */
 import type { Stats } from 'node:fs';
 import { codeOf, type Disk, isFull, writeAll } from './disk.ts';
@@ -13,7 +13,7 @@ export class LogFile {
   readonly #fd: number;
   #identity: Identity;
   #end: number;
-  /** Whether there may be bytes behind the end. */
+  /** Whether a failed write may have left bytes after `#end`. */
   #isRagged = false;
   #isSyncing = false;
   #isClosed = false;
@@ -26,14 +26,14 @@ export class LogFile {
     this.#end = end;
   }
 
-  /** How many bytes it has. */
+  /** The file's size in bytes. */
   get end(): number {
     return this.#end;
   }
 
   /**
-   * Throws unless `path` names this file: what is written to a file that was removed, moved away or replaced is not
-   * found by the next start, even if it is synced.
+   * Throws unless `path` still refers to this file. A restart would not find data written to a
+   * removed, moved or replaced file, even if it was synced.
    */
   mustBeAt(path: string): void {
     const found = statAt(this.#disk, path);
@@ -43,7 +43,7 @@ export class LogFile {
     if (!isSame(found, this.#identity)) throw new Error(`${path}: was replaced by another file`);
   }
 
-  /** Writes `bytes` at the end; false after any failure, such as a full disk. */
+  /** Appends `bytes`. Returns false on any failure, such as a full disk. */
   write(bytes: Uint8Array): boolean {
     try {
       if (this.#isRagged) this.#trim();
@@ -55,18 +55,21 @@ export class LogFile {
       try {
         this.#trim();
       } catch {
-        // The next write tries again.
+        // The next write retries the truncation.
       }
       return false;
     }
   }
 
-  /** Syncs what was written. */
+  /** Syncs the file's data. */
   sync(): void {
     this.#disk.fdatasyncSync(this.#fd);
   }
 
-  /** The same; false if there is no room, which NFS and quotas tell only then. Throws for any other failure. */
+  /**
+   * Like `sync`, but returns false if the disk is full, which NFS and quotas report only at sync
+   * time.
+   */
   syncIfRoom(): boolean {
     try {
       this.sync();
@@ -77,7 +80,7 @@ export class LogFile {
     }
   }
 
-  /** Syncs what was written up to now, and calls back. */
+  /** Syncs everything written so far, without blocking. */
   syncLater(done: (error: Error | null) => void): void {
     this.#isSyncing = true;
     this.#disk.fdatasync(this.#fd, (error) => {
@@ -87,7 +90,10 @@ export class LogFile {
     });
   }
 
-  /** Closes the file, after a running sync: the system could reuse its descriptor for another file. */
+  /**
+   * Closes the file. If a sync is running, the close is deferred, because the OS could reuse the
+   * descriptor for another file.
+   */
   close(): void {
     if (!this.#isClosed && !this.#isSyncing) this.#disk.closeSync(this.#fd);
     this.#isClosed = true;
@@ -99,7 +105,7 @@ export class LogFile {
   }
 }
 
-/** The identity of the file at `path`; throws if there is none, or the system cannot tell. */
+/** The identity of the file at `path`. Throws if the file does not exist or stat fails. */
 export function statAt(disk: Disk, path: string): Identity {
   try {
     return disk.statSync(path);

@@ -1,7 +1,8 @@
 /**
- * What a disk keeps of its cluster beside the log: `members`, the first list as it was configured; `members.json`, the
- * newest list that a master has written; and `disk.json`, the identity of the disk. They are replaced in one step, and
- * synced whatever `FSYNC` says, because others rely on what they are told.
+ * The cluster metadata stored next to the log: `members` is the initial list as configured,
+ * `members.json` the latest list written by a master, and `disk.json` the disk's identity. Each
+ * file is replaced atomically and synced regardless of `FSYNC`, because other nodes rely on what
+ * this node reports from them.
  */
 import { randomBytes } from 'node:crypto';
 import { firstList, type MemberList, type MemberStore, memberListOf } from '../core/member-list.ts';
@@ -13,19 +14,25 @@ const DISK_NAME = 'disk.json';
 const FORMAT = 'replicated-log-members/1';
 const IDENTITY_BYTES = 8;
 
-/** How the log was found. */
+/** The state of the log at startup. */
 interface Found {
   readonly hasLog: boolean;
-  /** Whether unsynced writes of an earlier run may be lost. */
+  /** Whether unsynced writes made under the given OS boot id may have been lost. */
   readonly mayLack: (machineRun: string | null) => boolean;
-  /** The run of the machine during which writes count; null if all are synced. */
+  /**
+   * The current OS boot id, which bounds the lifetime of unsynced writes; null if all writes are
+   * synced.
+   */
   readonly machineRun: string | null;
 }
 
 interface Identity {
   readonly disk: string;
   readonly machineRun: string | null;
-  /** Whether it may have had its seat since the log began; not if somebody has removed the identity of a copy. */
+  /**
+   * Whether this disk may have occupied its voter slot since the log began. False once `disk.json`
+   * has been deleted, as is done for a copied disk.
+   */
   readonly mayBeFirst: boolean;
 }
 
@@ -35,7 +42,7 @@ export class MemberFile implements MemberStore {
   readonly #directory: Directory;
   list: MemberList;
 
-  /** @param configured the list in one line, as `members` keeps it */
+  /** @param configured the configured list as one line, in the format of the `members` file */
   constructor(directory: Directory, configured: string, { hasLog, mayLack, machineRun }: Found) {
     this.#directory = directory;
     const identity = readIdentity(directory);
@@ -67,7 +74,10 @@ export class MemberFile implements MemberStore {
   }
 }
 
-/** Without `MEMBERS` a member does not start: alone it could begin a log of its own. */
+/**
+ * Throws if the directory belongs to a member. Started without `MEMBERS` or `JOIN`, the node could
+ * create a diverging log on its own.
+ */
 export function refuseMember(directory: Directory): void {
   const first = directory.readText(MEMBERS_NAME);
   const { members = [] } = readList(directory) ?? {};
@@ -79,11 +89,13 @@ export function refuseMember(directory: Directory): void {
   throw new StorageError(EXIT_OTHER_MEMBERS, message);
 }
 
-/** Keeps the first list; before there is a log it may still be corrected. Returns which one counts. */
+/**
+ * Stores the initial list, which may be corrected until a log exists. Returns the list in effect.
+ */
 function keepFirst(directory: Directory, configured: string, hasLog: boolean): string {
   const kept = directory.readText(MEMBERS_NAME);
   if (kept === configured || (kept !== null && hasLog)) return kept;
-  // A reader is told the list.
+  // A read replica has no configured list; it receives one from the master.
   if (configured === '') return kept ?? '';
   directory.writeText(MEMBERS_NAME, configured);
   return configured;
@@ -94,7 +106,7 @@ function firstOf(text: string): MemberList {
   return firstList(entries.map(([id = '', url = '']) => ({ id, url })));
 }
 
-/** The newest list that a master has written; null if there is none. */
+/** The latest list written by a master; null if there is none. */
 function readList(directory: Directory): MemberList | null {
   const { format, list } = readJson(directory, LIST_NAME) ?? { format: FORMAT, list: null };
   const read = list === null ? null : memberListOf(list);

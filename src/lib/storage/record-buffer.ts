@@ -1,6 +1,6 @@
 /**
- * Encodes records one behind the other into one run of bytes, so that a call of the journal writes once, however many
- * entries it has. The buffer is reused, because this is on the path of every append.
+ * Encodes records into one contiguous buffer, so that each journal call makes a single write
+ * however many entries it has. The buffer is reused, because this is the hot path of every append.
  */
 import type { EntryKeys } from '../core/log/idempotency.ts';
 import { type PackedMessages, timesOf } from '../core/log/messages.ts';
@@ -20,17 +20,17 @@ const KEPT_BYTES_MAX = 4 * 1024 * 1024;
 /** Up to this length a loop copies faster than `set`. */
 const LOOP_BYTES_MAX = 48;
 const HEX_DIGITS = new TextEncoder().encode('0123456789abcdef');
-/** The digits of a number up to 2^31. */
+/** The maximum number of digits of a number below 2^31. */
 const DIGITS_MAX = 10;
 const utf8 = new TextEncoder();
 
 export class RecordBuffer {
   #bytes = new Uint8Array(FIRST_BYTES);
   #end = 0;
-  /** The time of the next entry unless a record says another one: 0 at the beginning of a file; null if not known. */
+  /** The timestamp in effect for the next entry: 0 at the start of a segment, null if unknown. */
   time: number | null = null;
 
-  /** All records since `clear`; a view that is valid until the next call. */
+  /** All records since `clear`, as a view that is valid until the buffer is next modified. */
   get bytes(): Uint8Array {
     return this.#bytes.subarray(0, this.#end);
   }
@@ -44,13 +44,16 @@ export class RecordBuffer {
     if (this.#bytes.length > KEPT_BYTES_MAX) this.#bytes = new Uint8Array(FIRST_BYTES);
   }
 
-  /** Says that the next entries have this time, unless they have it already. */
+  /** Adds a time record for the following entries, unless that timestamp is already in effect. */
   addTime(time: number): void {
     if (time !== this.time) this.add({ time });
     this.time = time;
   }
 
-  /** Adds the entries of one append; consecutive entries with the same key are marked as belonging together. */
+  /**
+   * Adds the entries of one journal append. Consecutive entries with the same key are linked with
+   * `more`.
+   */
   addEntries(firstSeq: number, messages: PackedMessages, epoch: number, keys: EntryKeys): void {
     const { bytes, ends } = messages;
     const times = timesOf(messages);
@@ -91,7 +94,7 @@ export class RecordBuffer {
     this.#seal(first);
   }
 
-  /** Adds a record that is no entry. */
+  /** Adds a metadata record. */
   add(record: RareRecord): void {
     const first = this.#end;
     this.#addText(JSON.stringify(record).replaceAll(EMPTY_WRITER, NO_WRITER).slice(0, -1));
@@ -141,7 +144,7 @@ export class RecordBuffer {
     this.#end = at + count;
   }
 
-  /** Ends the record that began at `first` with its checksum and a newline. */
+  /** Ends the record that starts at offset `first` with its checksum and a newline. */
   #seal(first: number): void {
     this.#makeRoom(SEAL_LENGTH + 1);
     const sum = crc32(this.#bytes, first, this.#end);

@@ -1,40 +1,49 @@
 /**
- * The records of a log on disk. Each is one line of JSON, readable with `cat` and `grep`. It ends with a CRC-32 of the
- * bytes before it, which tells whether the line is whole:
+ * The on-disk record format. Each record is one line of JSON, readable with `cat` and `grep`, and
+ * ends with a CRC-32 of the preceding bytes, which detects torn and corrupt lines:
  * `{"seq":3,"epoch":1,"key":"k","message":"Msg3","crc":"1a2b3c4d"}`
  */
 
 import { type Ballot, NO_BALLOT } from '../core/ballot.ts';
 import type { EpochStart } from '../core/log/epochs.ts';
 
-/** The name of this format; it is in the first record of every file. */
+/** The format id in the header of every segment. */
 export const FORMAT = 'replicated-log/2';
-/** The format in which a log was a single file. */
+/** The earlier format, in which the log was a single file. */
 export const OLD_FORMAT = 'replicated-log/1';
 
 /**
- * The first record of a file: which log this is, and all that must be known of what came before it. It is one record, so
- * that a file of which a crash has left a part counts with all of that or not at all.
+ * The first record of a segment: the log id, and all state needed from earlier segments. It is a
+ * single record so that it is atomic: after a crash either all of it applies or none.
  */
 export interface HeaderRecord {
   readonly format: string;
   readonly logId: string;
-  /** The seq of the first entry that may follow. Entries from there on in the files before are cut off. */
+  /**
+   * The seq of the segment's first entry. Entries from this seq onward in earlier segments are
+   * truncated.
+   */
   readonly firstSeq: number;
-  /** Where the log began when this file did: the files before it are needed if that is before `firstSeq`. */
+  /**
+   * The log's start when the segment was created. Earlier segments are needed if it is below
+   * `firstSeq`.
+   */
   readonly start: number;
-  /** The epochs of the entries before `firstSeq` that a trimmed log still knows (`startsKept`). */
+  /** The epochs before `firstSeq` that a trimmed log still tracks. */
   readonly epochs: readonly EpochStart[];
-  /** The newest ballot that the node has promised to obey. */
+  /** The highest ballot that the node has promised. */
   readonly ballot: Ballot;
   /** Whether the node is complete; `machineRun` as in `CompleteRecord`. */
   readonly complete: boolean;
   readonly machineRun: string | null;
-  /** Whether entries from `firstSeq` on were cut off, so that the node had a log, though it may be empty now. */
+  /**
+   * Whether this segment was created by a truncation. The node then had entries, even if its log is
+   * now empty.
+   */
   readonly isCut: boolean;
 }
 
-/** What the header of a file says of a node of which nothing else is known. */
+/** The header fields of a node that has no other state. */
 export const NOTHING_PROMISED = {
   ballot: NO_BALLOT,
   complete: false,
@@ -43,8 +52,9 @@ export const NOTHING_PROMISED = {
 } as const;
 
 /**
- * The node is complete, with all records before this one. `machineRun`: this counts only during that run of the
- * machine, because not everything was synced; null: it always counts.
+ * Marks the node as complete: up to this record, it has lost nothing that it could have
+ * acknowledged. `machineRun` is the OS boot id during which this is valid, because not all writes
+ * were synced; null means always.
  */
 export interface CompleteRecord {
   readonly complete: true;
@@ -55,24 +65,25 @@ export interface CompleteRecord {
 export type RareRecord =
   | HeaderRecord
   | CompleteRecord
-  /** The first record of a log in the old format. */
+  /** The header of a format 1 log. */
   | { readonly format: string; readonly logId: string }
-  /** A ballot that the node has promised to obey. */
+  /** A ballot that the node has promised. */
   | { readonly ballot: Ballot }
-  /** The ballot that writes the entries from `from` on. */
+  /** A writer record: the ballot that wrote the entries from seq `from` onward. */
   | (Ballot & { readonly from: number })
-  /** The entries behind `cut` are cut off; only in the old format. */
+  /** Truncates the entries after `cut`. Format 1 only. */
   | { readonly cut: number }
-  /** The log begins at `start`: what was before is trimmed. */
+  /** Trims the entries before `start`. */
   | { readonly start: number }
-  /** Nodes have had the log open for so many ms in all, up to this record. */
+  /** The total time that the log has been open up to this record, across restarts. */
   | { readonly openMs: number }
-  /** The time of the entries behind it, in ms since 1970, up to the next such record; 0: they have none. */
+  /** The timestamp of the following entries, in Unix ms, until the next time record; 0 for none. */
   | { readonly time: number };
 
 /**
- * An entry. Its message is the JSON text at `textStart..textEnd - 1` of the bytes from which it was read. `more`: the
- * next entry belongs to the same keyed append; neither counts without the other.
+ * An entry. Its message is the JSON text at `textStart..textEnd - 1` of the buffer that it was read
+ * from. `more` means that the next entry belongs to the same keyed append, which is restored either
+ * entirely or not at all.
  */
 export interface EntryRecord {
   readonly seq: number;
@@ -83,11 +94,14 @@ export interface EntryRecord {
   readonly textEnd: number;
 }
 
-/** How many digits a checksum has. */
+/** The number of hex digits in a checksum. */
 export const CRC_DIGITS = 8;
-/** `,"crc":"1a2b3c4d"}` */
+/** The length of `,"crc":"1a2b3c4d"}`. */
 export const SEAL_LENGTH = 18;
 export const SEAL_HEAD = ',"crc":"';
 export const SEAL_TAIL = '"}';
-/** An unnamed writer on disk, and as the core has it. Quotes in a text are escaped, so neither can be part of one. */
+/**
+ * An empty writer id on disk and in the core. Quotes inside strings are escaped, so neither can
+ * occur in a string value.
+ */
 export const [NO_WRITER, EMPTY_WRITER] = ['"writer":null', '"writer":""'];

@@ -1,17 +1,19 @@
 /**
- * Room on the disk for the records that make room, or that elect a master who can: trims, promises, begin marks. It is a
- * file that is removed when such a record has no room. Nothing is appended then until the file is back.
+ * Reserves disk space for the records that free space or elect a master that can: trims, promises
+ * and epoch start markers. The reservation is a file, which is deleted when such a record does not
+ * fit. Appends are then rejected until the file can be recreated.
  */
 import { randomBytes } from 'node:crypto';
 import type { Directory } from './directory.ts';
 import { isFull, writeAll } from './disk.ts';
 
 const NAME = 'reserve';
-/** Room for more than a thousand records. */
+/** Enough for more than a thousand records. */
 const RESERVE_BYTES = 256 * 1024;
 /**
- * So much must be free for it: where a full disk is told only by a sync, which ends the process, entries would else be taken
- * again after each start.
+ * The free space required to create the file. Some file systems report a full disk only at sync
+ * time, which is fatal; without this margin the node would accept entries again after every
+ * restart.
  */
 const FREE_BYTES_MIN = 2 * RESERVE_BYTES;
 
@@ -24,13 +26,13 @@ export class Reserve {
     this.keep();
   }
 
-  /** Makes sure that the room is kept; false if there is none. */
+  /** Reserves the space if it is not reserved yet. Returns false if the disk is full. */
   keep(): boolean {
     this.#isKept ||= this.#make();
     return this.#isKept;
   }
 
-  /** Gives the room back; false if that was done before. */
+  /** Frees the reserved space. Returns false if it was not reserved. */
   release(): boolean {
     if (!this.#isKept) return false;
     this.#isKept = false;
@@ -45,16 +47,16 @@ export class Reserve {
       if (disk.statSync(path, { throwIfNoEntry: false })?.size === RESERVE_BYTES) return true;
       const fd = disk.openSync(path, 'w');
       try {
-        // A file system that compresses would keep no room for zeros.
+        // Random bytes, because a compressing file system would reserve nothing for zeros.
         writeAll(disk, fd, randomBytes(FREE_BYTES_MIN), 0);
-        // NFS and quotas tell only then that there is no room.
+        // NFS and quotas report a full disk only at sync time.
         disk.fsyncSync(fd);
         disk.ftruncateSync(fd, RESERVE_BYTES);
       } finally {
         disk.closeSync(fd);
       }
     } catch (error) {
-      // Where such a file is not allowed at all, a log may still be written.
+      // If the file cannot be created for any other reason, the log may still be writable.
       if (!isFull(error)) return true;
       this.#directory.remove(NAME);
       return false;

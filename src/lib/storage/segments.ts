@@ -1,13 +1,14 @@
 /**
- * The files of a log on disk, one behind the other: only the last one grows, and whole ones are removed when retention has
- * trimmed their entries. A sync must reach all files in their order before an entry in the last one counts. Until then the
- * name of a file ends with `.unsynced`: if a crash tears the file before it, nothing in it was ever acknowledged.
+ * The segment files of a log. Only the last segment grows, and retention removes whole segments. An
+ * entry is durable only after all segments up to its own have been synced in order. Until then a
+ * new segment's name ends in `.unsynced`: if a crash tears the preceding segment, nothing in the
+ * new one was ever acknowledged.
  */
 import { type Directory, type SegmentName, segmentFile } from './directory.ts';
 import type { LogFile } from './log-file.ts';
 
 export interface Segment extends SegmentName {
-  /** Null once it is followed by another file, and synced. */
+  /** Null once the segment has been rolled and synced. */
   file: LogFile | null;
 }
 
@@ -15,9 +16,9 @@ type Done = (error: Error | null) => void;
 
 export class Segments {
   readonly #directory: Directory;
-  /** In their order; none before the first log begins. */
+  /** In log order; empty before the first log is created. */
   #segments: Segment[];
-  /** How often names have changed, and how many of these changes are durable. */
+  /** The number of directory changes, and how many of them are durable. */
   #names = { changed: 0, synced: 0 };
   /** The log's start and last file at the last `trim` that left no obsolete file; null before. */
   #trimmed: { readonly start: number; readonly last: Segment | undefined } | null = null;
@@ -29,46 +30,52 @@ export class Segments {
     if (!directory.isSynced) for (const segment of this.#segments.slice(0, -1)) finish(segment);
   }
 
-  /** Bytes in the last file. */
+  /** The size of the active segment. */
   get lastBytes(): number {
     return this.#last.end;
   }
 
-  /** The last file. The core begins a log before it writes or promises anything. */
+  /** The active segment. The core creates a log before it writes or promises anything. */
   get #last(): LogFile {
     const file = this.#segments.at(-1)?.file;
     if (file === undefined || file === null) throw new RangeError('the log was not begun');
     return file;
   }
 
-  /** Throws unless the next start would find the log here; see `Directory.mustHold`. */
+  /** Throws unless a restart would find the log here; see `Directory.assertInPlace`. */
   mustBeThere(): void {
     const last = this.#segments.at(-1);
     this.#directory.mustHold(last?.file ?? null, last === undefined ? '' : segmentFile(last));
   }
 
-  /** Writes at the end of the last file; false if there is no room. */
+  /** Appends to the active segment. Returns false if the disk is full. */
   write(bytes: Uint8Array): boolean {
     return this.#last.write(bytes);
   }
 
-  /** Goes on in a new file that begins with `head`. False if there is no room: then nothing has changed. */
+  /**
+   * Starts a new segment that begins with `head`. Returns false, with nothing changed, if the disk
+   * is full.
+   */
   follow(firstSeq: number, head: Uint8Array): boolean {
-    // What a failed write has left would be taken for a torn end, and this file dropped with all that follows.
+    // An empty write truncates the remains of a failed write. Recovery would take them for a torn
+    // tail, and drop the new segment and all later ones.
     if (!this.write(new Uint8Array())) return false;
     const segment = this.#create(firstSeq, head);
     if (segment === null) return false;
-    // Without syncs nothing is left to be done for the file before.
+    // With `FSYNC=never` the previous segment needs no sync, so close it now.
     if (!this.#directory.isSynced) finish(this.#segments.at(-1) as Segment);
     this.#segments.push(segment);
     return true;
   }
 
   /**
-   * Replaces the log by a new file that begins with `head`, in one step. Throws if it cannot be synced.
+   * Atomically replaces the log with a new segment that begins with `head`. Throws if the sync
+   * fails.
    *
-   * @param keepAs the name of the log whose files stay for people to look at; null if they go
-   * @returns false if there is no room: then nothing has changed
+   * @param archiveAs the log id under which the old segments are archived for inspection; null to
+   *   delete them
+   * @returns false, with nothing changed, if the disk is full
    */
   beginAnew(firstSeq: number, head: Uint8Array, keepAs: string | null): boolean {
     const segment = this.#create(firstSeq, head);
@@ -90,12 +97,12 @@ export class Segments {
     return file && { ...name, file };
   }
 
-  /** Syncs the last file, also with `FSYNC=never`. Throws if that fails. */
+  /** Syncs the active segment, even with `FSYNC=never`. Throws on failure. */
   syncLast(): void {
     this.#last.sync();
   }
 
-  /** Syncs everything that was written. Throws if that fails. */
+  /** Syncs all open segments, and the directory if it has changed. Throws on failure. */
   sync(): void {
     if (!this.#directory.isSynced) return;
     const open = this.#open();
@@ -107,14 +114,14 @@ export class Segments {
     this.#names.synced = changed;
   }
 
-  /** Syncs what was written up to now, and calls back. */
+  /** Syncs everything written so far, without blocking. */
   syncLater(done: Done): void {
     const open = this.#open();
     const syncFrom = (index: number): void => {
       const segment = open[index];
       const next = (error: Error | null) => (error === null ? syncFrom(index + 1) : done(error));
       if (segment === undefined) this.#syncNames(open, done);
-      // `sync` came before, or another log has begun.
+      // A blocking `sync` has already closed the segment, or the log has been replaced.
       else if (segment.file === null || !this.#segments.includes(segment)) next(null);
       else segment.file.syncLater(next);
     };
@@ -138,13 +145,13 @@ export class Segments {
     });
   }
 
-  /** These files were synced; all but the last of them are written no more. */
+  /** Removes the `.unsynced` suffix from these synced segments, and closes all but the last. */
   #confirm(synced: readonly Segment[]): void {
     const present = synced.filter((segment) => this.#segments.includes(segment));
     const unnamed = present.filter(({ isSynced }) => !isSynced);
     for (const segment of unnamed) {
       const named = { ...segment, isSynced: true };
-      // Without a new name nothing is lost, and the next sync tries again.
+      // A failed rename loses nothing, and the next sync retries it.
       if (!this.#directory.rename(segmentFile(segment), segmentFile(named))) return;
       segment.isSynced = true;
       this.#names.changed += 1;
@@ -152,7 +159,7 @@ export class Segments {
     for (const segment of present.slice(0, -1)) finish(segment);
   }
 
-  /** Removes the files that a log which begins at `start` does not need. Cheap if nothing has changed. */
+  /** Removes the segments that lie entirely before `start`. Cheap if nothing has changed. */
   trim(start: number): void {
     const last = this.#segments.at(-1);
     if (this.#trimmed?.start === start && this.#trimmed.last === last) return;
@@ -165,13 +172,13 @@ export class Segments {
     this.#trimmed = { start, last };
   }
 
-  /** Closes the files. */
+  /** Closes all segments. */
   close(): void {
     for (const { file } of this.#segments) file?.close();
   }
 }
 
-/** Closes a file that is written no more. */
+/** Closes a segment that will not be written again. */
 function finish(segment: Segment): void {
   segment.file?.close();
   segment.file = null;

@@ -1,6 +1,6 @@
 /**
- * Opens a node's directory, `DATA_DIR`: locks it for this process and reads the log, which is only written from then
- * on. What a crash left incomplete at the end of the log is cut off; no other damage is repaired.
+ * Opens a node's `DATA_DIR`: locks it and loads the log, which is only written from then on. A torn
+ * tail left by a crash is truncated; no other corruption is repaired.
  */
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -15,25 +15,31 @@ import { lockDirectory } from './lock.ts';
 import { MemberFile, refuseMember } from './member-file.ts';
 import { type Dropped, openLog } from './reading/open-log.ts';
 
-/** A file is followed by the next one once it has so many bytes. */
+/** The size at which a new segment is started. */
 const SEGMENT_FILE_BYTES = 16 * 1024 * 1024;
-/** The disk has room for at least so many files of the log, unless they would be smaller than that. */
+/**
+ * On a small disk, segments shrink so that at least this many fit, down to
+ * `SEGMENT_FILE_BYTES_MIN`.
+ */
 const FILES_ON_DISK_MIN = 16;
 const SEGMENT_FILE_BYTES_MIN = 256 * 1024;
 
 export interface StorageOptions extends SyncOutcome {
-  /** `always`: an entry counts once it is synced. `never`: nothing is synced, the system decides when to write. */
+  /**
+   * `always`: an entry is durable once it is synced. `never`: entries are not synced, and the OS
+   * decides when to flush.
+   */
   readonly fsync: 'always' | 'never';
   /**
-   * The first list of members, in a cluster that elects its master; empty for a reader, which may become one; null for
-   * others. Kept beside the log.
+   * The initial member list, stored next to the log, in a cluster with elections. Empty for a read
+   * replica, which can be promoted; null for all other nodes.
    */
   readonly members?: string | null;
-  /** Replaces `segmentBytesOn` in tests. */
+  /** Overrides `segmentBytesFor` in tests. */
   readonly segmentBytes?: number;
-  /** Replaces the disk in tests. */
+  /** Overrides the file system calls in tests. */
   readonly disk?: Disk;
-  /** Replaces `machineRun` in tests. */
+  /** Overrides the OS boot id in tests. */
   readonly machineRun?: string;
 }
 
@@ -43,11 +49,11 @@ export interface Storage {
   readonly restored: Restored | null;
   /** The torn tail that was dropped; null if there was none. */
   readonly dropped: Dropped | null;
-  /** Syncs what was written, and releases the lock of the directory. */
+  /** Waits for pending syncs and releases the directory lock. */
   close(): Promise<void>;
 }
 
-/** Opens the directory, and creates it if it is missing. Throws a `StorageError` if it cannot be used. */
+/** Opens the directory, creating it if necessary. Throws a `StorageError` if it is unusable. */
 export async function openStorage(path: string, options: StorageOptions): Promise<Storage> {
   const disk = options.disk ?? DISK;
   const directory = new Directory(resolve(path), options.fsync === 'always', disk);
@@ -60,7 +66,8 @@ export async function openStorage(path: string, options: StorageOptions): Promis
     const opened = openLog(directory);
     const presentRun = options.machineRun ?? machineRun();
     const run = directory.isSynced ? null : presentRun;
-    // What was written without syncs may be lost when its run of the machine has ended.
+    // Unsynced writes may have been lost if the machine has rebooted since, or if whole segments
+    // were dropped.
     const mayLack = (of: string | null) =>
       of !== null && (opened.hasLostFiles || of !== presentRun);
     const { logId, ballot, log, keys, complete, wasCut, times } = opened.restored;
@@ -71,7 +78,8 @@ export async function openStorage(path: string, options: StorageOptions): Promis
     const file = members === null ? null : new MemberFile(directory, members, found);
     const files = { segmentBytes: segmentBytesOn(directory.path), ...options };
     const journal = new DiskJournal(directory, files, opened, isComplete, run, file);
-    // `FSYNC` has changed since the record was written, so the record must say again how long it counts.
+    // `FSYNC` has changed since the `complete` record was written, so write a new record with the
+    // right validity.
     const isOutdated = isComplete && complete.machineRun !== run;
     if (isOutdated && !journal.complete()) throw cannotUse(directory.path, 'ENOSPC');
     const close = async (): Promise<void> => {
@@ -85,7 +93,10 @@ export async function openStorage(path: string, options: StorageOptions): Promis
   }
 }
 
-/** How large a file of the log grows: on a small disk less, because trims give back whole files. */
+/**
+ * The segment size for this file system. It is smaller on a small disk, because trimming frees only
+ * whole segments.
+ */
 function segmentBytesOn(path: string): number {
   const { blocks, bsize } = fs.statfsSync(path);
   const share = Math.floor((blocks * bsize) / FILES_ON_DISK_MIN);
@@ -107,8 +118,9 @@ function makeDirectory(directory: Directory): void {
 }
 
 /**
- * Identifies the present run of the machine's kernel; a random name where the system has none. Unsynced writes survive
- * the process but not the machine: with `FSYNC=never` a node may vouch for its entries only during the same run.
+ * Returns the OS boot id, or a random id if the OS has none. Unsynced writes survive a process
+ * crash but not a reboot, so with `FSYNC=never` a node can vouch for its entries only while the
+ * boot id is unchanged.
  */
 export function machineRun(path = '/proc/sys/kernel/random/boot_id'): string {
   try {

@@ -1,25 +1,32 @@
 /**
- * What front ends write to the log. Commands that came at the same time are one message: a mark, a line of JSON, and the data
- * of all. A long one is cut into a batch. All that a command's outcome depends on is in it, or in the log before it.
+ * The commands that gateways write to the log, and their encoding. Concurrent commands are
+ * coalesced into one message: a format prefix, a line of JSON, and the concatenated data. A long
+ * message is split into an atomic batch. A command's outcome depends only on the command and the
+ * log before it.
  */
 import { isUtf8 } from 'node:buffer';
 
-/** Bytes that one stream may take, and all together. */
+/** The size limits in bytes: per stream, and for all streams together. */
 export type Limits = readonly [stream: number, all: number];
 export type Producer = readonly [id: string, epoch: number, seq: number];
-/** A position in a stream: when the stream began, or the one that it is a fork of, and how many bytes come before. */
+/**
+ * A position in a stream: the stream's `origin` (the creation time of the stream, or of its fork
+ * source) and a byte offset.
+ */
 export type Offset = readonly [origin: number, bytes: number];
 
 export interface Create {
   readonly op: 'create';
   readonly path: string;
   readonly type?: string | undefined;
-  /** `Stream-TTL` in seconds, and `Stream-Expires-At` in ms since 1970. */
+  /** `Stream-TTL` in seconds, and `Stream-Expires-At` in Unix ms. */
   readonly ttl?: number | undefined;
   readonly expiresAt?: number | undefined;
-  /** After how long without use it expires if it has neither, in ms; 0 for never. */
+  /** The idle timeout of a stream that has neither; 0 for none. */
   readonly lifetimeMs: number;
-  /** `sub`: so many more bytes, or JSON values, of the append that follows `offset`. */
+  /**
+   * `sub` is the number of bytes or JSON values to also copy from the append that follows `offset`.
+   */
   readonly fork?: Readonly<{ path: string; offset?: Offset | undefined; sub: number }> | undefined;
   readonly close?: true | undefined;
   readonly limits: Limits;
@@ -39,40 +46,52 @@ export interface Append {
 export type Command =
   | Create
   | Append
-  /** `use` is a read, which renews the stream; `look` only finds out whether it has expired. */
+  /** `use` records a read, which renews the stream; `look` only checks whether it has expired. */
   | { readonly op: 'delete' | 'use' | 'look'; readonly path: string }
-  /** `sweep` frees what has expired. `begin` is the position of a snapshot, whose parts follow among other commands. */
+  /**
+   * `sweep` frees expired streams. `begin` marks a snapshot's position; its parts follow,
+   * interleaved with other commands.
+   */
   | { readonly op: 'sweep' | 'begin' }
-  /** Of the snapshot that began at seq `of`; the index of `end` is the number of parts. */
+  /** Belongs to the snapshot that began at seq `of`. For `end`, `index` is the number of parts. */
   | { readonly op: 'part' | 'end'; readonly of: number; readonly index: number };
 
 export type Write = { readonly command: Command; readonly data: Buffer };
 
-/** Commands that are in the log together. */
+/** Commands that are appended to the log as one message. */
 export interface Group {
-  /** By which its front end knows it. */
+  /** Lets the sending gateway recognize the group in the log. */
   readonly id: string;
-  /** The last seq that this front end had applied when it sent the group. */
+  /** The last seq that the gateway had applied when it sent the group. */
   readonly known: number;
   readonly writes: readonly Write[];
 }
 
-/** A command in its entry, with its index in the group. The first one has the `bytes` that the group takes in the log. */
+/**
+ * A command read from the log, with its index in the group. The group's size in the log is charged
+ * to the first command's `bytes`.
+ */
 export type Logged = Write &
   Omit<Group, 'writes'> &
   Readonly<Record<'index' | 'seq' | 'time' | 'bytes', number>>;
 
 const MARK = 'streams/2';
-/** Format 1 has a single command in place of the list, and is still read. */
+/** Format 1, which has a single command instead of a list, is still supported for reading. */
 const MARKED = /^streams\/[12][ <|>]/;
-/** Follows the mark: a whole group, or the first, a middle or the last piece of one. */
+/**
+ * The character after the prefix: a whole group, or the first, a middle or the last piece of a
+ * split group.
+ */
 const [WHOLE, FIRST, MIDDLE, LAST] = [' ', '<', '|', '>'];
-/** Characters of a piece; three times as many bytes fit the default `MAX_MESSAGE_BYTES`. */
+/**
+ * The characters per piece. At up to three bytes each, a piece fits the default
+ * `MAX_MESSAGE_BYTES`.
+ */
 const PIECE_LENGTH = 128 * 1024;
 
 export const NO_DATA: Buffer = Buffer.alloc(0);
 
-/** The message of a group, or the batch of a long one. */
+/** Encodes a group as one message, or as a batch of pieces if it is long. */
 export function encode({ id, known, writes }: Group): string | string[] {
   const list = writes.map(({ command, data }) => [command, data.length]);
   const bytes = Buffer.concat(writes.map(({ data }) => data));
@@ -83,7 +102,7 @@ export function encode({ id, known, writes }: Group): string | string[] {
   const pieces: string[] = [];
   for (let start = 0, end = 0; start < text.length; start = end) {
     end = start + PIECE_LENGTH;
-    // A surrogate pair stays together.
+    // Do not split a surrogate pair.
     if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end += 1;
     const sign = start === 0 ? FIRST : end < text.length ? MIDDLE : LAST;
     pieces.push(MARK + sign + text.slice(start, end));
@@ -91,17 +110,26 @@ export function encode({ id, known, writes }: Group): string | string[] {
   return pieces;
 }
 
-/** The log has commands of a later version, which this one would get wrong. */
+/** The log contains commands from a newer version, which this version would misinterpret. */
 export class LaterFormat extends Error {}
 
-/** Reads the messages of a log in order. */
+/** Decodes a log's messages in order, reassembling split groups. */
 export class Decoder {
-  /** The pieces of an unfinished group; null if its beginning is trimmed, or there is none. */
+  /**
+   * The pieces of an incomplete group so far; null if there is none, or if its first piece was
+   * trimmed.
+   */
   #text: string | null = null;
-  /** The seq of the last group: that of its first piece, so that a log which is trimmed up to it has all of it. */
+  /**
+   * The seq of the last group. It is the seq of the first piece, so that trimming up to it keeps
+   * the whole group.
+   */
   seq = 0;
 
-  /** Null for a piece that ends no group; `foreign` for a message that no front end has written. */
+  /**
+   * Returns the group that this message completes, null if it completes none, or `foreign` if no
+   * gateway wrote it.
+   */
   read(message: string, seq: number): Group | 'foreign' | null {
     const [sign, piece] = [message[MARK.length], message.slice(MARK.length + 1)];
     if (!MARKED.test(message)) {

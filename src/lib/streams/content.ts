@@ -1,10 +1,11 @@
 /**
- * The bytes of a stream, and where each append ends. They only grow, so a reader or a snapshot may keep a view of them. A JSON
- * stream has its values as they were sent, each followed by a comma.
+ * A stream's bytes, and the end offset of each append. The content is append-only, so readers and
+ * snapshots can keep views of it. A JSON stream stores its values as they were sent, each followed
+ * by a comma.
  */
 import { NO_DATA } from './commands.ts';
 
-/** Bytes that count for an append beside its data. */
+/** The overhead charged per append, in addition to its data. */
 export const APPEND_BYTES = 8;
 
 export class Content {
@@ -21,7 +22,7 @@ export class Content {
     return this.ends.at(-1) ?? 0;
   }
 
-  /** What counts against the limits. */
+  /** The size charged against the limits. */
   get size(): number {
     return this.length + APPEND_BYTES * this.ends.length;
   }
@@ -41,18 +42,24 @@ export class Content {
     return this.#bytes.subarray(from, to);
   }
 
-  /** Whether an append begins or ends here. */
+  /** Whether offset `at` is the boundary of an append. */
   isBoundary(at: number): boolean {
     return at === 0 || this.ends[this.#countUpTo(at) - 1] === at;
   }
 
-  /** Where a read from this boundary ends: after whole appends of at most `bytesMax` bytes, but at least after one. */
+  /**
+   * The end of a read from boundary `from`: as many whole appends as fit in `bytesMax`, but at
+   * least one.
+   */
   endFrom(from: number, bytesMax: number): number {
     const count = Math.max(this.#countUpTo(from + bytesMax), this.#countUpTo(from) + 1);
     return this.ends[count - 1] ?? from;
   }
 
-  /** Where the first `count` bytes, or JSON values, of the append at this boundary end; null if it has fewer. */
+  /**
+   * The offset after the first `count` bytes or JSON values of the append at `from`; null if the
+   * append has fewer.
+   */
   within(from: number, count: number, isJson: boolean): number | null {
     const end = this.endFrom(from, 0);
     if (!isJson || count === 0) return from + count <= end ? from + count : null;
@@ -69,14 +76,14 @@ export class Content {
     return null;
   }
 
-  /** A copy of the first bytes, at whose end an append ends. */
+  /** Copies the first `length` bytes. The last append of the copy ends at `length`. */
   prefix(length: number): Content {
     const ends = this.ends.slice(0, this.#countUpTo(length - 1));
     if (length > 0) ends.push(length);
     return new Content(this.view(0, length), ends);
   }
 
-  /** How many appends end here or before. */
+  /** The number of appends that end at or before `at`, by binary search. */
   #countUpTo(at: number): number {
     let [low, high] = [0, this.ends.length];
     while (low < high) {
@@ -88,7 +95,7 @@ export class Content {
   }
 }
 
-/** Not from Node's pool of small buffers, of which one survivor would keep all alive. */
+/** Avoids Node's buffer pool, where one surviving buffer keeps a whole slab alive. */
 function ownCopy(bytes: Buffer, size: number): Buffer {
   const copy = Buffer.allocUnsafeSlow(size);
   bytes.copy(copy);

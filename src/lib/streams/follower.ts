@@ -1,6 +1,7 @@
 /**
- * A front end's copy of the streams: it follows the committed part of one log, and writes commands to it. A command is answered
- * when it comes back in the log, so nothing is answered that a later master could take back.
+ * A gateway's replica of the streams: it tails the committed part of one log, and appends commands
+ * to it. A command gets its response only when it comes back through the tail, so a failover cannot
+ * undo an acknowledged command.
  */
 import type { ReplicatedLogClient } from '../../client.ts';
 import { afterTurn } from '../http/turn.ts';
@@ -10,31 +11,36 @@ import { Outbox, PATIENCE_MS } from './outbox.ts';
 import { type Outcome, Refused } from './outcome.ts';
 import { Replay } from './replay.ts';
 
-/** Asks for the length of the log, and for no message. */
+/** A linearizable read of the log's length, without messages. */
 const CONFIRMED = { last: 0, readConcern: 'linearizable', waitMs: PATIENCE_MS } as const;
 
-/** Makes a client of the cluster that ends with the signal; by default of all nodes as they are given. */
+/**
+ * Creates a cluster client that is closed by `signal`. `nodes` defaults to the configured nodes, in
+ * their order.
+ */
 export type Connect = (signal: AbortSignal, nodes?: readonly string[]) => ReplicatedLogClient;
 
 export class Follower {
   readonly client: ReplicatedLogClient;
-  /** Null until the nodes have said which log they have. */
+  /** Null until the first read has identified the log. */
   replay: Replay | null = null;
   readonly #connect: Connect;
   readonly #end = new AbortController();
   #logId: string | null = null;
   #epoch = 0;
-  /** Ends the tail, so that it goes on at the master of a later epoch. */
+  /** Aborts the tail, so that it reconnects to the master of a newer epoch. */
   #move = new AbortController();
   #isLoaded = false;
   readonly #outbox = new Outbox(async (id, writes) => {
     const messages = encode({ id, known: (this.replay as Replay).seq, writes });
     this.#heardOf((await this.client.append(messages, { w: 'majority', key: id })).epoch);
   });
-  /** Who waits for a change of a stream, and who waits until a seq is applied. */
+  /**
+   * Readers waiting for a stream to change, by path, and the read waiting for a seq to be applied.
+   */
   readonly #watchers = new Map<string, Set<(isChanged: boolean) => void>>();
   #behind: { readonly seq: number; readonly go: () => void } | null = null;
-  /** The confirmation that is on its way, and the one that those wait for who came later. */
+  /** The read-index request in flight, and the next one, which later callers share. */
   #asking: Promise<unknown> = Promise.resolve();
   #next: Promise<Machine> | null = null;
 
@@ -47,7 +53,10 @@ export class Follower {
     return this.#end.signal.aborted;
   }
 
-  /** Follows the log. Rejects when it is trimmed beyond this front end, or another one takes its place. */
+  /**
+   * Tails the log. Rejects if the log is trimmed past this gateway's position, or is replaced by
+   * another log.
+   */
   async run(onLoaded: (replay: Replay, machine: Machine) => void): Promise<never> {
     const { start, length, logId } = await this.client.read(CONFIRMED);
     const replay = new Replay(start, this.#outbox.cameBack.bind(this.#outbox));
@@ -76,7 +85,7 @@ export class Follower {
     }
   }
 
-  /** Ends all that waits. */
+  /** Stops the consumer, and ends all pending reads and writes. */
   end(reason: Error): void {
     this.#end.abort(reason);
     this.#outbox.fail(reason);
@@ -84,9 +93,12 @@ export class Follower {
     this.wakeAll();
   }
 
-  /** The streams with all that was answered before this call, by any front end. Rejects with a 503 if that takes long. */
+  /**
+   * Resolves with a state that includes every write acknowledged by any gateway before this call.
+   * Rejects with 503 on timeout.
+   */
   current(): Promise<Machine> {
-    // An answer that is on its way may be older than this call.
+    // A request in flight may predate this call, so its result cannot be shared.
     this.#next ??= this.#asking.then(() => {
       this.#next = null;
       const confirming = this.#confirm().catch(({ message }: Error) => {
@@ -116,22 +128,26 @@ export class Follower {
     throw new Error('the log is trimmed and has no snapshot: is RETAIN_* set on its nodes?');
   }
 
-  /** Commits reach the master first, so the tail follows it. */
+  /** Moves the tail to the new master after a failover, because the master sees commits first. */
   #heardOf(epoch: number): void {
     if (this.#epoch > 0 && epoch > this.#epoch) this.#move.abort();
     this.#epoch = Math.max(this.#epoch, epoch);
   }
 
   /**
-   * Writes a command, and resolves with its outcome. Waits without limit once it is sent.
-   * @param onDone called if it is done, before the next command changes the machine
+   * Appends a command and resolves with its outcome. There is no timeout once the command has been
+   * sent.
+   * @param onDone called if the command succeeds, before the next command is applied
    */
   async write(command: Command, data = NO_DATA, onDone?: (seq: number) => void): Promise<Outcome> {
     if (!this.#isLoaded || this.isOver) await this.current();
     return await this.#outbox.add({ command, data }, onDone);
   }
 
-  /** Calls `onEnd` once: with true soon after this stream has changed, or with false. Returns what cancels that. */
+  /**
+   * Calls `onEnd` once: with true soon after the stream changes, or with false from `wakeAll`.
+   * Returns a cancel function.
+   */
   watch(path: string, onEnd: (isChanged: boolean) => void): () => void {
     const watchers = this.#watchers.get(path) ?? new Set();
     this.#watchers.set(path, watchers.add(onEnd));
@@ -141,12 +157,15 @@ export class Follower {
     };
   }
 
-  /** Ends the waits of all readers. */
+  /** Wakes all waiting readers. */
   wakeAll(): void {
     for (const path of this.#watchers.keys()) this.#wake(path, false);
   }
 
-  /** After this turn, so that a reader gets all of it at once. */
+  /**
+   * Deferred to the end of the event loop iteration, so that a reader gets all of the iteration's
+   * appends at once.
+   */
   #wake(path: string, isChanged: boolean): void {
     for (const onEnd of this.#watchers.get(path) ?? []) afterTurn(() => onEnd(isChanged));
     this.#watchers.delete(path);

@@ -1,6 +1,7 @@
 /**
- * Serves the Durable Streams protocol: every path is a stream. Who may ask is decided here; writes become commands of the log,
- * and reads are answered from this front end's copy of the streams.
+ * The streams gateway: serves the Durable Streams protocol, in which every path is a stream. It
+ * handles authentication and CORS, turns writes into log commands, and serves reads from its own
+ * replica of the streams.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ProblemError } from '../../client.ts';
@@ -18,21 +19,24 @@ import { keepUp, type UpkeepOptions } from './upkeep.ts';
 
 export interface StreamsOptions extends UpkeepOptions {
   readonly limits: Limits;
-  /** After how long without use a stream expires that has no expiry of its own, in ms; 0 for never. */
+  /** The idle timeout of streams that have no TTL or expiry time; 0 for none. */
   readonly lifetimeMs: number;
   readonly longPollMs: number;
-  /** The origins whose pages may use the streams; `*` for all. */
+  /** The allowed CORS origins; `*` for all. */
   readonly origins: readonly string[];
-  /** The token for everything, and one that can only read; null for none. */
+  /** The read-write token and the read-only token; null if not set. */
   readonly token: string | null;
   readonly readToken: string | null;
 }
 
-/** Bytes of one append. Written as JSON, in which a byte may take six, it fits a request to the log. */
+/**
+ * The maximum size of an append. Even JSON-escaped, at up to six bytes per byte, it fits into one
+ * request to the log.
+ */
 const BODY_BYTES_MAX = 2 * 1024 * 1024;
-/** The pause before the log is followed anew, in ms. */
+/** The delay before the log is replayed again after a failure. */
 const AGAIN_MS = 500;
-/** Of the requests that fail within so many ms, the log tells only the first. */
+/** At most one failed request is logged per interval. */
 const QUIET_MS = 10_000;
 const REQUEST_HEADERS =
   'Authorization, Content-Type, If-None-Match, Stream-Seq, Stream-TTL, Stream-Expires-At, Stream-Closed, Stream-Forked-From, ' +
@@ -61,7 +65,10 @@ export class FrontEnd {
     this.#reads = new Reads(this.#follower, this.#options.longPollMs, this.#options.token !== null);
   }
 
-  /** Follows the log, anew from its beginning if need be. Rejects if the token is wrong, or the log of a later format. */
+  /**
+   * Consumes the log, replaying it from its start after a failure. Rejects if the token is wrong or
+   * the log has a newer format.
+   */
   async run(): Promise<never> {
     const { log } = this.#options;
     for (;;) {
@@ -80,7 +87,10 @@ export class FrontEnd {
     }
   }
 
-  /** Ends the waits of readers, who go on at another front end. Resolves when all requests are answered. */
+  /**
+   * Stops listening and wakes waiting readers, so that they resume at another gateway. Resolves
+   * when all requests have finished.
+   */
   stop(): Promise<void> {
     this.#reads.isStopping = true;
     this.#follower.wakeAll();
@@ -94,7 +104,7 @@ export class FrontEnd {
     const isPermitted = this.#permit(context);
     if (req.method === 'OPTIONS') return answerPreflight(res, REQUEST_HEADERS);
     if (path === '/livez' || path === '/readyz') return this.#probe(context, isRead);
-    // A page of any site can send a POST without asking first.
+    // CSRF protection: any site can make a browser send a POST without a preflight.
     if (!isPermitted)
       throw new Refused(403, 'foreign-page', `--cors does not permit ${req.headers.origin}`);
     this.#requireToken(context, isRead);
@@ -108,12 +118,16 @@ export class FrontEnd {
     res.writeHead(204, SAFE_HEADERS).end();
   }
 
-  /** Whether the request is of no page of another origin, or of one that may read the answer. */
+  /**
+   * Sets the CORS headers. Returns false for a cross-origin request from an origin that is not
+   * allowed.
+   */
   #permit({ req, res }: RequestContext): boolean {
     const { origins } = this.#options;
     const { origin = '', 'sec-fetch-site': site } = req.headers;
     const isAny = origins.includes('*');
-    // Also where no page asks: a cache may give the answer to one.
+    // Set Vary even without an Origin header: a cache could serve this response to a cross-origin
+    // request.
     if (origins.length > 0 && !isAny) res.setHeader('Vary', 'Origin');
     if (!isAny && !origins.includes(origin)) return !isOfOtherOrigin(req) || site === 'same-origin';
     res.setHeader('Access-Control-Allow-Origin', isAny ? '*' : origin);

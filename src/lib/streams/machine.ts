@@ -1,39 +1,48 @@
 /**
- * All streams, as a state machine: the same commands in the same order give the same streams on every front end. It has no I/O
- * and no clock. Its time is that of the entries, which the master gives.
+ * All streams as a deterministic state machine: the same commands in the same order produce the
+ * same state on every gateway. It does no I/O and reads no clock; time comes from the timestamps
+ * that the master assigns to entries.
  */
 import type { Append, Create, Limits, Logged, Producer } from './commands.ts';
 import { APPEND_BYTES, Content } from './content.ts';
 import type { Outcome, RefusalName } from './outcome.ts';
 import { isExpired, isJson, mediaTypeOf, type Stream } from './stream.ts';
 
-/** Bytes that count for a stream, and for a producer, beside their texts. */
+/** The overhead charged per stream and per producer, in addition to their strings. */
 const [STREAM_BYTES, PRODUCER_BYTES] = [1024, 128];
-/** After how long without a part another snapshot may begin, in ms: the front end that wrote it may have died. */
+/**
+ * A new snapshot may start after this long without a part, because the gateway writing the current
+ * one may have died.
+ */
 const SNAPSHOT_SILENCE_MS = 30_000;
 
 const DONE: Outcome = { result: 'done' };
 
-/** All that the machine knows beside its streams. */
+/** The state machine's state apart from its streams. Serialized in snapshots. */
 export interface Facts {
-  /** The time of the last command, in ms since 1970. */
+  /** The timestamp of the last command, in Unix ms. */
   now: number;
   /** The `origin` of the newest stream. */
   origin: number;
-  /** Where the last whole snapshot began; the log may be trimmed up to there. 0 if there is none. */
+  /**
+   * The seq at which the last complete snapshot began, up to which the log may be trimmed; 0 if
+   * there is none.
+   */
   floor: number;
-  /** Bytes of the log from there on. */
+  /** The size of the log from `floor` onward. */
   logBytes: number;
-  /** The snapshot that is being written: its seq, when it last went on, and `logBytes` at its beginning. */
+  /**
+   * The snapshot in progress: its seq, the time of its last progress, and `logBytes` when it began.
+   */
   snapshot: { readonly of: number; readonly at: number; readonly logBytes: number } | null;
 }
 
 export class Machine {
   readonly streams: Map<string, Stream>;
   readonly facts: Facts;
-  /** Bytes of all streams. */
+  /** The total size of all streams, in bytes. */
   size = 0;
-  /** Called for each stream that has grown, is closed or has gone. */
+  /** Called when a stream is appended to, closed or removed. */
   onChange: (path: string) => void = () => {};
 
   constructor(facts?: Facts, streams: readonly Stream[] = []) {
@@ -42,18 +51,21 @@ export class Machine {
     for (const { size } of streams) this.size += size;
   }
 
-  /** Whether a snapshot that began at this time would count. */
+  /** Whether a `begin` command at time `now` would be accepted. */
   mayBegin(now: number): boolean {
     const { snapshot } = this.facts;
     return snapshot === null || now - snapshot.at >= SNAPSHOT_SILENCE_MS;
   }
 
-  /** Null if the command came too late to count, and must be sent again. */
+  /**
+   * Applies a command. Returns null if the command predates the last snapshot; it is then ignored
+   * and must be resent.
+   */
   apply({ command, data, known, seq, time, bytes }: Logged): Outcome | null {
     const { facts } = this;
     facts.now = Math.max(facts.now, time);
     facts.logBytes += bytes;
-    // Trimming forgets idempotency keys, so this may be the second copy of a command that is trimmed.
+    // Trimming discards idempotency keys, so this could be a duplicate of a trimmed command.
     if (known < facts.floor && command.op !== 'part') return null;
     switch (command.op) {
       case 'create':
@@ -87,7 +99,7 @@ export class Machine {
     return DONE;
   }
 
-  /** The stream at this path, unless it expires now. */
+  /** Looks up a stream, removing it first if it has expired. */
   #find(path: string): Stream | undefined {
     const stream = this.streams.get(path);
     if (stream === undefined || !isExpired(stream, this.facts.now)) return stream;
@@ -95,7 +107,10 @@ export class Machine {
     return this.streams.get(path);
   }
 
-  /** A stream with forks keeps its path; its source may have waited for it in turn. */
+  /**
+   * Removes a stream. One that has forks stays as a tombstone, and removing the last fork frees the
+   * tombstone of its source.
+   */
   #remove(first: Stream): void {
     this.#grow(first, -first.content.size);
     [first.state, first.content] = ['gone', new Content()];
@@ -203,7 +218,10 @@ function isSameType(one: string, other: string): boolean {
   return one === other || mediaTypeOf(one) === mediaTypeOf(other);
 }
 
-/** What a producer is told that is behind itself, whatever it sends. */
+/**
+ * Classifies a producer append that is at or before the producer's last position, regardless of its
+ * content.
+ */
 function repeatOf([, epoch, seq]: Producer, last: Last): 'repeated' | 'stale-producer' | null {
   if (last === undefined || epoch > last[0]) return null;
   if (epoch < last[0]) return 'stale-producer';
@@ -222,7 +240,7 @@ function refusalOf(stream: Stream, command: Append, data: Buffer, last: Last) {
   return seq !== undefined && stream.seq !== null && seq <= stream.seq ? 'seq-not-greater' : null;
 }
 
-/** What a fork begins with; null if the source has no such position. */
+/** The initial content of a fork; null if the source has no such offset. */
 function forked({ content, origin, type }: Stream, fork: Create['fork']): Content | null {
   const { offset: [of, from] = [origin, content.length], sub = 0 } = fork ?? {};
   if (!(of === origin || of + from === 0) || !content.isBoundary(from)) return null;

@@ -1,6 +1,7 @@
 /**
- * A front end's commands, until they come back in the log. Those that come at the same time are one message: an entry costs the
- * nodes and every front end much more than a command.
+ * Tracks a gateway's commands until they come back through the log. Concurrent commands are
+ * coalesced into one message, because an entry costs the nodes and every gateway much more than a
+ * command does.
  */
 import { ProblemError } from '../../client.ts';
 import { Gatherer } from '../http/gatherer.ts';
@@ -9,13 +10,16 @@ import { afterTurn } from '../http/turn.ts';
 import type { Logged, Write } from './commands.ts';
 import { type Outcome, Refused } from './outcome.ts';
 
-/** How long a read waits for the cluster, and after how long a waiting command keeps new ones out, in ms. */
+/**
+ * The timeout of a read from the cluster. New writes are also rejected once a pending write is this
+ * old.
+ */
 export const PATIENCE_MS = 10_000;
-/** Commands that may wait at once, and their bytes. */
+/** The maximum number and total size of pending commands. */
 const [WAITING_MAX, WAITING_BYTES_MAX] = [10_000, 256 * 1024 * 1024];
-/** About how many bytes a command has beside its data. */
+/** The approximate overhead of a command, in addition to its data. */
 const COMMAND_BYTES = 1024;
-/** How long commands gather at most while a group is on its way, in ms. */
+/** The maximum time that commands are coalesced while a group is in flight. */
 const GATHER_MS = 2;
 
 interface Waiting extends Write {
@@ -62,18 +66,19 @@ export class Outbox {
     return GATHER_MS;
   }
 
-  /** Takes what has become of a command in the log, which may be of another front end. */
+  /** Handles the outcome of an applied command. Commands of other gateways are ignored. */
   cameBack({ id, index, seq }: Logged, outcome: Outcome | null): void {
     const sent = this.#sent.get(id);
     const waiting = sent?.writes[index];
     if (sent === undefined || waiting === undefined) return;
-    // This front end has seen every entry since it sent the command, so it knows that no copy of it has counted.
+    // Resending is safe: this gateway has seen every entry since it sent the command, so no copy of
+    // it took effect.
     if (outcome === null) this.#gatherer.add('', waiting);
     else waiting.settle(outcome, seq);
     if (index === sent.writes.length - 1 && this.#sent.delete(id)) sent.onBack();
   }
 
-  /** Ends the wait of these groups. */
+  /** Rejects the pending commands of these groups; by default, of all groups. */
   fail(error: Error, ids: Iterable<string> = this.#sent.keys()): void {
     for (const id of ids) {
       for (const { settle } of this.#sent.get(id)?.writes ?? []) settle(refusalOf(error), 0);
@@ -82,7 +87,9 @@ export class Outbox {
   }
 }
 
-/** A node that refuses a group for its size has not appended it. After any other end nobody knows. */
+/**
+ * A group rejected with 413 or 507 was not appended. After any other error the outcome is unknown.
+ */
 function refusalOf(error: Error): Refused {
   if (error instanceof ProblemError && [413, 507].includes(error.status))
     return new Refused(error.status, error.problem, `the log refuses it: ${error.detail}`);

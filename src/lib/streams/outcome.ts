@@ -1,7 +1,7 @@
-/** What can become of a command or a request. */
+/** The outcomes of commands, and the errors of requests. */
 import type { Stream } from './stream.ts';
 
-/** The status of each refusal, and what it says. */
+/** The HTTP status and detail of each rejection. */
 const REFUSALS = {
   'no-stream': [404, 'there is no such stream; PUT creates one'],
   gone: [410, 'the stream is deleted; its path stays taken while it has forks'],
@@ -22,19 +22,19 @@ const REFUSALS = {
 export type RefusalName = keyof typeof REFUSALS;
 
 export interface Outcome {
-  /** `repeated`: it had been done before. */
+  /** `repeated` means that the command had already taken effect. */
   readonly result: 'done' | 'repeated' | RefusalName;
-  /** The stream as it was right afterwards. */
+  /** The stream's state right after the command. */
   readonly stream?: Pick<Stream, 'origin' | 'type' | 'state'> & { readonly length: number };
-  /** The epoch and the last seq of the producer. */
+  /** The producer's epoch and last seq. */
   readonly producer?: readonly [epoch: number, seq: number] | undefined;
 }
 
-/** A refusal on its way to the client, as problem+json. */
+/** An error that is sent to the client as problem+json. */
 export class Refused extends Error {
   readonly status: number;
   readonly problem: string;
-  /** Names and values in turn. */
+  /** Alternating header names and values. */
   readonly headers: readonly string[];
 
   constructor(status: number, problem: string, detail: string, headers: readonly string[] = []) {

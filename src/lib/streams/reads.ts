@@ -1,4 +1,4 @@
-/** `GET` and `HEAD` of a stream: what is there, or what comes next, by a long poll or as server-sent events. */
+/** `GET` and `HEAD` of a stream: catch-up reads, long polls and server-sent events. */
 import { matchesEtag } from '../http/headers.ts';
 import { type RequestContext, readyForMore, send } from '../http/request-context.ts';
 import type { Follower } from './follower.ts';
@@ -6,27 +6,35 @@ import { bad, refused } from './outcome.ts';
 import { endHeaders, offsetText, parseOffset } from './requests.ts';
 import { isExpired, isJson, isUseDue, mediaTypeOf, type Stream } from './stream.ts';
 
-/** Bytes of an answer or an event; a larger append comes whole. */
+/** The maximum size of a response or event. A larger append is still sent whole. */
 const READ_BYTES = 1024 * 1024;
-/** After how long an answer of events ends, so that its reader renews the stream; and how often it says something, in ms. */
+/**
+ * How long an SSE response lasts (the reconnect renews the stream), and its keep-alive interval.
+ */
 const [EVENTS_MS, PULSE_MS] = [60_000, 15_000];
-/** For so long readers have the same cursor, in ms: a cache can then answer all that wait at one offset with one request. */
+/**
+ * All readers get the same cursor during this interval, so that a cache can collapse their long
+ * polls into one request.
+ */
 const CURSOR_MS = 20_000;
 
-/** Of every answer. Streams have what clients sent, which must not run as a page of this origin. */
+/**
+ * Sent with every response. Streams contain client data, which must not run as a page of this
+ * origin.
+ */
 export const SAFE_HEADERS = [
   ...['X-Content-Type-Options', 'nosniff', 'Content-Security-Policy', 'sandbox'],
   ...['Cross-Origin-Resource-Policy', 'same-origin'],
 ];
 
 export class Reads {
-  /** Whether the front end stops: nobody waits any more. */
+  /** True while the gateway is shutting down; reads then no longer wait. */
   isStopping = false;
   readonly #follower: Follower;
   readonly #longPollMs: number;
   readonly #cache: string;
 
-  /** @param isPrivate whether only the reader's own cache may keep answers */
+  /** @param isPrivate whether shared caches must not store responses */
   constructor(follower: Follower, longPollMs: number, isPrivate: boolean) {
     this.#follower = follower;
     this.#longPollMs = longPollMs;
@@ -61,7 +69,7 @@ export class Reads {
       const isChanged = await this.#change(context, this.#longPollMs);
       if (context.res.destroyed) return;
       const { id } = stream;
-      // That nothing has come is news only if this front end still hears the cluster.
+      // An empty result is valid only if this gateway can still reach the cluster.
       if (!isChanged || (stream as Stream).state === 'gone')
         stream = await this.#open(context.path, 'look');
       if (stream.id !== id) throw refused('old-offset');
@@ -70,7 +78,10 @@ export class Reads {
     this.#answer(context, stream, from, live === null ? null : cursor, kind);
   }
 
-  /** The stream as it is now. Whether it has expired is decided in the log, so that all front ends agree. */
+  /**
+   * Returns the stream's current state. Expiry is decided by a command in the log, so that all
+   * gateways agree.
+   */
   async #open(path: string, op: 'use' | 'look'): Promise<Stream> {
     const { streams } = await this.#follower.current();
     const [seen, now] = [streams.get(path), Date.now()];
@@ -82,7 +93,10 @@ export class Reads {
     return stream;
   }
 
-  /** Resolves with true when the stream has changed; with false after `ms`, or when the reader or this front end leaves. */
+  /**
+   * Resolves with true when the stream changes; with false after `ms`, on disconnect, or on
+   * shutdown.
+   */
   #change({ path, res }: RequestContext, ms: number): Promise<boolean> {
     return new Promise((resolve) => {
       const end = (isChanged = false) => {
@@ -97,7 +111,10 @@ export class Reads {
     });
   }
 
-  /** @param kind what was asked for: the end, what follows in a long poll, or all from an offset on */
+  /**
+   * @param kind what was requested: the current end, the next data of a long poll, or everything
+   *   from an offset
+   */
   #answer(
     { req, res }: RequestContext,
     stream: Stream,
@@ -116,7 +133,7 @@ export class Reads {
       res.writeHead(204, [...headers, 'Cache-Control', 'no-store']).end();
       return;
     }
-    // The end of a stream moves on, so a cache has to ask again for an answer that reaches it.
+    // The stream can still grow, so a cache must revalidate a response that reaches its end.
     const age = isAll && kind === 'all' ? 'no-cache' : 'max-age=60';
     headers.push('Cache-Control', kind === 'now' ? 'no-store' : `${this.#cache}, ${age}`);
     const etag = `"${origin}.${id}:${from}:${to}${isAll ? `:${state}` : ''}"`;
@@ -162,7 +179,10 @@ function piecesOf({ type, content }: Stream, from: number, to: number): Buffer[]
   return [OPEN_LIST, content.view(from, Math.max(from, to - 1)), CLOSE_LIST];
 }
 
-/** Every line end begins another `data:` line, so no text can pose as an event. A reader drops the first space of each. */
+/**
+ * Formats an SSE event. Each line gets its own `data:` field, so that content cannot inject an
+ * event. A leading space is doubled, because clients strip one.
+ */
 function eventOf(name: string, data: string): string {
   const lines = data
     .split(/\r\n|\r|\n/)
@@ -170,7 +190,10 @@ function eventOf(name: string, data: string): string {
   return `event: ${name}\n${lines.join('')}\n`;
 }
 
-/** Always after the reader's last cursor, or a cache would give it the same answer again and again. */
+/**
+ * Returns a cursor greater than the reader's last one; otherwise a cache would keep serving it the
+ * same response.
+ */
 function cursorAfter(last: string | null): string {
   const now = Math.floor(Date.now() / CURSOR_MS);
   return String(/^\d{1,15}$/.test(last ?? '') ? Math.max(now, Number(last) + 1) : now);

@@ -1,29 +1,30 @@
 /**
- * Turns the entries of a log into a machine; it has no I/O. A log that is trimmed begins somewhere before a snapshot. Its entries
- * are kept until a snapshot is whole; the machine is then made from that, and takes all that came after its `begin`.
+ * Replays log entries into a state machine, without I/O. A trimmed log starts somewhere before a
+ * snapshot, so commands are buffered until a snapshot is complete. The state machine is then
+ * restored from the snapshot, and applies everything after its `begin`.
  */
 import { Decoder, type Logged } from './commands.ts';
 import { Machine } from './machine.ts';
 import type { Outcome } from './outcome.ts';
 import { machineOf } from './snapshot.ts';
 
-/** Bytes that a node keeps for an entry beside its text. */
+/** The overhead of an entry on a node, in addition to its text. */
 const ENTRY_BYTES = 64;
 
-/** Called for each command, before the next one changes the machine. */
+/** Called with each command's outcome, before the next command is applied. */
 type OnOutcome = (logged: Logged, outcome: Outcome | null) => void;
 
 export class Replay {
-  /** Null until a snapshot is whole. */
+  /** For a trimmed log, null until a complete snapshot has been read. */
   machine: Machine | null;
   /** The seq of the last entry. */
   seq: number;
-  /** The first entry that no front end has written; Infinity if there is none. */
+  /** The seq of the first entry that no gateway wrote; Infinity if there is none. */
   firstForeign = Number.POSITIVE_INFINITY;
   readonly #decoder = new Decoder();
   readonly #onOutcome: OnOutcome;
   #early: Logged[] = [];
-  /** Those of the pieces of the next group. */
+  /** The size of the entries read so far for the current group. */
   #bytes = 0;
 
   /** @param start the seq of the first entry */
@@ -33,7 +34,7 @@ export class Replay {
     this.#onOutcome = onOutcome;
   }
 
-  /** Takes the next entry, with its time in ms since 1970. Throws a `LaterFormat`. */
+  /** Consumes the next entry; `time` is in Unix ms. May throw an `UnsupportedFormatError`. */
   take(message: string, time: number): void {
     this.seq += 1;
     this.#bytes += message.length + ENTRY_BYTES;
@@ -60,7 +61,7 @@ export class Replay {
     try {
       outcome = this.machine.apply(logged);
     } catch (error) {
-      // Somebody has written half a command by hand. It must not stop every front end for good.
+      // A malformed command appended by hand must not stop every gateway permanently.
       if (!(error instanceof TypeError)) throw error;
       this.firstForeign = Math.min(this.firstForeign, seq);
       return;

@@ -1,10 +1,13 @@
-/** Reads the headers and the body of a request as a command, and writes what answers say of a stream. */
+/**
+ * Parses request headers and bodies into commands, and formats the response headers that describe a
+ * stream.
+ */
 import { isUtf8 } from 'node:buffer';
 import type { Append, Create, Limits, Offset, Producer } from './commands.ts';
 import { bad, type Outcome } from './outcome.ts';
 import { isJson } from './stream.ts';
 
-/** Node joins a header that is given twice to one text. */
+/** Node joins repeated headers into one string. */
 export type Headers = Readonly<Record<string, string | undefined>>;
 
 const DIGITS = 16;
@@ -15,14 +18,14 @@ export function offsetText(origin: number, bytes: number): string {
   return `${String(origin).padStart(DIGITS, '0')}_${String(bytes).padStart(DIGITS, '0')}`;
 }
 
-/** `-1` is the beginning of every stream. */
+/** Parses an offset. `-1` is the start of any stream. */
 export function parseOffset(text: string): Offset {
   const [, origin, bytes] = /^(\d{16})_(\d{16})$/.exec(text) ?? [];
   if (bytes !== undefined || text === '-1') return [Number(origin ?? 0), Number(bytes ?? 0)];
   throw bad('an offset is -1, now, or what Stream-Next-Offset has said');
 }
 
-/** Where a stream ends, and whether for good: names and values in turn. */
+/** The headers for a stream's end offset and closed state, as alternating names and values. */
 export function endHeaders({ origin, length, state }: NonNullable<Outcome['stream']>): string[] {
   const headers = ['Stream-Next-Offset', offsetText(origin, length)];
   return state === 'closed' ? [...headers, 'Stream-Closed', 'true'] : headers;
@@ -81,7 +84,10 @@ function closeIn(headers: Headers): true | undefined {
   return headers['stream-closed']?.toLowerCase() === 'true' || undefined;
 }
 
-/** The body as the stream keeps it, in bytes of its own. A JSON list is its values; they keep their spelling. */
+/**
+ * Copies the body into its stored form. A JSON array is flattened into its values, which keep their
+ * original text.
+ */
 export function dataOf(command: Create | Append, body: Uint8Array): Buffer {
   const { op, type, close } = command;
   const bytes = Buffer.from(body);
@@ -92,7 +98,7 @@ export function dataOf(command: Create | Append, body: Uint8Array): Buffer {
   if (type === undefined && (op === 'append' || command.fork))
     throw bad('a body needs a Content-Type');
   if (type === undefined || !isJson(type)) return bytes;
-  // Some editors begin a file with a byte order mark.
+  // Some editors start a file with a byte order mark.
   const text = bytes.toString().replace(/^\uFEFF/, '');
   let value: unknown;
   try {

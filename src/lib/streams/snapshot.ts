@@ -1,6 +1,6 @@
 /**
- * A machine as bytes: a line of JSON with its facts, and for each stream a line of JSON and its content. The bytes are cut into
- * parts, each of which is a command of the log.
+ * Serializes the state machine: a JSON line of metadata, then a JSON line and the content of each
+ * stream. The bytes are split into parts, each of which is written to the log as one command.
  */
 import { Content } from './content.ts';
 import { Machine } from './machine.ts';
@@ -8,7 +8,10 @@ import type { Stream } from './stream.ts';
 
 const PART_BYTES = 512 * 1024;
 
-/** The parts of the machine as it is now. They are made when they are taken; the machine may go on meanwhile. */
+/**
+ * Captures the current state. The parts are generated lazily, and the state machine may advance in
+ * the meantime.
+ */
 export function snapshotOf(machine: Machine, partBytes = PART_BYTES): Iterable<Buffer> {
   const facts = lineOf(machine.facts);
   const streams = [...machine.streams.values()].map((stream) => {

@@ -1,20 +1,23 @@
-/** One stream, and when it expires. */
+/** The state of one stream, and its expiry rules. The field names are serialized in snapshots. */
 import type { Content } from './content.ts';
 
 export interface Stream {
   readonly path: string;
-  /** The seq of its creation. */
+  /** The seq of the command that created the stream. */
   readonly id: number;
-  /** The first half of its offsets. A fork has that of its source; a later stream at the same path has a greater one. */
+  /**
+   * The first half of its offsets. A fork inherits its source's origin; a later stream at the same
+   * path gets a greater one.
+   */
   readonly origin: number;
   readonly type: string;
-  /** What its creation asked for, to know a repeat of it. */
+  /** The settings that it was created with, used to recognize a repeated create. */
   readonly terms: string;
   readonly ttl: number | null;
   readonly expiresAt: number | null;
-  /** After how long without use it expires, in ms; 0 for never. */
+  /** The idle timeout; 0 for none. */
   readonly idleMs: number;
-  /** The path of the stream that it is a fork of. */
+  /** The path of the stream that this one was forked from. */
   readonly source: string | null;
   readonly producers: Map<string, readonly [epoch: number, seq: number]>;
   content: Content;
@@ -22,13 +25,16 @@ export interface Stream {
   /** The last `Stream-Seq`. */
   seq: string | null;
   forks: number;
-  /** A stream is `gone` while it is deleted and still has forks. */
+  /** `gone` is a tombstone: the stream was deleted but still has forks. */
   state: 'open' | 'closed' | 'gone';
-  /** Bytes that count against the limits. */
+  /** The size charged against the limits, in bytes. */
   size: number;
 }
 
-/** A read is written to the log only after this part of the idle time, and the stream lives that much longer for it. */
+/**
+ * A read is recorded in the log only after this fraction of the idle timeout. Expiry is delayed by
+ * the same fraction to compensate.
+ */
 const SLACK = 0.1;
 
 export function isExpired({ expiresAt, idleMs, usedAt, state }: Stream, now: number): boolean {
@@ -41,7 +47,7 @@ export function isUseDue({ idleMs, usedAt }: Stream, now: number): boolean {
   return idleMs > 0 && now >= usedAt + idleMs * SLACK;
 }
 
-/** `text/plain` of `Text/Plain; charset=utf-8`. */
+/** Normalizes a content type: `Text/Plain; charset=utf-8` becomes `text/plain`. */
 export function mediaTypeOf(type: string): string {
   return (type.split(';', 1)[0] as string).trim().toLowerCase();
 }

@@ -1,6 +1,7 @@
 /**
- * Gives memory back. Every front end frees what has expired. When most of the log is garbage, one of them writes the living
- * streams again as a snapshot, and the log is trimmed up to its beginning. Appends and reads go on meanwhile.
+ * Reclaims memory. Every gateway sweeps expired streams. When most of the log is garbage, one
+ * gateway writes a snapshot of the live streams, and the log is trimmed up to the snapshot's start.
+ * Appends and reads continue meanwhile.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Follower } from './follower.ts';
@@ -13,18 +14,23 @@ type Tell = (event: string, fields: Readonly<Record<string, unknown>>) => void;
 export type StreamsLog = Record<'debug' | 'info' | 'warn' | 'error', Tell>;
 
 export interface UpkeepOptions {
-  /** A snapshot is written when the log has so many bytes more than twice those of the streams. */
+  /**
+   * A snapshot is written when the log exceeds twice the size of the streams by this many bytes.
+   */
   readonly garbageBytes: number;
-  /** Whether messages that no front end has written may be trimmed. */
+  /** Whether messages that no gateway wrote may be trimmed. */
   readonly dropsForeign: boolean;
   readonly log: StreamsLog;
 }
 
-/** The mean pause between two looks, in ms. It is drawn, so that front ends do not all write the same. */
+/**
+ * The mean interval between checks. It is jittered, so that gateways do not all write the same
+ * command.
+ */
 const LOOK_MS = 500;
 const FOREIGN = 'the log is not trimmed; give the streams a log of their own, or --drop-foreign';
 
-/** Runs for as long as the follower does. */
+/** Sweeps, snapshots and trims until the consumer is closed. */
 export async function keepUp(follower: Follower, machine: Machine, options: UpkeepOptions) {
   const { garbageBytes, dropsForeign, log } = options;
   const [replay, { facts }] = [follower.replay as Replay, machine];
@@ -32,7 +38,7 @@ export async function keepUp(follower: Follower, machine: Machine, options: Upke
   let [start, isTold] = [0, false];
   while (!follower.isOver) {
     try {
-      // Every front end asks, for the one that wrote the snapshot may have died.
+      // Every gateway requests the trim, because the one that wrote the snapshot may have died.
       if (facts.floor > start && facts.floor < foreign())
         start = await follower.client.trim(facts.floor);
       const now = Date.now();
@@ -66,7 +72,7 @@ async function compact(follower: Follower, machine: Machine, log: StreamsLog): P
     if ((await follower.write({ op: 'part', of, index }, part)).result !== 'done') return;
     index += 1;
   }
-  // Another front end was quicker.
+  // Another gateway started a snapshot first.
   if (index === 0) return;
   await follower.write({ op: 'end', of, index });
   log.info('streams-compacted', { seq: of, parts: index, streams: machine.streams.size });

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { Alarm } from '../../../src/lib/runtime/alarm.ts';
 
 describe('Alarm', () => {
-  /** When an alarm is set, and to which moments; null clears it. */
+  /** Maps each time to the deadlines that are set then; null clears the timer. */
   type Plan = Readonly<Record<number, readonly (number | null)[]>>;
 
   const table: [what: string, plan: Plan, rang: number[]][] = [

@@ -1,4 +1,4 @@
-/** The certificate of a node: which files are refused, and when new ones are used. */
+/** A node's TLS certificate: which files are rejected, and when changed files are reloaded. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
@@ -55,7 +55,10 @@ describe('TLS_CERT_FILE and TLS_KEY_FILE', () => {
   });
 });
 
-/** A certificate whose files the test changes; its log, and what the server was given. */
+/**
+ * Watches a certificate whose files the test changes. Records the log events and the pairs passed
+ * to the server.
+ */
 function watched(t: TestContext, use = (_: Certificate) => {}) {
   const authority = new Authority(t);
   const { certFile, keyFile } = authority.issue('node', 'DNS:old.test');
@@ -67,7 +70,7 @@ function watched(t: TestContext, use = (_: Certificate) => {}) {
   });
   const used: Certificate[] = [];
   assert(files !== null);
-  // Only the test looks at the files.
+  // Disable the poll timer, so that only the test polls.
   t.mock.timers.enable({ apis: ['setInterval'] });
   const look = keepRenewed(files, logger, (pair) => {
     use(pair);

@@ -7,7 +7,10 @@ import { problemsOf } from './problems.ts';
 const master = (env: Environment) => readMasterConfig(env, false);
 const secondary = (env: Environment) => readSecondaryConfig(env, false);
 
-/** A setting, a value for it, and where the configuration has it: that value, or the default of the contract. */
+/**
+ * A test case: the variables to set, an accessor for the parsed value, the expected value, and the
+ * documented default.
+ */
 type Case<Config> = [
   variable: Environment,
   from: (config: Config) => unknown,
@@ -68,7 +71,7 @@ const OF_SECONDARIES: Case<ReturnType<typeof secondary>>[] = [
   [{ ...FAULTY, FAULT_INJECTION: 'false' }, ({ faults }) => faults, NO_FAULTS, NO_FAULTS],
 ];
 
-/** Each setting is read to its place, and is its default where it is not set. */
+/** Checks that each setting is parsed into its field, and has its default when unset. */
 function checkCases<Config>(read: (env: Environment) => Config, cases: Case<Config>[]): void {
   for (const [variable, from, value, fallback] of cases) {
     const what = JSON.stringify(variable);

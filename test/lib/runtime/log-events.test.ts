@@ -1,4 +1,7 @@
-/** Every event that the sources log has a well-formed name and fields, and is there if the documentation explains it. */
+/**
+ * Every log event in the sources has a well-formed name and fields, and every documented event
+ * exists.
+ */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,13 +9,16 @@ import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 const SOURCES = fileURLToPath(new URL('../../../src/lib/', import.meta.url));
-/** The rooms of a node; the page and the client have events of another kind. */
+/** The folders of node code. The web UI and the client have events of a different kind. */
 const ROOMS = ['api', 'core', 'http', 'replication', 'runtime', 'storage'];
-/** `event: 'name'`, or the name as an argument of a logger's method or of `frameEvent`, and the object of fields that follows. */
+/**
+ * Matches `event: 'name'`, or the name passed to a logger method or `frameEvent`, and the fields
+ * object that follows.
+ */
 const EVENT =
   /(?:\bevent: |\bframeEvent\(frame, |\b[lL]ogger\.(?:debug|info|warn|error|announce|log)\((?:level, )?)'([^']+)'(?:, (?:fields: )?\{([^}]*)\})?/g;
 
-/** The events of the sources, with the names of those fields that are written beside them. */
+/** Finds the log events in the sources, each with the names of its inline fields. */
 function eventsInSources(): Map<string, string[]> {
   const files = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' });
   const isNodes = (file: string) =>

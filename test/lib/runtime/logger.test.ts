@@ -9,7 +9,7 @@ import {
 
 const NOON = Date.UTC(2030, 0, 2, 12, 30, 15, 7);
 
-/** The lines that `act` logs, at a quarter past half past twelve. */
+/** Returns the lines that `act` logs, with the clock fixed at 12:30:15.007. */
 function logged(level: LogLevel, format: LogFormat, act: (logger: Logger) => void): string[] {
   const lines: string[] = [];
   mock.timers.enable({ apis: ['Date'], now: NOON });
@@ -81,7 +81,7 @@ describe('Logger: without a reader', () => {
   const text = 'x'.repeat(100_000);
   const fitting = Math.floor(LOG_UNREAD_BYTES_MAX / 100_100);
 
-  /** A pipe that is read when the test says so. */
+  /** Simulates a pipe that is read only when the test calls `read`. */
   function unread() {
     const lines: string[] = [];
     const readers: (() => void)[] = [];

@@ -6,7 +6,7 @@ import { LoopDelay } from '../../../src/lib/runtime/metrics/loop-delay.ts';
 it('LoopDelay forgets in its quantiles what is minutes old, and nothing in its sum', () => {
   const monitor = Object.assign(createHistogram(), { enable: () => true });
   const delay = new LoopDelay(monitor);
-  // One delay in each minute; then the quantile 0.99, the sum and the count.
+  // Record one delay per minute, then read the 0.99 quantile, the sum and the count.
   const told = [500, 0, 0, 0].map((delayMs, minute) => {
     monitor.record((20 + delayMs) * 1e6);
     const values = delay.samples(minute * 60_000).map(([value]) => Number(value.toFixed(2)));

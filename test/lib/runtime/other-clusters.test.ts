@@ -1,4 +1,7 @@
-/** Who belongs to another cluster, by what two lists of members say and who answers where. */
+/**
+ * The cluster guard accepts or rejects a caller based on the two member lists and on which nodes
+ * respond to probes.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MemberList } from '../../../src/lib/core/member-list.ts';
@@ -6,7 +9,9 @@ import type { Heartbeat } from '../../../src/lib/core/protocol.ts';
 import { Logger } from '../../../src/lib/runtime/logger.ts';
 import { OtherClusters } from '../../../src/lib/runtime/other-clusters.ts';
 
-/** `listOf('a b', 'other')`: a and b at the machines `a.other` and `b.other`, in a list that a master has written. */
+/**
+ * `listOf('a b', 'other')` is a master-written list with a at host `a.other` and b at `b.other`.
+ */
 function listOf(ids: string, place = 'here', epoch = 3): MemberList {
   const members = ids.split(' ').map((named) => {
     const [id = '', at = place] = named.split('@');
@@ -15,7 +20,10 @@ function listOf(ids: string, place = 'here', epoch = 3): MemberList {
   return { logId: epoch === 0 ? null : 'L', epoch, writer: 'w', version: 0, members };
 }
 
-/** How the node `d` of this cluster sees who asks, where these runs answer at these machines. */
+/**
+ * Runs node `d`'s guard twice for caller `id`. `bootIds` maps each live host to the incarnation
+ * that responds there.
+ */
 async function seen(
   id: string,
   theirs: MemberList,

@@ -1,4 +1,7 @@
-/** The directory that people mean by what they write into `DATA_DIR`, and one that an earlier release has used instead. */
+/**
+ * Expansion of `DATA_DIR`, and compatibility with logs that an earlier release stored under the
+ * literal path.
+ */
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -8,13 +11,13 @@ import { readDataDirectory, readFilePath } from '../../../src/lib/runtime/paths.
 import { Reader } from '../../../src/lib/runtime/reader.ts';
 import { newDirectory } from '../../support/directory.ts';
 
-/** What is read from `DATA_DIR` in an environment with two more variables. */
+/** Parses `DATA_DIR` in an environment that also sets `HOME` and `BASE`. */
 function read(DATA_DIR: string, HOME = '/home/me') {
   const reader = new Reader({ DATA_DIR, HOME, BASE: '/srv/log' });
   return { ...readDataDirectory(reader), problems: reader.problems };
 }
 
-/** A directory in which a node has kept a log. */
+/** Creates a directory that contains a segment file. */
 function withLog(t: TestContext, path: string): string {
   mkdirSync(path, { recursive: true });
   writeFileSync(join(path, 'log-000001-from-1.ndjson'), '');
@@ -33,7 +36,7 @@ describe('DATA_DIR', () => {
     [`'\${HOME}/data'`, '/home/me/data'],
     ['$BASE/a', '/srv/log/a'],
     ['"data dir"', resolve('data dir')],
-    // As `make up` and `demo` put the name of a node behind it.
+    // `make up` and `demo` append the node name like this.
     ['"data dir"/s1', resolve('data dir/s1')],
     ["/data/it's", "/data/it's"],
     ['/data/a~b$', '/data/a~b$'],
@@ -69,7 +72,7 @@ describe('DATA_DIR', () => {
 
   it('goes on with the log that an earlier release has begun in a directory of the literal name', (t) => {
     const home = newDirectory(t);
-    // Below a name that only this test uses, in the directory of the process.
+    // A name unique to this test, relative to the working directory.
     const name = `$HOME-of-${process.pid}`;
     const here = withLog(t, resolve(name));
     const there = `${home}-of-${process.pid}`;

@@ -1,10 +1,10 @@
-/** What is wrong with a configuration. */
+/** A test helper that collects configuration problems. */
 import assert from 'node:assert/strict';
 import { ConfigError, type Environment } from '../../../src/lib/runtime/reader.ts';
 
 type Read = (env: Environment, isTerminal: boolean) => object;
 
-/** All problems of an environment; none if it is good. */
+/** Returns all problems of an environment; empty if it is valid. */
 export function problemsOf(read: Read, env: Environment): readonly string[] {
   try {
     read(env, false);

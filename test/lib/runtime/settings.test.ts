@@ -1,4 +1,6 @@
-/** Every row of the table of settings is obeyed. */
+/**
+ * Every setting is parsed by the kinds of node, and with the range, that its definition declares.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readMasterConfig, readSecondaryConfig } from '../../../src/lib/runtime/config.ts';
@@ -7,7 +9,7 @@ import { type Environment, Reader } from '../../../src/lib/runtime/reader.ts';
 import { SETTINGS, type SettingName } from '../../../src/lib/runtime/settings.ts';
 import { problemsOf } from './problems.ts';
 
-/** No address, name, path, number, word, URL or token. */
+/** Invalid as an address, name, path, number, keyword, URL or token. */
 const NONSENSE = 'a /\u0007b';
 const MEMBER = { MEMBERS: 'a=http://127.0.0.1:8080', NODE_ID: 'a', DATA_DIR: 'data' };
 
@@ -17,7 +19,7 @@ const READERS = {
   member: (env: Environment) => readMemberConfig({ ...MEMBER, ...env }, false),
 };
 
-/** The kinds of nodes that refuse nonsense in this variable. */
+/** The kinds of node that reject an invalid value of this variable. */
 function refusing(name: string): string[] {
   const refuses = (read: (env: Environment) => object) =>
     problemsOf(read, { [name]: NONSENSE }).some((problem) => problem.startsWith(`${name} must `));
@@ -32,7 +34,7 @@ describe('the table of settings', () => {
     all: ['member'],
   };
   for (const [name, { nodes }] of Object.entries(SETTINGS)) {
-    // A member has the page of a master.
+    // A member serves the master's web UI, so it does not need MASTER_URL.
     const expected = name === 'MASTER_URL' ? ['secondary'] : kinds[nodes];
     it(`says who reads ${name}`, () => assert.deepEqual(refusing(name), expected));
   }

@@ -1,11 +1,11 @@
-/** What a node says before it calls anybody. */
+/** The warnings that a node logs at startup, before it contacts any peer. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
 import { Logger } from '../../../src/lib/runtime/logger.ts';
 import { describe } from '../../../src/lib/runtime/start.ts';
 
-/** The lines of a master that is made, and never started. */
+/** Builds a master without starting it, and returns its warnings. */
 function warningsOf(environment: Record<string, string>): string[] {
   const lines: string[] = [];
   const logger = new Logger('m', 'warn', 'json', (line) => {

@@ -1,4 +1,6 @@
-/** The disk also tells whether a node is complete; with `FSYNC=never` only while the machine runs. */
+/**
+ * The `complete` flag is persisted. With `FSYNC=never` it is valid only until the machine reboots.
+ */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -7,13 +9,13 @@ import { machineRun, type StorageOptions } from '../../../src/lib/storage/storag
 import { newDirectory } from '../../support/directory.ts';
 import { append, diskWith, FIRST, failing, logPath, readLines, refusal, using } from './support.ts';
 
-/** How a node is started, as `<FSYNC> in <run of the machine>`. */
+/** Parses storage options written as `<FSYNC> in <OS boot id>`. */
 function optionsOf(start: string): Partial<StorageOptions> {
   const [fsync, run] = start.split(' in ') as [StorageOptions['fsync'], string];
   return { fsync, machineRun: run };
 }
 
-/** The records that say that the node is complete, each by how long it counts. */
+/** The `machineRun` of each `complete` record in the active segment. */
 function records(path: string): (string | null)[] {
   return readLines(logPath(path))
     .map((line) => JSON.parse(line))
@@ -21,7 +23,7 @@ function records(path: string): (string | null)[] {
     .map(({ machineRun }) => machineRun);
 }
 
-/** A directory whose node has become complete, with one entry. */
+/** Creates a directory with one entry and a `complete` record. */
 async function completed(t: TestContext, start: string): Promise<string> {
   const path = newDirectory(t);
   await using(path, optionsOf(start), ({ replica }) => {
@@ -63,7 +65,7 @@ describe('that a node is complete, across runs of the machine', () => {
     ['always in one', 'always in two', true, [null]],
     ['never in one', 'never in one', true, ['one']],
     ['never in one', 'never in two', false, ['one']],
-    // `FSYNC` has changed, so the record must say again how long it counts.
+    // `FSYNC` has changed, so a new record with the right validity is written.
     ['always in one', 'never in one', true, [null, 'one']],
     ['always in one', 'never in two', true, [null, 'two']],
     ['never in one', 'always in one', true, ['one', null]],
@@ -74,7 +76,7 @@ describe('that a node is complete, across runs of the machine', () => {
       const path = await completed(t, written);
       assert.equal(await isComplete(path, read), isIt);
       assert.deepEqual(records(path), then);
-      // Once more: the record that was written then counts now.
+      // Open again: the record written by the previous open now applies.
       assert.equal(await isComplete(path, read), isIt);
       assert.deepEqual(records(path), then);
     });

@@ -1,6 +1,7 @@
 /**
- * A disk in memory whose power can fail at any call. What is left then is what was synced, a random part of what was
- * written behind it, and a random part of the names that were given since the directory was synced.
+ * An in-memory disk that can lose power at any call. What survives is the synced data, a random
+ * prefix of the unsynced data, and a random prefix of the directory changes since the last
+ * directory sync.
  */
 import type { Disk } from '../../../src/lib/storage/disk.ts';
 import type { Dice } from '../support.ts';
@@ -9,9 +10,12 @@ import { failure } from './support.ts';
 interface Inode {
   readonly ino: number;
   bytes: Buffer;
-  /** How many bytes survive for certain. */
+  /** The number of bytes that are guaranteed to survive. */
   synced: number;
-  /** Whether a sync has failed: the system says so once, and takes for synced what is not on the disk. */
+  /**
+   * Whether a sync has failed. Like the OS, the disk reports the error once, and later syncs
+   * succeed without persisting anything.
+   */
   hasFailed?: boolean;
 }
 
@@ -21,16 +25,16 @@ type Done = (error: NodeJS.ErrnoException | null) => void;
 const DIRECTORY = { dev: 1, ino: 1, size: 0 };
 
 export class CrashDisk {
-  /** How many calls succeed before the power fails. */
+  /** The number of calls that succeed before the power fails. */
   callsLeft = Number.POSITIVE_INFINITY;
-  /** How many syncs of a file fail. */
+  /** The probability that a file sync fails. */
   failureRate = 0;
-  /** Room for so many more bytes. */
+  /** The remaining free space. */
   roomBytes = Number.POSITIVE_INFINITY;
   canTruncate = true;
   readonly #dice: Dice;
   #names: Names = new Map();
-  /** The names as they were after each change since the last sync of the directory, and before the first. */
+  /** The directory's state at its last sync, and after each change since. */
   #states: Names[] = [this.#names];
   readonly #open = new Map<number, Inode | null>();
   #numbers = 10;
@@ -44,7 +48,10 @@ export class CrashDisk {
     return [...this.#names.keys()].sort();
   }
 
-  /** The power fails, and comes back. With `isKept` only the process dies: nothing is lost. */
+  /**
+   * Simulates a power failure and reboot. With `isProcessOnly`, only the process dies and no data
+   * is lost.
+   */
   crash(isKept: boolean): void {
     this.#run += 1;
     this.callsLeft = Number.POSITIVE_INFINITY;
@@ -61,7 +68,7 @@ export class CrashDisk {
     }
   }
 
-  /** The calls of one process, which do nothing once it has died. */
+  /** The file system calls of one process. They have no effect after it has crashed. */
   get disk(): Disk {
     const run = this.#run;
     const call = <Args extends unknown[], Result>(work: (...args: Args) => Result) => {
@@ -196,7 +203,7 @@ function statOf({ ino, bytes }: Inode): { dev: number; ino: number; size: number
   return { dev: 1, ino, size: bytes.length };
 }
 
-/** The name of a file in the directory `/data`; empty for the directory itself. */
+/** The file name within `/data`; empty for the directory itself. */
 function keyOf(path: string): string {
   return path.slice('/data/'.length);
 }

@@ -88,7 +88,7 @@ describe('a full disk', () => {
     const path = newDirectory(t);
     const quota = 1024 * 1024;
     const synced = new Map<number, number>();
-    /** Without room what was not synced is lost. */
+    /** Over the quota, the sync fails and unsynced data is lost. */
     const sync = (fd: number) => {
       const { ino, size } = fs.fstatSync(fd);
       const sizes = fs.readdirSync(path).map((name) => fs.statSync(`${path}/${name}`).size);

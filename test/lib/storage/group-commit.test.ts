@@ -5,7 +5,7 @@ import { LOG_BEGIN } from '../../../src/lib/core/log/log.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { append, diskWith, failure, open, SECOND } from './support.ts';
 
-/** A log on a disk whose asynchronous syncs end when the test says so. */
+/** Opens a log whose asynchronous syncs finish only when the test calls `slow.end`. */
 async function openSlow(t: TestContext) {
   const ends: ((error: Error | null) => void)[] = [];
   const fdatasync = (_fd: number, done: (typeof ends)[number]) => void ends.push(done);
@@ -24,7 +24,7 @@ async function openSlow(t: TestContext) {
   return { ...opened, slow: { ends, end, closeSync }, lengths, failures };
 }
 
-/** Waits until everything due in this turn of the event loop has begun. */
+/** Waits until all work scheduled in this event loop iteration has started. */
 function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
 }

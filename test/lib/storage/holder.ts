@@ -1,4 +1,7 @@
-/** A process that opens a directory, prints `open` or an error, and holds it until it is ended. */
+/**
+ * A child process that opens a directory and holds its lock until killed. Prints `open`, or the
+ * error's exit code.
+ */
 import { open } from './support.ts';
 
 const [path] = process.argv.slice(2) as [string];

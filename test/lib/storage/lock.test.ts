@@ -16,7 +16,10 @@ import { append, open, refusal, using } from './support.ts';
 
 const HOLDER = fileURLToPath(new URL('./holder.ts', import.meta.url));
 
-/** Another process on the directory, with its output. */
+/**
+ * Spawns a process that tries to lock the directory. Returns the process and its first line of
+ * output.
+ */
 async function holder(t: TestContext, path: string): Promise<[child: ChildProcess, said: string]> {
   const [command, ...args] = commandOf(HOLDER) as [string, ...string[]];
   const child = spawn(command, [...args, path], { stdio: ['ignore', 'pipe', 'inherit'] });
@@ -90,7 +93,7 @@ describe('the lock of a directory', () => {
     assert.deepEqual(locks(path), ['lock-mine.sock']);
   });
 
-  // Bun calls it refused.
+  // Bun reports the symlink loop as ECONNREFUSED.
   const skip = process.versions.bun !== undefined;
   it('is not taken if nobody can tell whether it is free', { skip }, async (t) => {
     const path = newDirectory(t);

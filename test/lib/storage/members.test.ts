@@ -1,4 +1,4 @@
-/** The list of members that is kept beside the log. */
+/** The member list and the disk identity that are stored next to the log. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ const membersPath = (path: string) => join(path, 'members');
 
 const storeOf = ({ members }: Replica) => members ?? assert.fail('a member keeps them');
 
-/** What a member that starts finds beside its log. */
+/** Opens the directory as a member, and returns its member store. */
 const storeIn = (path: string, options = {}) =>
   using(path, { members: LIST, ...options }, ({ replica }) => storeOf(replica));
 
@@ -72,7 +72,7 @@ describe('the list of members', () => {
       },
     });
     const { storage } = await open(path, { members: LIST, fsync: 'always', disk });
-    // The identity of the disk, the list that was configured, and that no master has written one.
+    // One atomic write each for disk.json, members, and the still empty members.json.
     const once = ['sync', 'rename', 'sync of names'];
     assert.deepEqual(calls, [...once, ...once, ...once, 'sync of the reserve']);
     await storage.close();
@@ -135,7 +135,7 @@ describe('the identity of a disk', () => {
     assert.equal(await diskOf({ fsync: 'never', machineRun: 'one' }), first);
     const second = await diskOf({ fsync: 'never', machineRun: 'two' });
     assert.notEqual(second, first);
-    // Once all writes are synced it stays.
+    // With FSYNC=always it survives reboots.
     assert.equal(await diskOf({ fsync: 'always', machineRun: 'two' }), second);
     assert.equal(await diskOf({ fsync: 'always', machineRun: 'three' }), second);
   });

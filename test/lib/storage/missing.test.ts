@@ -7,7 +7,7 @@ import { newDirectory } from '../../support/directory.ts';
 import { waitFor } from '../../support/wait.ts';
 import { append, diskWith, failure, logPath, type Opened, SECOND, watched } from './support.ts';
 
-/** A log of one durable entry, and the failures that are reported after that. */
+/** Opens a log with one durable entry, and records the failures reported from then on. */
 async function begun(t: TestContext, options: Partial<StorageOptions>) {
   const opened = await watched(t, `${newDirectory(t)}/d`, options);
   assert.ok(append(opened.replica, ['a']));
@@ -16,7 +16,7 @@ async function begun(t: TestContext, options: Partial<StorageOptions>) {
   return opened;
 }
 
-/** A disk that does something before it looks at a name. */
+/** A disk that calls `before` on every stat. */
 function looking(before: () => void) {
   const statSync = (path: string, options: fs.StatSyncOptions) => {
     before();
@@ -28,7 +28,7 @@ function looking(before: () => void) {
 const REMOVED = /log-000001-from-1\.ndjson\S*: was removed or moved away \(ENOENT\)/;
 const REPLACED = /log-000001-from-1\.ndjson\S*: was replaced by another file/;
 
-/** What people do to the directory of a running node, and the error that is reported. */
+/** Ways to tamper with a running node's directory, each with the expected error. */
 const ACCIDENTS: readonly [string, (path: string) => void, RegExp][] = [
   ['is removed', (path) => fs.rmSync(path, { recursive: true }), REMOVED],
   ['is renamed', (path) => fs.renameSync(path, `${path}.old`), REMOVED],

@@ -1,4 +1,7 @@
-/** The files of a log after a crash at any call, or after a sync that failed: what was durable is there, and nothing that was never written. */
+/**
+ * Crash recovery: after a crash at any system call, or a failed sync, the log has every durable
+ * entry and nothing that was never written.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Ballot, compareBallots } from '../../../src/lib/core/ballot.ts';
@@ -14,14 +17,14 @@ import { CrashDisk } from './crash-disk.ts';
 
 const CRASHES = 300;
 const STEPS_MAX = 60;
-/** Mostly there is room on the disk. */
+/** Most steps run with unlimited free space. */
 const PLENTY = Array<number>(8).fill(Number.POSITIVE_INFINITY);
 
-/** Everything that was ever written to the present log, also what is trimmed. */
+/** The reference model: everything written to the current log, including trimmed entries. */
 interface Written {
   readonly logId: string | null;
   readonly start: number;
-  /** By seq; the first is that of seq 0. */
+  /** Indexed by seq; index 0 is unused. */
   readonly entries: readonly (string | undefined)[];
 }
 
@@ -44,7 +47,9 @@ class Crashing {
     if (isSynced) this.#power.failureRate = 0.01;
   }
 
-  /** Opens the log, works until the power fails, and checks what the next start finds. */
+  /**
+   * Opens the log, runs random operations until the power fails, and checks the recovered state.
+   */
   async live(): Promise<void> {
     const dice = this.#dice;
     const { replica, hasFailed } = this.#open();
@@ -60,11 +65,12 @@ class Crashing {
         this.seen.refused += 1;
         if (!hasFailed())
           assert.equal(this.#aside, asideBefore, 'nothing is set aside of what stays');
-        // The next write cuts off what is left. If the process died before, it would be there.
+        // Force a write, which truncates the partial record. After a crash before that write, the
+        // record would still be there.
         if (!this.#power.canTruncate) this.#promise(replica);
       }
       const result = next.isDone ? next.written : this.#written;
-      // What has failed may have been done, or not.
+      // An operation interrupted by a failure may or may not have taken effect.
       possible = hasFailed() ? [this.#written, next.written] : [result];
       this.#written = result;
       if (dice.chance(0.25)) await new Promise((resolve) => setImmediate(resolve));
@@ -93,12 +99,12 @@ class Crashing {
     this.#written = { ...state, entries: state.entries.slice(0, length + 1) };
   }
 
-  /** How many files are not of the log any more. */
+  /** The number of `discarded-*` files. */
   get #aside(): number {
     return this.#power.files.filter((name) => name.startsWith('discarded')).length;
   }
 
-  /** Opens the log as a node does; sometimes the power fails again meanwhile. */
+  /** Opens the log as a node does. Sometimes the power fails again during recovery. */
   #open(): { replica: Replica; hasFailed: () => boolean } {
     for (;;) {
       if (this.#dice.chance(0.2)) this.#power.callsLeft = this.#dice.integer(0, 30);
@@ -129,7 +135,7 @@ class Crashing {
     return { replica, hasFailed: () => failed || this.#power.callsLeft <= 0 };
   }
 
-  /** Does one thing; returns whether there was room for it, and what is written then. */
+  /** Runs one random operation. Returns whether it succeeded, and the model's state if it did. */
   #step(replica: Replica): { isDone: boolean; written: Written } {
     const dice = this.#dice;
     const { logId, start, entries } = this.#written;
@@ -144,7 +150,7 @@ class Crashing {
     const kind = logId === null ? 0 : dice.integer(0, 99);
     if (kind < 2) {
       const name = `log-${dice.integer(1, 3)}`;
-      // The same log begins anew only where the master's begins, behind the end of this one.
+      // The same log is restarted only at the master's start, which is beyond this log's end.
       const at = name === logId ? end + dice.integer(1, 50) : dice.pick([1, dice.integer(1, 100)]);
       const isDone = replica.begin(name, { start: at, epochs: [] });
       return then(isDone, { logId: name, start: at, entries: Array(at).fill(undefined) });
@@ -167,7 +173,7 @@ class Crashing {
     return then(true);
   }
 
-  /** Promises a next ballot, for which there is room. */
+  /** Frees disk space and promises the next ballot. */
   #promise(replica: Replica): void {
     this.#power.roomBytes = Number.POSITIVE_INFINITY;
     this.#power.canTruncate = true;
@@ -175,7 +181,10 @@ class Crashing {
     replica.promise(this.#writer);
   }
 
-  /** Appends under the present writer, and sometimes under a next one from the middle on, or right behind the last entry. */
+  /**
+   * Appends a batch. Sometimes a new epoch starts in the middle of the batch, or right after its
+   * last entry.
+   */
   #append(replica: Replica, first: number): [isDone: boolean, next: Partial<Written>] {
     const dice = this.#dice;
     const texts = dice.list(dice.integer(1, 5), () => this.#text());
@@ -208,7 +217,10 @@ class Crashing {
 const entryOf = ({ epoch, writer }: Ballot, key: string, text: string) =>
   `${epoch} ${writer} ${key} ${text}`;
 
-/** What the log has that was not written, or lacks in its middle; null if nothing. */
+/**
+ * Describes the first difference between the recovered log and the model; null if the log is a
+ * valid prefix.
+ */
 function problemOf({ logId, log, keys }: Replica, written: Written): string | null {
   const whole = `${logId} from ${log.start} to ${log.length}`;
   if (logId !== written.logId) return `${whole} is not ${written.logId}`;

@@ -26,7 +26,7 @@ import {
 const ALWAYS = { fsync: 'always' } as const;
 
 describe('the age of entries', () => {
-  /** Of the first ones, in units of how often it is noted. */
+  /** The ages of the first `count` entries, in sampling intervals. */
   const agesOf = ({ ages }: Replica, now: number, count: number) =>
     Array.from({ length: count }, (_, i) => (now - ages.timeOf(i + 1)) / TIME_NOTED_EVERY_MS);
 
@@ -164,7 +164,7 @@ describe('a log on disk', () => {
         assert.ok(storage.journal.begin(logId, SECOND, LOG_BEGIN));
       assert.equal(storage.journal.durableLength, 0);
     });
-    // One without an entry leaves nothing.
+    // Empty logs are not archived.
     assert.deepEqual(filesIn(path), ['discarded-.._old-1.ndjson', 'log-000004-from-1.ndjson']);
     assert.match(fs.readFileSync(join(path, 'discarded-.._old-1.ndjson'), 'utf8'), /"message":"b"/);
     await using(path, ({ replica }) => {

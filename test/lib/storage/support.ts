@@ -34,7 +34,7 @@ export async function open(path: string, options: Partial<StorageOptions> = {}):
   return { storage, replica: new Replica(storage.journal, storage.restored) };
 }
 
-/** Opens until the test is over, and notes the failures that are reported. */
+/** Opens storage until the test ends, and records the reported failures. */
 export async function watched(t: TestContext, path: string, options: Partial<StorageOptions> = {}) {
   const failures: StorageError[] = [];
   const onFailed = (error: Error) => failures.push(error as StorageError);
@@ -45,7 +45,7 @@ export async function watched(t: TestContext, path: string, options: Partial<Sto
 
 type Work<Result> = (opened: Opened) => Result | Promise<Result>;
 
-/** Opens, works, and closes. */
+/** Opens storage, runs `work`, and closes it. */
 export async function using<Result>(
   path: string,
   ...[first, second]: [Work<Result>] | [Partial<StorageOptions>, Work<Result>]
@@ -59,7 +59,7 @@ export async function using<Result>(
   }
 }
 
-/** Appends, to the log L if there is none yet. */
+/** Appends messages, first creating log L if there is no log. */
 export function append(
   replica: Replica,
   messages: readonly string[],
@@ -72,7 +72,7 @@ export function append(
   return replica.append(packMessages(messages), ballot, keys);
 }
 
-/** The error with which opening is refused. */
+/** Expects opening to fail, and returns the error. */
 export async function refusal(path: string, options?: Partial<StorageOptions>) {
   let opened: Opened;
   try {
@@ -84,7 +84,7 @@ export async function refusal(path: string, options?: Partial<StorageOptions>) {
   throw new Error('it was opened');
 }
 
-/** A disk with some calls replaced, and the real ones for the rest. */
+/** The real disk, with some calls replaced. */
 export function diskWith(calls: Partial<Disk>): Disk {
   return { ...fs, ...calls };
 }
@@ -93,14 +93,14 @@ export function failure(code: string): NodeJS.ErrnoException {
   return Object.assign(new Error(code), { code, syscall: 'test' });
 }
 
-/** A call of a disk that fails. */
+/** A disk call that always throws `code`. */
 export function failing(code: string): () => never {
   return () => {
     throw failure(code);
   };
 }
 
-/** The files in a directory, but for those that every directory has while it is used, or after it. */
+/** Lists a directory, without the lock, owner and reserve files. */
 export function filesIn(path: string): string[] {
   const isUsual = (name: string) => /^(lock-|owner-|reserve$)/.test(name);
   return fs
@@ -109,12 +109,12 @@ export function filesIn(path: string): string[] {
     .sort();
 }
 
-/** The files of the log in a directory, in their order. */
+/** Lists a directory's segment files, in order. */
 export function logFiles(path: string): string[] {
   return filesIn(path).filter((name) => name.startsWith('log'));
 }
 
-/** The file to which the log in this directory grows, or will. */
+/** The path of the active segment, or of the first one if there is none yet. */
 export function logPath(path: string): string {
   return join(path, logFiles(path).at(-1) ?? 'log-000001-from-1.ndjson.unsynced');
 }
@@ -123,7 +123,7 @@ export function readLines(path: string): string[] {
   return fs.readFileSync(path, 'utf8').split('\n').slice(0, -1);
 }
 
-/** A record's line, with the checksum it must have. */
+/** Adds the correct checksum and a newline to a record. */
 export function sealed(body: string, encoding: BufferEncoding = 'utf8'): string {
   const text = body.slice(0, -1);
   const sum = crc32(Buffer.from(text, encoding)).toString(16).padStart(8, '0');
@@ -151,12 +151,12 @@ export function plain({ logId, ballot, isComplete, log, keys }: Restored | Repli
   return { logId, ballot: { ...ballot }, isComplete, start, entries };
 }
 
-/** A ballot as a record has it: without a writer, it is null there. */
+/** Converts a stored ballot, in which an empty writer is null. */
 function ballotOf({ epoch, writer }: { epoch: number; writer: string | null }): Ballot {
   return { epoch, writer: writer ?? '' };
 }
 
-/** The state by the lines of a log's only file, read in the simplest way, without an unfinished run. */
+/** A naive reference parser for a single segment. By default it drops an incomplete last append. */
 export function replay(text: string, withUnfinished = false): Plain {
   const state: Plain = { logId: null, ballot: NO_BALLOT, isComplete: false, start: 1, entries: [] };
   let runStart: number | null = null;
@@ -181,7 +181,7 @@ export function replay(text: string, withUnfinished = false): Plain {
   return state;
 }
 
-/** A small log that has a record of every kind in one file, as its bytes. */
+/** Writes a small single-segment log with a record of every kind, and returns its bytes. */
 export async function sampleLog(path: string): Promise<Buffer> {
   await using(path, ({ replica }) => {
     replica.begin('L');

@@ -24,7 +24,10 @@ interface Loaded extends FileEnd {
   readonly restored: RestoredLog;
 }
 
-/** Reads a file of these bytes, through a buffer so small that lines cross its ends. */
+/**
+ * Reads `bytes` as a segment, by default through a buffer so small that lines cross chunk
+ * boundaries.
+ */
 function read(bytes: Buffer, chunkBytes = 64, lineBytesMax = 1e9): Loaded {
   const readSync = (_fd: number, into: Uint8Array, offset: number, room: number, at: number) => {
     return bytes.copy(into, offset, at, at + room);
@@ -35,13 +38,13 @@ function read(bytes: Buffer, chunkBytes = 64, lineBytesMax = 1e9): Loaded {
   return { restored, ...readFile(lines, 'FILE', restored) };
 }
 
-/** What was loaded, by a node whose machine did not restart. */
+/** The restored state, assuming that the machine has not rebooted. */
 function loadedAs({ restored }: Loaded): Plain {
   const { logId, ballot, log, keys, complete } = restored;
   return plain({ logId, ballot, log, keys, isComplete: complete !== null });
 }
 
-/** The whole lines of the first `length` bytes. */
+/** The complete lines within the first `length` bytes. */
 function wholeLines(bytes: Buffer, length: number): string {
   const begun = bytes.subarray(0, length);
   return begun.subarray(0, begun.lastIndexOf(0x0a) + 1).toString();
@@ -61,7 +64,7 @@ const WRITER = sealed('{"epoch":1,"writer":"w","from":1}');
 const COMPLETE = sealed('{"complete":true,"machineRun":null}');
 const entry = (seq: number, epoch = 1) => sealed(`{"seq":${seq},"epoch":${epoch},"message":"a"}`);
 const ENTRY = entry(1);
-/** The first entry of a keyed append of several. */
+/** The first entry of a keyed multi-entry append. */
 const OPEN = sealed('{"seq":1,"epoch":1,"key":"k","more":true,"message":"a"}');
 const BEGUN = HEADER + WRITER;
 

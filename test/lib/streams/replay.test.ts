@@ -1,7 +1,8 @@
 /**
- * A model of front ends on one log. They write random groups of commands, which arrive late, twice or never; they write snapshots and die
- * halfway. The log is trimmed to any point that the machine allows, and a front end that starts there must have the streams of
- * one that has seen everything.
+ * A randomized model of gateways sharing one log. They write random command groups, which are
+ * delayed, duplicated or lost, and they crash in the middle of snapshots. The log is trimmed to any
+ * point that the state machine allows. A gateway that starts there must reach the same state as one
+ * that has seen the whole log.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -23,7 +24,7 @@ import { Dice, seeds } from '../support.ts';
 const PATHS = ['/a', '/b', '/c', '/d'];
 const LIMITS = [300_000, 500_000] as const;
 
-/** All that a machine knows, in a form that can be compared. */
+/** The state machine's full state, in comparable form. */
 function stateOf({ facts, size, streams }: Machine) {
   const all = [...streams.values()].map(({ content, ...stream }) => {
     return {
@@ -38,20 +39,20 @@ function stateOf({ facts, size, streams }: Machine) {
 class World {
   readonly #dice: Dice;
   readonly #log: { readonly message: string; readonly time: number }[] = [];
-  /** The front end that has seen everything. */
+  /** The gateway that has seen the whole log. */
   readonly whole = new Replay(1, this.#applied.bind(this));
   #start = 1;
   #time = 1_800_000_000_000;
   readonly #gathered: Write[] = [];
-  /** Groups on their way; one stays there after it has arrived if its answer is lost. */
+  /** Groups in flight. A delivered group stays here if its response is lost, and is retried. */
   #onTheirWay: Group[] = [];
-  /** Where each group is in the log, which remembers its key until it is trimmed. */
+  /** The seq of each group. The log deduplicates by key until the entry is trimmed. */
   readonly #keys = new Map<string, number>();
   readonly #sent = new Map<string, Group>();
   readonly #counted = new Set<Write>();
-  /** What each stream must have, by the commands that were said to be done. */
+  /** The expected content of each stream, derived from the commands reported as done. */
   readonly #expected = new Map<string, Buffer>();
-  /** Snapshots that are being written, by the seq of their `begin`. */
+  /** Snapshots in progress, by the seq of their `begin`. */
   readonly #snapshots = new Map<number, Iterator<Buffer>>();
   loads = 0;
 
@@ -79,14 +80,14 @@ class World {
       if (arrives) this.#append(group);
       if (dice.chance(arrives ? 0.15 : 0.97)) this.#onTheirWay.push(group);
     }
-    // A copy that was held up for long.
+    // A long-delayed duplicate.
     if (dice.chance(0.05) && this.#sent.size > 0) this.#append(dice.pick([...this.#sent.values()]));
     if (dice.chance(0.3))
       this.#start = dice.integer(this.#start, Math.max(1, this.#machine.facts.floor));
     if (dice.chance(0.05)) this.check();
   }
 
-  /** A front end starts at the present beginning of the log. */
+  /** Starts a new gateway at the log's current start, and compares it with the reference. */
   check(): void {
     const fresh = new Replay(this.#start, () => {});
     for (const { message, time } of this.#log.slice(this.#start - 1)) fresh.take(message, time);

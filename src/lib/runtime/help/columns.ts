@@ -1,9 +1,9 @@
-/** Text in lines and columns, for help on a terminal. */
+/** Word wrapping and column layout for terminal help. */
 
-/** The longest line, and where the second column begins at the latest. */
+/** The maximum line length, and the maximum offset of the second column. */
 const [LINE_LENGTH, COLUMN_MAX] = [80, 34];
 
-/** A line for each name with its text beside it; a long text goes on in its own column. */
+/** Formats rows as two columns. Long text wraps within the second column. */
 export function inColumns(rows: readonly (readonly [name: string, text: string])[]): string {
   const longest = Math.max(...rows.map(([name]) => name.length));
   const column = Math.min(COLUMN_MAX, longest + 4);
@@ -17,7 +17,7 @@ export function inColumns(rows: readonly (readonly [name: string, text: string])
     .join('\n');
 }
 
-/** Text of any number of lines, none longer than a terminal is wide. */
+/** Wraps each line of `text` to the terminal width. */
 export function filled(text: string): string {
   return text
     .split('\n')
@@ -25,7 +25,7 @@ export function filled(text: string): string {
     .join('\n');
 }
 
-/** The text in lines of at most `length` characters, unless a word is longer. */
+/** Splits `text` into lines of at most `length` characters. Longer words are not broken. */
 function wrapped(text: string, length: number): string[] {
   const lines: string[] = [];
   for (const word of text.split(' ')) {

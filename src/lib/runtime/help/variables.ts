@@ -1,9 +1,9 @@
-/** The environment variables of nodes, as `--help` prints them. */
+/** The `--help` text of a node: its environment variables. */
 import { meaningOf, shownFallback } from '../setting.ts';
 import { SECTIONS } from '../settings.ts';
 import { inColumns } from './columns.ts';
 
-/** How to configure a node, for a terminal. */
+/** Formats all settings for a terminal, grouped by section. */
 export function nodeHelp(): string {
   const sections = Object.entries(SECTIONS).map(([title, settings]) => {
     const rows = Object.entries(settings).map(([name, setting]) => {

@@ -1,19 +1,19 @@
-/** A histogram of durations; counting a value takes a few nanoseconds. */
+/** A histogram of durations. Recording a value takes a few nanoseconds. */
 import type { Sample } from '../../wire/exposition.ts';
 
-/** Upper bounds of the buckets, in seconds: from one turn of the event loop to a long wait. */
+/** Bucket upper bounds in seconds, from one event loop iteration to a long wait. */
 const BOUNDS = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
   30, 60,
 ];
 
 export class Histogram {
-  /** At `i` the values above `BOUNDS[i - 1]` and up to `BOUNDS[i]`. */
+  /** `#counts[i]` counts the values in (`BOUNDS[i - 1]`, `BOUNDS[i]`]. */
   readonly #counts: number[] = BOUNDS.map(() => 0);
   #sum = 0;
   #count = 0;
 
-  /** Counts a value, in seconds, `times` times. */
+  /** Records a duration `times` times. */
   observe(seconds: number, times = 1): void {
     let i = 0;
     while (i < BOUNDS.length && seconds > (BOUNDS[i] as number)) i += 1;
@@ -22,7 +22,7 @@ export class Histogram {
     this.#count += times;
   }
 
-  /** A bucket has all values up to its bound. */
+  /** Returns Prometheus samples with cumulative buckets. */
   samples(labels: Readonly<Record<string, number>>): Sample[] {
     let below = 0;
     const buckets = BOUNDS.map((le, i): Sample => {

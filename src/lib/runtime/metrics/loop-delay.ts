@@ -1,13 +1,13 @@
 /**
- * How late the event loop is. Quantiles are those of the last minute or two, so that an alert fires while it is late; sum
- * and count are those since the start.
+ * Measures event loop delay. Quantiles cover the last one to two minutes, so that an alert reflects
+ * current delay; sum and count are cumulative since startup.
  */
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import type { Sample } from '../../wire/exposition.ts';
 
-/** How often the delay is measured, in ms. */
+/** The sampling interval. */
 export const RESOLUTION_MS = 20;
-/** The monitor begins anew at the first read after so long, in ms. */
+/** The monitor is reset by the first scrape after this long. */
 const WINDOW_MS = 60_000;
 const QUANTILES = [0.5, 0.9, 0.99];
 
@@ -15,7 +15,10 @@ type Monitor = Pick<IntervalHistogram, 'count' | 'mean' | 'percentile' | 'reset'
 
 export class LoopDelay {
   readonly #monitor: Monitor;
-  /** When the last window ended, its quantiles, and sum and count until then. */
+  /**
+   * The end time and quantiles of the previous window, and the cumulative sum and count at that
+   * time.
+   */
   #before = { at: 0, quantiles: [0, 0, 0], sum: 0, count: 0 };
 
   constructor(monitor: Monitor = monitorEventLoopDelay({ resolution: RESOLUTION_MS })) {
@@ -23,7 +26,10 @@ export class LoopDelay {
     monitor.enable();
   }
 
-  /** The summary, in seconds. Each quantile is the larger one of this window and the last. */
+  /**
+   * Returns the summary in seconds. Each quantile is the maximum of the current and the previous
+   * window.
+   */
   samples(now: number): Sample[] {
     const [monitor, before] = [this.#monitor, this.#before];
     const quantiles = QUANTILES.map((q) => seconds(monitor.percentile(q * 100)));
@@ -42,7 +48,10 @@ export class LoopDelay {
   }
 }
 
-/** The monitor measures the time between two samples; the delay is what exceeds the resolution. */
+/**
+ * The monitor measures the time between samples; the delay is the part that exceeds the sampling
+ * interval.
+ */
 function seconds(nanoseconds: number): number {
   return Math.max(0, nanoseconds / 1e6 - RESOLUTION_MS) / 1000 || 0;
 }

@@ -1,14 +1,14 @@
-/** What a master counts for its metrics: appends, how long they took, and what went to each secondary. */
+/** A master's metric counters: appends, their latency, and replication traffic per secondary. */
 import type { Accepted } from '../../core/appends.ts';
 import type { WaitEnd } from '../../core/concerns/write-concern.ts';
 import { Histogram } from './histogram.ts';
 
 export class MasterCounts {
-  /** At index `w - 1`: the appends that asked for `w` nodes. */
+  /** Append latency by write concern, at index `w - 1`. */
   readonly durations: Histogram[];
   messages = 0;
   duplicates = 0;
-  /** By the names of secondaries and readers. */
+  /** Keyed by the id of the secondary or read replica. */
   readonly #attempts = new Map<string, { opened: number; failed: number; sentBytes: number }>();
 
   constructor(secondaries: readonly { readonly id: string }[]) {
@@ -20,10 +20,13 @@ export class MasterCounts {
     else this.messages += count;
   }
 
-  /** A wait that so many appends share has ended after `ms`. */
+  /**
+   * Records a wait that ended after `ms` and was shared by `appends` appends. Only successful waits
+   * are counted.
+   */
   ended(w: number, end: WaitEnd, ms: number, appends: number): void {
     if (end !== 'holds') return;
-    // Members may have come.
+    // The cluster may have grown.
     while (this.durations.length < w) this.durations.push(new Histogram());
     this.durations[w - 1]?.observe(ms / 1000, appends);
   }

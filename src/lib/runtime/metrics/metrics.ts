@@ -1,4 +1,4 @@
-/** The metrics of nodes: one row for each, with its name, its help and where its samples come from. */
+/** The Prometheus metrics of a node: the name, help text and sample source of each. */
 import { readFileSync } from 'node:fs';
 import type { Master } from '../../core/master.ts';
 import { CLUSTER_STATUSES } from '../../core/master-ports.ts';
@@ -16,7 +16,7 @@ const { version } = JSON.parse(
 
 const STARTED_AT = Date.now() / 1000 - process.uptime();
 
-/** What the metrics of a node are taken from. */
+/** The state from which a node's metrics are read. */
 export interface NodeView {
   readonly nodeId: string;
   readonly node: Node;
@@ -30,7 +30,10 @@ interface MasterView extends NodeView {
   readonly secondaries: readonly SecondaryHealth[];
 }
 
-/** By its name; a metric without labels has one number. One that ends in `_total` is a counter, others are gauges. */
+/**
+ * Metric definitions by name. An unlabelled metric yields a single number. Unless a type is given,
+ * names that end in `_total` are counters and all others are gauges.
+ */
 type Metrics<View> = Readonly<
   Record<
     string,
@@ -191,15 +194,16 @@ const OF_MEMBERS: Metrics<NodeView> = {
 };
 
 /**
- * The age of the first entry that a secondary lacks. An Unhealthy one may have lost everything since it was heard, so its
- * lag grows. Null if it was never heard and there is nothing to lack.
+ * The age of the oldest entry missing on a secondary. An Unhealthy secondary may have lost
+ * everything since it was last seen, so its lag keeps growing. Returns null if it has never been
+ * seen and the log has nothing for it.
  */
 function lagSeconds(
   { status, length, lag, lastSeenMsAgo }: SecondaryHealth,
   { node: { log } }: NodeView,
 ): number | null {
   const first = Math.max(length + 1, log.start);
-  // Entries of earlier versions have no time; they are older than this process.
+  // Entries written by earlier versions have no timestamp; they predate this process.
   const since = () => log.timeAt(first) || STARTED_AT * 1000;
   const missingMs = lag === 0 || first > log.length ? 0 : Math.max(0, Date.now() - since());
   if (status !== 'Unhealthy') return missingMs / 1000;
@@ -207,12 +211,12 @@ function lagSeconds(
   return Math.max(missingMs, lastSeenMsAgo ?? 0) / 1000;
 }
 
-/** 1 for the word that holds now, and 0 for the others. */
+/** One sample per state: 1 for the current state, 0 for the others. */
 function oneOf(label: string, words: readonly string[], now: string, labels = {}): Sample[] {
   return words.map((word) => [Number(word === now), { ...labels, [label]: word }]);
 }
 
-/** A sample for each of these counts. */
+/** One sample per counter, labelled `result`. */
 function results<Result extends string>(
   counts: Readonly<Record<Result, number>>,
   all: readonly Result[],
@@ -221,7 +225,7 @@ function results<Result extends string>(
   return all.map((result) => [counts[result], { ...labels, result }]);
 }
 
-/** A sample for each secondary of which the value is known. */
+/** One sample per secondary; null values are omitted. */
 function each(value: (health: SecondaryHealth, view: MasterView) => number | null) {
   return (view: MasterView): Sample[] =>
     view.secondaries.flatMap((health) => {
@@ -230,7 +234,7 @@ function each(value: (health: SecondaryHealth, view: MasterView) => number | nul
     });
 }
 
-/** The names of all metrics: those of any master and its secondaries, and what members have besides. */
+/** All metric names: those of any master or secondary, and those that only members export. */
 export const METRIC_NAMES = {
   all: [OF_EVERY_NODE, OF_MASTERS, OF_SECONDARIES].flatMap(Object.keys),
   ofMembers: Object.keys(OF_MEMBERS),

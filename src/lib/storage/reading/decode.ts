@@ -1,7 +1,7 @@
 /**
- * Decodes one line of a log on disk. A line without a right checksum was damaged or not written completely
- * (`broken`). A line with a right checksum that differs from what this program writes is `odd`: people edit files,
- * so a right checksum alone guarantees nothing.
+ * Decodes one line of a segment. A line without a valid checksum is `corrupt`: damaged or partially
+ * written. A line with a valid checksum that this program would not have written is `invalid`:
+ * people edit files, so a checksum alone guarantees nothing.
  */
 import { isUtf8 } from 'node:buffer';
 import { isIdempotencyKey } from '../../core/log/idempotency.ts';
@@ -35,9 +35,9 @@ const MESSAGE = ascii.encode(',"message":');
 const ZERO = 0x30;
 
 /**
- * Decodes the line at `start..end - 1` of `bytes`, without its newline.
+ * Decodes the line at `start..end - 1` of `bytes`, excluding its newline.
  *
- * @param scanner one of the same bytes, for callers that decode many lines of them
+ * @param scanner a scanner over the same bytes, reusable across lines
  */
 export function decodeRecord(
   bytes: Buffer,
@@ -66,9 +66,9 @@ export function decodeRecord(
   return { kind: 'odd', problem: 'its checksum is right, but no version of this program wrote it' };
 }
 
-/** Whether the bytes `start..end - 1` end with a whole record. */
+/** Whether the bytes `start..end - 1` end with an intact record. */
 export function endsWithRecord(bytes: Buffer, start: number, end: number): boolean {
-  // A quote inside a text is escaped, so only a record or an object in it can begin with `{"`.
+  // Quotes inside strings are escaped, so `{"` can only start a record or a nested object.
   for (let at = bytes.indexOf('{"', start); at >= 0 && at < end; at = bytes.indexOf('{"', at + 1)) {
     if (decodeRecord(bytes, at, end).kind !== 'broken') return true;
   }
@@ -102,17 +102,17 @@ function decodeEntry(
   return { seq, epoch, key, more, textStart, textEnd: end };
 }
 
-/** A test of a value; or the members of an object in their order; or a list of one shape. */
+/** A predicate, an object with these fields in this order, or an array of one shape. */
 type Shape = ((value: unknown) => boolean) | { readonly [member: string]: Shape } | [Shape];
 
 const isText = (value: unknown) => typeof value === 'string';
 const isFlag = (value: unknown) => typeof value === 'boolean';
 const isRun = (value: unknown) => value === null || isText(value);
-/** An unnamed writer is null on disk. */
+/** An empty writer id is stored as null. */
 const isWriter = (value: unknown) => isRun(value) && value !== '';
 const BALLOT = { epoch: isCount, writer: isWriter };
 
-/** All of `RareRecord`, the most frequent first. */
+/** The shape of each `MetaRecord` variant, most frequent first. */
 const RARE_RECORDS: readonly Shape[] = [
   { time: isTime },
   { openMs: isCount },
@@ -186,7 +186,7 @@ function digitsEnd(bytes: Uint8Array, start: number): number {
   return end;
 }
 
-/** The number that these digits write; -1 if JSON would not write a safe integer so. */
+/** Parses decimal digits. Returns -1 unless they are the canonical JSON form of a safe integer. */
 function numberIn(bytes: Uint8Array, start: number, end: number): number {
   if (start === end || (bytes[start] === ZERO && end > start + 1)) return -1;
   let value = 0;

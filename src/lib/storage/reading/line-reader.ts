@@ -1,25 +1,25 @@
 /**
- * Reads a file line by line through one buffer: a line is a view that is valid until the next one is read. It decodes
- * nothing, so a million lines cost little more than reading the bytes.
+ * Reads a file line by line through one buffer. Each line is a view that is valid until the next
+ * line is read. Nothing is decoded, so a million lines cost little more than reading the bytes.
  */
 import type { Disk } from '../disk.ts';
 
-/** Longer than any record: a longer line is not read into memory. */
+/** Longer than any record. Longer lines are not read into memory. */
 const LINE_BYTES_MAX = 1024 * 1024 * 1024;
 const NEWLINE = 0x0a;
 
 export class LineTooLongError extends Error {}
 
-/** A line is at `start..end - 1` of `bytes`, without its newline. */
+/** A line at `start..end - 1` of `bytes`, excluding its newline. */
 export interface Line {
   readonly bytes: Buffer;
   readonly start: number;
   readonly end: number;
-  /** Only the last line of a file may lack it. */
+  /** False only for the last line of a file. */
   readonly hasNewline: boolean;
 }
 
-/** @param buffer of at least one byte; a longer line gets a larger one */
+/** @param buffer at least one byte long; a larger buffer is allocated for longer lines */
 export function* linesOf(
   disk: Disk,
   fd: number,
@@ -27,7 +27,7 @@ export function* linesOf(
   lineBytesMax = LINE_BYTES_MAX,
 ): Generator<Line> {
   let room = buffer;
-  /** The bytes of an unfinished line at the front of `room`. */
+  /** The length of the partial line at the start of `window`. */
   let kept = 0;
   for (let position = 0; ; ) {
     const count = disk.readSync(fd, room, kept, room.length - kept, position);

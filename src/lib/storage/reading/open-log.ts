@@ -1,6 +1,7 @@
 /**
- * Opens the log in a directory: finds the files that it needs, reads them in their order, and removes what a crash has left
- * over. A trimmed log may begin with any file, because each says what must be known of those before it.
+ * Opens the log in a directory: selects the segments that it needs, replays them in order, and
+ * cleans up after a crash. A trimmed log can start at any segment, because each header contains the
+ * state needed from earlier segments.
  */
 import { type Directory, NEXT_NAME, type SegmentName, segmentFile } from '../directory.ts';
 import { cannotUse, codeOf, EXIT_IO, isFull, StorageError, writeAll } from '../disk.ts';
@@ -10,7 +11,10 @@ import { linesOf } from './line-reader.ts';
 import { damageOf, type FileEnd, readFile } from './reader.ts';
 import { RestoredLog } from './restored-log.ts';
 
-/** What a crash left incomplete and was dropped: its bytes, and the seq of the first entry that it may have had. */
+/**
+ * The torn tail that was dropped: its size, and the seq of the first entry that it may have
+ * contained.
+ */
 export interface Dropped {
   readonly bytes: number;
   readonly fromSeq: number;
@@ -18,19 +22,25 @@ export interface Dropped {
 
 export interface OpenedLog {
   readonly segments: Segments;
-  /** Without a `logId` if there is no log. */
+  /** Its `logId` is null if there is no log. */
   readonly restored: RestoredLog;
   readonly dropped: Dropped | null;
-  /** Whether whole files were dropped. Their entries had counted if nothing is synced (`FSYNC=never`). */
+  /**
+   * Whether entire segments were dropped. With `FSYNC=never` their entries may have been
+   * acknowledged.
+   */
   readonly hasLostFiles: boolean;
 }
 
-/** Enough to read a header at once. */
+/** Large enough to read a header in one call. */
 const HEADER_BYTES = 64 * 1024;
-/** So many bytes of a file are read at once. */
+/** The size of one read. */
 const CHUNK_BYTES = 4 * 1024 * 1024;
 
-/** Opens and reads the log, and syncs it: a process that died may have written it without a sync. */
+/**
+ * Opens and replays the log, then syncs it, because a crashed process may have left unsynced
+ * writes.
+ */
 export function openLog(directory: Directory): OpenedLog {
   directory.remove(NEXT_NAME);
   const opener = new LogOpener(directory);
@@ -44,7 +54,7 @@ export function openLog(directory: Directory): OpenedLog {
 
 class LogOpener {
   readonly #directory: Directory;
-  /** All files are read through the same memory, because its first use takes longer than the reading. */
+  /** Shared by all segments: touching fresh memory takes longer than the read itself. */
   readonly #buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES);
   #restored = new RestoredLog();
   #opened: Segment[] = [];
@@ -67,7 +77,7 @@ class LogOpener {
     const firstUnsure = this.#firstUnsureOf(needed);
     for (const [index, name] of needed.entries()) {
       if (this.#read(name, needed[index + 1], index >= firstUnsure)) continue;
-      // Without the files behind it the log may need more of those before it.
+      // With the later segments dropped, the log may need earlier ones again, so start over.
       this.#drop(needed.slice(index + (this.#restored.hasHeader ? 1 : 0)));
       this.close();
       this.#restored = new RestoredLog();
@@ -83,7 +93,7 @@ class LogOpener {
     return { segments, restored, dropped, hasLostFiles: this.#hasLostFiles };
   }
 
-  /** The files in their order, without a last one whose header a crash left incomplete. */
+  /** Lists the segments in order, dropping trailing segments whose header was torn by a crash. */
   #begunFiles(): SegmentName[] {
     const names = this.#directory.segments();
     for (let last = names.at(-1); last !== undefined; last = names.at(-1)) {
@@ -94,7 +104,7 @@ class LogOpener {
     return names;
   }
 
-  /** What the first record of a file says. */
+  /** Reads only the header of a segment. */
   #header(name: SegmentName): RestoredLog {
     const { disk } = this.#directory;
     const header = new RestoredLog();
@@ -111,13 +121,19 @@ class LogOpener {
     return header;
   }
 
-  /** The first file of which nobody knows whether it is on the disk; without syncs only the last one can matter. */
+  /**
+   * The index of the first segment that may not be fully on disk. With `FSYNC=never` only the last
+   * segment matters.
+   */
   #firstUnsureOf(names: readonly SegmentName[]): number {
     if (!this.#directory.isSynced) return names.length - 1;
     return names.findLastIndex(({ isSynced }) => isSynced);
   }
 
-  /** Reads a file, and cuts off a torn end. False if that leaves a gap before the next file. */
+  /**
+   * Replays a segment and truncates its torn tail. Returns false if that leaves a gap before the
+   * next segment.
+   */
   #read(name: SegmentName, next: SegmentName | undefined, isUnsure: boolean): boolean {
     const { disk } = this.#directory;
     const path = this.#directory.pathOf(segmentFile(name));
@@ -135,14 +151,15 @@ class LogOpener {
     const { nextSeq } = this.#restored;
     const isTorn = end.droppedBytes > 0 || (next !== undefined && next.firstSeq > nextSeq);
     if (!isTorn || next === undefined) return true;
-    // A file is named as synced only after those before it were synced to their end.
+    // A segment loses its `.unsynced` suffix only after all earlier segments are fully synced.
     if (!next.isSynced) return false;
     throw damageOf(path, `damaged: it ends before seq ${nextSeq}, and ${next.firstSeq} follows`);
   }
 
   /**
-   * Writes a file anew, without what is behind `end`. After a failed sync the system shows as if it were on the disk what is
-   * not, and no later sync says so. And another machine that still writes to the old file can do no harm.
+   * Replaces a segment with a copy of its first `end` bytes. After a failed sync, the page cache
+   * can serve data that is not on disk, and later syncs report no error. The copy also makes it
+   * harmless if another machine still writes to the old file.
    */
   #renewed(name: SegmentName, fd: number, end: number): LogFile {
     const { disk } = this.#directory;
@@ -156,7 +173,7 @@ class LogOpener {
     return new LogFile(disk, fd, end);
   }
 
-  /** Without room for another file each byte is written to its place again. */
+  /** The fallback when there is no space for a copy: writes every byte back to its own offset. */
   #rewrite(fd: number, end: number): void {
     const { disk } = this.#directory;
     let at = 0;
@@ -166,7 +183,8 @@ class LogOpener {
         at += chunk.length;
       }
     } catch (error) {
-      // A file system that copies on write has no room for that either. Then the log can only be taken as it is.
+      // A copy-on-write file system needs space even for this. The segment must then be trusted as
+      // it is.
       if (!isFull(error)) throw error;
     }
   }
@@ -189,7 +207,10 @@ class LogOpener {
     }
   }
 
-  /** Removes files that follow a torn end, or are one; the last first, so that a crash leaves no gap between them. */
+  /**
+   * Removes segments that are torn or follow a torn tail. Removes the last one first, so that a
+   * crash leaves no gap.
+   */
   #drop(names: readonly SegmentName[]): void {
     const { disk } = this.#directory;
     for (const name of names.map(segmentFile).reverse()) {
@@ -199,7 +220,10 @@ class LogOpener {
     }
   }
 
-  /** Throws if the log is to begin before its first file: somebody has removed the one before. */
+  /**
+   * Throws if the log starts before its first segment, which means that a needed segment was
+   * deleted.
+   */
   #refuseGap(): void {
     const [first] = this.#opened;
     const { start, firstSeq } = this.#restored;
@@ -217,7 +241,10 @@ class LogOpener {
     }
   }
 
-  /** Removes files that the log does not need; those of another log are set aside. */
+  /**
+   * Removes segments that the log no longer needs. Segments of a different log are archived
+   * instead.
+   */
   #leave(names: readonly SegmentName[]): void {
     for (const name of names) {
       const { logId } = this.#header(name);
@@ -228,7 +255,10 @@ class LogOpener {
   }
 }
 
-/** The last of these files, and those before it that have entries from `start` on. */
+/**
+ * Returns the last segment, and the consecutive segments before it that contain entries from
+ * `start` onward.
+ */
 function neededOf(names: readonly SegmentName[], start: number): readonly SegmentName[] {
   let first = names.length - 1;
   for (; first > 0; first -= 1) {

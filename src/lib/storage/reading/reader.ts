@@ -1,6 +1,7 @@
 /**
- * Reads a file of a log at the start of a node. A crash may leave an incomplete end, which is dropped: it was never
- * acknowledged. Damage anywhere else means that acknowledged entries are lost or wrong, so the node must not start.
+ * Replays one segment at startup. A torn tail left by a crash is dropped, because it was never
+ * acknowledged. Corruption anywhere else means that acknowledged entries are lost or wrong, so the
+ * node must not start.
  */
 import { TextScanner } from '../../core/log/text-scanner.ts';
 import { codeOf, EXIT_DAMAGED, EXIT_IO, isSystemError, StorageError } from '../disk.ts';
@@ -8,11 +9,11 @@ import { type Decoded, decodeRecord, endsWithRecord } from './decode.ts';
 import { type Line, LineTooLongError } from './line-reader.ts';
 import type { RestoredLog } from './restored-log.ts';
 
-/** Which bytes of a file count, and which a crash left incomplete. */
+/** Where the valid part of a segment ends, and the size of its torn tail. */
 export interface FileEnd {
-  /** Where the valid bytes end. */
+  /** The offset at which the valid bytes end. */
   readonly end: number;
-  /** How many bytes are behind them. */
+  /** The number of bytes after `end`. */
   readonly droppedBytes: number;
 }
 
@@ -20,14 +21,14 @@ const WHAT_TO_DO =
   "Nothing of the log is served. Move this directory's files log* away and start the node again: a secondary gets " +
   'everything from its master, a master recovers from its secondaries. ' +
   'An older copy of the directory would lack what this node has acknowledged since.';
-/** How a header begins, also one that a crash left incomplete. */
+/** The prefix of every header, used to recognize a torn one. */
 const HEADER_START = Buffer.from('{"format":"replicated-log/');
 
 /**
- * Adds the records of a file to `restored`; `path` is for messages. Throws a `StorageError` if the file is damaged or cannot
- * be read.
+ * Replays a segment's records into `restored`; `path` is used in error messages. Throws a
+ * `StorageError` if the segment is corrupt or unreadable.
  *
- * @param lineCount how many records to read; the first is the header
+ * @param lineCount the maximum number of records to read; the first is the header
  */
 export function readFile(
   lines: Iterable<Line>,
@@ -35,12 +36,18 @@ export function readFile(
   restored: RestoredLog,
   lineCount = Number.POSITIVE_INFINITY,
 ): FileEnd {
-  /** Where the next line begins. */
+  /** The file offset of the next line. */
   let offset = 0;
   let number = 0;
-  /** Behind the last whole record that is not in the middle of an append. */
+  /**
+   * The file offset and log length after the last intact record that is not in the middle of an
+   * append.
+   */
   const valid = { end: 0, length: 0 };
-  /** What is wrong with the first line that is not whole. It is damage only if a whole record follows. */
+  /**
+   * The error for the first bad line. It is thrown only if an intact record follows; otherwise the
+   * line is a torn tail.
+   */
   let torn: StorageError | null = null;
   let scanner: TextScanner | undefined;
   const damage = (problem: string) => {
@@ -86,19 +93,22 @@ export function readFile(
   return { end: valid.end, droppedBytes: offset - valid.end };
 }
 
-/** Adds a whole line to the log; returns its problem, or null. */
+/** Applies an intact line to `restored`. Returns the problem, or null. */
 function add(decoded: Decoded, bytes: Buffer, restored: RestoredLog): string | null {
   if (decoded.kind === 'entry') return restored.addEntry(decoded.entry, bytes);
   return decoded.kind === 'rare' ? restored.add(decoded.record) : decoded.problem;
 }
 
-/** Whether the line is the beginning of our header. Any other file is not ours, and must not be emptied as torn. */
+/**
+ * Whether the line is a partial header. Any other content is not our file, and must not be
+ * truncated as a torn tail.
+ */
 function isTornHeader({ bytes, start, end, hasNewline }: Line): boolean {
   const begun = bytes.subarray(start, Math.min(end, start + HEADER_START.length));
   return !hasNewline && begun.equals(HEADER_START.subarray(0, begun.length));
 }
 
-/** The error for a log that must not be served because of this file. */
+/** The error for a corrupt segment, with recovery advice. */
 export function damageOf(path: string, problem: string): StorageError {
   return new StorageError(EXIT_DAMAGED, `${path}: ${problem}. ${WHAT_TO_DO}`);
 }

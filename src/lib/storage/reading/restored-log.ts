@@ -1,6 +1,7 @@
 /**
- * Restores the state of a log from the records of its files: the log and its keys, its id, the newest ballot, and the last
- * writer. Entries are added to the log in batches. A record that is not valid behind those before it is refused.
+ * Rebuilds a log from its records: the entries and idempotency keys, the log id, the highest ballot
+ * and the last writer. Entries are added in batches. A record that is inconsistent with the earlier
+ * ones is rejected.
  */
 import { randomInt } from 'node:crypto';
 import { type Ballot, EPOCH_MAX, NO_BALLOT, newerBallot } from '../../core/ballot.ts';
@@ -19,7 +20,7 @@ import {
   type RareRecord,
 } from '../record.ts';
 
-/** Entries are collected up to this many bytes; a larger one makes a batch of its own. */
+/** The maximum size of a batch. A larger entry gets a batch of its own. */
 const BATCH_BYTES = 1024 * 1024;
 const BATCH_ENTRIES = 8192;
 const COMMA = 0x2c;
@@ -30,30 +31,32 @@ export class RestoredLog {
   readonly keys = new KeyIndex([randomInt(2 ** 32), randomInt(2 ** 32)]);
   /** Null before the first header. */
   logId: string | null = null;
-  /** Where the log begins as its records say; that is before `log.start` if files are missing. */
+  /**
+   * The log's start according to its records. It is lower than `log.start` if segments are missing.
+   */
   start = 1;
-  /** The first seq of which there are files; larger than `start` if some are missing. */
+  /** The first seq covered by a segment. It is higher than `start` if segments are missing. */
   firstSeq = 1;
-  /** Whether the header of the present file was read. */
+  /** Whether the current segment's header has been read. */
   hasHeader = false;
   ballot: Ballot = NO_BALLOT;
-  /** The last record that says that the node is complete; null if there is none. */
+  /** The last record that marks the node as complete; null if there is none. */
   complete: CompleteRecord | null = null;
-  /** Whether entries were ever cut off this log. */
+  /** Whether this log was ever truncated. */
   wasCut = false;
-  /** The writer of the next entry; null if a writer record must come before it. */
+  /** The writer of the next entry; null if a writer record must come first. */
   writer: Ballot | null = null;
-  /** How long the log was when it had been open for how long, in ms. */
+  /** Samples of the log's length against its total open time in ms, for time-based retention. */
   readonly times: LengthAt[] = [];
-  /** The key of an append whose entries are not all there yet. */
+  /** The key of an append that is only partly read. */
   #unfinishedKey: string | null = null;
   #batch = new Uint8Array(0);
   #ends: number[] = [];
-  /** The time of the next entry; 0 for none. */
+  /** The timestamp of the next entry; 0 for none. */
   #time = 0;
   #batchTimes: TimeRun[] = [];
 
-  /** Whether the last entry needs the next one, which belongs to the same append. */
+  /** Whether the last entry read is in the middle of a multi-entry append. */
   get isUnfinished(): boolean {
     return this.#unfinishedKey !== null;
   }
@@ -63,7 +66,7 @@ export class RestoredLog {
     return this.log.length + this.#ends.length + 1;
   }
 
-  /** Adds an entry whose text is in `bytes`; returns its problem, or null. */
+  /** Adds an entry whose text is in `bytes`. Returns the problem, or null. */
   addEntry({ seq, epoch, key, more, textStart, textEnd }: EntryRecord, bytes: Uint8Array) {
     if (!this.hasHeader) return NO_HEADER;
     if (seq !== this.nextSeq) return `it has seq ${seq}`;
@@ -76,14 +79,14 @@ export class RestoredLog {
     return null;
   }
 
-  /** Adds any other record; returns its problem, or null. */
+  /** Applies a metadata record. Returns the problem, or null. */
   add(record: RareRecord): string | null {
     if ('format' in record) {
       if (this.hasHeader) return 'a file begins only once';
       if (record.format !== ('firstSeq' in record ? FORMAT : OLD_FORMAT)) {
         return `its format is ${JSON.stringify(record.format)}, not "${FORMAT}"`;
       }
-      // The header of the old format has only the name of the log.
+      // A format 1 header contains only the log id.
       return this.#begin({ firstSeq: 1, start: 1, epochs: [], ...NOTHING_PROMISED, ...record });
     }
     if (!this.hasHeader) return NO_HEADER;
@@ -103,7 +106,7 @@ export class RestoredLog {
     return null;
   }
 
-  /** Adds the collected entries to the log. */
+  /** Appends the pending batch to the log. */
   flush(): void {
     const { length } = this.#ends;
     if (length === 0) return;
@@ -113,7 +116,7 @@ export class RestoredLog {
     this.#batchTimes = [];
   }
 
-  /** Removes the entries behind `length`. */
+  /** Removes the entries after `length`. */
   truncate(length: number): void {
     this.flush();
     this.log.truncate(length);
@@ -131,7 +134,7 @@ export class RestoredLog {
     if (this.logId !== null && logId !== this.logId) {
       return `it is of the log ${JSON.stringify(logId)}`;
     }
-    // Of files that were being removed some may be left, of which a later file has cut off all that they have.
+    // An interrupted removal can leave old segments whose entries this segment truncates entirely.
     if (this.logId === null || firstSeq < this.log.start) {
       this.logId = logId;
       this.firstSeq = firstSeq;
@@ -155,12 +158,15 @@ export class RestoredLog {
 
   #setTime(time: number): void {
     this.#time = time;
-    // A log that began behind what others had trimmed says its newest time before the first entry.
+    // A log that starts after trimmed entries records their latest timestamp before its first
+    // entry.
     const { start } = this.log;
     if (start > 1 && start === this.nextSeq) this.log.trimmedTime = time;
   }
 
-  /** Forgets the entries behind `length`; returns what is wrong if this cannot follow the records before. */
+  /**
+   * Truncates the log to `length`. Returns the problem if `length` is out of range, otherwise null.
+   */
   #cut(length: number): string | null {
     if (length >= this.nextSeq || length < this.log.start - 1) {
       return `the log is from ${this.log.start} to ${this.nextSeq - 1}, and ends at ${length} for it`;

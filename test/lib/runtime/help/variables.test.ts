@@ -1,4 +1,4 @@
-/** The help of nodes is readable on a terminal. */
+/** A node's `--help` is readable on a terminal. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { inColumns } from '../../../../src/lib/runtime/help/columns.ts';
