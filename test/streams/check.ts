@@ -18,7 +18,7 @@ const TESTS = 332;
  */
 const KILLED_AT = '/fc-monotonic-';
 
-it(`passes ${TESTS} tests of the suite while the master is killed`, async (t) => {
+it(`passes ${TESTS} conformance tests while the master is killed`, async (t) => {
   const members = await startMembers(t, 3, { ELECTION_TIMEOUT_MS: 3000 });
   const { url } = await startFrontEnd(t, members.list);
   const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json'];

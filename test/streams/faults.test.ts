@@ -24,7 +24,7 @@ async function litter(url: string): Promise<void> {
 }
 
 describe('the official client', () => {
-  it('writes and reads each message once, in order, while a master and a front end are killed', async (t) => {
+  it('writes and reads each message once, in order, while a master and a gateway are killed', async (t) => {
     const members = await startMembers(t);
     const start = () => startFrontEnd(t, members.list, ['--garbage-bytes', '0']);
     const [first, second] = await Promise.all([start(), start()]);
@@ -39,7 +39,7 @@ describe('the official client', () => {
     reader.subscribeJson(({ items }) => void read.push(...items));
     // The producer retries a request without a response only if its `fetch` does.
     const patient: typeof fetch = (...request) =>
-      waitFor('an answer', () => balanced(...request).catch(() => false as const));
+      waitFor('a response', () => balanced(...request).catch(() => false as const));
     const producer = new IdempotentProducer(chat, 'writer', {
       fetch: patient,
       lingerMs: 0,
@@ -57,15 +57,15 @@ describe('the official client', () => {
       }
       await flushed;
     }
-    await waitFor('all to be read', () => read.length >= numbers.length);
+    await waitFor('all messages to be read', () => read.length >= numbers.length);
     reader.cancel();
     assert.deepEqual(read, numbers);
     assert.deepEqual(await (await fetch(`${(await start()).url}/chat`)).json(), numbers);
   });
 });
 
-describe('a front end', () => {
-  it('writes what comes at the same time as one message, and answers each by itself', async (t) => {
+describe('a gateway', () => {
+  it('coalesces concurrent writes into one message, and responds to each separately', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const { url } = await startFrontEnd(t, [master]);
     const asked = ['PUT /a', 'POST /a', 'POST /none', 'PUT /b', 'POST /a'].map((line, at) => {
@@ -73,12 +73,12 @@ describe('a front end', () => {
     });
     const connection = openRaw(t, { url }).send(asked.join(''));
     const statuses = () => connection.received.match(/(?<=HTTP\/1.1 )\d+/g) ?? [];
-    await waitFor('all answers', () => statuses().length === asked.length);
+    await waitFor('all responses', () => statuses().length === asked.length);
     assert.equal(statuses().join(), '201,204,404,201,204');
     assert.deepEqual([await textAt(`${url}/a`), (await messages(master)).length], ['014', 1]);
   });
 
-  it('has the log trimmed, and one that starts then has the same streams', async (t) => {
+  it('compacts the log, and a gateway started afterwards has the same streams', async (t) => {
     const { master, secondaries } = await startCluster(t);
     const nodes = [...secondaries, master];
     const start = () => startFrontEnd(t, nodes, ['--garbage-bytes', '1000']);
@@ -95,19 +95,21 @@ describe('a front end', () => {
       async () => (await clientOf([master]).read({ last: 0 })).start > 3,
     );
     for (const one of [first, await start()]) {
-      assert.equal((await post(one)).status, 204, 'it knows the producer');
+      assert.equal((await post(one)).status, 204, 'the producer state survives compaction');
       const answer = await fetch(`${one.url}/kept?offset=${offset}`);
       assert.deepEqual(Buffer.from(await answer.arrayBuffer()), bytes);
       assert.equal((await fetch(`${one.url}/brief`)).status, 404);
     }
   });
 
-  it('trims no message of others unless it is told to', async (t) => {
+  it('trims foreign messages only with --drop-foreign', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     await appended(master, { message: 'Hello' });
     const careful = await startFrontEnd(t, [master], ['--garbage-bytes', '0']);
     await litter(careful.url);
-    await waitFor('its warning', () => careful.run.output.includes('streams-foreign-message'));
+    await waitFor('the streams-foreign-message warning', () =>
+      careful.run.output.includes('streams-foreign-message'),
+    );
     assert.equal((await clientOf([master]).get(1)).message, 'Hello');
     await startFrontEnd(t, [master], ['--garbage-bytes', '0', '--drop-foreign']);
     await waitFor(
@@ -116,26 +118,28 @@ describe('a front end', () => {
     );
   });
 
-  it('says so if others have trimmed the log, or a later version has written it', async (t) => {
+  it('returns 503 for a log trimmed without a snapshot, and exits with 1 on a newer format', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     await put(`${(await startFrontEnd(t, [master])).url}/a`);
     assert.equal(await clientOf([master]).trim(2), 2);
     const port = await freePort();
     const run = runStreams(t, [master], ['--port', `${port}`]);
-    await waitFor('it to listen', () => run.output.includes('listening'));
-    await waitFor('the reason', async () =>
+    await waitFor('the gateway to listen', () => run.output.includes('listening'));
+    await waitFor('the "no snapshot" error', async () =>
       /no snapshot/.test(await textAt(`http://127.0.0.1:${port}/a`)),
     );
-    await waitFor('its log to say so', () => /streams-request-failed.*503/.test(run.output));
+    await waitFor('the failed request to be logged', () =>
+      /streams-request-failed.*503/.test(run.output),
+    );
     await appended(master, { message: 'streams/3 ["id",2,{}]\n' });
     const { code, errors } = await run.ended;
     assert.deepEqual(
       [code, errors],
-      [1, 'replicated-log: the log has the format streams/3: update this front end\n'],
+      [1, 'replicated-log: the log uses the newer format streams/3: upgrade this gateway\n'],
     );
   });
 
-  it('forgets the streams of a log that has gone', async (t) => {
+  it('drops its streams when the cluster has a different log', async (t) => {
     const port = await freePort();
     const alone = () => startMaster(t, [], { PORT: port });
     const master = await alone();
@@ -152,7 +156,7 @@ describe('a front end', () => {
     assert.equal(await textAt(`${url}/a`), 'new');
   });
 
-  it('lets its readers go when it stops, so that they go on at another one', async (t) => {
+  it('ends live reads cleanly on SIGTERM, so that clients can resume at another gateway', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const { url, run } = await startFrontEnd(t, [master]);
     await put(`${url}/a`, ' indented');

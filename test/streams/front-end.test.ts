@@ -99,7 +99,7 @@ const STEPS: readonly (readonly [string, string | null, object, string, string?]
 ];
 
 describe('replicated-log streams', () => {
-  it('answers as the protocol says', async (t) => {
+  it('returns the status and headers that the protocol specifies', async (t) => {
     const ask = await served(t, ['--long-poll', '0', '--cors', '*']);
     for (const [
       request,
@@ -121,7 +121,7 @@ describe('replicated-log streams', () => {
     }
   });
 
-  it('gives waiting readers what comes, bytes in base64, and the end', async (t) => {
+  it('delivers new data and the close to long-poll and SSE readers, with binary SSE data in base64', async (t) => {
     const ask = await served(t, ['--long-poll', '600']);
     const bytes = { 'content-type': 'application/octet-stream' };
     const offset = (await ask('PUT', '/a', 'old', bytes)).headers.get('stream-next-offset');
@@ -141,7 +141,7 @@ describe('replicated-log streams', () => {
     );
   });
 
-  it('refuses what is beyond its limits, and takes more when there is room again', async (t) => {
+  it('returns 413 or 507 beyond its limits, and accepts writes again once space is freed', async (t) => {
     const ask = await served(t, ['--max-stream-bytes', '5000', '--max-bytes', '9000']);
     const text = 'x'.repeat(3000);
     const steps = [
@@ -161,7 +161,7 @@ describe('replicated-log streams', () => {
     assert.equal((await ask('GET', '/a')).text, text);
   });
 
-  it('gives a long stream in parts, and an append that is larger than a message whole', async (t) => {
+  it('paginates a long stream, but returns an append larger than a log message whole', async (t) => {
     const ask = await served(t);
     const texts = ['😀'.repeat(500_000), 'ä'.repeat(10)];
     await ask('PUT', '/a', texts[0]);
@@ -181,7 +181,7 @@ describe('replicated-log streams', () => {
     );
   });
 
-  it('keeps JSON as it is spelled, and refuses an offset of an earlier stream at the path', async (t) => {
+  it('preserves JSON text verbatim, and returns 410 for an offset of an earlier stream at the path', async (t) => {
     const ask = await served(t);
     const json = { 'content-type': 'application/json' };
     const values = '12345678901234567890, {"a":"],\\""} ,1.0';
@@ -201,18 +201,18 @@ describe('replicated-log streams', () => {
     assert.equal((await ask('GET', `/a?offset=${offset}`)).said, '410 old-offset');
   });
 
-  it('ends a stream that nobody uses, and the wait of its reader', async (t) => {
+  it('expires an idle stream, and returns 404 to its waiting reader', async (t) => {
     const ask = await served(t, ['--lifetime', '1', '--long-poll', '600']);
     await ask('PUT', '/kept', null, { 'stream-ttl': '600' });
     await ask('PUT', '/a');
     assert.equal((await ask('GET', '/a?offset=now&live=long-poll')).said, '404 no-stream');
     await waitFor(
-      'one stream',
+      'only one stream to remain',
       async () => JSON.parse((await ask('GET', '/readyz')).text).streams === 1,
     );
   });
 
-  it('wants a token, of which one can only read', async (t) => {
+  it('returns 401 for an unknown token, and for a write with the read-only token', async (t) => {
     const ask = await served(t, [], { STREAMS_TOKEN: 'writes', STREAMS_READ_TOKEN: 'reads' });
     const as = async (token: string, method: string) =>
       (await ask(method, '/a', null, { authorization: `Bearer ${token}` })).said;
@@ -229,7 +229,7 @@ describe('replicated-log streams', () => {
     assert.match(headers.get('cache-control') ?? '', /^private/);
   });
 
-  it('serves pages of the origins that it is told, and of no others', async (t) => {
+  it('allows the origins in --cors, and returns 403 for others', async (t) => {
     const ask = await served(t, ['--cors', 'https://Chat.example:443/']);
     const from = async (origin: string, method: string) => {
       const { said, headers } = await ask(method, '/a', null, { origin });
@@ -244,7 +244,7 @@ describe('replicated-log streams', () => {
     assert.deepEqual(await from('https://chat.example', 'PUT'), ['201', 'https://chat.example']);
   });
 
-  it('says what is wrong with its start', async (t) => {
+  it('exits with 64, 69 or 1 and prints the cause if it cannot start', async (t) => {
     const { master } = await startCluster(t, { count: 1, master: { API_TOKEN: 'of-the-nodes' } });
     const starts = [
       [['--cors', 'example.com'], {}, 64, /--cors takes origins/],

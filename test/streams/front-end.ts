@@ -26,6 +26,6 @@ export function runStreams(
 /** Starts a gateway, and resolves when it has loaded the streams. */
 export async function startFrontEnd(...all: Parameters<typeof runStreams>): Promise<FrontEndRun> {
   const run = runStreams(...all);
-  await waitFor('a front end', () => run.output.includes('streams-loaded'));
+  await waitFor('the gateway to load the streams', () => run.output.includes('streams-loaded'));
   return { url: /"url":"([^"]+)"/.exec(run.output)?.[1] as string, run };
 }

@@ -67,7 +67,7 @@ function pairOf(
   cert: Content,
   key: Content,
 ): Certificate | Problem {
-  const unreadable = (code: string) => `must name a file that this node can read (${code})`;
+  const unreadable = (code: string) => `must be a readable file (${code})`;
   if (typeof cert === 'string') return ['TLS_CERT_FILE', unreadable(cert), certFile];
   if (typeof key === 'string') return ['TLS_KEY_FILE', unreadable(key), keyFile];
   let first: X509Certificate;
@@ -76,16 +76,20 @@ function pairOf(
     first = new X509Certificate(cert);
     createSecureContext({ cert });
   } catch (error) {
-    const rule = `must hold certificates in PEM that TLS accepts (${codeOf(error)})`;
+    const rule = `must contain PEM certificates that TLS accepts (${codeOf(error)})`;
     return ['TLS_CERT_FILE', rule, certFile];
   }
   try {
     secret = createPrivateKey(key);
   } catch {
-    return ['TLS_KEY_FILE', 'must hold a private key in PEM, without a passphrase', keyFile];
+    return ['TLS_KEY_FILE', 'must contain a PEM private key without a passphrase', keyFile];
   }
   if (first.checkPrivateKey(secret)) return { cert, key };
-  return ['TLS_KEY_FILE', 'must hold the key of the first certificate in TLS_CERT_FILE', keyFile];
+  return [
+    'TLS_KEY_FILE',
+    'must contain the key of the first certificate in TLS_CERT_FILE',
+    keyFile,
+  ];
 }
 
 /**

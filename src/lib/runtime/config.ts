@@ -93,7 +93,7 @@ export function readSecondaryConfig(environment: Environment, isTerminal: boolea
   const node = readNode(reader, { port: 8081, id: (port) => `secondary-${port}` }, isTerminal);
   const masterUrl = reader.value('MASTER_URL');
   if (masterUrl !== null && !/^https?:\/\/[^\s/]+\/?$/.test(masterUrl)) {
-    const rule = 'must be http://host:port, where browsers reach the master';
+    const rule = "must be the master's http://host:port as browsers reach it";
     reader.problem('MASTER_URL', hasPath(masterUrl) ? NO_PATH : rule, masterUrl);
   }
   return reader.finish({ ...node, masterUrl, ...readFaults(reader, node.faultInjection) });
@@ -132,9 +132,13 @@ function readDefaultW(reader: Reader, nodes: number, fallback: WriteConcern): Wr
   const text = reader.value('DEFAULT_W', String(fallback)).toLowerCase();
   if (text === 'all' || text === 'majority') return text;
   const w = /^[0-9]{1,9}$/.test(text) ? Number(text) : 0;
-  if (w < 1) reader.problem('DEFAULT_W', 'must be an integer from 1, majority or all', text);
+  if (w < 1) reader.problem('DEFAULT_W', 'must be a positive integer, majority or all', text);
   else if (w > nodes) {
-    reader.problem('DEFAULT_W', `must be at most ${nodes}, the nodes of the cluster`, text);
+    reader.problem(
+      'DEFAULT_W',
+      `must be at most ${nodes}, the number of nodes in the cluster`,
+      text,
+    );
   }
   return w;
 }

@@ -104,7 +104,7 @@ function listen(
       logger.warn('no-cluster-token', {
         host,
         advice:
-          'ANYONE WHO REACHES THIS ADDRESS CAN WRITE TO THE LOG: set CLUSTER_TOKEN on all nodes',
+          'ANYONE WHO CAN REACH THIS ADDRESS CAN WRITE TO THE LOG: set CLUSTER_TOKEN on all nodes',
       });
     }
     onListening(actual);
@@ -168,7 +168,9 @@ function endOnDefects(logger: Logger): () => void {
 
 /** Prints an unexpected startup error and exits with 70. */
 export function endFailedStart(error: unknown): never {
-  const reason = isSystemError(error) ? (error as Error).message : `a defect: ${stackOf(error)}`;
+  const reason = isSystemError(error)
+    ? (error as Error).message
+    : `internal error: ${stackOf(error)}`;
   process.stderr.write(`the node cannot start: ${reason}\n`);
   process.exit(EXIT_DEFECT);
 }

@@ -49,7 +49,7 @@ async function callMaster(driver: NodeDriver, isLost: boolean): Promise<Called |
     const answer = await driver.look(at);
     if ('bootId' in answer && answer.bootId === bootId)
       return { id, bootId, url: at, problem: null };
-    problem ??= 'reason' in answer ? answer.reason : `another node answers, ${answer.nodeId}`;
+    problem ??= 'reason' in answer ? answer.reason : `a different node responded: ${answer.nodeId}`;
   }
   return { id, bootId, url, problem };
 }

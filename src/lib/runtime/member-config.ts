@@ -93,7 +93,7 @@ function textOf(members: readonly ListedNode[]): string {
 
 function checkMembers(reader: Reader, isListed: boolean): void {
   if (reader.text('DATA_DIR') === null) {
-    reader.problem('DATA_DIR', 'must be set with MEMBERS: a member must remember its promises', '');
+    reader.problem('DATA_DIR', 'must be set with MEMBERS: a member must persist its votes', '');
   }
   if (!isListed) {
     const rule = `must be a name in MEMBERS, which is ${reader.text('MEMBERS')}`;

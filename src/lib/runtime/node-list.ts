@@ -79,14 +79,14 @@ function readListedNode(reader: Reader, name: string, text: string): ListedNode 
   }
   const port = portOf(url.origin);
   checkPort(reader, name, port);
-  if (port === 0) reader.problem(name, 'must not name port 0', text);
+  if (port === 0) reader.problem(name, 'must not use port 0', text);
   const address = `${url.hostname}:${port}`;
   const id = given ?? address;
   checkNodeId(reader, name, id);
   return { id, url: url.origin, address, text };
 }
 
-export const NO_PATH = 'must not have a path behind http://host:port';
+export const NO_PATH = 'must not have a path after http://host:port';
 
 /** Whether the URL has a path, query or fragment after its origin. */
 export function hasPath(text: string): boolean {

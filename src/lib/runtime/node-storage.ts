@@ -36,7 +36,7 @@ export async function storageOrExit(
     });
     const { restored, dropped } = storage;
     if (dataDirMeant !== null) {
-      const advice = `an earlier release has begun this log here: move it to ${dataDirMeant}, or name it by its absolute path`;
+      const advice = `an earlier release created the log here by not expanding DATA_DIR: move it to ${dataDirMeant}, or set DATA_DIR to its absolute path`;
       logger.warn('data-dir-taken-literally', { dataDir, advice });
     }
     if (dropped !== null) logger.warn('torn-tail-dropped', { dataDir, ...dropped });

@@ -93,12 +93,12 @@ export class OtherClusters {
       if (there === null) continue;
       const run = id === asker.id ? asker.bootId : await this.#runAt(id, theirs);
       if (run === there) return null;
-      return `${asker.id} knows ${id} at ${theirs}, but in this cluster ${id} runs at ${ours}`;
+      return `${asker.id} lists ${id} at ${theirs}, but in this cluster ${id} runs at ${ours}`;
     }
     if (isNew) return `${asker.id} has no log, and its MEMBERS are not those of this cluster`;
     if (mayMove) return null;
     const places = moved.map(({ id, ours, theirs }) => `${id} from ${ours} to ${theirs}`);
-    return `${places.join(', ')}: if they have moved, tell this node by MEMBERS or JOIN`;
+    return `${places.join(', ')}: if these members have moved, update MEMBERS or JOIN on this node`;
   }
 
   /** The boot id of member `id` at `url`; null if that member does not respond there. */

@@ -11,12 +11,12 @@ import type { Reader } from './reader.ts';
 
 /** Patterns that are almost certainly mistakes, each with its error message. */
 const MISTAKES: readonly (readonly [form: RegExp, rule: string])[] = [
-  [/^~[^/]/, 'must not begin with the home of another user: write it in full'],
-  [/^["']/, 'must not begin with a quote that does not end'],
-  [/\$[({]/, 'must not have more for a shell to do than to put in variables'],
-  [/\s#/, 'must not have a comment behind it'],
-  [/^[a-z]:[\\/]/i, 'must not be a path of Windows'],
-  [/\p{Cc}/u, 'must not have control characters'],
+  [/^~[^/]/, 'must not start with ~user: write the full path'],
+  [/^["']/, 'must not start with an unclosed quote'],
+  [/\$[({]/, 'must not contain unset variables or shell syntax other than $NAME'],
+  [/\s#/, 'must not have a trailing comment'],
+  [/^[a-z]:[\\/]/i, 'must not be a Windows path'],
+  [/\p{Cc}/u, 'must not contain control characters'],
 ];
 
 /** The absolute path of the file named by a variable; null if the variable is not set. */
@@ -33,7 +33,7 @@ export function readDataDirectory(reader: Reader) {
   const { path = null, meant = null } = readPath(reader, 'DATA_DIR', holdsLog) ?? {};
   const dataDirMeant = meant === path ? null : meant;
   if (dataDirMeant !== null && holdsLog(dataDirMeant)) {
-    const rule = `must say which log is meant, by its absolute path: there is one in ${path} and another in ${meant}`;
+    const rule = `must be an absolute path, because it matches two logs: one in ${path} and another in ${meant}`;
     reader.problem('DATA_DIR', rule, reader.written('DATA_DIR') ?? '');
   }
   return { dataDir: path, dataDirMeant };

@@ -19,53 +19,53 @@ const ANY: readonly [number, number] = [0, Number.MAX_SAFE_INTEGER];
 const EVERYTHING = '0 (everything)';
 
 const NODE = {
-  HOST: text('both', '127.0.0.1', { help: 'the address to bind (`0.0.0.0` in the image)' }),
+  HOST: text('both', '127.0.0.1', { help: 'the address to bind (`0.0.0.0` in the Docker image)' }),
   PORT: integer('both', null, [0, 65_535], {
-    help: 'the port; 0 picks a free one; ports that `fetch` refuses are errors',
+    help: 'the port to listen on; 0 picks a free port; ports that `fetch` blocks are rejected',
     fallbackIs: 'master 8080, secondary 8081',
   }),
   NODE_ID: text('both', null, {
-    help: 'the name in receipts, health and logs; with `MEMBERS` one of its names',
+    help: "the node's name in responses, health and logs; with `MEMBERS`, one of the names listed there",
     fallbackIs: '`master` / `secondary-<port>` / `<host>-<port>` with `JOIN`',
   }),
   SECONDARIES: text('master', null, {
-    help: 'the secondaries, comma-separated, as `http://host:port` or `name=http://host:port`; `s{1..3}=http://s{1..3}:8081` stands for three',
+    help: 'the secondaries, comma-separated, as `http://host:port` or `name=http://host:port`; `s{1..3}=http://s{1..3}:8081` expands to three',
   }),
   JOIN: text('all', null, {
-    help: '`http://host:port` of any node: joins its cluster as a reader; ignored if `MEMBERS` names this node',
+    help: '`http://host:port` of any node, to join its cluster as a read replica; ignored if `MEMBERS` lists this node',
   }),
   ADVERTISE_URL: text('all', null, {
-    help: 'with `JOIN`: where the master reaches this node',
-    fallbackIs: 'the address that it calls from, with `PORT`',
+    help: 'with `JOIN`: the URL at which the master reaches this node',
+    fallbackIs: "the node's source address, with `PORT`",
   }),
   READER_GONE_MS: integer('master', 24 * 60 * 60 * 1000, MS, {
-    help: 'after how long a dead reader is forgotten',
+    help: 'how long a read replica may be unreachable before it is removed',
   }),
   MASTER_URL: text('secondary', null, {
-    help: 'where browsers reach the master, which the page of this secondary then shows',
+    help: "the master's URL as browsers reach it; this secondary's web UI then shows the master too",
   }),
   KEEP_ALIVE_TIMEOUT_MS: integer('both', KEEP_ALIVE_DEFAULT, MS, {
-    help: 'how long an idle connection stays open; set it longer than a load balancer in front does',
+    help: "how long an idle connection stays open; set it higher than your load balancer's idle timeout",
   }),
   LOG_LEVEL: oneOf('both', LOG_LEVELS, 'info', {
     help: '`debug` (every append, frame and ack), `info`, `warn` or `error`',
   }),
   LOG_FORMAT: oneOf('both', ['pretty', 'json'], null, {
-    help: 'one line for each event, never with the text of a message',
+    help: '`pretty` or `json`: one line per event, never containing message text',
     fallbackIs: '`pretty` on a terminal, else `json`',
   }),
   STARTED_BY: oneOf('both', ['make', 'compose', 'other'], 'other', {
-    help: '`make` or `compose`: whose commands the page names to stop or start a node; `make up` and Compose set it',
+    help: '`make` or `compose`: which commands the web UI suggests for stopping and starting a node; set by `make up` and Compose',
   }),
 };
 
 const ELECTIONS = {
   MEMBERS: text('all', null, {
-    help: 'the initial members, each as `name=http://host:port`; `NODE_ID` says which one this node is',
-    fallbackIs: 'none (no election)',
+    help: "the initial members, each as `name=http://host:port`; `NODE_ID` selects this node's entry",
+    fallbackIs: 'none (no elections)',
   }),
   ELECTION_TIMEOUT_MS: integer('all', 3000, [30, 2 ** 30], {
-    help: 'a node that hears no master for 1 to 1.5 times as long stands for election; a master that no majority answers for so long steps down',
+    help: 'a member starts an election after 1 to 1.5 times this long without a master; a master steps down after this long without a response from a majority',
   }),
 };
 
@@ -75,95 +75,95 @@ const APPENDS = {
     fallbackIs: '`all`; `majority` with `MEMBERS`',
   }),
   QUORUM_APPEND: flag('master', true, {
-    help: 'appends are refused while no majority of all nodes is available',
+    help: 'reject appends unless a majority of the nodes is available',
   }),
   MAX_MESSAGE_BYTES: integer('master', 1024 * 1024, [1, MESSAGE_BYTES_CEILING], {
-    help: 'the most bytes of one message, in UTF-8',
+    help: 'the maximum size of a message, in UTF-8 bytes',
   }),
   MAX_LOG_BYTES: integer('master', 0, ANY, {
-    help: 'memory for the log: the JSON text of each message and 5 bytes, each key and 28 bytes (44 in all for a lower-case version 4 UUID); beyond it appends get 507',
+    help: 'the memory limit of the log, beyond which appends get 507; a message counts as its JSON text plus 5 bytes, a key as its length plus 28 bytes (44 in total for a lower-case version 4 UUID)',
     fallbackIs: '0 (no limit)',
   }),
   MAX_WAITING: integer('master', 10_000, [0, 1_000_000], {
-    help: 'how many clients may wait at once; more get 503',
+    help: 'the maximum number of waiting clients; further clients get 503',
   }),
 };
 
 const RETENTION = {
   RETAIN_MESSAGES: integer('master', 0, ANY, {
-    help: 'keeps at least so many of the newest messages',
+    help: 'retain at least this many of the newest messages',
     fallbackIs: EVERYTHING,
   }),
   RETAIN_BYTES: integer('master', 0, ANY, {
-    help: 'keeps at least so many bytes of them: the JSON text of each and 5 bytes',
+    help: 'retain at least this many bytes of the newest messages, each counted as its JSON text plus 5 bytes',
     fallbackIs: EVERYTHING,
   }),
   RETAIN_MS: integer('master', 0, ANY, {
-    help: 'keeps messages for at least so long',
+    help: 'retain messages for at least this long',
     fallbackIs: EVERYTHING,
   }),
 };
 
 const DISK = {
   DATA_DIR: text('both', null, {
-    help: 'the directory in which the log survives the process',
+    help: 'the directory in which the log is persisted',
     fallbackIs: 'none (memory only)',
   }),
   FSYNC: oneOf('both', ['always', 'never'], 'always', {
-    help: '`always`: an acknowledged entry is on disk; `never`: the system decides when to sync',
+    help: '`always`: entries are synced to disk before they are acknowledged; `never`: the OS decides when to sync',
   }),
 };
 
 const BETWEEN_NODES = {
   HEARTBEAT_INTERVAL_MS: integer('master', 1000, MS, {
-    help: 'the time between two heartbeats to a secondary',
+    help: 'the interval between heartbeats to a secondary',
   }),
   HEARTBEAT_TIMEOUT_MS: integer('master', 1000, MS, {
-    help: 'how long a heartbeat may take before it is a miss',
+    help: 'how long to wait for a heartbeat response before counting a miss',
   }),
   SUSPECTED_AFTER_MISSES: integer('master', 1, MISSES, {
-    help: 'misses in a row until a secondary is Suspected',
+    help: 'consecutive missed heartbeats before a secondary is Suspected',
   }),
   UNHEALTHY_AFTER_MISSES: integer('master', 3, MISSES, {
-    help: 'misses in a row until it is Unhealthy',
+    help: 'consecutive missed heartbeats before a secondary is Unhealthy',
   }),
   REPLICATION_TIMEOUT_MS: integer('master', 10_000, MS, {
-    help: 'how long a secondary may take nothing of a frame before its stream is opened anew',
+    help: 'how long a frame may make no progress before the replication stream is reopened',
   }),
   BACKOFF_BASE_MS: integer('master', 50, MS, {
-    help: 'the longest random pause before the first retry (full jitter); each failure doubles it',
+    help: 'the maximum delay before the first retry (full jitter); doubles with each failure',
   }),
-  BACKOFF_MAX_MS: integer('master', 5000, MS, { help: 'the longest pause before any retry' }),
+  BACKOFF_MAX_MS: integer('master', 5000, MS, { help: 'the maximum delay before any retry' }),
   RECOVERY_TIMEOUT_MS: integer('master', 1000, MS, {
-    help: 'how long a starting master waits for each secondary before it asks again',
+    help: 'how long a starting master waits for each secondary before retrying',
   }),
 };
 
 const TOKENS = {
   CLUSTER_TOKEN: text('both', null, {
-    help: `the secret between nodes; at least ${CLUSTER_TOKEN_LENGTH_MIN} characters`,
+    help: `the shared secret that nodes authenticate with; at least ${CLUSTER_TOKEN_LENGTH_MIN} characters`,
   }),
   API_TOKEN: text('both', null, {
-    help: 'the bearer token of clients (not needed for `/`, `/openapi.json`, `/health`, `/livez`, `/readyz`)',
+    help: 'the bearer token that clients must send (except to `/`, `/openapi.json`, `/health`, `/livez`, `/readyz`)',
   }),
 };
 
 const TLS = {
   TLS_CERT_FILE: text('both', null, {
-    help: 'the certificate and its chain, in PEM; the node then speaks https only',
+    help: 'the PEM certificate and its chain; the node then serves https only',
     fallbackIs: 'none (plain http)',
   }),
   TLS_KEY_FILE: text('both', null, {
-    help: 'its private key, in PEM, without a passphrase',
+    help: "the certificate's PEM private key, without a passphrase",
   }),
 };
 
 const FAULTS = {
   FAULT_INJECTION: flag('both', false, {
-    help: 'a secondary obeys `/faults` and the next five variables; a master forwards `/secondaries/{id}/faults`',
+    help: 'enables `/faults` and the next five variables on a secondary, and `/secondaries/{id}/faults` on a master',
   }),
   FAULT_DELAY_MS: integer('secondary', 0, [0, FAULT_DELAY_MS_MAX], {
-    help: 'how long a frame waits before it is applied',
+    help: 'the delay before a frame is applied',
   }),
   FAULT_ERROR_RATE: rate('secondary', {
     help: 'the probability that a frame fails before it is applied',
@@ -172,22 +172,22 @@ const FAULTS = {
     help: 'the probability that a frame is applied but its ack is lost',
   }),
   FAULT_REORDER: flag('secondary', false, {
-    help: 'applies each frame after the next one, or alone after 8 s; `FAULT_DELAY_MS` is then the pause between the two',
+    help: 'apply each frame after the next one, or after 8 s if none follows; `FAULT_DELAY_MS` is then the delay between the two',
   }),
   FAULT_SEED: integer('secondary', null, ANY, {
-    help: 'makes the two rates repeatable',
+    help: 'the random seed that makes the two error rates reproducible',
     fallbackIs: 'random, logged',
   }),
 };
 
 /** The settings, grouped by their headings in `--help` and docs/configuration.md. */
 export const SECTIONS: Readonly<Record<string, Readonly<Record<string, Setting<unknown>>>>> = {
-  'The node': NODE,
-  'A cluster that elects its master': ELECTIONS,
+  Node: NODE,
+  Failover: ELECTIONS,
   Appends: APPENDS,
-  'How much is kept': RETENTION,
-  'The disk': DISK,
-  'Between nodes': BETWEEN_NODES,
+  Retention: RETENTION,
+  Storage: DISK,
+  'Heartbeats and replication': BETWEEN_NODES,
   Tokens: TOKENS,
   TLS,
   Faults: FAULTS,

@@ -160,6 +160,7 @@ function warnOfPlainTokens(logger: Logger, config: Config): void {
     ...(apiToken === null || !faultInjection ? [] : ['API_TOKEN']),
   ];
   if (to.length === 0 || tokens.length === 0) return;
-  const advice = 'who reads the network reads the tokens: use https:// between machines';
+  const advice =
+    'these tokens are sent unencrypted and can be read on the network: use https:// between machines';
   logger.warn('tokens-in-plain-http', { tokens, to, advice });
 }

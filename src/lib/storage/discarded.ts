@@ -44,7 +44,7 @@ export function setAside(
         const entry = { seq, epoch: start.epoch, key: keyOf.get(seq) ?? null, more: false };
         records.addEntry(entry, text, 0, text.length);
       }
-      if (!made.file.write(records.bytes)) throw new Error('there is no room');
+      if (!made.file.write(records.bytes)) throw new Error('the disk is full');
       records.clear();
     }
     if (directory.isSynced) made.file.sync();

@@ -71,7 +71,7 @@ function socketPlace(directory: string, fd: number): string {
   const bytesMax = SOCKET_PATH_BYTES_MAX - name.length - 1;
   throw new StorageError(
     EXIT_CANNOT_WRITE,
-    `${directory}: its path is longer than the ${bytesMax} bytes that the lock's socket allows here`,
+    `${directory}: the path is longer than ${bytesMax} bytes, the limit for the lock socket on this OS`,
   );
 }
 
@@ -116,7 +116,10 @@ function mustOwn(directory: string, name: string): void {
   } catch (error) {
     if (!['ENOENT', 'ESTALE'].includes(codeOf(error)) || !fs.existsSync(directory)) return;
     if (othersThan(name, directory).length === 0) return;
-    throw new StorageError(EXIT_IN_USE, `${directory}: a process on another machine has taken it`);
+    throw new StorageError(
+      EXIT_IN_USE,
+      `${directory}: a process on another machine has taken the lock`,
+    );
   }
 }
 
@@ -145,7 +148,7 @@ async function listen(directory: string, path: string): Promise<net.Server> {
   } catch (error) {
     throw new StorageError(
       EXIT_CANNOT_WRITE,
-      `${directory}: cannot be locked by a Unix domain socket in it: ${codeOf(error)}`,
+      `${directory}: cannot create the Unix domain socket that locks it: ${codeOf(error)}`,
     );
   }
   server.on('error', () => {});

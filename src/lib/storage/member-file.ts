@@ -111,7 +111,7 @@ function readList(directory: Directory): MemberList | null {
   const { format, list } = readJson(directory, LIST_NAME) ?? { format: FORMAT, list: null };
   const read = list === null ? null : memberListOf(list);
   if (format === FORMAT && (list === null || read !== null)) return read;
-  throw damaged(directory, LIST_NAME, 'it is no list of members of this version');
+  throw damaged(directory, LIST_NAME, 'not a member list that this version can read');
 }
 
 function readIdentity(directory: Directory): Identity | null {
@@ -121,7 +121,7 @@ function readIdentity(directory: Directory): Identity | null {
   const isValid = typeof disk === 'string' && /^[\w-]+$/.test(disk);
   if (isValid)
     return { disk, machineRun: machineRun as string | null, mayBeFirst: mayBeFirst === true };
-  throw damaged(directory, DISK_NAME, 'it has no identity');
+  throw damaged(directory, DISK_NAME, 'the disk id is missing or invalid');
 }
 
 function readJson(directory: Directory, name: string): Record<string, unknown> | null {
@@ -135,6 +135,6 @@ function readJson(directory: Directory, name: string): Record<string, unknown> |
 }
 
 function damaged(directory: Directory, name: string, reason: string): StorageError {
-  const advice = `move ${DISK_NAME} and ${LIST_NAME} away: the node gets a new identity, and a master its seat for it`;
+  const advice = `move ${DISK_NAME} and ${LIST_NAME} away: the node gets a new disk id, and a master reassigns its voter slot to it`;
   return new StorageError(EXIT_DAMAGED, `${directory.pathOf(name)}: ${reason}; ${advice}`);
 }

@@ -38,7 +38,8 @@ export class Segments {
   /** The active segment. The core creates a log before it writes or promises anything. */
   get #last(): LogFile {
     const file = this.#segments.at(-1)?.file;
-    if (file === undefined || file === null) throw new RangeError('the log was not begun');
+    if (file === undefined || file === null)
+      throw new RangeError('the log has not been created yet');
     return file;
   }
 

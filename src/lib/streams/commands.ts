@@ -135,7 +135,7 @@ export class Decoder {
     if (!MARKED.test(message)) {
       const [later] = /^streams\/\d+(?=[ <|>]\[")/.exec(message) ?? [];
       if (later === undefined) return 'foreign';
-      throw new LaterFormat(`the log has the format ${later}: update this front end`);
+      throw new LaterFormat(`the log uses the newer format ${later}: upgrade this gateway`);
     }
     if (sign === WHOLE || sign === FIRST) this.seq = seq;
     if (sign === WHOLE) return parse(piece);

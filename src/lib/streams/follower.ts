@@ -122,10 +122,11 @@ export class Follower {
       clearTimeout(timer);
       this.#behind = null;
     }
-    if ((this.#logId ?? logId) !== logId) this.end(new Error('the nodes have another log'));
-    if (!hasAll() || this.isOver) throw new Error('this front end still reads the log');
+    if ((this.#logId ?? logId) !== logId)
+      this.end(new Error('the cluster now has a different log'));
+    if (!hasAll() || this.isOver) throw new Error('this gateway is still catching up with the log');
     if (this.replay?.machine) return this.replay.machine;
-    throw new Error('the log is trimmed and has no snapshot: is RETAIN_* set on its nodes?');
+    throw new Error('the log is trimmed and has no snapshot: is RETAIN_* set on the nodes?');
   }
 
   /** Moves the tail to the new master after a failover, because the master sees commits first. */
@@ -174,7 +175,7 @@ export class Follower {
 
 async function masterFirst(client: ReplicatedLogClient): Promise<readonly string[]> {
   const asked = client.nodes.map(async (url) => {
-    if ((await client.health(url)).role !== 'master') throw new Error('it is not the master');
+    if ((await client.health(url)).role !== 'master') throw new Error('not the master');
     return [url, ...client.nodes.filter((other) => other !== url)];
   });
   return Promise.any(asked).catch(() => client.nodes);

@@ -106,7 +106,11 @@ export class FrontEnd {
     if (path === '/livez' || path === '/readyz') return this.#probe(context, isRead);
     // CSRF protection: any site can make a browser send a POST without a preflight.
     if (!isPermitted)
-      throw new Refused(403, 'foreign-page', `--cors does not permit ${req.headers.origin}`);
+      throw new Refused(
+        403,
+        'foreign-page',
+        `origin ${req.headers.origin} is not allowed by --cors`,
+      );
     this.#requireToken(context, isRead);
     if (isRead) return req.method === 'GET' ? this.#reads.get(context) : this.#reads.head(context);
     const [{ lifetimeMs, limits }, headers] = [this.#options, req.headers as Headers];
@@ -142,7 +146,7 @@ export class FrontEnd {
       const headers = ['WWW-Authenticate', 'Bearer realm="streams"'];
       throw new Refused(401, 'unauthorized', 'send STREAMS_TOKEN as a bearer token', headers);
     }
-    if (!isRead) throw new Refused(401, 'read-only-token', 'this token can only read');
+    if (!isRead) throw new Refused(401, 'read-only-token', 'this token is read-only');
   }
 
   async #probe({ path, res }: RequestContext, isRead: boolean): Promise<void> {

@@ -43,7 +43,7 @@ export class Outbox {
     const [oldest] = this.#sent.values();
     const isStuck = oldest !== undefined && performance.now() - oldest.at > PATIENCE_MS;
     if (isStuck || this.#count >= WAITING_MAX || this.#bytes > WAITING_BYTES_MAX)
-      throw new Refused(503, 'overloaded', 'earlier writes still wait; nothing was written');
+      throw new Refused(503, 'overloaded', 'earlier writes are still pending; nothing was written');
     const bytes = data.length + COMMAND_BYTES;
     this.#count += 1;
     this.#bytes += bytes;
@@ -92,6 +92,10 @@ export class Outbox {
  */
 function refusalOf(error: Error): Refused {
   if (error instanceof ProblemError && [413, 507].includes(error.status))
-    return new Refused(error.status, error.problem, `the log refuses it: ${error.detail}`);
-  return new Refused(504, 'maybe-written', `it may have been written: ${error.message}`);
+    return new Refused(error.status, error.problem, `the log rejected the write: ${error.detail}`);
+  return new Refused(
+    504,
+    'maybe-written',
+    `the write may or may not have been applied: ${error.message}`,
+  );
 }

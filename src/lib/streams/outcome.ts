@@ -3,20 +3,26 @@ import type { Stream } from './stream.ts';
 
 /** The HTTP status and detail of each rejection. */
 const REFUSALS = {
-  'no-stream': [404, 'there is no such stream; PUT creates one'],
-  gone: [410, 'the stream is deleted; its path stays taken while it has forks'],
-  'stream-exists': [409, 'another stream is here, with other settings or deleted'],
-  'source-gone': [409, 'the stream to fork is deleted'],
-  'type-differs': [409, 'the stream has another Content-Type'],
+  'no-stream': [404, 'the stream does not exist; create it with PUT'],
+  gone: [410, 'the stream was deleted; its path cannot be reused while it has forks'],
+  'stream-exists': [
+    409,
+    'this path is taken by a stream that has different settings, or that was deleted and still has forks',
+  ],
+  'source-gone': [409, 'the stream to fork was deleted'],
+  'type-differs': [409, 'the stream has a different Content-Type'],
   closed: [409, 'the stream is closed'],
-  'seq-not-greater': [409, 'Stream-Seq must be greater than the last one, byte by byte'],
-  'stale-producer': [403, 'this producer has written with a later epoch'],
-  'producer-gap': [409, 'an earlier append of this producer is missing'],
-  'bad-producer-seq': [400, 'a new epoch of a producer begins with Producer-Seq 0'],
+  'seq-not-greater': [409, 'Stream-Seq must be greater than the previous one, compared bytewise'],
+  'stale-producer': [403, 'this producer has already written with a higher epoch'],
+  'producer-gap': [409, 'an earlier append from this producer is missing'],
+  'bad-producer-seq': [400, 'a new producer epoch must start with Producer-Seq 0'],
   'bad-offset': [400, 'the stream has no such offset'],
-  'old-offset': [410, 'the offset is of an earlier stream at this path'],
-  'stream-full': [413, 'the stream would be larger than --max-stream-bytes; nothing was written'],
-  'streams-full': [507, 'all streams would be larger than --max-bytes; delete some'],
+  'old-offset': [410, 'the offset belongs to an earlier stream at this path'],
+  'stream-full': [413, 'the stream would exceed --max-stream-bytes; nothing was written'],
+  'streams-full': [
+    507,
+    'the total size of the streams would exceed --max-bytes; delete some streams',
+  ],
 } as const;
 
 export type RefusalName = keyof typeof REFUSALS;

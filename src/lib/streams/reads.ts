@@ -53,11 +53,11 @@ export class Reads {
   async get(context: RequestContext): Promise<void> {
     const query = new URLSearchParams(context.query);
     const [live, [given, other]] = [query.get('live'), query.getAll('offset')];
-    if (other !== undefined) throw bad("'offset' is given twice");
+    if (other !== undefined) throw bad("'offset' must be given only once");
     if (live !== null && live !== 'sse' && live !== 'long-poll')
-      throw bad("'live' is long-poll or sse");
+      throw bad("'live' must be long-poll or sse");
     if (live !== null && given === undefined)
-      throw bad("'live' needs an 'offset'; -1 is the beginning");
+      throw bad("'live' requires an 'offset'; use -1 for the start of the stream");
     const offset = given === 'now' ? null : parseOffset(given ?? '-1');
     let stream = await this.#open(context.path, 'use');
     const [origin, from] = offset ?? [stream.origin, stream.content.length];

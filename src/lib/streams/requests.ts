@@ -22,7 +22,7 @@ export function offsetText(origin: number, bytes: number): string {
 export function parseOffset(text: string): Offset {
   const [, origin, bytes] = /^(\d{16})_(\d{16})$/.exec(text) ?? [];
   if (bytes !== undefined || text === '-1') return [Number(origin ?? 0), Number(bytes ?? 0)];
-  throw bad('an offset is -1, now, or what Stream-Next-Offset has said');
+  throw bad('an offset must be -1, now, or a value of Stream-Next-Offset');
 }
 
 /** The headers for a stream's end offset and closed state, as alternating names and values. */
@@ -38,7 +38,7 @@ export function createOf(path: string, headers: Headers, lifetimeMs: number, lim
   if (until !== undefined && (!RFC_3339.test(until) || Number.isNaN(expiresAt)))
     throw bad('Stream-Expires-At must be a time such as 2026-12-24T18:00:00Z');
   if (until !== undefined && ttl !== undefined)
-    throw bad('Stream-TTL and Stream-Expires-At exclude each other');
+    throw bad('Stream-TTL and Stream-Expires-At are mutually exclusive');
   const [type, close, fork] = [typeIn(headers), closeIn(headers), forkIn(headers)];
   return { op: 'create', path, type, ttl, expiresAt, lifetimeMs, fork, close, limits } as const;
 }
@@ -48,10 +48,10 @@ function forkIn(headers: Headers): Create['fork'] {
   const sub = countIn(headers, 'Stream-Fork-Sub-Offset');
   if (path === undefined) {
     if (offset === undefined && sub === undefined) return undefined;
-    throw bad('the offset of a fork needs Stream-Forked-From, the path of a stream');
+    throw bad('a fork offset requires Stream-Forked-From, the path of the source stream');
   }
   if (offset !== undefined) return { path, offset: parseOffset(offset), sub: sub ?? 0 };
-  if (sub) throw bad('Stream-Fork-Sub-Offset needs Stream-Fork-Offset');
+  if (sub) throw bad('Stream-Fork-Sub-Offset requires Stream-Fork-Offset');
   return { path, sub: 0 };
 }
 
@@ -65,14 +65,16 @@ function producerIn(headers: Headers): Producer | undefined {
   const [epoch, seq] = [countIn(headers, 'Producer-Epoch'), countIn(headers, 'Producer-Seq')];
   if (id && epoch !== undefined && seq !== undefined) return [id, epoch, seq];
   if (id === undefined && epoch === undefined && seq === undefined) return undefined;
-  throw bad('Producer-Id, Producer-Epoch and Producer-Seq come together, and none is empty');
+  throw bad(
+    'Producer-Id, Producer-Epoch and Producer-Seq must be sent together and must not be empty',
+  );
 }
 
 function countIn(headers: Headers, name: string): number | undefined {
   const text = headers[name.toLowerCase()];
   if (text === undefined) return undefined;
   if (/^(0|[1-9]\d*)$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
-  throw bad(`${name} must be an integer from 0, without a sign or leading zeros`);
+  throw bad(`${name} must be a non-negative integer, without a sign or leading zeros`);
 }
 
 function typeIn({ 'content-type': type }: Headers): string | undefined {
@@ -93,10 +95,10 @@ export function dataOf(command: Create | Append, body: Uint8Array): Buffer {
   const bytes = Buffer.from(body);
   if (bytes.length === 0) {
     if (op === 'create' || close) return bytes;
-    throw bad('an append needs a body, or Stream-Closed: true');
+    throw bad('an append requires a body or Stream-Closed: true');
   }
   if (type === undefined && (op === 'append' || command.fork))
-    throw bad('a body needs a Content-Type');
+    throw bad('a body requires a Content-Type');
   if (type === undefined || !isJson(type)) return bytes;
   // Some editors start a file with a byte order mark.
   const text = bytes.toString().replace(/^\uFEFF/, '');
@@ -108,6 +110,6 @@ export function dataOf(command: Create | Append, body: Uint8Array): Buffer {
   }
   if (!isUtf8(bytes)) throw bad('JSON must be UTF-8');
   const values = Array.isArray(value) ? text.trim().slice(1, -1).trim() : text.trim();
-  if (values === '' && op === 'append') throw bad('an empty list appends nothing');
+  if (values === '' && op === 'append') throw bad('cannot append an empty JSON array');
   return Buffer.from(values && `${values},`);
 }

@@ -28,7 +28,8 @@ export interface UpkeepOptions {
  * command.
  */
 const LOOK_MS = 500;
-const FOREIGN = 'the log is not trimmed; give the streams a log of their own, or --drop-foreign';
+const FOREIGN =
+  'the log contains a message that no gateway wrote, so it is not trimmed; give the streams their own cluster, or use --drop-foreign';
 
 /** Sweeps, snapshots and trims until the consumer is closed. */
 export async function keepUp(follower: Follower, machine: Machine, options: UpkeepOptions) {

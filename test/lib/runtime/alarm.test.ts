@@ -2,19 +2,19 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Alarm } from '../../../src/lib/runtime/alarm.ts';
 
-describe('Alarm', () => {
+describe('WakeTimer', () => {
   /** Maps each time to the deadlines that are set then; null clears the timer. */
   type Plan = Readonly<Record<number, readonly (number | null)[]>>;
 
   const table: [what: string, plan: Plan, rang: number[]][] = [
-    ['rings once, when it is time', { 0: [10] }, [10]],
-    ['never rings early by a fraction of a millisecond', { 0: [10.5] }, [11]],
-    ['can be set earlier, not later', { 0: [10, 20, 5] }, [5]],
-    ['can be set anew when it has rung', { 0: [5], 5: [20] }, [5, 20]],
-    ['rings at once for a moment in the past', { 100: [3] }, [101]],
-    ['never rings for Infinity', { 0: [Number.POSITIVE_INFINITY] }, []],
-    ['that was cleared does not ring, until it is set anew', { 0: [5, null], 10: [20] }, [20]],
-    ['does not ring at once where a timer cannot count so far', { 0: [2 ** 40] }, []],
+    ['fires once, at the deadline', { 0: [10] }, [10]],
+    ['rounds a fractional deadline up instead of firing early', { 0: [10.5] }, [11]],
+    ['keeps the earliest of several deadlines', { 0: [10, 20, 5] }, [5]],
+    ['can be set again after it has fired', { 0: [5], 5: [20] }, [5, 20]],
+    ['fires immediately for a deadline in the past', { 100: [3] }, [101]],
+    ['never fires for Infinity', { 0: [Number.POSITIVE_INFINITY] }, []],
+    ['does not fire after clear() until it is set again', { 0: [5, null], 10: [20] }, [20]],
+    ['does not fire immediately for a delay beyond the setTimeout limit', { 0: [2 ** 40] }, []],
   ];
   for (const [what, plan, expected] of table) {
     it(what, (t) => {
@@ -37,7 +37,7 @@ describe('Alarm', () => {
     });
   }
 
-  it('rings in between where a timer cannot count so far', (t) => {
+  it('fires after 2^31 - 1 ms for a delay beyond the setTimeout limit', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     let rang = 0;
     const alarm = new Alarm(

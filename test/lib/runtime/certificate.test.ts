@@ -20,11 +20,11 @@ const pairOf = (certFile: string, keyFile: string) => ({
   TLS_KEY_FILE: keyFile,
 });
 
-const unreadable = 'must name a file that this node can read';
-const otherKey = 'TLS_KEY_FILE must hold the key of the first certificate in TLS_CERT_FILE';
+const unreadable = 'must be a readable file';
+const otherKey = 'TLS_KEY_FILE must contain the key of the first certificate in TLS_CERT_FILE';
 
 describe('TLS_CERT_FILE and TLS_KEY_FILE', () => {
-  it('are refused with the reason if no server could use them', (t) => {
+  it('are rejected with the reason if they are missing, unreadable, malformed or mismatched', (t) => {
     const authority = new Authority(t);
     const { certFile: cert, keyFile: key } = authority.issue();
     const other = authority.issue('other');
@@ -32,8 +32,8 @@ describe('TLS_CERT_FILE and TLS_KEY_FILE', () => {
     const broken = `${authority.folder}/broken.pem`;
     execFileSync('openssl', ['pkey', '-in', key, '-aes256', '-passout', 'pass:x', '-out', locked]);
     writeFileSync(broken, '-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n');
-    const accepts = 'TLS_CERT_FILE must hold certificates in PEM that TLS accepts';
-    const needsKey = 'TLS_KEY_FILE must hold a private key in PEM, without a passphrase';
+    const accepts = 'TLS_CERT_FILE must contain PEM certificates that TLS accepts';
+    const needsKey = 'TLS_KEY_FILE must contain a PEM private key without a passphrase';
     const table: [environment: Record<string, string>, problem: string, value: string][] = [
       [{ TLS_CERT_FILE: cert }, 'TLS_KEY_FILE must be set together with TLS_CERT_FILE', ''],
       [{ TLS_KEY_FILE: key }, 'TLS_CERT_FILE must be set together with TLS_KEY_FILE', ''],
@@ -81,8 +81,8 @@ function watched(t: TestContext, use = (_: Certificate) => {}) {
   return { look, certFile, keyFile, next, log, used, events };
 }
 
-describe('the certificate of a node', () => {
-  it('tells for whom it is, and until when', (t) => {
+describe('certificate reloading', () => {
+  it('logs the subject names and the expiry time', (t) => {
     const { certFile, log } = watched(t);
     const { level, event, names, validTo } = log[0] ?? {};
     assert.deepEqual([level, event, names], ['info', 'certificate', 'DNS:old.test']);
@@ -90,21 +90,21 @@ describe('the certificate of a node', () => {
     assert.equal(validTo, new Date(inFile).toISOString());
   });
 
-  it('uses files that have changed once both have, and tells it once', async (t) => {
+  it('reloads once after both files have changed, and logs it once', async (t) => {
     const { look, certFile, keyFile, next, used, events } = watched(t);
     for (let i = 0; i < 3; i += 1) await look(false);
     copyFileSync(next.certFile, certFile);
     await look(false);
     copyFileSync(next.keyFile, keyFile);
     await look(false);
-    assert.deepEqual([used.length, events().length], [0, 1], 'half a change is none');
+    assert.deepEqual([used.length, events().length], [0, 1], 'a half-written pair is ignored');
     for (let i = 0; i < 3; i += 1) await look(false);
     assert.equal(used.length, 1);
     assert.deepEqual(used[0]?.cert, readFileSync(next.certFile));
     assert.deepEqual(events(), ['certificate', 'certificate']);
   });
 
-  it('keeps the old one when the new files cannot be used, and says so once', async (t) => {
+  it('keeps the old pair if the new files are invalid, and logs each error once', async (t) => {
     const { look, certFile, next, log, used } = watched(t);
     copyFileSync(next.certFile, certFile);
     for (let i = 0; i < 4; i += 1) await look(false);
@@ -118,7 +118,7 @@ describe('the certificate of a node', () => {
     ]);
   });
 
-  it('answers at once, and always, when it is asked to look', async (t) => {
+  it('reloads immediately on every forced poll, even if nothing has changed', async (t) => {
     const { look, certFile, keyFile, next, used, events } = watched(t);
     copyFileSync(next.certFile, certFile);
     await look(true);
@@ -129,7 +129,7 @@ describe('the certificate of a node', () => {
     assert.equal(used.length, 2);
   });
 
-  it('keeps the old one when the server cannot change it', async (t) => {
+  it('keeps the old pair if the server fails to switch', async (t) => {
     const { look, certFile, keyFile, next, log, used } = watched(t, () => {
       throw new Error('restart it');
     });

@@ -79,43 +79,51 @@ function checkCases<Config>(read: (env: Environment) => Config, cases: Case<Conf
   }
 }
 
-describe('the configuration of a master', () => {
-  it('reads every setting, and has the defaults of the contract', () => {
+describe('master configuration', () => {
+  it('parses every setting, and uses the documented defaults', () => {
     checkCases(master, OF_MASTERS);
   });
 
-  it('takes an empty variable for one that is not set', () => {
+  it('treats an empty variable as unset', () => {
     assert.deepEqual(master({ PORT: '', SECONDARIES: ' ', NODE_ID: undefined }), master({}));
   });
 
-  it('takes words in any case', () => {
+  it('parses keywords case-insensitively', () => {
     const words = { FSYNC: 'Never', LOG_LEVEL: 'DEBUG', DEFAULT_W: 'Majority' };
     const { fsync, logLevel, core, defaultW } = master({ ...words, QUORUM_APPEND: 'False' });
     assert.deepEqual([fsync, logLevel, defaultW], ['never', 'debug', 'majority']);
     assert.equal(core.quorumAppend, false);
   });
 
-  it('takes what files of variables have and no shell has read', () => {
+  it('accepts env file syntax that no shell has processed', () => {
     const SECONDARIES = 's1=http://a:1234,s2=http://b:1234';
     const settings = { PORT: '9000', API_TOKEN: 'secret-1', SECONDARIES, NODE_ID: 'm' };
     const changes: [what: string, change: (name: string, value: string) => [string, string]][] = [
       ['double quotes', (name, value) => [name, `"${value}"`]],
-      ['single quotes, and the end of a line of Windows', (name, value) => [name, `'${value}' \r`]],
+      ['single quotes and a Windows line ending', (name, value) => [name, `'${value}' \r`]],
       ['quotes around each item', (name, value) => [name, `"${value.replaceAll(',', '","')}"`]],
-      ['the mark at the start of a file of Windows', (name, value) => [`\ufeff${name}`, value]],
-      ['the export of a shell', (name, value) => [`export ${name}`, value]],
+      ['a byte order mark', (name, value) => [`\ufeff${name}`, value]],
+      ['an export prefix', (name, value) => [`export ${name}`, value]],
     ];
     for (const [what, change] of changes) {
       const entries = Object.entries(settings).map(([name, value]) => change(name, value));
       assert.deepEqual(master(Object.fromEntries(entries)), master(settings), what);
     }
-    assert.equal(master({ '\ufeffPORT': '1', PORT: '9000' }).port, 9000, 'the right name counts');
+    assert.equal(
+      master({ '\ufeffPORT': '1', PORT: '9000' }).port,
+      9000,
+      'the exact name takes precedence',
+    );
     const CLUSTER_TOKEN = `"${'x'.repeat(14)}"`;
-    assert.equal(master({ CLUSTER_TOKEN }).clusterToken?.length, 14, 'it was long enough once');
+    assert.equal(
+      master({ CLUSTER_TOKEN }).clusterToken?.length,
+      14,
+      'quotes count toward the minimum length, as in earlier versions',
+    );
     for (const odd of ['"', `"a'`, 'a"b"']) assert.equal(master({ API_TOKEN: odd }).apiToken, odd);
   });
 
-  it('logs for people on a terminal, unless told otherwise', () => {
+  it('defaults to LOG_FORMAT=pretty on a terminal', () => {
     assert.equal(readMasterConfig({}, true).logFormat, 'pretty');
     assert.equal(readMasterConfig({ LOG_FORMAT: 'json' }, true).logFormat, 'json');
   });
@@ -129,14 +137,14 @@ describe('the configuration of a master', () => {
     ['http://[::1]:8081', '[::1]:8081=http://[::1]:8081'],
   ];
   for (const [text, expected] of lists) {
-    it(`reads SECONDARIES '${text}'`, () => {
+    it(`parses SECONDARIES '${text}'`, () => {
       const { secondaries } = master({ SECONDARIES: text }).core;
       assert.equal(secondaries.map(({ id, url }) => `${id}=${url}`).join(' '), expected);
     });
   }
 
   const list = 'be a comma-separated list of http://host:port or name=http://host:port (or https)';
-  const noPath = 'not have a path behind http://host:port';
+  const noPath = 'not have a path after http://host:port';
   const name = 'be 1 to 100 letters, digits, dots, dashes, underscores, colons';
   const badPort = 'not be a port that fetch refuses (WHATWG bad ports)';
   const bad: [variable: string, value: string, rule: string, got?: string][] = [
@@ -146,9 +154,9 @@ describe('the configuration of a master', () => {
     ['NODE_ID', 'a b', name],
     ['LOG_LEVEL', 'loud', 'be one of debug, info, warn, error'],
     ['QUORUM_APPEND', '1', 'be one of true, false'],
-    ['DEFAULT_W', '0', 'be an integer from 1, majority or all'],
-    ['DEFAULT_W', 'most', 'be an integer from 1, majority or all'],
-    ['DEFAULT_W', '2', 'be at most 1, the nodes of the cluster'],
+    ['DEFAULT_W', '0', 'be a positive integer, majority or all'],
+    ['DEFAULT_W', 'most', 'be a positive integer, majority or all'],
+    ['DEFAULT_W', '2', 'be at most 1, the number of nodes in the cluster'],
     ['BACKOFF_MAX_MS', '49', 'be at least BACKOFF_BASE_MS, which is 50'],
     ['SECONDARIES', 'ftp://a:1234', list],
     ['SECONDARIES', 'http://a{2..0}:81', list],
@@ -162,26 +170,26 @@ describe('the configuration of a master', () => {
     ['SECONDARIES', 'a\nb', list],
     ['SECONDARIES', 's 1=http://a:1234', name, 's 1'],
     ['SECONDARIES', '=http://a:1234', name, ''],
-    ['SECONDARIES', 'http://a:0', 'not name port 0'],
+    ['SECONDARIES', 'http://a:0', 'not use port 0'],
     ['SECONDARIES', 'http://a:6000', badPort, '6000'],
     ['SECONDARIES', 'a=http://a:81,a=http://b:81', 'not use a name twice', 'a=http://b:81'],
     ['SECONDARIES', 'a=http://a:81,http://A:81/', 'not list an address twice', 'http://A:81/'],
     ['SECONDARIES', 'master=http://a:81', "not use the master's own NODE_ID as a name"],
   ];
   for (const [variable, value, rule, got = value] of bad) {
-    it(`refuses ${variable}=${JSON.stringify(value)}`, () => {
+    it(`rejects ${variable}=${JSON.stringify(value)}`, () => {
       const problem = `${variable} must ${rule}; got ${JSON.stringify(got)}`;
       assert.deepEqual(problemsOf(readMasterConfig, { [variable]: value }), [problem]);
     });
   }
 
-  it('refuses to call a secondary Unhealthy before it is Suspected', () => {
+  it('rejects UNHEALTHY_AFTER_MISSES below SUSPECTED_AFTER_MISSES', () => {
     assert.deepEqual(problemsOf(readMasterConfig, { SUSPECTED_AFTER_MISSES: '4' }), [
       'UNHEALTHY_AFTER_MISSES must be at least SUSPECTED_AFTER_MISSES, which is 4; got "3"',
     ]);
   });
 
-  it('never repeats a token in a problem', () => {
+  it('never includes a token in an error', () => {
     const tokens = { CLUSTER_TOKEN: 'hush hush', API_TOKEN: 'hüsh' };
     assert.deepEqual(problemsOf(readMasterConfig, tokens), [
       'CLUSTER_TOKEN must be printable ASCII without spaces',
@@ -191,31 +199,31 @@ describe('the configuration of a master', () => {
   });
 });
 
-describe('the configuration of a secondary', () => {
-  it('reads every setting, and has the defaults of the contract', () => {
+describe('secondary configuration', () => {
+  it('parses every setting, and uses the documented defaults', () => {
     checkCases(secondary, OF_SECONDARIES);
   });
 
-  it('refuses what is no URL for browsers, and no rate', () => {
+  it('rejects a MASTER_URL that is not an http origin, and a rate above 1', () => {
     const problems = ['javascript:alert(1)', 'http://m:8080/x'].map((MASTER_URL) =>
       problemsOf(readSecondaryConfig, { MASTER_URL, FAULT_ERROR_RATE: '1.1' }),
     );
     const noRate = 'FAULT_ERROR_RATE must be a number from 0 to 1; got "1.1"';
-    const noUrl = 'MASTER_URL must be http://host:port, where browsers reach the master';
+    const noUrl = "MASTER_URL must be the master's http://host:port as browsers reach it";
     assert.deepEqual(problems, [
       [`${noUrl}; got "javascript:alert(1)"`, noRate],
-      ['MASTER_URL must not have a path behind http://host:port; got "http://m:8080/x"', noRate],
+      ['MASTER_URL must not have a path after http://host:port; got "http://m:8080/x"', noRate],
     ]);
   });
 });
 
-describe('a configuration at its edges', () => {
-  it('shows no password of an address', () => {
+describe('configuration edge cases', () => {
+  it('redacts the password of a URL in an error', () => {
     const [problem = ''] = problemsOf(readMasterConfig, { SECONDARIES: 'http://u:secret@a:8081' });
     assert.match(problem, /^SECONDARIES must be .*http:\/\/u:\.\.\.@a:8081/);
   });
 
-  it('reads no number as minus zero, and refuses a long one at once', () => {
+  it('rejects -0, and rejects a 100,000-digit number within a CPU second', () => {
     assert.equal(problemsOf(readMasterConfig, { PORT: '-0' }).length, 1);
     const before = process.cpuUsage();
     const digits = `${'1'.repeat(100_000)}x`;

@@ -34,17 +34,17 @@ function eventsInSources(): Map<string, string[]> {
   return events;
 }
 
-describe('the events of a node', () => {
+describe('log events', () => {
   const events = eventsInSources();
 
-  it('are found', () => {
+  it('are found by the source scan (more than 35)', () => {
     for (const event of ['listening', 'log-loaded', 'recovered', 'certificate-refused', 'append']) {
       assert(events.has(event), event);
     }
     assert(events.size > 35, `${events.size} events`);
   });
 
-  it('are there if docs/how-a-message-travels.md explains them', () => {
+  it('include every event in docs/how-a-message-travels.md', () => {
     const text = readFileSync(join(SOURCES, '../../docs/how-a-message-travels.md'), 'utf8');
     const rows = text.match(/^\| `[^|]+\| (?:master|secondary) \|/gm) ?? [];
     const explained = rows.flatMap((row) => row.match(/(?<=`)[a-z-]+(?=`)/g) ?? []);
@@ -52,11 +52,14 @@ describe('the events of a node', () => {
     for (const event of explained) assert(events.has(event), event);
   });
 
-  it('have names in lower case, and no field that hides one of every line', () => {
+  it('have kebab-case names, and no field called time, level, node or event', () => {
     for (const [event, names] of events) {
       assert.match(event, /^[a-z]+(-[a-z]+)*$/);
       for (const name of names) {
-        assert(!['time', 'level', 'node', 'event'].includes(name), `${event} hides ${name}`);
+        assert(
+          !['time', 'level', 'node', 'event'].includes(name),
+          `${event} overwrites the field ${name}`,
+        );
       }
     }
   });

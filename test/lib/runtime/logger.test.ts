@@ -22,14 +22,14 @@ function logged(level: LogLevel, format: LogFormat, act: (logger: Logger) => voi
 }
 
 describe('Logger', () => {
-  it('writes one JSON object a line', () => {
+  it('writes one JSON object per line', () => {
     const lines = logged('info', 'json', (logger) => logger.info('acked', { length: 3 }));
     assert.deepEqual(lines, [
       '{"time":"2030-01-02T12:30:15.007Z","level":"info","node":"s1","event":"acked","length":3}\n',
     ]);
   });
 
-  it('writes lines for people on a terminal', () => {
+  it('writes name=value fields in the pretty format', () => {
     const fields = { name: 'a b', length: 3, missing: ['s1'], none: null, unset: undefined };
     const lines = logged('info', 'pretty', (logger) => logger.warn('acked', fields));
     assert.deepEqual(lines, [
@@ -37,7 +37,7 @@ describe('Logger', () => {
     ]);
   });
 
-  it('describes what JSON has no word for', () => {
+  it('falls back to inspect() for values that JSON cannot serialize', () => {
     const cycle: Record<string, unknown> = {};
     cycle.self = cycle;
     const unsayable = {
@@ -55,7 +55,7 @@ describe('Logger', () => {
     assert.match(write('pretty'), / {2}event {2}fields=.*size: 5n.*Circular.*n: 1/);
   });
 
-  it('writes one line, whatever a field holds', () => {
+  it('writes exactly one line for any field value', () => {
     for (const any of ['', [], [undefined], {}, 'a\nb', 0, Number.NaN, new Error()]) {
       const write = (logger: Logger) => logger.info('event', { any });
       assert.match(logged('info', 'pretty', write).join(), /^.* info {2}s1 {2}event.*\n$/);
@@ -65,7 +65,7 @@ describe('Logger', () => {
 
   const all = ['debug', 'info', 'warn', 'error'] as const;
   for (const [index, level] of all.entries()) {
-    it(`at level ${level} passes over what is below it`, () => {
+    it(`at level ${level} omits lower levels`, () => {
       const lines = logged(level, 'json', (logger) => {
         for (const one of all) logger[one]('event');
         logger.logEvent({ level: 'error', event: 'note', fields: { a: 1 } });
@@ -77,7 +77,7 @@ describe('Logger', () => {
   }
 });
 
-describe('Logger: without a reader', () => {
+describe('Logger with a blocked stdout', () => {
   const text = 'x'.repeat(100_000);
   const fitting = Math.floor(LOG_UNREAD_BYTES_MAX / 100_100);
 
@@ -95,7 +95,7 @@ describe('Logger: without a reader', () => {
     return { logger, lines, read };
   }
 
-  it('leaves one gap, which is told before anything else, when half of it is read', () => {
+  it('drops lines until half of the buffer is read, then logs the count first', () => {
     const { logger, lines, read } = unread();
     for (let i = 0; i < fitting + 1; i += 1) logger.error('event', { text });
     read(2);
@@ -108,7 +108,7 @@ describe('Logger: without a reader', () => {
     assert.deepEqual(told, ['log-lines-dropped 2', 'after undefined']);
   });
 
-  it('drops lines beyond a bound, and tells how many, each time anew', () => {
+  it('drops lines beyond the 4 MiB buffer, and logs a fresh count for each gap', () => {
     const { logger, lines, read } = unread();
     for (const dropped of [3, 5]) {
       lines.length = 0;

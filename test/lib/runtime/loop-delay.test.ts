@@ -3,7 +3,7 @@ import { createHistogram } from 'node:perf_hooks';
 import { it } from 'node:test';
 import { LoopDelay } from '../../../src/lib/runtime/metrics/loop-delay.ts';
 
-it('LoopDelay forgets in its quantiles what is minutes old, and nothing in its sum', () => {
+it('LoopDelay expires old samples from its quantiles, but not from its sum and count', () => {
   const monitor = Object.assign(createHistogram(), { enable: () => true });
   const delay = new LoopDelay(monitor);
   // Record one delay per minute, then read the 0.99 quantile, the sum and the count.

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isAtLeast } from '../../../src/lib/runtime/node-version.ts';
 
-describe('the version of Node', () => {
+describe('Node version check', () => {
   const cases: [version: string, needed: string, isEnough: boolean][] = [
     ['20.19.0', '20.19', true],
     ['20.20.2', '20.19', true],
@@ -14,7 +14,7 @@ describe('the version of Node', () => {
     ['24.1.0', '24', true],
   ];
   for (const [version, needed, isEnough] of cases) {
-    it(`${version} is ${isEnough ? '' : 'not '}enough where ${needed} is needed`, () => {
+    it(`${version} is ${isEnough ? '' : 'not '}accepted when ${needed} is required`, () => {
       assert.equal(isAtLeast(version, needed), isEnough);
     });
   }

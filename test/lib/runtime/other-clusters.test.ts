@@ -58,24 +58,24 @@ async function isOther(why: RegExp, ...asked: Parameters<typeof seen>): Promise<
   assert.match(refusal.reason, why);
 }
 
-describe('a node that asks belongs to this cluster', () => {
-  it('if it is where this node knows it, and nobody is looked for', async () => {
+describe('ClusterGuard accepts a caller', () => {
+  it('without probing if its own address matches our list', async () => {
     const { refusal, looked } = await seen('a', listOf('a b@moved d'));
     assert.deepEqual([refusal, looked], [null, []]);
     await belongs('a', listOf('a b d', 'here', 0));
   });
 
-  it('if no master has written a list yet, or the one that asks knows no members', async () => {
+  it('if no master has written a list yet, or if its list is empty', async () => {
     await belongs('a', listOf('a b d', 'else'), {}, listOf('a b d', 'here', 0));
     await belongs('r', { ...listOf('a', 'here', 0), members: [] });
   });
 
-  it('if the same run answers at both addresses, which are two spellings', async () => {
+  it('if the same incarnation responds at both spellings of an address', async () => {
     await belongs('a', listOf('a b d', 'full'), { 'a.here': 'a/1' });
     await belongs('x', listOf('a b d x', 'full'), { 'a.here': 'a/1', 'a.full': 'a/1' });
   });
 
-  it('if one member has moved, or others have come and left', async () => {
+  it('if one member has moved, or members were added and removed', async () => {
     await belongs('a', listOf('a@moved b d'), {}, listOf('a b d'), true);
     await belongs('a', listOf('a@moved d'), {}, listOf('a d'));
     await belongs('x', listOf('d x y'));
@@ -83,25 +83,26 @@ describe('a node that asks belongs to this cluster', () => {
   });
 });
 
-describe('a node that asks belongs to another cluster', () => {
-  it('if another one runs under its name where this node knows it', async () => {
-    const why = /^a knows a at http:\/\/a.copy:8080, but in this cluster a runs at http:\/\/a.here/;
+describe('ClusterGuard rejects a caller with other-cluster', () => {
+  it('if a different incarnation with its id runs at the address in our list', async () => {
+    const why = /^a lists a at http:\/\/a.copy:8080, but in this cluster a runs at http:\/\/a.here/;
     await isOther(why, 'a', listOf('a@copy b@copy d'), { 'a.here': 'a/9' });
   });
 
-  it('if others run under the names that it knows', async () => {
+  it('if other members of its list have different incarnations at our addresses', async () => {
     await isOther(/in this cluster a runs at/, 'c', listOf('a@copy b@copy d'), { 'a.here': 'a/9' });
   });
 
-  it('if it has no log, and its members are not those of this cluster', async () => {
+  it('if it has no log and its MEMBERS do not match this cluster', async () => {
     const why = /has no log, and its MEMBERS are not those of this cluster/;
     await isOther(why, 'a', listOf('a@new b@new d', 'here', 0));
     await isOther(why, 'x', listOf('x y d', 'here', 0));
   });
 
-  it('if several members have moved, where nobody answers any more, and it is not told so', async () => {
+  it('if members have moved without joining, even when the old addresses are dead', async () => {
     const moved = listOf('a@new b@new d');
-    const why = /^a from .*, b from .*: if they have moved, tell this node by MEMBERS or JOIN/;
+    const why =
+      /^a from .*, b from .*: if these members have moved, update MEMBERS or JOIN on this node/;
     await isOther(why, 'c', moved, { 'a.here': 'x/1' });
     await isOther(/^a from/, 'a', listOf('a@new b d'));
   });

@@ -42,27 +42,27 @@ describe('DATA_DIR', () => {
     ['/data/a~b$', '/data/a~b$'],
   ];
   for (const [written, path] of meant) {
-    it(`${written} is ${path}`, () => {
+    it(`resolves ${written} to ${path}`, () => {
       assert.deepEqual(read(written), { dataDir: path, dataDirMeant: null, problems: [] });
     });
   }
 
-  it('finds the home of a process that has no HOME', () => {
+  it('falls back to the OS home directory if HOME is unset', () => {
     assert.equal(read('~/data', '').dataDir, join(homedir(), 'data'));
     assert.equal(read('$HOME/data', '').dataDir, join(homedir(), 'data'));
   });
 
   const mistakes: [written: string, rule: RegExp][] = [
-    ['~you/data', /must not begin with the home of another user/],
-    ['"data', /must not begin with a quote that does not end/],
-    ['$NOT_SET/data', /must not have more for a shell to do/],
-    ['$(pwd)/data', /must not have more for a shell to do/],
-    ['data # where it is', /must not have a comment/],
-    ['C:\\data', /must not be a path of Windows/],
-    ['a\tb', /must not have control characters/],
+    ['~you/data', /must not start with ~user/],
+    ['"data', /must not start with an unclosed quote/],
+    ['$NOT_SET/data', /must not contain unset variables or shell syntax/],
+    ['$(pwd)/data', /must not contain unset variables or shell syntax/],
+    ['data # where it is', /must not have a trailing comment/],
+    ['C:\\data', /must not be a Windows path/],
+    ['a\tb', /must not contain control characters/],
   ];
   for (const [written, rule] of mistakes) {
-    it(`${JSON.stringify(written)} is refused`, () => {
+    it(`rejects ${JSON.stringify(written)}`, () => {
       const { problems } = read(written);
       assert.equal(problems.length, 1);
       assert.match(problems[0] ?? '', rule);
@@ -70,7 +70,7 @@ describe('DATA_DIR', () => {
     });
   }
 
-  it('goes on with the log that an earlier release has begun in a directory of the literal name', (t) => {
+  it('keeps using a log under the literal path, and fails if the expanded path has one too', (t) => {
     const home = newDirectory(t);
     // A name unique to this test, relative to the working directory.
     const name = `$HOME-of-${process.pid}`;
@@ -85,12 +85,12 @@ describe('DATA_DIR', () => {
     });
     withLog(t, there);
     const [problem = ''] = read(name, home).problems;
-    assert(problem.includes(`there is one in ${here} and another in ${there};`), problem);
+    assert(problem.includes(`matches two logs: one in ${here} and another in ${there};`), problem);
   });
 });
 
-describe('the path of another file', () => {
-  it('is read in the same way', () => {
+describe('other file paths', () => {
+  it('are expanded like DATA_DIR', () => {
     const reader = new Reader({ TLS_CERT_FILE: '"~/tls.crt"', HOME: '/home/me' });
     assert.equal(readFilePath(reader, 'TLS_CERT_FILE'), '/home/me/tls.crt');
     assert.equal(readFilePath(reader, 'TLS_KEY_FILE'), null);

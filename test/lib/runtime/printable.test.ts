@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { printableJson } from '../../../src/lib/runtime/printable.ts';
 
 describe('printableJson', () => {
-  it('has no control character, and is read back as the same value', () => {
+  it('emits no control characters, and round-trips through JSON.parse', () => {
     const text = Array.from({ length: 0x250 }, (_, code) => String.fromCharCode(code)).join('');
     const value = { [text]: [text, 1, null] };
     const json = printableJson(value);
@@ -11,7 +11,7 @@ describe('printableJson', () => {
     assert.deepEqual(JSON.parse(json), value);
   });
 
-  it('escapes where a control sequence of a terminal begins', () => {
+  it('escapes U+009B, which starts a terminal control sequence', () => {
     assert.equal(printableJson('a\u009b31m\u007f\n'), '"a\\u009b31m\\u007f\\n"');
   });
 });

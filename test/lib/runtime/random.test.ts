@@ -8,7 +8,7 @@ const draw = (seed: number, count: number) => {
 };
 
 describe('seededRandom', () => {
-  it('gives numbers in [0, 1), evenly', () => {
+  it('returns numbers in [0, 1) with a mean near 0.5', () => {
     for (const seed of [0, 1, -1, 2 ** 40 + 3]) {
       const numbers = draw(seed, 10_000);
       assert.ok(numbers.every((number) => number >= 0 && number < 1));

@@ -26,7 +26,7 @@ function refusing(name: string): string[] {
   return Object.entries(READERS).flatMap(([kind, read]) => (refuses(read) ? [kind] : []));
 }
 
-describe('the table of settings', () => {
+describe('SETTINGS', () => {
   const kinds = {
     both: ['master', 'secondary', 'member'],
     master: ['master', 'member'],
@@ -36,10 +36,10 @@ describe('the table of settings', () => {
   for (const [name, { nodes }] of Object.entries(SETTINGS)) {
     // A member serves the master's web UI, so it does not need MASTER_URL.
     const expected = name === 'MASTER_URL' ? ['secondary'] : kinds[nodes];
-    it(`says who reads ${name}`, () => assert.deepEqual(refusing(name), expected));
+    it(`declares which nodes read ${name}`, () => assert.deepEqual(refusing(name), expected));
   }
 
-  it('gives numbers the range that they have', () => {
+  it('accepts both ends of each numeric range, and rejects the values just outside', () => {
     for (const [name, { range }] of Object.entries(SETTINGS)) {
       if (range === undefined) continue;
       const [from, to] = range;

@@ -16,7 +16,7 @@ function warningsOf(environment: Record<string, string>): string[] {
   return lines;
 }
 
-it('a master warns once of tokens that can be read on the way', () => {
+it('a master warns once about tokens sent over plain http to other machines', () => {
   const safe = 'http://127.0.0.1:81,http://[::1]:81,http://localhost:81,https://d.invalid:81';
   const plain = 'e=http://e.invalid:81,f=http://127.invalid:81';
   const SECONDARIES = `${safe},${plain}`;

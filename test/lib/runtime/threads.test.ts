@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { provideThreads } from '../../../src/lib/runtime/threads.ts';
 
-describe('threads for look-ups', () => {
-  it('are enough for every name to hang, unless somebody has said how many', () => {
+describe('threadpool size', () => {
+  it('grows by two per hostname up to 128, unless UV_THREADPOOL_SIZE is set', () => {
     const cases: [number, string | undefined, string | undefined][] = [
       [0, undefined, undefined],
       [2, undefined, '8'],

@@ -4,7 +4,7 @@ import { TRACES_MAX, Traces } from '../../../src/lib/runtime/traces.ts';
 import { Dice, seeds } from '../support.ts';
 
 describe('Traces', () => {
-  it('give those of a range, as a plain list would', () => {
+  it('returns the same traces for a range as a filtered list', () => {
     for (const seed of seeds(50)) {
       const dice = new Dice(seed);
       const traces = new Traces();
@@ -21,7 +21,7 @@ describe('Traces', () => {
     }
   });
 
-  it('are bounded: the oldest go', () => {
+  it('evicts the oldest traces beyond 10,000', () => {
     const traces = new Traces();
     for (let seq = 1; seq <= TRACES_MAX + 5; seq += 1) traces.add(seq, 'p');
     assert.equal(traces.within(1, 2 * TRACES_MAX).length, TRACES_MAX);

@@ -39,9 +39,9 @@ async function completed(t: TestContext, start: string): Promise<string> {
 const isComplete = (path: string, start: string) =>
   using(path, optionsOf(start), ({ replica }) => replica.isComplete);
 
-describe('that a node is complete', () => {
+describe('the complete flag', () => {
   for (const fsync of ['always', 'never'] as const) {
-    it(`is on the disk, with all before it, when it is said, FSYNC=${fsync}`, async (t) => {
+    it(`is synced together with all earlier records before the call returns, FSYNC=${fsync}`, async (t) => {
       const path = newDirectory(t);
       let syncedSize = 0;
       const disk = diskWith({
@@ -59,7 +59,7 @@ describe('that a node is complete', () => {
   }
 });
 
-describe('that a node is complete, across runs of the machine', () => {
+describe('the complete flag across reboots', () => {
   const table: [written: string, read: string, isIt: boolean, then: (string | null)[]][] = [
     ['always in one', 'always in one', true, [null]],
     ['always in one', 'always in two', true, [null]],
@@ -82,15 +82,15 @@ describe('that a node is complete, across runs of the machine', () => {
     });
   }
 
-  it('is not so any more once it was opened without syncs, and the machine then went down', async (t) => {
+  it('is lost if the machine reboots after a run with FSYNC=never', async (t) => {
     const path = await completed(t, 'always in one');
     await using(path, optionsOf('never in one'), ({ replica }) => append(replica, ['b']));
     assert.equal(await isComplete(path, 'never in two'), false);
     assert.equal(await isComplete(path, 'always in two'), false);
-    assert.equal(await isComplete(path, 'always in one'), true, 'it did not');
+    assert.equal(await isComplete(path, 'always in one'), true, 'the boot id is unchanged');
   });
 
-  it('can be said anew after the machine went down', async (t) => {
+  it('can be set again after a reboot', async (t) => {
     const path = await completed(t, 'never in one');
     const later = 'never in two';
     await using(path, optionsOf(later), ({ replica }) => assert.ok(replica.becomeComplete()));
@@ -99,7 +99,7 @@ describe('that a node is complete, across runs of the machine', () => {
     assert.equal(await isComplete(path, 'never in one'), false);
   });
 
-  it('that cannot be written anew stops the start, and leaves the directory to others', async (t) => {
+  it('fails startup with exit code 73 and releases the lock if the record cannot be rewritten', async (t) => {
     const path = await completed(t, 'always in one');
     const disk = diskWith({ writeSync: failing('ENOSPC') });
     const { exitCode, message } = await refusal(path, { fsync: 'never', disk, machineRun: 'one' });
@@ -110,14 +110,14 @@ describe('that a node is complete, across runs of the machine', () => {
 });
 
 describe('machineRun', () => {
-  it('is what the file says, without what is around it', (t) => {
+  it('returns the trimmed contents of the boot id file', (t) => {
     const path = join(newDirectory(t), 'boot_id');
     fs.writeFileSync(path, 'this run\n');
     assert.equal(machineRun(path), 'this run');
     if (process.platform === 'linux') assert.equal(machineRun(), machineRun());
   });
 
-  it('never comes back where there is no such file, or nothing in it', (t) => {
+  it('returns a new random id on each call if the file is missing or empty', (t) => {
     const path = join(newDirectory(t), 'boot_id');
     assert.notEqual(machineRun(path), machineRun(path));
     fs.writeFileSync(path, '\n');

@@ -8,7 +8,7 @@ import { messagesOf } from '../support.ts';
 import { append, diskWith, failing, failure, logFiles, SECOND, using } from './support.ts';
 
 describe('a full disk', () => {
-  it('takes trims, promises and epochs all the same, and then the entries that have room', async (t) => {
+  it('still accepts trims, promises and epochs, and accepts entries again once there is space', async (t) => {
     const path = newDirectory(t);
     let roomBytes = Number.POSITIVE_INFINITY;
     const disk = diskWith({
@@ -28,7 +28,7 @@ describe('a full disk', () => {
       roomBytes = 0;
       assert.equal(append(replica, ['three']), false);
       assert.ok(replica.promise(SECOND) && replica.beginEpoch(SECOND) && replica.trim(2));
-      assert.equal(append(replica, ['three']), false, 'the room is not for entries');
+      assert.equal(append(replica, ['three']), false, 'entries must not use the reserved space');
       roomBytes = Number.POSITIVE_INFINITY;
       assert.ok(append(replica, ['three'], SECOND));
     });
@@ -38,7 +38,7 @@ describe('a full disk', () => {
   });
 
   for (const fsync of ['always', 'never'] as const) {
-    it(`goes on in another file only behind a whole record, FSYNC=${fsync}`, async (t) => {
+    it(`rolls to a new segment only after truncating a partial record, FSYNC=${fsync}`, async (t) => {
       const path = newDirectory(t);
       let isBroken = false;
       const disk = diskWith({
@@ -65,7 +65,7 @@ describe('a full disk', () => {
     });
   }
 
-  it('that gives no new name keeps the log under the old one, and sets aside another at the next start', async (t) => {
+  it('keeps segments under their old names if renames fail, and archives the old log at the next startup', async (t) => {
     const path = newDirectory(t);
     const refuse = failing('ENOSPC');
     const disk = diskWith({ linkSync: refuse, renameSync: refuse });
@@ -84,7 +84,7 @@ describe('a full disk', () => {
     assert.match(aside, /"message":"of the old log"/);
   });
 
-  it('that says so only when it is synced, as by NFS and quotas, takes a trim after a restart', async (t) => {
+  it('accepts a trim after a restart if it is reported only at sync time (NFS, quotas)', async (t) => {
     const path = newDirectory(t);
     const quota = 1024 * 1024;
     const synced = new Map<number, number>();
@@ -117,15 +117,18 @@ describe('a full disk', () => {
     assert.deepEqual(reasons, ['EDQUOT']);
     await using(path, options, async ({ replica }) => {
       const { length } = replica.log;
-      assert.ok(length >= durable, `${durable} were durable, and ${length} are there`);
-      assert.equal(append(replica, [message]), false, 'the room is not for entries');
+      assert.ok(
+        length >= durable,
+        `${durable} entries were durable, but only ${length} were restored`,
+      );
+      assert.equal(append(replica, [message]), false, 'entries must not use the reserved space');
       assert.ok(replica.promise(SECOND) && replica.beginEpoch(SECOND) && replica.trim(length));
-      await waitFor('room', () => append(replica, [message], SECOND));
-      await waitFor('it to be on the disk', () => replica.durableLength === length + 1);
+      await waitFor('free space', () => append(replica, [message], SECOND));
+      await waitFor('the entry to be durable', () => replica.durableLength === length + 1);
     });
   });
 
-  it('that writes nothing and says nothing is full, too', async (t) => {
+  it('is detected from a write of zero bytes without an error', async (t) => {
     const disk = diskWith({ writeSync: (() => 0) as typeof fs.writeSync });
     await using(newDirectory(t), { disk }, ({ replica }) =>
       assert.equal(replica.begin('L'), false),

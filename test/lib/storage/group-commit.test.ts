@@ -30,19 +30,19 @@ function turn(): Promise<void> {
 }
 
 describe('group commit', () => {
-  it('lets the appends of one turn share a sync, and those made meanwhile the next one', async (t) => {
+  it('shares one sync per event loop iteration, and one among the appends made during a sync', async (t) => {
     const { replica, storage, slow, lengths } = await openSlow(t);
     const { journal } = storage;
     for (const text of ['a', 'b', 'c']) append(replica, [text]);
-    assert.equal(slow.ends.length, 0, 'not before the turn is over');
+    assert.equal(slow.ends.length, 0, 'no sync starts before the iteration ends');
     await turn();
     assert.equal(slow.ends.length, 1);
     for (const text of ['d', 'e']) append(replica, [text]);
     await turn();
-    assert.equal(slow.ends.length, 1, 'one at a time');
+    assert.equal(slow.ends.length, 1, 'only one sync runs at a time');
     assert.equal(journal.durableLength, 0);
     slow.end();
-    assert.equal(journal.durableLength, 3, 'what had been written when it began');
+    assert.equal(journal.durableLength, 3, 'a sync covers only the writes made before it started');
     assert.equal(slow.ends.length, 1);
     slow.end();
     assert.equal(journal.durableLength, 5);
@@ -55,7 +55,7 @@ describe('group commit', () => {
     await storage.close();
   });
 
-  it('keeps a replaced file open until its sync has ended', async (t) => {
+  it('keeps a replaced segment open until its sync has finished', async (t) => {
     const { replica, storage, slow } = await openSlow(t);
     append(replica, ['a']);
     await turn();
@@ -68,7 +68,7 @@ describe('group commit', () => {
     await storage.close();
   });
 
-  it('closes when all that was written has been synced', async (t) => {
+  it('closes only after all writes have been synced', async (t) => {
     const { replica, storage, slow, lengths } = await openSlow(t);
     append(replica, ['a']);
     await turn();
@@ -85,7 +85,7 @@ describe('group commit', () => {
     assert.deepEqual(lengths, [1, 2]);
   });
 
-  it('ends with the first sync that fails: nothing is durable or accepted any more', async (t) => {
+  it('fails permanently after a failed sync: nothing more becomes durable or is accepted', async (t) => {
     const { replica, storage, slow, lengths, failures } = await openSlow(t);
     append(replica, ['a']);
     await turn();

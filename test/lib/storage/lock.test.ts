@@ -39,8 +39,8 @@ function locks(path: string): string[] {
   return fs.readdirSync(path).filter((name) => name.startsWith('lock-'));
 }
 
-describe('the lock of a directory', () => {
-  it('is refused to another process, and here while another one has it', async (t) => {
+describe('the directory lock', () => {
+  it('fails with exit code 75 while another process holds it, even a suspended one', async (t) => {
     const path = newDirectory(t);
     const { storage } = await open(path);
     assert.equal((await holder(t, path))[1], '75');
@@ -51,26 +51,28 @@ describe('the lock of a directory', () => {
     child.kill('SIGSTOP');
     for (let i = 0; i < 20; i += 1) assert.equal((await refusal(path)).exitCode, 75, 'stopped');
     await kill(child);
-    assert.equal(locks(path).length, 1, 'what the dead one left');
-    await using(path, () => assert.equal(locks(path).length, 1, 'our own'));
+    assert.equal(locks(path).length, 1, 'the killed process leaves a stale socket');
+    await using(path, () =>
+      assert.equal(locks(path).length, 1, 'the stale socket is replaced by ours'),
+    );
     assert.deepEqual(locks(path), []);
   });
 
-  it('is lost to a process on another machine, which cannot reach the socket', async (t) => {
+  it('fences its holder when a process on another machine takes it over', async (t) => {
     const path = newDirectory(t);
     const failures: StorageError[] = [];
     const onFailed = (error: Error) => failures.push(error as StorageError);
     const first = await open(path, { fsync: 'always', onFailed });
     append(first.replica, ['one']);
-    await waitFor('the entry to count', () => first.replica.durableLength === 1);
+    await waitFor('the entry to be durable', () => first.replica.durableLength === 1);
     for (const name of locks(path)) fs.unlinkSync(join(path, name));
     const second = await open(path, { fsync: 'always' });
     assert.equal(second.replica.log.length, 1);
     append(first.replica, ['of the first']);
     append(second.replica, ['of the second']);
-    await waitFor('the first one to notice', () => failures.length > 0);
+    await waitFor('the first holder to fail', () => failures.length > 0);
     assert.deepEqual([failures[0]?.exitCode, first.replica.durableLength], [75, 1]);
-    await waitFor('the entry to count', () => second.replica.durableLength === 2);
+    await waitFor('the entry to be durable', () => second.replica.durableLength === 2);
     await first.storage.close();
     await second.storage.close();
     await using(path, ({ replica }) => {
@@ -78,14 +80,14 @@ describe('the lock of a directory', () => {
     });
   });
 
-  it('is released if what is in the directory cannot be used', async (t) => {
+  it('is released if the log in the directory is corrupt', async (t) => {
     const path = newDirectory(t);
     fs.writeFileSync(join(path, 'log.ndjson'), 'something else\n');
     for (let i = 0; i < 2; i += 1) assert.equal((await refusal(path)).exitCode, 65);
     assert.deepEqual(locks(path), []);
   });
 
-  it('is taken over from files that nobody listens at, whatever they are', async (t) => {
+  it('removes stale lock files, even if they are not sockets, and leaves other files alone', async (t) => {
     const path = newDirectory(t);
     fs.writeFileSync(join(path, 'lock-0123456789abcdef.sock'), '');
     fs.writeFileSync(join(path, 'lock-mine.sock'), '');
@@ -95,14 +97,14 @@ describe('the lock of a directory', () => {
 
   // Bun reports the symlink loop as ECONNREFUSED.
   const skip = process.versions.bun !== undefined;
-  it('is not taken if nobody can tell whether it is free', { skip }, async (t) => {
+  it('fails with exit code 75 if an existing socket cannot be probed', { skip }, async (t) => {
     const path = newDirectory(t);
     const loop = join(path, 'lock-0123456789abcdef.sock');
     fs.symlinkSync(loop, loop);
     assert.equal((await refusal(path)).exitCode, 75);
   });
 
-  it('works where the path is longer than a socket path may be', async (t) => {
+  it('works if the directory path exceeds the socket path limit', async (t) => {
     const path = join(newDirectory(t), 'd'.repeat(150), 'é'.repeat(60));
     if (process.platform !== 'linux') {
       assert.match((await refusal(path)).message, /longer than/);
@@ -115,16 +117,16 @@ describe('the lock of a directory', () => {
     assert.deepEqual(locks(path), []);
   });
 
-  it('says what is wrong where there can be no socket', {
+  it('fails with exit code 73 if the socket cannot be created', {
     skip: !fs.existsSync('/proc/1'),
   }, async () => {
     await assert.rejects(lockDirectory('/proc'), {
       exitCode: 73,
-      message: /^\/proc: cannot be locked by a Unix domain socket in it: E[A-Z]+$/,
+      message: /^\/proc: cannot create the Unix domain socket that locks it: E[A-Z]+$/,
     });
   });
 
-  it('never has two holders when many come at once', async (t) => {
+  it('never has two holders under concurrent attempts', async (t) => {
     const path = newDirectory(t);
     let holders = 0;
     let successes = 0;

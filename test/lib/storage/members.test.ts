@@ -13,14 +13,15 @@ const OTHER = 'a=http://a:1,b=http://b:1';
 
 const membersPath = (path: string) => join(path, 'members');
 
-const storeOf = ({ members }: Replica) => members ?? assert.fail('a member keeps them');
+const storeOf = ({ members }: Replica) =>
+  members ?? assert.fail('a member must have a member store');
 
 /** Opens the directory as a member, and returns its member store. */
 const storeIn = (path: string, options = {}) =>
   using(path, { members: LIST, ...options }, ({ replica }) => storeOf(replica));
 
-describe('the list of members', () => {
-  it('is kept beside a log from the first start with one on, and accepted by the next', async (t) => {
+describe('the member list', () => {
+  it('is stored at the first startup with MEMBERS, and accepted by the next', async (t) => {
     const path = newDirectory(t);
     await using(path, ({ replica }) => append(replica, ['one']));
     assert(!fs.existsSync(membersPath(path)));
@@ -31,7 +32,7 @@ describe('the list of members', () => {
     assert(!fs.readdirSync(path).some((name) => name.endsWith('.new')));
   });
 
-  it('refuses a start without one, and names it', async (t) => {
+  it('fails a startup without MEMBERS with exit code 78, and prints the stored list', async (t) => {
     const path = newDirectory(t);
     await using(path, { members: LIST }, ({ replica }) => append(replica, ['one']));
     const { exitCode, message } = await refusal(path, { members: null });
@@ -41,7 +42,7 @@ describe('the list of members', () => {
     await using(path, { members: LIST }, ({ replica }) => assert.equal(replica.log.length, 1));
   });
 
-  it('may be corrected until there is a log, and stays the first one then', async (t) => {
+  it('can be corrected until a log exists, and is fixed from then on', async (t) => {
     const path = newDirectory(t);
     const idsOf = ({ members }: Replica) => members?.list?.members.map(({ id }) => id).join('');
     await storeIn(path);
@@ -53,7 +54,7 @@ describe('the list of members', () => {
     assert.equal(fs.readFileSync(membersPath(path), 'utf8'), `${OTHER}\n`);
   });
 
-  it('is durable before the node starts, and whole at any time', async (t) => {
+  it('is written atomically and synced before startup finishes', async (t) => {
     const path = newDirectory(t);
     const calls: string[] = [];
     const disk = diskWith({
@@ -85,7 +86,7 @@ describe('the list of members', () => {
     ['renameSync', 'EACCES'],
     ['fsyncSync', 'EIO'],
   ] as const) {
-    it(`stops the start with a message if ${call} fails`, async (t) => {
+    it(`fails startup with exit code 73 if ${call} fails`, async (t) => {
       const path = newDirectory(t);
       const disk = diskWith({ [call]: failing(reason) });
       const error = await refusal(path, { members: LIST, fsync: 'always', disk });
@@ -95,7 +96,7 @@ describe('the list of members', () => {
     });
   }
 
-  it('stops the start with a message if it cannot be read', async (t) => {
+  it('fails startup with exit code 73 if it cannot be read', async (t) => {
     const path = newDirectory(t);
     fs.mkdirSync(membersPath(path));
     const error = await refusal(path, { members: LIST });
@@ -104,7 +105,7 @@ describe('the list of members', () => {
   });
 });
 
-describe('the identity of a disk', () => {
+describe('the disk id', () => {
   const listPath = (path: string) => join(path, 'members.json');
   const diskPath = (path: string) => join(path, 'disk.json');
   const NEWER: MemberList = {
@@ -115,7 +116,7 @@ describe('the identity of a disk', () => {
     members: [{ id: 'a', url: 'http://a:1', disk: null }],
   };
 
-  it('is drawn once, and stays with the newest list', async (t) => {
+  it('is generated once, and survives a restart together with the latest list', async (t) => {
     const path = newDirectory(t);
     const disk = await using(path, { members: LIST }, ({ replica }) => {
       assert.ok(storeOf(replica).keep(NEWER));
@@ -128,7 +129,7 @@ describe('the identity of a disk', () => {
     assert.notEqual((await storeIn(newDirectory(t))).disk, disk);
   });
 
-  it('is drawn anew after a crash of the machine, if writes are not synced', async (t) => {
+  it('is regenerated after a reboot with FSYNC=never', async (t) => {
     const path = newDirectory(t);
     const diskOf = async (options: object) => (await storeIn(path, options)).disk;
     const first = await diskOf({ fsync: 'never', machineRun: 'one' });
@@ -140,7 +141,7 @@ describe('the identity of a disk', () => {
     assert.equal(await diskOf({ fsync: 'always', machineRun: 'three' }), second);
   });
 
-  it('is another one once it was removed, though the log says that it is complete', async (t) => {
+  it('is regenerated if disk.json is deleted, even if the log is marked complete', async (t) => {
     const path = newDirectory(t);
     const before = await using(path, { members: LIST }, ({ replica }) => {
       append(replica, ['one']);
@@ -155,7 +156,7 @@ describe('the identity of a disk', () => {
     }
   });
 
-  it('is not guessed, and no list is, where a file is damaged', async (t) => {
+  it('fails startup with exit code 65 if disk.json or members.json is corrupt', async (t) => {
     const path = newDirectory(t);
     await storeIn(path);
     for (const [file, text] of [

@@ -11,7 +11,7 @@ import { append, diskWith, failure, logPath, type Opened, SECOND, watched } from
 async function begun(t: TestContext, options: Partial<StorageOptions>) {
   const opened = await watched(t, `${newDirectory(t)}/d`, options);
   assert.ok(append(opened.replica, ['a']));
-  await waitFor('the entry to count', () => opened.storage.journal.durableLength === 1);
+  await waitFor('the entry to be durable', () => opened.storage.journal.durableLength === 1);
   await nextTurn();
   return opened;
 }
@@ -30,11 +30,11 @@ const REPLACED = /log-000001-from-1\.ndjson\S*: was replaced by another file/;
 
 /** Ways to tamper with a running node's directory, each with the expected error. */
 const ACCIDENTS: readonly [string, (path: string) => void, RegExp][] = [
-  ['is removed', (path) => fs.rmSync(path, { recursive: true }), REMOVED],
-  ['is renamed', (path) => fs.renameSync(path, `${path}.old`), REMOVED],
-  ['gives way to another one', replaceDirectory, REPLACED],
-  ['loses its log', (path) => fs.unlinkSync(logPath(path)), REMOVED],
-  ['gets another log', replaceLog, REPLACED],
+  ['it is removed', (path) => fs.rmSync(path, { recursive: true }), REMOVED],
+  ['it is renamed', (path) => fs.renameSync(path, `${path}.old`), REMOVED],
+  ['it is replaced by a copy', replaceDirectory, REPLACED],
+  ['its segment is removed', (path) => fs.unlinkSync(logPath(path)), REMOVED],
+  ['its segment is replaced', replaceLog, REPLACED],
 ];
 
 function replaceDirectory(path: string): void {
@@ -48,18 +48,18 @@ function replaceLog(path: string): void {
   fs.renameSync(`${path}/copy`, logPath(path));
 }
 
-describe('a directory under a running node', () => {
+describe('the data directory of a running node', () => {
   for (const fsync of ['always', 'never'] as const) {
     for (const [what, happens, reason] of ACCIDENTS) {
-      it(`that ${what} keeps nothing more, FSYNC=${fsync}`, async (t) => {
+      it(`accepts no more writes once ${what}, FSYNC=${fsync}`, async (t) => {
         const { replica, storage, path, failures } = await begun(t, { fsync });
         happens(path);
         append(replica, ['b']);
-        await waitFor('it to be noticed', () => failures.length > 0);
+        await waitFor('the failure to be reported', () => failures.length > 0);
         assert.match(failures.join(), reason);
         assert.equal(append(replica, ['c']), false);
-        assert.equal(storage.journal.durableLength, 1, 'no ack was ever given');
-        assert.equal(failures.length, 1, 'it is said once');
+        assert.equal(storage.journal.durableLength, 1, 'the second entry never becomes durable');
+        assert.equal(failures.length, 1, 'the failure is reported once');
 
         const steps: ((opened: Opened) => boolean)[] = [
           (opened) => opened.storage.journal.promise(SECOND),
@@ -77,7 +77,7 @@ describe('a directory under a running node', () => {
       });
     }
 
-    it(`that is replaced before it held anything is not written to, FSYNC=${fsync}`, async (t) => {
+    it(`is not written to if it is replaced before the log is created, FSYNC=${fsync}`, async (t) => {
       const { replica, path, failures } = await watched(t, `${newDirectory(t)}/d`, { fsync });
       fs.renameSync(path, `${path}.old`);
       fs.mkdirSync(path);
@@ -88,7 +88,7 @@ describe('a directory under a running node', () => {
     });
   }
 
-  it('is looked at once for all appends of a turn of the event loop with FSYNC=never', async (t) => {
+  it('is checked once per event loop iteration with FSYNC=never', async (t) => {
     let looks = 0;
     const { replica } = await begun(t, { disk: looking(() => looks++) });
     const before = looks;
@@ -99,7 +99,7 @@ describe('a directory under a running node', () => {
     assert.equal(looks - before, 2);
   });
 
-  it('may be on a file system that gives its open file another number', async (t) => {
+  it('may be on a file system that changes the inode number of an open file', async (t) => {
     let shift = 0;
     const shifted = ({ dev, ino }: fs.Stats) => ({ dev, ino: ino + shift }) as fs.Stats;
     const disk = diskWith({
@@ -112,7 +112,7 @@ describe('a directory under a running node', () => {
     assert.equal(storage.journal.durableLength, 2);
   });
 
-  it('that cannot be looked at keeps nothing', async (t) => {
+  it('accepts no more writes if stat fails', async (t) => {
     let isHidden = false;
     const disk = looking(() => {
       if (isHidden) throw failure('EIO');

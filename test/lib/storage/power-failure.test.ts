@@ -64,7 +64,11 @@ class Crashing {
       if (!next.isDone) {
         this.seen.refused += 1;
         if (!hasFailed())
-          assert.equal(this.#aside, asideBefore, 'nothing is set aside of what stays');
+          assert.equal(
+            this.#aside,
+            asideBefore,
+            'a rejected operation must leave no discarded file',
+          );
         // Force a write, which truncates the partial record. After a crash before that write, the
         // record would still be there.
         if (!this.#power.canTruncate) this.#promise(replica);
@@ -88,13 +92,19 @@ class Crashing {
     assert.ok(state !== undefined, problems.join('; or: '));
     const { length } = found.log;
     if (!isDuringStep) {
-      assert.ok(found.log.start >= start, `it began at ${start}, and now at ${found.log.start}`);
-      assert.ok(length >= durableLength, `${durableLength} were durable, ${length} are left`);
+      assert.ok(
+        found.log.start >= start,
+        `the start moved back from ${start} to ${found.log.start}`,
+      );
+      assert.ok(
+        length >= durableLength,
+        `${durableLength} entries were durable, but only ${length} were restored`,
+      );
       assert.equal(found.isComplete, isComplete);
       if (length < state.entries.length - 1) this.seen.dropped += 1;
       else if (isKept) assert.deepEqual(found.newest, epochs.at(-1) ?? found.newest);
     }
-    assert.ok(compareBallots(found.ballot, durableBallot) >= 0, 'a promise was forgotten');
+    assert.ok(compareBallots(found.ballot, durableBallot) >= 0, 'a durable promise was lost');
     if (found.log.start > 1) this.seen.trimmed += 1;
     this.#written = { ...state, entries: state.entries.slice(0, length + 1) };
   }
@@ -224,7 +234,7 @@ const entryOf = ({ epoch, writer }: Ballot, key: string, text: string) =>
 function problemOf({ logId, log, keys }: Replica, written: Written): string | null {
   const whole = `${logId} from ${log.start} to ${log.length}`;
   if (logId !== written.logId) return `${whole} is not ${written.logId}`;
-  if (log.start > written.start) return `${whole} begins behind ${written.start}`;
+  if (log.start > written.start) return `${whole} starts after ${written.start}`;
   const keyOf = new Map(keys.within(log.start, log.length));
   for (let seq = log.start; seq <= log.length; seq += 1) {
     const text = JSON.parse(Buffer.from(log.textAt(seq)).toString());
@@ -235,16 +245,16 @@ function problemOf({ logId, log, keys }: Replica, written: Written): string | nu
   return null;
 }
 
-describe('the files of a log', () => {
+describe('crash recovery', () => {
   for (const isSynced of [true, false]) {
-    const what = isSynced ? 'the machine' : 'the process, which syncs nothing';
-    it(`have what was durable after ${CRASHES} crashes of ${what}`, async () => {
+    const what = isSynced ? 'the machine' : 'the process with FSYNC=never';
+    it(`restores all durable entries after ${CRASHES} crashes of ${what}`, async () => {
       const crashing = new Crashing(7, isSynced);
       for (let crash = 0; crash < CRASHES; crash += 1) await crashing.live();
       const { files, trimmed, dropped, refused } = crashing.seen;
       const isEnough = files > 3 && trimmed > CRASHES / 10 && refused > CRASHES;
       assert.ok(isEnough, JSON.stringify(crashing.seen));
-      assert.equal(dropped > 0, isSynced, 'torn ends');
+      assert.equal(dropped > 0, isSynced, 'only machine crashes must produce torn tails');
     });
   }
 });

@@ -11,7 +11,7 @@ function line(records: RecordBuffer): Buffer {
   return bytes.subarray(0, -1);
 }
 
-describe('an entry as a record', () => {
+describe('an entry record', () => {
   const numbers = [1, 9, 10, 99, 100, 2 ** 31 - 1, 2 ** 31, 2 ** 32, Number.MAX_SAFE_INTEGER];
   const texts = [
     '',
@@ -24,7 +24,7 @@ describe('an entry as a record', () => {
   ];
   const keys = [null, 'key', '"quoted"', 'back\\slash', '~', ' '.repeat(255)];
 
-  it('is read as it was written', () => {
+  it('round-trips through encoding and decoding', () => {
     const records = new RecordBuffer();
     for (const [i, seq] of numbers.entries()) {
       for (const [k, key] of keys.entries()) {
@@ -46,7 +46,7 @@ describe('an entry as a record', () => {
     }
   });
 
-  it('is found at the end of a line that has something else before it', () => {
+  it('is detected at the end of a line that starts with garbage', () => {
     const records = new RecordBuffer();
     const { bytes } = packMessages(['a']);
     records.addEntry({ seq: 1, epoch: 1, key: null, more: false }, bytes, 0, bytes.length - 1);
@@ -57,7 +57,7 @@ describe('an entry as a record', () => {
   });
 });
 
-describe('another record', () => {
+describe('a metadata record', () => {
   const header = {
     format: 'replicated-log/2',
     ...{ logId: 'L', firstSeq: 5, start: 2, epochs: [{ epoch: 1, firstSeq: 1, writer: 'W' }] },
@@ -77,7 +77,7 @@ describe('another record', () => {
     return decodeRecord(written, 0, written.length).kind;
   };
 
-  it('is what this program has written, or odd, though its checksum is right', () => {
+  it('is invalid with a wrong or extra field, even if its checksum is right', () => {
     for (const record of good) {
       assert.equal(kindOf(record), 'rare', JSON.stringify(record));
       for (const [name, value] of Object.entries(record)) {
@@ -95,8 +95,8 @@ describe('another record', () => {
   });
 });
 
-describe('a buffer of records', () => {
-  it('gives back the memory of a large use', () => {
+describe('RecordBuffer', () => {
+  it('releases a large buffer on clear()', () => {
     const records = new RecordBuffer();
     const { bytes } = packMessages(['x'.repeat(9_000_000)]);
     records.addEntry({ seq: 1, epoch: 1, key: null, more: false }, bytes, 0, bytes.length - 1);

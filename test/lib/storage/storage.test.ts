@@ -25,12 +25,12 @@ import {
 
 const ALWAYS = { fsync: 'always' } as const;
 
-describe('the age of entries', () => {
+describe('entry age', () => {
   /** The ages of the first `count` entries, in sampling intervals. */
   const agesOf = ({ ages }: Replica, now: number, count: number) =>
     Array.from({ length: count }, (_, i) => (now - ages.timeOf(i + 1)) / TIME_NOTED_EVERY_MS);
 
-  it('outlives a restart, without the time for which nobody had the log open', async (t) => {
+  it('survives a restart, and excludes the time during which the log was closed', async (t) => {
     const path = newDirectory(t);
     await using(path, ({ replica }) => {
       for (let minute = 1; minute <= 3; minute += 1) {
@@ -46,7 +46,7 @@ describe('the age of entries', () => {
     }
   });
 
-  it('is not that of entries that were cut off at their place', async (t) => {
+  it('is not inherited from truncated entries with the same seq', async (t) => {
     const path = newDirectory(t);
     await using(path, ({ replica }) => {
       for (const [minute, texts] of [['a'], ['b', 'c'], ['d']].entries()) {
@@ -62,8 +62,8 @@ describe('the age of entries', () => {
   });
 });
 
-describe('a directory', () => {
-  it('that is missing is made, and holds nothing', async (t) => {
+describe('the data directory', () => {
+  it('is created empty if it is missing', async (t) => {
     const path = join(newDirectory(t), 'a', 'b');
     for (let i = 0; i < 2; i += 1) {
       await using(path, ALWAYS, ({ storage }) => {
@@ -75,7 +75,7 @@ describe('a directory', () => {
     assert.deepEqual(filesIn(path), []);
   });
 
-  it('that cannot be made or written is refused with 73', async (t) => {
+  it('fails with exit code 73 if it cannot be created or written', async (t) => {
     const path = newDirectory(t);
     fs.writeFileSync(join(path, 'file'), '');
     const error = await refusal(join(path, 'file', 'below'));
@@ -87,7 +87,7 @@ describe('a directory', () => {
     assert.match(second.message, /ndjson\S*: cannot be used: EISDIR/);
   });
 
-  it('whose disk fails to read or to sync is refused with 74', async (t) => {
+  it('fails with exit code 74 if a read or sync fails', async (t) => {
     const path = newDirectory(t);
     await using(path, ({ replica }) => replica.begin('L'));
     const fail = failing('EIO');
@@ -102,7 +102,7 @@ describe('a directory', () => {
 });
 
 describe('a log on disk', () => {
-  it('can be read by people', async (t) => {
+  it('is stored as human-readable JSON lines', async (t) => {
     const path = newDirectory(t);
     await using(path, ({ replica }) => {
       append(replica, ['Msg1', 'Msg2'], FIRST, 'k');
@@ -126,7 +126,7 @@ describe('a log on disk', () => {
     );
   });
 
-  it('that begins behind trimmed entries goes on at their newest time', async (t) => {
+  it('keeps the latest timestamp of the trimmed entries that it starts after', async (t) => {
     const path = newDirectory(t);
     await using(path, ({ replica }) => {
       replica.begin('L', { start: 51, epochs: [], trimmedTime: 9 });
@@ -137,7 +137,7 @@ describe('a log on disk', () => {
     });
   });
 
-  it('that was cut goes on at the newest time of what stayed, also without the files before', async (t) => {
+  it('keeps the latest remaining timestamp after a truncation, even once earlier segments are removed', async (t) => {
     const path = newDirectory(t);
     await using(path, ({ replica }) => {
       replica.begin('L');
@@ -154,7 +154,7 @@ describe('a log on disk', () => {
     await using(path, ({ replica }) => assert.equal(replica.log.newestTime, 9));
   });
 
-  it('that is replaced by another one stays under another name; the promise goes on', async (t) => {
+  it('is archived when another log replaces it, and the promise is kept', async (t) => {
     const path = newDirectory(t);
     await using(path, ALWAYS, ({ storage, replica }) => {
       replica.begin('../old');
@@ -173,11 +173,11 @@ describe('a log on disk', () => {
     });
   });
 
-  it('refuses what comes before it was begun, and entries that do not follow', async (t) => {
+  it('throws on writes before it is created, and on entries out of sequence', async (t) => {
     const { storage, replica } = await open(newDirectory(t));
     const { journal } = storage;
     const tooEarly = () => replica.append(packMessages(['a']), FIRST, []);
-    assert.throws(tooEarly, /the log was not begun/);
+    assert.throws(tooEarly, /the log has not been created yet/);
     for (const early of [
       () => journal.promise(FIRST),
       () => journal.beginEpoch(FIRST),
@@ -195,8 +195,8 @@ describe('a log on disk', () => {
   });
 });
 
-describe('a cut', () => {
-  it('is kept in a side file', async (t) => {
+describe('truncation', () => {
+  it('saves the removed entries to discarded-<n>.ndjson', async (t) => {
     const path = newDirectory(t);
     const large = 'x'.repeat(300_000);
     await using(path, ({ replica }) => {
@@ -227,7 +227,7 @@ describe('a cut', () => {
     assert.match(fs.readFileSync(join(path, 'discarded-2.ndjson'), 'utf8'), /"message":"drei"/);
   });
 
-  it('of a log that does not exist is none', async (t) => {
+  it('is a no-op if there is no log', async (t) => {
     await using(newDirectory(t), ({ replica }) => {
       assert.ok(replica.cut(0));
       assert.deepEqual(replica.ballot, NO_BALLOT);

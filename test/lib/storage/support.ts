@@ -81,7 +81,7 @@ export async function refusal(path: string, options?: Partial<StorageOptions>) {
     return error as StorageError;
   }
   await opened.storage.close();
-  throw new Error('it was opened');
+  throw new Error('expected opening the storage to fail');
 }
 
 /** The real disk, with some calls replaced. */

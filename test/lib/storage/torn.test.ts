@@ -56,7 +56,7 @@ function problemOf(bytes: Buffer | string, lineBytesMax?: number): StorageError 
   } catch (error) {
     return error as StorageError;
   }
-  throw new Error('it was read');
+  throw new Error('expected reading the segment to fail');
 }
 
 const HEADER = sealed('{"format":"replicated-log/1","logId":"L"}');
@@ -68,15 +68,15 @@ const ENTRY = entry(1);
 const OPEN = sealed('{"seq":1,"epoch":1,"key":"k","more":true,"message":"a"}');
 const BEGUN = HEADER + WRITER;
 
-describe('a file that a crash has torn', () => {
-  it('loads to a prefix wherever it ends, and can be written again', async (t) => {
+describe('a segment torn by a crash', () => {
+  it('loads as a prefix wherever it ends, and accepts new writes', async (t) => {
     const whole = await sampleLog(newDirectory(t));
     const path = newDirectory(t);
     for (let length = 0; length <= whole.length; length += isInDepth ? 1 : 17) {
       fs.writeFileSync(logPath(path), whole.subarray(0, length));
       const expected = replay(wholeLines(whole, length));
       await using(path, ({ storage, replica }) => {
-        assert.deepEqual(plain(replica), expected, `cut at byte ${length}`);
+        assert.deepEqual(plain(replica), expected, `torn at byte ${length}`);
         const next = expected.start + expected.entries.length;
         assert.equal(storage.dropped?.fromSeq ?? next, replica.log.length + 1);
         if (replica.logId === null) replica.begin('again');
@@ -91,19 +91,19 @@ describe('a file that a crash has torn', () => {
     }
   });
 
-  it('reports what was dropped', async (t) => {
+  it('reports the size and first seq of the dropped tail', async (t) => {
     const path = newDirectory(t);
     const whole = await sampleLog(path);
     fs.truncateSync(logPath(path), whole.length - 1);
     await using(path, ({ storage }) => {
       const { bytes, fromSeq } = storage.dropped ?? {};
-      assert.equal(fromSeq, 11, 'the whole run of the last key');
+      assert.equal(fromSeq, 11, 'the whole last keyed append is dropped');
       assert.equal(bytes, whole.length - 1 - whole.indexOf('{"seq":11,'));
     });
     assert.equal(fs.statSync(logPath(path)).size, whole.indexOf('{"seq":11,'));
   });
 
-  it('loses a tail of anything that is no record', () => {
+  it('drops any trailing garbage that contains no record', () => {
     const whole = Buffer.from(BEGUN + ENTRY);
     for (const tail of ['\0'.repeat(300), '\n', '\n\n\n', 'garbage\n\n{"seq":2', '{"{"{"\n{"x"']) {
       const loaded = read(Buffer.concat([whole, Buffer.from(tail)]));
@@ -113,8 +113,8 @@ describe('a file that a crash has torn', () => {
   });
 });
 
-describe('a file in which one byte is another', () => {
-  it('is refused, or loses its last record, but is never served as something else', async (t) => {
+describe('a segment with one corrupted byte', () => {
+  it('fails with exit code 65, or drops the last record, but never loads wrong data', async (t) => {
     const whole = await sampleLog(newDirectory(t));
     const lastLine = whole.lastIndexOf(0x0a, whole.length - 2) + 1;
     for (let at = 0; at < whole.length; at += 1) {
@@ -135,45 +135,61 @@ describe('a file in which one byte is another', () => {
         const seq = start + entries.length;
         const problem = `FILE: damaged at ${place}, where seq ${seq} should follow: `;
         assert.equal(message.slice(0, problem.length), problem, `byte ${at} is ${other}`);
-        assert.match(message, /Move this directory's files log\* away and start the node again/);
+        assert.match(message, /Move the log\* files out of this directory and restart the node/);
       }
     }
   });
 });
 
-describe('a file that was edited, with right checksums', () => {
+describe('an edited segment with valid checksums', () => {
   const FUTURE = sealed('{"format":"replicated-log/2","logId":"L"}');
   const NAMELESS = sealed('{"format":"replicated-log/1","logId":null}');
   const LATE = sealed('{"epoch":281474976710657,"writer":null,"from":1}');
   const LATE_PROMISE = sealed('{"ballot":{"epoch":9007199254740991,"writer":"w"}}');
   const ELSEWHERE = sealed('{"epoch":1,"writer":"w","from":2}');
-  const NOBODY = /no version of this program wrote it/;
-  const HALF = /the append with key "k" is not complete/;
+  const NOBODY = /no version of this program writes such a record/;
+  const HALF = /the append with key "k" is incomplete/;
   const cut = (length: number) => sealed(`{"cut":${length}}`);
   const refused: [what: string, lines: string, problem: RegExp][] = [
-    ['of another format', FUTURE, /its format is "replicated-log\/2", not/],
-    ['of no format', WRITER + ENTRY, /does not begin with its format/],
-    ['of something else', 'hello\nworld\n', /line 1, byte 0/],
-    ['of something else on one line', 'hello', /does not end with a checksum/],
-    ['with two headers', HEADER + HEADER, /begins only once/],
-    ['without a name', NAMELESS + WRITER + ENTRY, /line 1, .* no version of this program wrote it/],
-    ['that begins with an entry', ENTRY, /does not begin with its format/],
+    ['with the wrong format', FUTURE, /the format is "replicated-log\/2", not/],
+    ['without a header', WRITER + ENTRY, /does not start with a header/],
+    ['with unrelated content', 'hello\nworld\n', /line 1, byte 0/],
+    ['with one line of unrelated content', 'hello', /does not end with a checksum/],
+    ['with two headers', HEADER + HEADER, /has a second header/],
     [
-      'with an epoch behind the last',
-      HEADER + LATE,
-      /epoch 281474976710657, and epochs end at 281474976710656/,
+      'without a log id',
+      NAMELESS + WRITER + ENTRY,
+      /line 1, .* no version of this program writes such a record/,
     ],
-    ['with a promise to an epoch behind the last', HEADER + LATE_PROMISE, /epochs end at/],
-    ['without a writer', HEADER + ENTRY, /says who wrote epoch 1/],
-    ['with a gap', BEGUN + entry(2), /seq 1 should follow: it has seq 2/],
-    ['with an entry twice', BEGUN + ENTRY + ENTRY, /line 4.*seq 2 should follow: it has seq 1/],
-    ['with an entry of another epoch', BEGUN + entry(1, 2), /who wrote epoch 2/],
-    ['with a writer from elsewhere', HEADER + ELSEWHERE, /who writes from seq 2 on/],
-    ['that is complete before it begins', COMPLETE + HEADER, /does not begin with its format/],
-    ['with a cut ahead', BEGUN + ENTRY + cut(2), /the log is from 1 to 1, and ends at 2/],
-    ['complete in the middle of an append', BEGUN + OPEN + COMPLETE, HALF],
-    ['cut in the middle of an append', BEGUN + OPEN + cut(0), HALF],
-    ['with an append that ends as another', BEGUN + OPEN + entry(2), HALF],
+    ['when it starts with an entry', ENTRY, /does not start with a header/],
+    [
+      'with an epoch above the maximum',
+      HEADER + LATE,
+      /epoch 281474976710657 exceeds the maximum of 281474976710656/,
+    ],
+    ['with a promise above the maximum epoch', HEADER + LATE_PROMISE, /exceeds the maximum of/],
+    ['without a writer record', HEADER + ENTRY, /no writer record for epoch 1/],
+    ['with a gap', BEGUN + entry(2), /seq 1 should follow: the entry has seq 2/],
+    [
+      'with a duplicate entry',
+      BEGUN + ENTRY + ENTRY,
+      /line 4.*seq 2 should follow: the entry has seq 1/,
+    ],
+    ['with an entry of another epoch', BEGUN + entry(1, 2), /no writer record for epoch 2/],
+    [
+      'with a writer record at the wrong seq',
+      HEADER + ELSEWHERE,
+      /the writer record starts at seq 2/,
+    ],
+    ['with a complete record before the header', COMPLETE + HEADER, /does not start with a header/],
+    [
+      'with a truncation beyond its end',
+      BEGUN + ENTRY + cut(2),
+      /the log spans seq 1 to 1, but the record requires it to end at 2/,
+    ],
+    ['with a complete record in the middle of an append', BEGUN + OPEN + COMPLETE, HALF],
+    ['with a truncation in the middle of an append', BEGUN + OPEN + cut(0), HALF],
+    ['with an append that continues without its key', BEGUN + OPEN + entry(2), HALF],
     ...[
       '{"seq":0,"epoch":1,"message":"a"}',
       '{"seq":01,"epoch":1,"message":"a"}',
@@ -217,14 +233,14 @@ describe('a file that was edited, with right checksums', () => {
     ].map((body): [string, string, RegExp] => [`with ${body}`, BEGUN + sealed(body), NOBODY]),
   ];
   for (const [what, lines, problem] of refused) {
-    it(`is refused ${what}`, () => {
+    it(`is rejected ${what}`, () => {
       const { exitCode, message } = problemOf(lines);
       assert.equal(exitCode, 65);
       assert.match(message, problem);
     });
   }
 
-  it('is refused with bytes that are no UTF-8', () => {
+  it('is rejected with invalid UTF-8', () => {
     for (const body of [
       '{"seq":1,"epoch":1,"message":"\xff"}',
       '{"seq":1,"epoch":1,"message":"\\n\xff"}',
@@ -237,7 +253,7 @@ describe('a file that was edited, with right checksums', () => {
     }
   });
 
-  it('is refused where a record is damaged and only a part of one follows on its line', () => {
+  it('is rejected if an intact record follows a corrupt one, on the same line or later', () => {
     const broken = ENTRY.replace('"a"', '"b"').replace('\n', ' ');
     const cutAll = cut(0);
     assert.match(problemOf(BEGUN + broken + cutAll).message, /checksum is wrong|not end/);
@@ -247,13 +263,13 @@ describe('a file that was edited, with right checksums', () => {
 });
 
 describe('a large log', () => {
-  it('is refused with a line that is longer than any record', () => {
+  it('is rejected with exit code 65 if a line is longer than any record', () => {
     const { exitCode, message } = problemOf(HEADER + '#'.repeat(1000), 500);
     assert.equal(exitCode, 65);
-    assert.match(message, /^FILE: byte \d+: a line begins that is longer than any record/);
+    assert.match(message, /^FILE: byte \d+: the line starting here is longer than any record/);
   });
 
-  it('does not hide a fault of this program as one of the disk', () => {
+  it('rethrows a program bug instead of reporting a disk error', () => {
     const readSync = () => {
       throw new TypeError('a fault');
     };
@@ -261,7 +277,7 @@ describe('a large log', () => {
     assert.throws(() => readFile(lines, 'FILE', new RestoredLog()), TypeError);
   });
 
-  it('is read whatever the lengths of its lines and the ends of the chunks', async (t) => {
+  it('loads correctly for any line length and chunk size', async (t) => {
     const path = newDirectory(t);
     const texts = Array.from({ length: 300 }, (_, i) => 'y'.repeat((i * 37) % 700) + i);
     texts.push('z'.repeat(2_500_000));

@@ -4,7 +4,7 @@ import { type Logged, NO_DATA } from '../../../src/lib/streams/commands.ts';
 import { Outbox } from '../../../src/lib/streams/outbox.ts';
 import { waitFor } from '../../support/wait.ts';
 
-it('sends again what came too late, and takes nothing more while too much waits', async () => {
+it('resends a command that predates the snapshot, and returns 503 while over 256 MiB is pending', async () => {
   const groups: [id: string, ops: string][] = [];
   const outbox = new Outbox(async (id, writes) => {
     groups.push([id, writes.map(({ command }) => command.op).join()]);
@@ -15,14 +15,14 @@ it('sends again what came too late, and takes nothing more while too much waits'
   outbox.cameBack({ id, index: 0 } as Logged, { result: 'done' });
   outbox.cameBack({ id, index: 1 } as Logged, null);
   assert.deepEqual(await first, { result: 'done' });
-  assert.equal((await waitFor('another group', () => groups[1]))[1], 'sweep');
+  assert.equal((await waitFor('the resent group', () => groups[1]))[1], 'sweep');
   assert.throws(() => add('sweep'), { status: 503 });
-  outbox.fail(new Error('the nodes have another log'));
+  outbox.fail(new Error('the cluster now has a different log'));
   await assert.rejects(second, { status: 504, problem: 'maybe-written' });
   assert.doesNotThrow(() => add('sweep'));
 });
 
-it('lets 10,000 commands wait, however small they are', () => {
+it('returns 503 beyond 10,000 pending commands, however small they are', () => {
   const outbox = new Outbox(async () => {});
   const add = () => outbox.add({ command: { op: 'sweep' }, data: NO_DATA });
   for (let count = 0; count < 10_000; count += 1) add();

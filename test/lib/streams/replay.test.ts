@@ -170,7 +170,7 @@ class World {
   #applied({ id, index, seq }: Logged, outcome: Outcome | null): void {
     if (outcome?.result !== 'done') return;
     const write = this.#sent.get(id)?.writes[index] as Write;
-    assert(!this.#counted.has(write), `command ${index} of ${id} has counted twice`);
+    assert(!this.#counted.has(write), `command ${index} of ${id} was applied twice`);
     this.#counted.add(write);
     const { command, data } = write;
     if (command.op === 'begin') {
@@ -197,8 +197,8 @@ class World {
   }
 }
 
-describe('front ends that begin anywhere in a trimmed log', () => {
-  it('have the same streams, in which each command has counted once', () => {
+describe('gateways that start anywhere in a trimmed log', () => {
+  it('reach the same state, with no command applied twice', () => {
     let loads = 0;
     for (const seed of seeds(400)) {
       const world = new World(seed);
@@ -210,11 +210,11 @@ describe('front ends that begin anywhere in a trimmed log', () => {
       }
       loads += world.loads;
     }
-    assert(loads > 500, `only ${loads} have begun with a snapshot`);
+    assert(loads > 500, `only ${loads} gateways started from a snapshot`);
   });
 
   for (const format of [1, 2])
-    it(`read the format streams/${format} as it was first written`, () => {
+    it(`read the fixture of format streams/${format}`, () => {
       const text = readFileSync(new URL(`format-${format}.ndjson`, import.meta.url), 'utf8');
       const entries = text.split(/\n(?=.)/).map((line) => JSON.parse(line));
       const replay = new Replay(entries[0].seq, () => {});
@@ -230,7 +230,7 @@ describe('front ends that begin anywhere in a trimmed log', () => {
       );
     });
 
-  it('take half a command for the message of somebody else', () => {
+  it('treat a malformed command as a foreign message', () => {
     const halves = ['[', '["id",0,{"op":"create"}]\n', '["id",0,[[{"op":"sweep"},9]]]\n'];
     for (const message of [
       'Hello',

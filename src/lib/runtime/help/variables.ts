@@ -13,7 +13,7 @@ export function nodeHelp(): string {
     return `${title}:\n${inColumns(rows)}`;
   });
   return [
-    'A node takes its settings from environment variables. An empty one counts as not set.',
+    'A node takes its settings from environment variables. Empty variables are treated as unset.',
     ...sections,
   ].join('\n\n');
 }

@@ -47,28 +47,28 @@ type Metrics<View> = Readonly<
 
 const OF_EVERY_NODE: Metrics<NodeView> = {
   replicated_log_info: [
-    'Which node this is.',
+    'Node id, role and version.',
     ({ nodeId, node }) => [[1, { node_id: nodeId, role: node.role, version }]],
   ],
   replicated_log_length: [
-    'The seq of the last message that this node shows.',
+    'Seq of the last message visible on this node.',
     ({ node }) => node.length,
   ],
   replicated_log_start: [
-    'The seq of the first message that this node keeps.',
+    'Seq of the first message retained on this node.',
     ({ node }) => node.log.start,
   ],
   replicated_log_trimmed_messages_total: [
-    'Messages trimmed in this run.',
+    'Messages trimmed since the process started.',
     ({ node }) => node.trimmed.messages,
   ],
   replicated_log_trimmed_bytes_total: [
-    'Bytes of memory of trimmed messages.',
+    'Bytes of memory used by the trimmed messages.',
     ({ node }) => node.trimmed.bytes,
   ],
-  replicated_log_epoch: ['The highest epoch that this node has seen.', ({ node }) => node.epoch],
+  replicated_log_epoch: ['Highest epoch seen by this node.', ({ node }) => node.epoch],
   replicated_log_discarded_entries_total: [
-    'Entries cut off its log in this run.',
+    'Entries truncated from the log since the process started.',
     ({ node }) => node.discarded,
   ],
   process_cpu_seconds_total: [
@@ -80,11 +80,11 @@ const OF_EVERY_NODE: Metrics<NodeView> = {
   ],
   process_resident_memory_bytes: ['Resident memory.', () => process.memoryUsage.rss()],
   process_start_time_seconds: [
-    'When the process started, in seconds of Unix time.',
+    'Process start time, in seconds since the Unix epoch.',
     () => STARTED_AT,
   ],
   nodejs_eventloop_delay_seconds: [
-    `How late the event loop was, looked at every ${RESOLUTION_MS} ms.`,
+    `Event loop delay, sampled every ${RESOLUTION_MS} ms.`,
     ({ delay, now }) => delay.samples(now),
     'summary',
   ],
@@ -92,103 +92,103 @@ const OF_EVERY_NODE: Metrics<NodeView> = {
 
 const OF_MASTERS: Metrics<MasterView> = {
   replicated_log_appended_messages_total: [
-    'Messages given a position in this run.',
+    'Messages appended since the process started.',
     ({ counts }) => counts.messages,
   ],
   replicated_log_duplicate_appends_total: [
-    'Appends that repeated a known key.',
+    'Appends deduplicated by their idempotency key.',
     ({ counts }) => counts.duplicates,
   ],
   replicated_log_append_duration_seconds: [
-    'From the arrival of an append to its acknowledgement, by the nodes it asks for.',
+    'Time from the arrival of an append to its acknowledgement, by write concern.',
     ({ counts }) => counts.durations.flatMap((one, i) => one.samples({ w: i + 1 })),
     'histogram',
   ],
-  replicated_log_waiting_clients: ['Clients that wait for acks.', ({ master }) => master.waiting],
+  replicated_log_waiting_clients: [
+    'Clients waiting for their write concern.',
+    ({ master }) => master.waiting,
+  ],
   replicated_log_oldest_wait_seconds: [
-    'How long the first of them has waited.',
+    'Wait time of the longest-waiting client.',
     ({ master, now }) => master.oldestWaitMs(now) / 1000,
   ],
   replicated_log_read_only: [
-    'Whether appends are refused for want of a quorum, or for good.',
+    '1 if the master rejects appends, for lack of a quorum or permanently.',
     ({ master }) => Number(master.status() === 'read-only'),
   ],
   replicated_log_status: [
-    'What GET /health says: 1 for the status that it is.',
+    'Status reported by GET /health: 1 for the current status, 0 for the others.',
     ({ master }) => oneOf('status', CLUSTER_STATUSES, master.status()),
   ],
   replicated_log_quorum_required: [
-    'Nodes that must be available for appends.',
+    'Number of available nodes required to accept appends.',
     ({ master }) => master.quorum().required,
   ],
   replicated_log_quorum_available: [
-    'Nodes that are, the master included.',
+    'Number of available nodes, including the master.',
     ({ master }) => master.quorum().available,
   ],
   replicated_log_secondary_status: [
-    'What the failure detector says: 1 for the status that it is.',
+    'Failure detector status of a secondary: 1 for the current status, 0 for the others.',
     ({ secondaries }) =>
       secondaries.flatMap(({ id, status }) => oneOf('status', STATUSES, status, { secondary: id })),
   ],
   replicated_log_secondary_acked_length: [
-    'Messages that it has stated to show.',
+    'Log length acknowledged by a secondary.',
     each(({ length }) => length),
   ],
   replicated_log_secondary_lag_entries: [
-    'Messages of the master that it has not; no value if it is Unhealthy and lacked none.',
+    'Messages by which a secondary lags the master; absent if it is Unhealthy with a last known lag of 0.',
     each(({ lag, status }) => (lag === 0 && status === 'Unhealthy' ? null : lag)),
   ],
   replicated_log_secondary_lag_seconds: [
-    'How old the first message is that it has not; grows while it is Unhealthy.',
+    'Age of the oldest message missing on a secondary; keeps growing while it is Unhealthy.',
     each(lagSeconds),
   ],
   replicated_log_replication_attempts_total: [
-    'Streams that were opened, and attempts that failed.',
+    'Replication streams opened and replication attempts failed.',
     ({ secondaries, counts }) =>
       secondaries.flatMap(({ id }) =>
         results(counts.of(id), ['opened', 'failed'], { secondary: id }),
       ),
   ],
   replicated_log_replication_sent_bytes_total: [
-    'Bytes of frames that were sent.',
+    'Bytes of replication frames sent.',
     each(({ id }, { counts }) => counts.of(id).sentBytes),
   ],
 };
 
 const OF_SECONDARIES: Metrics<NodeView> = {
-  replicated_log_held_messages: [
-    'Messages received that are not shown yet.',
-    ({ node }) => node.held,
-  ],
+  replicated_log_held_messages: ['Messages received but not yet visible.', ({ node }) => node.held],
   replicated_log_duplicate_entries_total: [
-    'Messages received that were here already.',
+    'Received messages that were already in the log.',
     ({ node }) => node.secondary.counts.duplicates,
   ],
   replicated_log_frames_total: [
-    'Frames that were taken in, or not.',
+    'Replication frames applied or rejected.',
     ({ node }) => results(node.secondary.counts, ['applied', 'refused']),
   ],
 };
 
 const OF_MEMBERS: Metrics<NodeView> = {
   replicated_log_role: [
-    'What this member is: 1 for the role that it has.',
+    'Role of this member: 1 for the current role, 0 for the others.',
     ({ node }) => oneOf('role', ROLES, node.role),
   ],
   replicated_log_master_known: [
-    'Whether this member knows of a master.',
+    '1 if this member knows of a master.',
     ({ node, now }) => Number(node.masterAt(now) !== null),
   ],
   replicated_log_elections_total: [
-    'How often this member stood, by the outcome.',
+    'Elections started by this member, by result.',
     ({ node }) => results(node.tally.elections, ['won', 'lost']),
   ],
   replicated_log_handovers_total: [
-    'Handovers of this master, by the outcome.',
+    'Leadership transfers started by this master, by result.',
     ({ node }) => results(node.tally.handovers, ['done', 'failed']),
   ],
   replicated_log_without_master_seconds_total: [
-    'How long this member has known of no master in this run.',
+    'Time without a known master since the process started.',
     ({ node, now }) => node.withoutMasterMs(now) / 1000,
   ],
 };

@@ -52,18 +52,21 @@ export function decodeRecord(
     !hasAt(bytes, bodyEnd, SEAL_HEAD_BYTES) ||
     !hasAt(bytes, digits + CRC_DIGITS, SEAL_TAIL_BYTES)
   ) {
-    return { kind: 'broken', problem: 'it does not end with a checksum' };
+    return { kind: 'broken', problem: 'the line does not end with a checksum' };
   }
   const sum = crc32(bytes, start, bodyEnd);
   if (sum !== hexAt(bytes, digits)) {
     const found = sum.toString(16).padStart(CRC_DIGITS, '0');
-    return { kind: 'broken', problem: `its checksum is wrong (the bytes sum up to ${found})` };
+    return { kind: 'broken', problem: `the checksum is wrong (computed ${found})` };
   }
   const entry = decodeEntry(bytes, start, bodyEnd, scanner);
   if (entry !== null) return { kind: 'entry', entry };
   const record = decodeRare(bytes, start, bodyEnd);
   if (record !== null) return { kind: 'rare', record };
-  return { kind: 'odd', problem: 'its checksum is right, but no version of this program wrote it' };
+  return {
+    kind: 'odd',
+    problem: 'the checksum is valid, but no version of this program writes such a record',
+  };
 }
 
 /** Whether the bytes `start..end - 1` end with an intact record. */

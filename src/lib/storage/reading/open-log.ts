@@ -116,7 +116,7 @@ class LogOpener {
       disk.closeSync(fd);
     }
     if (!header.hasHeader && name.isSynced && name.number > 0) {
-      throw damageOf(path, 'damaged: it does not begin with its format');
+      throw damageOf(path, 'damaged: the file does not start with a header');
     }
     return header;
   }
@@ -153,7 +153,10 @@ class LogOpener {
     if (!isTorn || next === undefined) return true;
     // A segment loses its `.unsynced` suffix only after all earlier segments are fully synced.
     if (!next.isSynced) return false;
-    throw damageOf(path, `damaged: it ends before seq ${nextSeq}, and ${next.firstSeq} follows`);
+    throw damageOf(
+      path,
+      `damaged: the file ends before seq ${nextSeq}, but the next file starts at seq ${next.firstSeq}`,
+    );
   }
 
   /**
@@ -193,7 +196,7 @@ class LogOpener {
     const { disk } = this.#directory;
     for (let at = 0; at < end; ) {
       const count = disk.readSync(fd, this.#buffer, 0, Math.min(CHUNK_BYTES, end - at), at);
-      if (count === 0) throw new Error('it has become shorter');
+      if (count === 0) throw new Error('the file shrank while it was being read');
       yield this.#buffer.subarray(0, count);
       at += count;
     }
@@ -229,7 +232,7 @@ class LogOpener {
     const { start, firstSeq } = this.#restored;
     if (first === undefined || start >= firstSeq) return;
     const path = this.#directory.pathOf(segmentFile(first));
-    throw damageOf(path, `the file before it is missing, with the entries from ${start} on`);
+    throw damageOf(path, `the preceding file, with the entries from seq ${start}, is missing`);
   }
 
   #sync(segments: Segments): void {

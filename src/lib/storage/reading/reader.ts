@@ -18,9 +18,9 @@ export interface FileEnd {
 }
 
 const WHAT_TO_DO =
-  "Nothing of the log is served. Move this directory's files log* away and start the node again: a secondary gets " +
-  'everything from its master, a master recovers from its secondaries. ' +
-  'An older copy of the directory would lack what this node has acknowledged since.';
+  'The node will not serve this log. Move the log* files out of this directory and restart the node: a secondary gets ' +
+  'everything from its master, and a master recovers from its secondaries. ' +
+  'Do not restore an older copy of the directory: it lacks the entries that this node has acknowledged since.';
 /** The prefix of every header, used to recognize a torn one. */
 const HEADER_START = Buffer.from('{"format":"replicated-log/');
 
@@ -65,7 +65,7 @@ export function readFile(
         if (endsWithRecord(bytes, start, end)) throw torn;
       } else if (decoded.kind === 'broken' || !hasNewline) {
         torn = damage(
-          decoded.kind === 'broken' ? decoded.problem : 'it does not end with a newline',
+          decoded.kind === 'broken' ? decoded.problem : 'the line does not end with a newline',
         );
         const isForeign = !restored.hasHeader && !isTornHeader(line);
         if (isForeign || endsWithRecord(bytes, start + 1, end)) throw torn;
@@ -83,7 +83,7 @@ export function readFile(
   } catch (error) {
     const where = `${path}: byte ${offset}`;
     if (error instanceof LineTooLongError) {
-      throw damageOf(where, 'a line begins that is longer than any record');
+      throw damageOf(where, 'the line starting here is longer than any record');
     }
     if (!isSystemError(error)) throw error;
     throw new StorageError(EXIT_IO, `${where}: cannot be read: ${codeOf(error)}`);

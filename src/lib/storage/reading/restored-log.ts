@@ -24,7 +24,7 @@ import {
 const BATCH_BYTES = 1024 * 1024;
 const BATCH_ENTRIES = 8192;
 const COMMA = 0x2c;
-const NO_HEADER = 'the file does not begin with its format';
+const NO_HEADER = 'the file does not start with a header';
 
 export class RestoredLog {
   readonly log = new Log();
@@ -69,8 +69,9 @@ export class RestoredLog {
   /** Adds an entry whose text is in `bytes`. Returns the problem, or null. */
   addEntry({ seq, epoch, key, more, textStart, textEnd }: EntryRecord, bytes: Uint8Array) {
     if (!this.hasHeader) return NO_HEADER;
-    if (seq !== this.nextSeq) return `it has seq ${seq}`;
-    if (epoch !== this.writer?.epoch) return `no record before it says who wrote epoch ${epoch}`;
+    if (seq !== this.nextSeq) return `the entry has seq ${seq}`;
+    if (epoch !== this.writer?.epoch)
+      return `no writer record for epoch ${epoch} precedes the entry`;
     if (this.#unfinishedKey !== null && key !== this.#unfinishedKey)
       return unfinished(this.#unfinishedKey);
     this.#unfinishedKey = more ? key : null;
@@ -82,9 +83,9 @@ export class RestoredLog {
   /** Applies a metadata record. Returns the problem, or null. */
   add(record: RareRecord): string | null {
     if ('format' in record) {
-      if (this.hasHeader) return 'a file begins only once';
+      if (this.hasHeader) return 'the file has a second header';
       if (record.format !== ('firstSeq' in record ? FORMAT : OLD_FORMAT)) {
-        return `its format is ${JSON.stringify(record.format)}, not "${FORMAT}"`;
+        return `the format is ${JSON.stringify(record.format)}, not "${FORMAT}"`;
       }
       // A format 1 header contains only the log id.
       return this.#begin({ firstSeq: 1, start: 1, epochs: [], ...NOTHING_PROMISED, ...record });
@@ -130,9 +131,10 @@ export class RestoredLog {
     const { logId, firstSeq, start, epochs, ballot, complete, machineRun, isCut } = header;
     if (ballot.epoch > EPOCH_MAX) return tooLate(ballot.epoch);
     this.flush();
-    if (this.logId === null && firstSeq < 1) return `it says that seq ${firstSeq} follows`;
+    if (this.logId === null && firstSeq < 1)
+      return `the header has the invalid first seq ${firstSeq}`;
     if (this.logId !== null && logId !== this.logId) {
-      return `it is of the log ${JSON.stringify(logId)}`;
+      return `the file belongs to a different log, ${JSON.stringify(logId)}`;
     }
     // An interrupted removal can leave old segments whose entries this segment truncates entirely.
     if (this.logId === null || firstSeq < this.log.start) {
@@ -145,7 +147,8 @@ export class RestoredLog {
       if (problem !== null) return problem;
       const known = JSON.stringify(startsKept(this.log.epochs, firstSeq));
       const told = JSON.stringify(epochs);
-      if (told !== known) return `it follows seq ${firstSeq - 1} of ${told}, not of ${known}`;
+      if (told !== known)
+        return `the header continues after seq ${firstSeq - 1} with epochs ${told}, but the log has ${known}`;
     }
     this.ballot = newerBallot(this.ballot, ballot);
     this.complete = complete ? { complete, machineRun } : null;
@@ -169,7 +172,7 @@ export class RestoredLog {
    */
   #cut(length: number): string | null {
     if (length >= this.nextSeq || length < this.log.start - 1) {
-      return `the log is from ${this.log.start} to ${this.nextSeq - 1}, and ends at ${length} for it`;
+      return `the log spans seq ${this.log.start} to ${this.nextSeq - 1}, but the record requires it to end at ${length}`;
     }
     this.truncate(length);
     this.writer = null;
@@ -177,7 +180,7 @@ export class RestoredLog {
   }
 
   #trim(start: number): string | null {
-    if (start > this.nextSeq) return `it says that the log begins at ${start}`;
+    if (start > this.nextSeq) return `the record trims the log to seq ${start}, beyond its end`;
     this.start = Math.max(this.start, start);
     this.flush();
     this.log.trim(start);
@@ -186,7 +189,7 @@ export class RestoredLog {
   }
 
   #write({ epoch, writer }: Ballot, from: number): string | null {
-    if (from !== this.nextSeq) return `it says who writes from seq ${from} on`;
+    if (from !== this.nextSeq) return `the writer record starts at seq ${from}`;
     this.flush();
     this.writer = { epoch, writer };
     this.log.beginEpoch(this.writer);
@@ -212,9 +215,9 @@ export class RestoredLog {
 }
 
 function unfinished(key: string): string {
-  return `the append with key ${JSON.stringify(key)} is not complete before it`;
+  return `the preceding append with key ${JSON.stringify(key)} is incomplete`;
 }
 
 function tooLate(epoch: number): string {
-  return `it has epoch ${epoch}, and epochs end at ${EPOCH_MAX}`;
+  return `epoch ${epoch} exceeds the maximum of ${EPOCH_MAX}`;
 }

@@ -4,17 +4,17 @@ import { describe, it } from 'node:test';
 import { inColumns } from '../../../../src/lib/runtime/help/columns.ts';
 import { nodeHelp } from '../../../../src/lib/runtime/help/variables.ts';
 
-describe('the help of nodes', () => {
-  it('explains a variable in a line or two', () => {
+describe('nodeHelp', () => {
+  it('shows each variable with its help and default, in lines of at most 100 characters', () => {
     const help = nodeHelp();
     assert.match(help, /^ {2}HOST +the address to bind .*; default:\s+127\.0\.0\.1$/m);
-    assert.match(help, /^ {2}MAX_WAITING +master: how many clients/m);
+    assert.match(help, /^ {2}MAX_WAITING +master: the maximum number of waiting/m);
     for (const line of help.split('\n')) assert(line.length <= 100, line);
   });
 });
 
-describe('a list in two columns', () => {
-  it('begins a text on the next line if its name is long', () => {
+describe('two-column layout', () => {
+  it('starts the text on the next line after a long name', () => {
     const long = 'n'.repeat(40);
     const indent = ' '.repeat(34);
     assert.equal(
