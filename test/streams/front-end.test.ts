@@ -17,7 +17,7 @@ async function served(t: TestContext, args: readonly string[] = [], variables = 
     const text = await answer.text();
     const problem =
       answer.status < 400 || text === '' ? '' : JSON.parse(text).type.replace('/problems/', ' ');
-    return { said: answer.status + problem, text, headers: answer.headers };
+    return { summary: answer.status + problem, text, headers: answer.headers };
   };
 }
 
@@ -112,9 +112,9 @@ describe('replicated-log streams', () => {
         request.split(' '),
         header.split(': '),
       ];
-      const { said, headers } = await ask(method, path, body, own);
+      const { summary, headers } = await ask(method, path, body, own);
       assert.deepEqual(
-        [said, headers.get(name)],
+        [summary, headers.get(name)],
         [expected, value],
         `${request} ${JSON.stringify(own)}`,
       );
@@ -155,8 +155,8 @@ describe('replicated-log streams', () => {
       ['PATCH', '/c', null, '405 method-not-allowed'],
       ['PUT', '/readyz', null, '405 method-not-allowed'],
     ] as const;
-    for (const [method, path, body, said] of steps) {
-      assert.equal((await ask(method, path, body)).said, said, `${method} ${path}`);
+    for (const [method, path, body, summary] of steps) {
+      assert.equal((await ask(method, path, body)).summary, summary, `${method} ${path}`);
     }
     assert.equal((await ask('GET', '/a')).text, text);
   });
@@ -198,14 +198,14 @@ describe('replicated-log streams', () => {
     assert.equal((await ask('GET', '/b')).text, '[12345678901234567890, {"a":"],\\""} ]');
     for (const path of ['/b', '/a']) await ask('DELETE', path);
     await ask('PUT', '/a', `[${values}]`, json);
-    assert.equal((await ask('GET', `/a?offset=${offset}`)).said, '410 old-offset');
+    assert.equal((await ask('GET', `/a?offset=${offset}`)).summary, '410 old-offset');
   });
 
   it('expires an idle stream, and returns 404 to its waiting reader', async (t) => {
     const ask = await served(t, ['--lifetime', '1', '--long-poll', '600']);
     await ask('PUT', '/kept', null, { 'stream-ttl': '600' });
     await ask('PUT', '/a');
-    assert.equal((await ask('GET', '/a?offset=now&live=long-poll')).said, '404 no-stream');
+    assert.equal((await ask('GET', '/a?offset=now&live=long-poll')).summary, '404 no-stream');
     await waitFor(
       'only one stream to remain',
       async () => JSON.parse((await ask('GET', '/readyz')).text).streams === 1,
@@ -215,7 +215,7 @@ describe('replicated-log streams', () => {
   it('returns 401 for an unknown token, and for a write with the read-only token', async (t) => {
     const ask = await served(t, [], { STREAMS_TOKEN: 'writes', STREAMS_READ_TOKEN: 'reads' });
     const as = async (token: string, method: string) =>
-      (await ask(method, '/a', null, { authorization: `Bearer ${token}` })).said;
+      (await ask(method, '/a', null, { authorization: `Bearer ${token}` })).summary;
     assert.deepEqual(
       [
         await as('reads', 'PUT'),
@@ -232,8 +232,8 @@ describe('replicated-log streams', () => {
   it('allows the origins in --cors, and returns 403 for others', async (t) => {
     const ask = await served(t, ['--cors', 'https://Chat.example:443/']);
     const from = async (origin: string, method: string) => {
-      const { said, headers } = await ask(method, '/a', null, { origin });
-      return [said, headers.get('access-control-allow-origin')];
+      const { summary, headers } = await ask(method, '/a', null, { origin });
+      return [summary, headers.get('access-control-allow-origin')];
     };
     assert.deepEqual(await from('https://other.example', 'PUT'), ['403 foreign-page', null]);
     assert.deepEqual(await from('https://other.example', 'OPTIONS'), ['204', null]);
@@ -252,10 +252,10 @@ describe('replicated-log streams', () => {
       [['--port', new URL(master.url).port], {}, 69, /cannot listen .* EADDRINUSE/],
       [[], { API_TOKEN: 'wrong' }, 1, /401 unauthorized/],
     ] as const;
-    for (const [args, variables, expected, said] of starts) {
+    for (const [args, variables, expected, pattern] of starts) {
       const { code, errors } = await runStreams(t, [master], args, variables).ended;
       assert.equal(code, expected, errors);
-      assert.match(errors, said);
+      assert.match(errors, pattern);
     }
   });
 });

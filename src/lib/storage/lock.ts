@@ -76,7 +76,7 @@ function socketPlace(directory: string, fd: number): string {
 }
 
 async function tryLock(directory: string, place: string, fd: number): Promise<Lock | null> {
-  if ((await othersIn(directory, place, '')).someoneLives) return null;
+  if ((await othersIn(directory, place, '')).hasLiveHolder) return null;
   const id = randomBytes(8).toString('hex');
   const name = `lock-${id}.sock`;
   const server = await listen(directory, `${place}/${name}`);
@@ -86,7 +86,7 @@ async function tryLock(directory: string, place: string, fd: number): Promise<Lo
   };
   const others = await othersIn(directory, place, name);
   // A holder may have removed this socket as stale before it was listening.
-  if (others.someoneLives || !fs.existsSync(`${directory}/${name}`)) {
+  if (others.hasLiveHolder || !fs.existsSync(`${directory}/${name}`)) {
     await release();
     return null;
   }
@@ -131,10 +131,10 @@ async function othersIn(directory: string, place: string, own: string) {
   const dead: string[] = [];
   for (const name of fs.readdirSync(directory)) {
     if (!LOCK_NAME.test(name) || name === own) continue;
-    if (await isListening(`${place}/${name}`)) return { someoneLives: true, dead };
+    if (await isListening(`${place}/${name}`)) return { hasLiveHolder: true, dead };
     dead.push(name);
   }
-  return { someoneLives: false, dead };
+  return { hasLiveHolder: false, dead };
 }
 
 /**

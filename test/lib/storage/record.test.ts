@@ -79,19 +79,19 @@ describe('a metadata record', () => {
 
   it('is invalid with a wrong or extra field, even if its checksum is right', () => {
     for (const record of good) {
-      assert.equal(kindOf(record), 'rare', JSON.stringify(record));
+      assert.equal(kindOf(record), 'meta', JSON.stringify(record));
       for (const [name, value] of Object.entries(record)) {
         const wrong = typeof value === 'object' ? 7 : { not: value };
         for (const other of [
           { ...record, [name]: wrong },
           { ...record, another: 1 },
         ]) {
-          assert.equal(kindOf(other), 'odd', JSON.stringify(other));
+          assert.equal(kindOf(other), 'invalid', JSON.stringify(other));
         }
       }
     }
     const { epochs, ...rest } = header;
-    assert.equal(kindOf({ ...rest, epochs: [{ ...epochs[0], firstSeq: -1 }] }), 'odd');
+    assert.equal(kindOf({ ...rest, epochs: [{ ...epochs[0], firstSeq: -1 }] }), 'invalid');
   });
 });
 

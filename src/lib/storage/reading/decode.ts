@@ -22,8 +22,8 @@ import {
 
 export type Decoded =
   | { readonly kind: 'entry'; readonly entry: EntryRecord }
-  | { readonly kind: 'rare'; readonly record: RareRecord }
-  | { readonly kind: 'broken' | 'odd'; readonly problem: string };
+  | { readonly kind: 'meta'; readonly record: RareRecord }
+  | { readonly kind: 'corrupt' | 'invalid'; readonly problem: string };
 
 const ascii = new TextEncoder();
 const [SEAL_HEAD_BYTES, SEAL_TAIL_BYTES] = [ascii.encode(SEAL_HEAD), ascii.encode(SEAL_TAIL)];
@@ -52,19 +52,19 @@ export function decodeRecord(
     !hasAt(bytes, bodyEnd, SEAL_HEAD_BYTES) ||
     !hasAt(bytes, digits + CRC_DIGITS, SEAL_TAIL_BYTES)
   ) {
-    return { kind: 'broken', problem: 'the line does not end with a checksum' };
+    return { kind: 'corrupt', problem: 'the line does not end with a checksum' };
   }
   const sum = crc32(bytes, start, bodyEnd);
   if (sum !== hexAt(bytes, digits)) {
     const found = sum.toString(16).padStart(CRC_DIGITS, '0');
-    return { kind: 'broken', problem: `the checksum is wrong (computed ${found})` };
+    return { kind: 'corrupt', problem: `the checksum is wrong (computed ${found})` };
   }
   const entry = decodeEntry(bytes, start, bodyEnd, scanner);
   if (entry !== null) return { kind: 'entry', entry };
   const record = decodeRare(bytes, start, bodyEnd);
-  if (record !== null) return { kind: 'rare', record };
+  if (record !== null) return { kind: 'meta', record };
   return {
-    kind: 'odd',
+    kind: 'invalid',
     problem: 'the checksum is valid, but no version of this program writes such a record',
   };
 }
@@ -73,7 +73,7 @@ export function decodeRecord(
 export function endsWithRecord(bytes: Buffer, start: number, end: number): boolean {
   // Quotes inside strings are escaped, so `{"` can only start a record or a nested object.
   for (let at = bytes.indexOf('{"', start); at >= 0 && at < end; at = bytes.indexOf('{"', at + 1)) {
-    if (decodeRecord(bytes, at, end).kind !== 'broken') return true;
+    if (decodeRecord(bytes, at, end).kind !== 'corrupt') return true;
   }
   return false;
 }

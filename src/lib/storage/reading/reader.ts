@@ -63,9 +63,9 @@ export function readFile(
       const decoded = decodeRecord(bytes, start, end, scanner);
       if (torn !== null) {
         if (endsWithRecord(bytes, start, end)) throw torn;
-      } else if (decoded.kind === 'broken' || !hasNewline) {
+      } else if (decoded.kind === 'corrupt' || !hasNewline) {
         torn = damage(
-          decoded.kind === 'broken' ? decoded.problem : 'the line does not end with a newline',
+          decoded.kind === 'corrupt' ? decoded.problem : 'the line does not end with a newline',
         );
         const isForeign = !restored.hasHeader && !isTornHeader(line);
         if (isForeign || endsWithRecord(bytes, start + 1, end)) throw torn;
@@ -96,7 +96,7 @@ export function readFile(
 /** Applies an intact line to `restored`. Returns the problem, or null. */
 function add(decoded: Decoded, bytes: Buffer, restored: RestoredLog): string | null {
   if (decoded.kind === 'entry') return restored.addEntry(decoded.entry, bytes);
-  return decoded.kind === 'rare' ? restored.add(decoded.record) : decoded.problem;
+  return decoded.kind === 'meta' ? restored.add(decoded.record) : decoded.problem;
 }
 
 /**
