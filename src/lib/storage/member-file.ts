@@ -18,7 +18,7 @@ const IDENTITY_BYTES = 8;
 interface Found {
   readonly hasLog: boolean;
   /** Whether unsynced writes made under the given OS boot id may have been lost. */
-  readonly mayLack: (machineRun: string | null) => boolean;
+  readonly mayHaveLostWrites: (machineRun: string | null) => boolean;
   /**
    * The current OS boot id, which bounds the lifetime of unsynced writes; null if all writes are
    * synced.
@@ -43,10 +43,14 @@ export class MemberFile implements MemberStore {
   list: MemberList;
 
   /** @param configured the configured list as one line, in the format of the `members` file */
-  constructor(directory: Directory, configured: string, { hasLog, mayLack, machineRun }: Found) {
+  constructor(
+    directory: Directory,
+    configured: string,
+    { hasLog, mayHaveLostWrites, machineRun }: Found,
+  ) {
     this.#directory = directory;
     const identity = readIdentity(directory);
-    const isKnown = identity !== null && !mayLack(identity.machineRun);
+    const isKnown = identity !== null && !mayHaveLostWrites(identity.machineRun);
     const isRemoved = identity === null && directory.readText(LIST_NAME) !== null;
     this.disk = isKnown ? identity.disk : randomBytes(IDENTITY_BYTES).toString('base64url');
     this.mayBeFirst = identity?.mayBeFirst ?? !isRemoved;

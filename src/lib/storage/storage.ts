@@ -68,13 +68,17 @@ export async function openStorage(path: string, options: StorageOptions): Promis
     const run = directory.isSynced ? null : presentRun;
     // Unsynced writes may have been lost if the machine has rebooted since, or if whole segments
     // were dropped.
-    const mayLack = (of: string | null) =>
+    const mayHaveLostWrites = (of: string | null) =>
       of !== null && (opened.hasLostFiles || of !== presentRun);
     const { logId, ballot, log, keys, complete, wasCut, times } = opened.restored;
-    const isComplete = complete !== null && !mayLack(complete.machineRun);
+    const isComplete = complete !== null && !mayHaveLostWrites(complete.machineRun);
     const restored =
       logId === null ? null : { logId, ballot, log, keys, isComplete, wasCut, times };
-    const found = { hasLog: log.length > 0 || log.epochs.length > 0, mayLack, machineRun: run };
+    const found = {
+      hasLog: log.length > 0 || log.epochs.length > 0,
+      mayHaveLostWrites,
+      machineRun: run,
+    };
     const file = members === null ? null : new MemberFile(directory, members, found);
     const files = { segmentBytes: segmentBytesOn(directory.path), ...options };
     const journal = new DiskJournal(directory, files, opened, isComplete, run, file);

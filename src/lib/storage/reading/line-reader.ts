@@ -27,7 +27,7 @@ export function* linesOf(
   lineBytesMax = LINE_BYTES_MAX,
 ): Generator<Line> {
   let room = buffer;
-  /** The length of the partial line at the start of `window`. */
+  /** The length of the partial line at the start of `chunk`. */
   let kept = 0;
   for (let position = 0; ; ) {
     const count = disk.readSync(fd, room, kept, room.length - kept, position);
