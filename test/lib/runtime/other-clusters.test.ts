@@ -31,37 +31,37 @@ async function seen(
   ours = listOf('a b d'),
   isJoining = false,
 ) {
-  const looked: string[] = [];
+  const probed: string[] = [];
   const look = async (url: string) => {
     const name = new URL(url).hostname;
-    looked.push(name);
+    probed.push(name);
     const bootId = runs[name];
     if (bootId === undefined) return { reason: 'refused' };
     return { nodeId: bootId.split('/')[0], bootId } as Heartbeat;
   };
   const clusters = new OtherClusters('d', look, new Logger('d', 'error', 'json'));
   const asker = { id, bootId: `${id}/1` };
-  const refusal = await clusters.refusalOf(asker, theirs, ours, isJoining);
-  const first = looked.length;
+  const rejection = await clusters.refusalOf(asker, theirs, ours, isJoining);
+  const first = probed.length;
   await clusters.refusalOf(asker, theirs, ours, isJoining);
-  return { refusal, looked, isRemembered: looked.length === first };
+  return { rejection, probed, isRemembered: probed.length === first };
 }
 
 async function belongs(...asked: Parameters<typeof seen>): Promise<void> {
-  const { refusal, isRemembered } = await seen(...asked);
-  assert.deepEqual([refusal, isRemembered], [null, true]);
+  const { rejection, isRemembered } = await seen(...asked);
+  assert.deepEqual([rejection, isRemembered], [null, true]);
 }
 
 async function isOther(why: RegExp, ...asked: Parameters<typeof seen>): Promise<void> {
-  const { refusal } = await seen(...asked);
-  assert.ok(refusal?.problem === 'other-cluster');
-  assert.match(refusal.reason, why);
+  const { rejection } = await seen(...asked);
+  assert.ok(rejection?.problem === 'other-cluster');
+  assert.match(rejection.reason, why);
 }
 
 describe('ClusterGuard accepts a caller', () => {
   it('without probing if its own address matches our list', async () => {
-    const { refusal, looked } = await seen('a', listOf('a b@moved d'));
-    assert.deepEqual([refusal, looked], [null, []]);
+    const { rejection, probed } = await seen('a', listOf('a b@moved d'));
+    assert.deepEqual([rejection, probed], [null, []]);
     await belongs('a', listOf('a b d', 'here', 0));
   });
 

@@ -148,7 +148,7 @@ describe('an edited segment with valid checksums', () => {
   const LATE_PROMISE = sealed('{"ballot":{"epoch":9007199254740991,"writer":"w"}}');
   const ELSEWHERE = sealed('{"epoch":1,"writer":"w","from":2}');
   const NOBODY = /no version of this program writes such a record/;
-  const HALF = /the append with key "k" is incomplete/;
+  const HALF = /the preceding append with key "k" is incomplete/;
   const cut = (length: number) => sealed(`{"cut":${length}}`);
   const refused: [what: string, lines: string, problem: RegExp][] = [
     ['with the wrong format', FUTURE, /the format is "replicated-log\/2", not/],
