@@ -19,7 +19,7 @@ const ANY: readonly [number, number] = [0, Number.MAX_SAFE_INTEGER];
 const EVERYTHING = '0 (everything)';
 
 const NODE = {
-  HOST: text('both', '127.0.0.1', { help: 'the address to bind (`0.0.0.0` in the Docker image)' }),
+  HOST: text('both', '127.0.0.1', { help: 'the address to bind (`0.0.0.0` in Docker)' }),
   PORT: integer('both', null, [0, 65_535], {
     help: 'the port to listen on; 0 picks a free port; ports that `fetch` blocks are rejected',
     fallbackIs: 'master 8080, secondary 8081',
