@@ -1,6 +1,6 @@
 /**
- * `make bench`: plays the scenarios one after the other, prints their tables, and saves the results as JSON. If a
- * scenario fails the others go on, and the exit code is 1.
+ * `make bench`: runs the scenarios in sequence, prints their tables, and saves the results as JSON.
+ * If a scenario fails, the others still run and the exit code is 1.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LoadGenerator } from './measure/load.ts';
@@ -38,7 +38,7 @@ say(`\n${secondsSince(start)} s; results in ${path}`);
 if (failed.length > 0) say(`FAILED: ${failed.map(({ name }) => name).join(', ')}`);
 process.exit(failed.length > 0 ? 1 : 0);
 
-/** The versions of the installed peers; reports the others. */
+/** Returns the versions of the installed peers, and prints which are missing. */
 function findPeers(): Record<string, string> {
   if (!settings.withPeers) return {};
   const found: Record<string, string> = {};

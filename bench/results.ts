@@ -1,4 +1,4 @@
-/** The results of a run: its tables and series, and the machine that made them, as JSON. */
+/** Stores the results of a run as JSON: tables, series, and the machine they were measured on. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { cpus, release, totalmem } from 'node:os';
@@ -23,7 +23,7 @@ interface Machine {
 export interface ScenarioResult {
   readonly name: string;
   readonly shows: string;
-  /** Why there is no outcome; null if there is. */
+  /** The error message if the scenario failed; otherwise null. */
   readonly failure: string | null;
   readonly outcome: Outcome | null;
 }
@@ -57,7 +57,7 @@ export function saveResults(results: Results): string {
   return path;
 }
 
-/** The path of the newest results; without any the process ends, and says so. */
+/** The path of the newest results. Exits with an error if there are none. */
 export function newestResults(directory = DIRECTORY): string {
   const name = existsSync(directory) ? readdirSync(directory).sort().at(-1) : undefined;
   return name === undefined
@@ -65,7 +65,7 @@ export function newestResults(directory = DIRECTORY): string {
     : join(directory, name);
 }
 
-/** Those of a run; without such a file the process ends, and says so. */
+/** Reads the results of a run. Exits with an error if the file does not exist. */
 export function readResults(path: string): Results {
   if (!existsSync(path)) stop(`there is no ${path}; results are in bench/results/`);
   return JSON.parse(readFileSync(path, 'utf8')) as Results;

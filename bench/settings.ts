@@ -5,13 +5,13 @@ import { isOn } from '../test/support/settings.ts';
 
 const { env } = process;
 
-/** The length of a slice, and its repetitions. */
+/** The duration and number of slices. A slice is a short period of load on one target. */
 export interface SliceTimes {
   readonly rounds: number;
-  /** Load before each slice that is not measured. */
+  /** Unmeasured load before each slice. */
   readonly warmUpMs: number;
   readonly measureMs: number;
-  /** The length of the slices of the first round, which does not count: it warms up the servers. */
+  /** The slice duration in the first round, which only warms up the servers. */
   readonly firstMs: number;
 }
 
@@ -23,18 +23,18 @@ export const settings = {
   isQuick,
   /** Names of the scenarios to run; empty for all. */
   only: (env.ONLY ?? '').split(/[\s,]+/).filter((name) => name !== ''),
-  /** Whether to load Redis, etcd and NATS as well. */
+  /** Whether to benchmark Redis, etcd and NATS as well. */
   withPeers: isOn('PEERS'),
   /** The command that runs the servers: node, or Bun. */
   runtime: RUNTIME,
   /** Debian installs servers in /usr/sbin, which is not in the PATH of users. */
   path: `${env.PATH ?? ''}:/usr/sbin`,
-  /** The disk of this directory is measured. */
+  /** The disk scenarios write to this directory. */
   diskDirectory: env.BENCH_DIR ?? tmpdir(),
   times: isQuick ? quick : full,
-  /** How many messages the large logs hold. */
+  /** The number of messages in large logs. */
   messages: isQuick ? 100_000 : 1_000_000,
-  /** Repetitions of what is not measured in slices, such as a start. */
+  /** Repetitions of measurements that do not use slices, such as startup time. */
   repeats: isQuick ? 2 : 5,
   /** A scenario that takes longer fails. */
   scenarioMs: isQuick ? 60_000 : 600_000,

@@ -1,8 +1,8 @@
-/** Sends one request on a connection of its own, and reads the whole answer. Used to set servers up. */
+/** Sends one request on a new connection and reads the whole response. Used to set up servers. */
 import { connect } from 'node:net';
 import type { Protocol } from './protocol.ts';
 
-/** Resolves with the answer; rejects if it is a failure, or takes too long. */
+/** Resolves with the response. Rejects on an error response or a timeout. */
 export function ask(port: number, protocol: Protocol, timeoutMs = 60_000): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     let answer: Buffer = Buffer.alloc(0);

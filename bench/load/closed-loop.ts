@@ -1,6 +1,7 @@
 /**
- * A closed loop: each connection sends its next request when the last one is answered. It uses sockets, because a
- * client that takes as much CPU as the server would measure itself. This one takes about a fifth of it.
+ * Closed-loop load: each connection sends its next request when the previous response arrives. It
+ * uses raw sockets, because a client that needs as much CPU as the server would measure itself.
+ * This one needs about a fifth.
  */
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
@@ -9,21 +10,22 @@ import type { Protocol } from './protocol.ts';
 
 const READ_BYTES = 64 * 1024;
 /**
- * A busy server accepts few new connections, and one beyond its backlog is tried again a second later. So a few
- * connect at a time and send one request, and none sends a second one before all have connected.
+ * A busy server accepts connections slowly, and a connection beyond its backlog is retried a second
+ * later. So only this many connect at a time. Each sends one request and then waits until all are
+ * connected.
  */
 const CONNECTING_MAX = 64;
 
 interface LoopOptions {
   readonly port: number;
-  /** Where the connections go in turn, if not all to `port`. */
+  /** Ports to distribute the connections over, round-robin; defaults to `port`. */
   readonly ports?: readonly number[];
-  /** Whether the server speaks TLS; its certificate is not checked. */
+  /** Whether to use TLS. The certificate is not verified. */
   readonly isTls?: boolean;
   /** Called for each connection. */
   readonly newProtocol: () => Protocol;
   readonly connections: number;
-  /** The least time from one request of a connection to its next; default 0. */
+  /** The minimum interval between requests on a connection; default 0. */
   readonly everyMs?: number;
 }
 
@@ -33,7 +35,7 @@ class Client {
   readonly #protocol: Protocol;
   readonly #socket: Socket;
   readonly #everyMs: number;
-  /** The first part of an unfinished answer. */
+  /** The bytes of an incomplete response. */
   #rest: Buffer | null = null;
   #sentAt = 0;
   #isBusy = false;
@@ -118,7 +120,7 @@ export class ClosedLoop {
   #closed = 0;
   #onBegun!: () => void;
   #onOver!: (error: Error | null) => void;
-  /** Whether no more requests are sent. */
+  /** Whether the loop has stopped sending requests. */
   isEnding = false;
   /** Resolves when all connections send requests. */
   readonly begun: Promise<void>;
@@ -136,12 +138,12 @@ export class ClosedLoop {
     for (let i = 0; i < CONNECTING_MAX; i += 1) this.#connectOne();
   }
 
-  /** Records latencies there; null for nowhere. */
+  /** Sets where latencies are recorded; null stops recording. */
   recordIn(latencies: Latencies | null): void {
     this.#latencies = latencies;
   }
 
-  /** Sends no more requests; `over` resolves when all are answered. */
+  /** Stops sending requests. `finished` resolves when all responses have arrived. */
   end(): void {
     this.isEnding = true;
   }
@@ -150,7 +152,7 @@ export class ClosedLoop {
     this.#latencies?.add(ms);
   }
 
-  /** Called when a connection has its first answer. */
+  /** Called when a connection has received its first response. */
   arrived(): void {
     this.#arrived += 1;
     if (this.#arrived < this.#options.connections) {

@@ -25,7 +25,7 @@ export class Latencies {
     this.#count += 1;
   }
 
-  /** By nearest rank; all 0 if there are none. */
+  /** Nearest-rank percentiles; all 0 if there are no values. */
   percentiles(): Percentiles {
     const sorted = this.#values.subarray(0, this.#count).sort();
     const at = (share: number) => sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0;

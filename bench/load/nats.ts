@@ -1,4 +1,4 @@
-/** NATS: a publish with a reply subject; the answer is the stream's acknowledgement. */
+/** NATS: a publish with a reply subject. The response is the stream's acknowledgement. */
 import type { Protocol } from './protocol.ts';
 
 const LINE_END = Buffer.from('\r\n');
@@ -9,7 +9,9 @@ export class NatsProtocol implements Protocol {
   readonly request: Uint8Array;
   readonly #mark: string;
 
-  /** @param mark text that only a successful answer contains; by default the position of an acknowledgement */
+  /**
+   * @param mark text that only a successful response contains; by default the `seq` field of an ack
+   */
   constructor(subject: string, text: string, mark = '"seq"') {
     this.#mark = mark;
     inboxes += 1;

@@ -1,13 +1,14 @@
 /**
- * Appends as programs make them: so many loops that each await an append by a client library, in the process of the load
- * generator. Libraries that are not installed are left out: `npm install --no-save ioredis nats`.
+ * Load through client libraries: concurrent loops that each await one append at a time, in the load
+ * generator process. Libraries that are not installed are skipped:
+ * `npm install --no-save ioredis nats`.
  */
 import { DurableStream } from '@durable-streams/client';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import type { Latencies } from './latencies.ts';
 
 const MESSAGE = 'x'.repeat(100);
-/** As many nodes must hold it: of three, one more than takes it. */
+/** The write concern: the master and one of its two secondaries. */
 const W = 2;
 
 interface Library {
@@ -17,7 +18,7 @@ interface Library {
 
 type Connect = (port: number) => Promise<Library>;
 
-/** Of a package that may not be there, which has types of its own. */
+/** Imports an optional package, whose types are not available at compile time. */
 // biome-ignore lint/suspicious/noExplicitAny: it is not among the dependencies
 const load = (name: string): Promise<any> => import(name);
 
@@ -66,12 +67,12 @@ export const LIBRARIES = {
 
 export type LibraryName = keyof typeof LIBRARIES;
 
-/** In place of a request: which library makes it. */
+/** Replaces a raw request: names the client library that sends it. */
 export interface ProgramSpec {
   readonly library: LibraryName;
 }
 
-/** Plays a slice as `ClosedLoop` does. */
+/** Runs a slice, with the same interface as `ClosedLoop`. */
 export class ProgramLoop {
   readonly begun: Promise<void>;
   /** Resolves when all loops have ended; rejects at the first failure. */
@@ -89,7 +90,7 @@ export class ProgramLoop {
     this.over.catch(() => this.end());
   }
 
-  /** Records latencies there; null for nowhere. */
+  /** Sets where latencies are recorded; null stops recording. */
   recordIn(latencies: Latencies | null): void {
     this.#latencies = latencies;
   }

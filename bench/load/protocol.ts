@@ -1,8 +1,8 @@
-/** What the load generator needs to know of a protocol: the bytes of a request, and where its answer ends. */
+/** The load generator's view of a protocol: the bytes of a request, and where its response ends. */
 
 import { randomBytes } from 'node:crypto';
 
-/** One kind of request, as it is sent to the process of the load generator. */
+/** A serializable description of a request, sent to the load generator process. */
 export type RequestSpec =
   | { readonly protocol: 'http'; readonly text: string; readonly isKeyed?: boolean }
   | { readonly protocol: 'redis'; readonly text: string; readonly replies: number }
@@ -14,8 +14,8 @@ export interface Protocol {
   /** The next request; read once for each one that is sent. */
   readonly request: Uint8Array;
   /**
-   * The end of the answer that begins at `start`; -1 if `bytes[start..end)` does not have all of it. Throws if the
-   * answer is a failure: a benchmark of errors would be fast.
+   * Returns the end of the response that begins at `start`, or -1 if `bytes[start..end)` is
+   * incomplete. Throws on an error response, because errors are fast and would inflate the result.
    */
   answerEnd(bytes: Buffer, start: number, end: number): number;
 }
@@ -58,7 +58,7 @@ export class HttpProtocol implements Protocol {
   }
 }
 
-/** The same, with a new idempotency key of 20 characters in each request. */
+/** HTTP with a new 20-character idempotency key in each request. */
 export class KeyedHttpProtocol extends HttpProtocol {
   readonly #bytes: Buffer;
   readonly #keyAt: number;

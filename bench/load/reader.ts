@@ -1,4 +1,4 @@
-/** Reads one large answer and discards it; measures the time, and checks the length. */
+/** Reads and discards one large response, measuring the time and checking the length. */
 import { connect, type Socket } from 'node:net';
 
 const READ_BYTES = 1024 * 1024;
@@ -6,7 +6,7 @@ const HEADERS_END = Buffer.from('\r\n\r\n');
 
 export interface Read {
   readonly ms: number;
-  /** Of the body. */
+  /** The length of the body. */
   readonly bytes: number;
 }
 
@@ -14,7 +14,10 @@ function request(path: string): string {
   return `GET ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n`;
 }
 
-/** Reads the whole answer. Rejects if it is not 200, or shorter than its `Content-Length`. */
+/**
+ * Reads the whole response. Rejects if the status is not 200 or the body is shorter than its
+ * `Content-Length`.
+ */
 export function readAll(port: number, path: string): Promise<Read> {
   return new Promise((resolve, reject) => {
     const start = performance.now();
@@ -49,7 +52,7 @@ export function readAll(port: number, path: string): Promise<Read> {
   });
 }
 
-/** Sends the request, and reads nothing of the answer. */
+/** Sends the request and never reads the response. */
 export function askAndStall(port: number, path: string): Socket {
   const socket = connect({ port, host: '127.0.0.1' });
   socket.on('error', () => {});

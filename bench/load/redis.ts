@@ -1,4 +1,4 @@
-/** Redis' RESP2: one request may have several commands, and gets as many replies. */
+/** Redis RESP2. A request may pipeline several commands, and gets one reply for each. */
 import type { Protocol } from './protocol.ts';
 
 const LF = 0x0a;
@@ -12,7 +12,7 @@ export class RedisProtocol implements Protocol {
   readonly greeting = new Uint8Array(0);
   readonly request: Uint8Array;
   readonly #replies: number;
-  /** Of the answer that has begun: the number of whole replies, and their bytes. */
+  /** Progress within the current response: the number of complete replies, and their bytes. */
   #replied = 0;
   #repliedBytes = 0;
 
@@ -22,7 +22,8 @@ export class RedisProtocol implements Protocol {
   }
 
   answerEnd(bytes: Buffer, start: number, end: number): number {
-    // An answer may come in many pieces with a thousand replies, so this goes on where the last call ended.
+    // A response with a thousand replies may arrive in many chunks, so resume where the last call
+    // stopped.
     let at = start + this.#repliedBytes;
     while (this.#replied < this.#replies) {
       const lineEnd = lineEndAfter(bytes, at, end);
@@ -42,7 +43,7 @@ export class RedisProtocol implements Protocol {
   }
 }
 
-/** The place behind the next CR LF; -1 if there is none. */
+/** The offset after the next CR LF; -1 if there is none. */
 function lineEndAfter(bytes: Buffer, start: number, end: number): number {
   let at = start;
   while (at < end && bytes[at] !== LF) at += 1;

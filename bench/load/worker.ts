@@ -1,6 +1,7 @@
 /**
- * The process of the load generator. It plays one slice at a time, as its parent orders, and answers with the counts.
- * It is a process of its own, so that its CPU time is known.
+ * The load generator process. It runs one slice (a short period of load on one target) at a time
+ * for its parent, and reports the counts. It is a separate process so that its CPU time can be
+ * measured.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClosedLoop } from './closed-loop.ts';
@@ -11,16 +12,16 @@ import { protocolOf } from './protocols.ts';
 
 export interface SliceSpec {
   readonly port: number;
-  /** Where the connections go in turn, if not all to `port`. */
+  /** Ports to distribute the connections over, round-robin; defaults to `port`. */
   readonly ports?: readonly number[];
   readonly isTls?: boolean;
   readonly request: RequestSpec | ProgramSpec;
   readonly connections: number;
-  /** The least time from one request of a connection to its next; default 0. */
+  /** The minimum interval between requests on a connection; default 0. */
   readonly everyMs?: number;
-  /** Load before the slice that is not measured, in ms. */
+  /** Unmeasured load before the slice, in ms. */
   readonly warmUpMs: number;
-  /** Null for a slice that goes on until the order to end it. */
+  /** Null to run until the `end` command. */
   readonly measureMs: number | null;
 }
 
@@ -28,11 +29,11 @@ export interface SliceSpec {
 export interface SliceCount extends Percentiles {
   readonly requests: number;
   readonly elapsedMs: number;
-  /** CPU of the load generator while it was measured, in ms. */
+  /** CPU time of the load generator during the measurement, in ms. */
   readonly cpuMs: number;
 }
 
-/** An order of the parent: play this slice, or end the one that is played. */
+/** A command from the parent: run this slice, or end the current one. */
 export type WorkerOrder = SliceSpec | 'end';
 
 export type WorkerAnswer =

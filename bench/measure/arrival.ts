@@ -1,17 +1,20 @@
-/** The arrival of a secondary: when its master notices it, and when it has the whole log. */
+/** Times a joining secondary: until the master detects it, and until it has caught up. */
 import type { Cell, Table } from '../report/table.ts';
 import { health } from './cluster.ts';
 import { type Started, until } from './processes.ts';
 import { spreadOf } from './statistics.ts';
 
 export interface Arrival {
-  /** Until it was Healthy to the master, or joined the log, as a retry may come before a heartbeat. */
+  /**
+   * Until the master marked it Healthy or it joined the log, whichever is first: a retry may
+   * precede the heartbeat.
+   */
   readonly noticedMs: number;
-  /** Until it showed all messages. */
+  /** Until it had all messages. */
   readonly completeMs: number;
 }
 
-/** Waits until the secondary shows `length` messages; times are counted from `since`. */
+/** Waits until the secondary has `length` messages. Times are measured from `since`. */
 export async function arrival(
   master: Started,
   id: string,

@@ -25,7 +25,7 @@ export function startSecondary(
   return startScript('src/secondary.ts', { PORT: 0, NODE_ID: `s${number}`, ...env }, options);
 }
 
-/** Starts a master of secondaries on these ports; it may not be ready yet. */
+/** Starts a master for the secondaries on these ports. It may not be ready yet. */
 export function startMaster(
   ports: readonly number[],
   env: Environment = {},
@@ -36,9 +36,9 @@ export function startMaster(
 }
 
 /**
- * Starts a master with so many secondaries, all of them Healthy.
+ * Starts a master and `count` secondaries, and waits until all are Healthy.
  *
- * @param options of the runtime, for each node
+ * @param options runtime options for each node
  */
 export async function startCluster(
   count: number,
@@ -66,8 +66,9 @@ export async function masterHealth(master: Started): Promise<MasterHealth> {
 }
 
 /**
- * Appends messages of 100 bytes, a thousand at a time, from four connections. The project's client is not used: it
- * gives each append an idempotency key, which takes memory and travels with every entry.
+ * Appends 100-byte messages in batches of 1000 over four connections. It avoids the project's
+ * client, which gives each append an idempotency key that takes memory and is replicated with the
+ * entry.
  */
 export async function fill({ port }: Started, messages: number, w: number): Promise<void> {
   const BATCH = 1000;

@@ -1,14 +1,16 @@
-/** The table of measured targets: throughput, ratios, latencies, CPU, and which processes were at their limit. */
+/**
+ * The result table for load targets: throughput, ratios, latencies, CPU, and saturated processes.
+ */
 import { cpus } from 'node:os';
 import type { Cell, Table } from '../report/table.ts';
 import type { Slice } from './load.ts';
 import { median, type Spread, spreadOf } from './statistics.ts';
 import type { Rounds, Target } from './targets.ts';
 
-/** A process that uses this share of a core is saturated; so is the machine at this share of all cores. */
+/** A process is saturated at this share of a core, and the machine at this share of all cores. */
 const SATURATED_SHARE = 0.9;
 
-/** What a target is compared with; null for nothing. */
+/** Selects the target to compare with; null for none. */
 type Baseline = (target: Target) => Pick<Target, 'kind' | 'variant'> | null;
 
 /** Compares with another kind in the same variant, such as the floor. */
@@ -29,7 +31,7 @@ export function throughputOf(rounds: Rounds, target: Target): Spread {
   return spreadOf(slicesOf(rounds, target).map((slice) => messagesPerSecond(target, slice)));
 }
 
-/** The median of the ratios of each round, because a disturbance of a round affects both targets. */
+/** The median of the per-round ratios. Noise within a round affects both targets alike. */
 export function ratioOf(rounds: Rounds, target: Target, baseline: Baseline): Spread | null {
   const wanted = baseline(target);
   const other = [...rounds.keys()].find(
@@ -43,7 +45,7 @@ export function ratioOf(rounds: Rounds, target: Target, baseline: Baseline): Spr
   return spreadOf(ratios);
 }
 
-/** CPU in microseconds for each request, by process. */
+/** CPU time per request in microseconds, by process. */
 export function cpuByProcess(slices: readonly Slice[]): Record<string, number> {
   const requests = sum(slices, (slice) => slice.requests);
   const names = Object.keys(slices[0]?.cpuMsBy ?? {});
@@ -87,7 +89,7 @@ export function loadTable(
     ...['target', '', 'messages/s', ...Object.keys(baselines)],
     ...['p50 ms', 'p99 ms', 'p99.9 ms', 'CPU, us a request', 'at its limit'],
   ];
-  // Empty columns, as without variants or peers, are left out.
+  // Omit empty columns, such as those for absent variants or peers.
   const isUsed = columns.map((_, i) => rows.some((row) => row[i] !== '' && row[i] !== null));
   const used = <T>(cells: readonly T[]) => cells.filter((_, i) => isUsed[i]);
   return { title, columns: used(columns), rows: rows.map(used) };

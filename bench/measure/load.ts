@@ -1,21 +1,21 @@
-/** The load generator: a child process that plays slices. */
+/** Controls the load generator, a child process that runs slices. */
 import { type ChildProcess, fork } from 'node:child_process';
 import type { SliceCount, SliceSpec, WorkerAnswer, WorkerOrder } from '../load/worker.ts';
 import { endWithThisProcess } from './running.ts';
 import { cpuMsOf, machineCpuMs } from './usage.ts';
 
-/** The counts of a slice, with the CPU time on both ends. */
+/** The counts of a slice, with the CPU time of the servers and the load generator. */
 export interface Slice extends SliceCount {
-  /** CPU of each watched process and of the load generator while it was measured, in ms. */
+  /** CPU time of each watched process and of the load generator during the measurement, in ms. */
   readonly cpuMsBy: Readonly<Record<string, number>>;
-  /** CPU of the whole machine meanwhile, in ms. */
+  /** CPU time of the whole machine during the measurement, in ms. */
   readonly machineMs: number;
 }
 
 /** A slice that is being measured. */
 interface RunningSlice {
   readonly over: Promise<Slice>;
-  /** Ends the slice, if it has no time of its own. */
+  /** Ends a slice that has no fixed duration. */
   end(): Promise<Slice>;
 }
 
@@ -32,12 +32,12 @@ export class LoadGenerator {
     });
   }
 
-  /** Plays one slice. Rejects if any answer is a failure. */
+  /** Runs one slice. Rejects on any error response. */
   async play(spec: SliceSpec, pids: Readonly<Record<string, number>>): Promise<Slice> {
     return (await this.begin(spec, pids)).over;
   }
 
-  /** Begins a slice; resolves when its measurement begins. */
+  /** Starts a slice, and resolves when its measurement begins. */
   begin(spec: SliceSpec, pids: Readonly<Record<string, number>>): Promise<RunningSlice> {
     const usage = () => ({
       machineMs: machineCpuMs(),

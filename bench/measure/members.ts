@@ -1,4 +1,4 @@
-/** Starts members that elect their master, on disk, each of which can be started again. */
+/** Starts a disk-backed cluster with elections, whose members can be restarted. */
 import { join } from 'node:path';
 import { type Health, ReplicatedLogClient } from '../../src/client.ts';
 import { freePort } from '../../test/support/port.ts';
@@ -7,7 +7,7 @@ import { type Environment, type Started, startScript, until } from './processes.
 export interface Member {
   readonly id: string;
   readonly url: string;
-  /** Its present run, or the last one. */
+  /** The current process, or the last one. */
   process: Started;
 }
 
@@ -20,7 +20,7 @@ export class Members {
     this.#start = start;
   }
 
-  /** Starts members a, b, c and so on, and waits until all are complete. */
+  /** Starts members a, b, c and so on, and waits until the cluster is healthy. */
   static async start(count: number, directory: string, env: Environment = {}): Promise<Members> {
     const ports = new Map<string, number>();
     for (const id of 'abcdefghi'.slice(0, count)) ports.set(id, await freePort());
@@ -53,7 +53,10 @@ export class Members {
     member.process = await this.#start(member.id);
   }
 
-  /** Waits until all members are Healthy, complete and follow one master, and returns it. */
+  /**
+   * Waits until all members are Healthy, have all acknowledged entries (`complete`) and follow one
+   * master. Returns that master.
+   */
   whole(): Promise<Member> {
     return until('all members to be complete', async () => {
       const views = await Promise.all(this.urls.map(healthAt));

@@ -4,7 +4,7 @@ import { residentBytesOf } from './usage.ts';
 
 const EVERY_MS = 5;
 
-/** The resident memory before `work` and the most during it. */
+/** The resident memory before `work`, and its peak during `work`. */
 export async function memoryDuring(
   pid: number,
   work: () => Promise<unknown>,
@@ -24,7 +24,7 @@ export async function memoryDuring(
   }
 }
 
-/** The resident memory of a process at rest: the least of what is seen in `forMs`. */
+/** The resident memory of an idle process: the minimum over `forMs`. */
 export async function restingBytes(pid: number, forMs: number): Promise<number> {
   let least = residentBytesOf(pid);
   for (let waited = 0; waited < forMs; waited += 100) {

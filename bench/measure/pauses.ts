@@ -1,4 +1,4 @@
-/** The longest pauses of a node's event loop, measured in the node itself. Only node can measure them. */
+/** The longest event loop pauses of a node, measured inside its process. Works only on Node.js. */
 import { settings } from '../settings.ts';
 import type { Started } from './processes.ts';
 
@@ -12,11 +12,11 @@ export const MEASURING_PAUSES: readonly string[] = isMeasured
 /** In ms; null if it was not measured. */
 export interface LongestPause {
   readonly all: number | null;
-  /** Without the time in which the node waited for a core. */
+  /** Excluding the time spent waiting for a core. */
   readonly own: number | null;
 }
 
-/** Stops a node; returns the longest pauses of its life. */
+/** Stops a node and returns the longest pauses since its start. */
 export async function longestPauseOf(node: Started): Promise<LongestPause> {
   await node.stop('SIGTERM');
   if (!isMeasured) return { all: null, own: null };

@@ -1,4 +1,4 @@
-/** Starts the processes that are measured, on free ports, and reads their logs. */
+/** Starts the measured processes on free ports and reads their logs. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface, type Interface } from 'node:readline';
@@ -8,7 +8,7 @@ import { endWithThisProcess } from './running.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-/** As in the image (Dockerfile), also for the floor. */
+/** The same setting as in the Dockerfile. It also applies to the baseline server. */
 const HUGE_PAGES = { GLIBC_TUNABLES: process.env.GLIBC_TUNABLES ?? 'glibc.malloc.hugetlb=1' };
 
 export type Environment = Readonly<Record<string, string | number | boolean>>;
@@ -62,7 +62,7 @@ export class Started {
     return this.#child.pid as number;
   }
 
-  /** The first line of its log so far with this event that `isMeant`. */
+  /** The first log line so far that has this event and satisfies `matches`. */
   logged(name: string, isMeant: (line: LogLine) => boolean = () => true): LogLine | undefined {
     return this.#log.find((line) => line.event === name && isMeant(line));
   }
@@ -81,7 +81,7 @@ export class Started {
     this.#child.kill(signal);
   }
 
-  /** Sends the signal and waits for the end. */
+  /** Sends the signal and waits for the process to exit. */
   async stop(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     this.signal(signal);
     await this.#ended;

@@ -1,19 +1,22 @@
-/** Holds processes to a share of a core each, as if they had slow machines of their own. Needs Linux and root. */
+/**
+ * Limits processes to a share of a core each, to simulate separate slow machines. Needs Linux and
+ * root.
+ */
 import { existsSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Short, so that a process that has used its share does not stand still for long; in µs. */
+/** The cgroup period in µs. It is short, so that a throttled process does not stall for long. */
 const PERIOD_US = 10_000;
 const IS_V2 = existsSync('/sys/fs/cgroup/cgroup.controllers');
 const ROOT = IS_V2 ? '/sys/fs/cgroup' : '/sys/fs/cgroup/cpu';
 
 const releases = new Set<() => void>();
-// Also after Ctrl-C, and before the processes are killed.
+// Also runs after Ctrl-C, and before the processes are killed.
 process.prependListener('exit', () => {
   for (const release of releases) release();
 });
 
-/** Returns what lets the process go again. Throws where control groups cannot be made. */
+/** Returns a function that removes the limit. Throws if cgroups cannot be created. */
 export function holdTo(pid: number, share: number): () => void {
   const group = join(ROOT, `replicated-log-bench-${pid}`);
   const quotaUs = Math.round(share * PERIOD_US);

@@ -1,7 +1,7 @@
-/** The requests that are sent. */
+/** Builds the raw HTTP requests of the benchmarks. */
 import type { RequestSpec } from '../load/protocol.ts';
 
-/** An append of `count` messages of `bytes` to the floor or to a master. */
+/** An append of `count` messages of `bytes` each, for a master or the baseline server. */
 export function appendRequest(bytes: number, count: number, w: number): RequestSpec {
   const message = 'x'.repeat(bytes);
   const body = JSON.stringify(
@@ -14,7 +14,7 @@ export function getRequest(path: string): RequestSpec {
   return { protocol: 'http', text: `GET ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n` };
 }
 
-/** The text of a POST of JSON. */
+/** A raw POST request with a JSON body. */
 export function post(path: string, body: string): string {
   return (
     `POST ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n` +

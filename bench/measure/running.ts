@@ -1,4 +1,4 @@
-/** The processes and directories of a scenario, which must not outlive it. */
+/** Cleans up the processes and directories of a scenario. */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -13,7 +13,7 @@ process.on('exit', () => {
 });
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(1));
 
-/** Makes sure that the process is killed when this one ends. */
+/** Ensures that the child is killed when this process exits. */
 export function endWithThisProcess(child: ChildProcess): void {
   running.add(child);
   child.once('exit', () => running.delete(child));
@@ -27,7 +27,7 @@ export function temporaryDirectory(parent: string): string {
   return directory;
 }
 
-/** Ends all processes, and removes all directories. */
+/** Kills all processes and removes all directories. */
 export async function endAll(): Promise<void> {
   const exits = [...running].map((child) => once(child, 'exit'));
   for (const child of running) child.kill('SIGKILL');

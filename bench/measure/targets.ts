@@ -1,4 +1,4 @@
-/** Targets of the load: where it goes, which request, and which processes work for it. */
+/** Load targets: the port, the request, and the processes that serve it. */
 import type { ProgramSpec } from '../load/programs.ts';
 import type { RequestSpec } from '../load/protocol.ts';
 import type { SliceTimes } from '../settings.ts';
@@ -8,12 +8,14 @@ import { appendRequest } from './requests.ts';
 export interface Target {
   /** `floor`, `w=3`, `redis` ... */
   readonly kind: string;
-  /** How it differs from others of its kind, such as `1024 connections`; may be empty. */
+  /**
+   * What distinguishes it from other targets of its kind, such as `1024 connections`; may be empty.
+   */
   readonly variant: string;
   readonly port: number;
-  /** Where its connections go in turn, if not all to `port`. */
+  /** Ports to distribute the connections over, round-robin; defaults to `port`. */
   readonly ports?: readonly number[];
-  /** Whether it speaks https. */
+  /** Whether to use HTTPS. */
   readonly isTls?: boolean;
   readonly request: RequestSpec | ProgramSpec;
   readonly connections: number;
@@ -21,7 +23,7 @@ export interface Target {
   readonly messages: number;
   /** Processes whose CPU is measured, by name. */
   readonly pids: Readonly<Record<string, number>>;
-  /** Called again and again beside the load. */
+  /** Called repeatedly while the load runs. */
   readonly beside?: () => Promise<unknown>;
 }
 
@@ -34,12 +36,12 @@ export interface AppendOptions {
   readonly bytes?: number;
   readonly messages?: number;
   readonly connections?: number;
-  /** Whether each append has an idempotency key of its own. */
+  /** Whether each append has a unique idempotency key. */
   readonly isKeyed?: boolean;
   readonly isTls?: boolean;
 }
 
-/** The target of appends to the floor or a master. */
+/** Creates a target that appends to a master or the baseline server. */
 export function appending(
   kind: string,
   { port, pids }: Pick<Target, 'port' | 'pids'>,
@@ -58,8 +60,9 @@ export function appending(
 }
 
 /**
- * Loads all targets in turn, a short slice each, in several rounds, so that other load of the machine affects all of
- * them alike. Every second round has the reverse order. A first round does not count.
+ * Interleaves the targets: each round runs one short slice per target, so that background load
+ * affects all of them alike. Every second round reverses the order. The first round is a warm-up
+ * and is discarded.
  */
 export async function alternate(
   load: LoadGenerator,

@@ -1,13 +1,13 @@
 /** The CPU time and resident memory of a process, as Linux reports them. */
 import { readFileSync } from 'node:fs';
 
-/** Linux counts CPU time in hundredths of a second, on every machine it runs on today. */
+/** Linux reports CPU time in hundredths of a second on all current platforms. */
 const TICK_MS = 10;
 
 /** User and system time of a process so far, in ms. */
 export function cpuMsOf(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-  // The name in brackets may have spaces, so the fields are counted behind it.
+  // The command name in parentheses may contain spaces, so count the fields after it.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
 }

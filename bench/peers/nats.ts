@@ -1,4 +1,7 @@
-/** NATS JetStream: three servers, a stream with three replicas in memory, loaded at its leader. */
+/**
+ * NATS JetStream: three servers and an in-memory stream with three replicas. The load goes to the
+ * stream leader.
+ */
 import { freePort } from '../../test/support/port.ts';
 import { ask } from '../load/ask.ts';
 import { NatsProtocol } from '../load/nats.ts';
@@ -33,7 +36,7 @@ export async function startNats(): Promise<Target> {
   };
 }
 
-/** Creates the stream, if it is not there yet, and returns its leader. */
+/** Creates the stream if it does not exist, and returns its leader. */
 async function createStream(port: number): Promise<string | null> {
   const stream = { name: STREAM, subjects: [STREAM], num_replicas: 3, storage: 'memory' };
   const bounded = { ...stream, max_bytes: 2 ** 30, discard: 'old' };

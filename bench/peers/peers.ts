@@ -1,4 +1,4 @@
-/** The alternatives that the log is compared with, if they are installed. */
+/** Peers are the other systems that the log is compared with, if they are installed. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,5 +21,5 @@ export function installedPeers(): Record<Peer, string | null> {
   return { redis: versionOf(redis), etcd: versionOf(etcd), nats: versionOf(nats) };
 }
 
-/** The directory for files that peers always write: in memory, if the machine has such a directory. */
+/** The directory for files that peers cannot avoid writing; a tmpfs if available. */
 export const MEMORY_DIRECTORY = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();

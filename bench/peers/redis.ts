@@ -37,7 +37,7 @@ export async function startRedis(replicaCount: number): Promise<Redis> {
   return { primary, port: primary.port, pids };
 }
 
-/** Makes an empty server a replica, and waits until it has everything. */
+/** Makes an empty server a replica and waits until it is in sync. */
 export async function follow(replica: Started, primaryPort: number): Promise<void> {
   await redis(replica.port, 'REPLICAOF', '127.0.0.1', `${primaryPort}`);
   const isLinked = async () =>

@@ -1,6 +1,6 @@
 /**
- * Draws the chart as an SVG for light and dark pages: bars with whiskers for the ratios to the floor, and panels of lines
- * on logarithmic scales.
+ * Draws the SVG chart for light and dark themes: bars with whiskers for the ratios to the baseline
+ * server, and line panels on logarithmic scales.
  */
 import type { Results } from '../results.ts';
 import type { Series } from '../scenarios/scenario.ts';
@@ -28,7 +28,7 @@ const STYLE = `text{font:13px system-ui,sans-serif;fill:#24292f}.small{font-size
 .title{font-size:15px;font-weight:600}.axis{stroke:#8b949e;stroke-opacity:.35}.whisker{stroke:#24292f;stroke-width:1.5}
 @media(prefers-color-scheme:dark){text{fill:#e6edf3}.small{fill:#9198a1}.whisker{stroke:#e6edf3}}`;
 
-/** The panels of lines, two in a row. */
+/** The line panels, two per row. */
 const PANELS: readonly { readonly panel: Series['panel']; readonly title: string }[][] = [
   [
     { panel: 'batches', title: 'messages a second, by messages in a request' },
@@ -40,7 +40,7 @@ const PANELS: readonly { readonly panel: Series['panel']; readonly title: string
   ],
 ];
 
-/** The chart of one run. Runs of other runtimes add bars, each as a ratio to its own floor. */
+/** Draws the first run. Runs on other runtimes add bars, each relative to its own baseline. */
 export function chart(all: readonly [Results, ...Results[]]): string {
   const [first] = all;
   const bars = barPanel(all, MARGIN + 44);
@@ -73,7 +73,7 @@ function seriesOf({ scenarios }: Results, panel: Series['panel']): Series[] {
     .filter((series) => series.panel === panel)
     .map((series) => ({
       ...series,
-      // A slice without an answer has no figure.
+      // A slice without any response has no value.
       points: series.points.filter(
         ({ value }) => Number.isFinite(value.median) && value.median > 0,
       ),

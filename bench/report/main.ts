@@ -1,6 +1,6 @@
 /**
- * `make bench-report`: prints all tables of the given files of results, in their order, and draws their chart in
- * `docs/benchmark.svg`; without any, of the newest. `docs/benchmark.md` has a choice of these figures.
+ * `make bench-report`: prints all tables of the given result files (default: the newest) and draws
+ * their chart to `docs/benchmark.svg`. `docs/benchmark.md` has a selection of these figures.
  */
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,4 @@
-/** Writes the page of a run: the machine and all tables. */
+/** Renders runs as Markdown: the machine and all tables. */
 import type { Results, ScenarioResult } from '../results.ts';
 import { markdownTable } from './table.ts';
 

@@ -1,17 +1,17 @@
 /** Tables of figures, written as aligned text or as Markdown. */
 import type { Spread } from '../measure/statistics.ts';
 
-/** A text, a figure, a figure with its quartiles, or several figures by name. */
+/** A string, a number, a median with quartiles, or several named numbers. */
 export type Cell = string | number | null | Spread | Readonly<Record<string, number>>;
 
 export interface Table {
   readonly title: string;
-  /** Names with units. */
+  /** Column names, with units. */
   readonly columns: readonly string[];
   readonly rows: readonly (readonly Cell[])[];
 }
 
-/** Three significant digits, and separators of thousands. */
+/** Formats with three significant digits and thousands separators. */
 export function numberText(value: number): string {
   const size = Math.abs(value);
   if (!Number.isFinite(value)) return '-';
@@ -37,7 +37,7 @@ function isSpread(cell: Cell): cell is Spread {
   return typeof cell === 'object' && cell !== null && 'median' in cell;
 }
 
-/** Aligned columns: numbers to the right, texts to the left. */
+/** Renders aligned columns: numbers right-aligned, text left-aligned. */
 export function textTable({ title, columns, rows }: Table): string {
   const lines = [columns, ...rows.map((row) => row.map(cellText))];
   const widths = columns.map((_, i) => Math.max(...lines.map((line) => line[i]?.length ?? 0)));

@@ -1,4 +1,4 @@
-/** All scenarios, in the order they run in. */
+/** All scenarios, in run order. */
 import { anywhere } from './anywhere.ts';
 import { batches } from './batches.ts';
 import { catchUp } from './catch-up.ts';

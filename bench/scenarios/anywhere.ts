@@ -1,4 +1,4 @@
-/** What it costs that clients append at any member: it passes the append on to the master. */
+/** The cost of forwarding: clients append to any member, which forwards to the master. */
 import { loadTable, variantOf } from '../measure/load-table.ts';
 import { Members } from '../measure/members.ts';
 import { temporaryDirectory } from '../measure/running.ts';

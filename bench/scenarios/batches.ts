@@ -8,7 +8,10 @@ import { startFloor } from './floor.ts';
 import type { Scenario } from './scenario.ts';
 import { seriesByKind } from './series.ts';
 
-/** The largest batches use fewer connections, or a slice would see at most one round of answers. */
+/**
+ * The largest batches use fewer connections. Otherwise a slice would see at most one round of
+ * responses.
+ */
 const SIZES = [
   { messages: 10, connections: 64 },
   { messages: 100, connections: 64 },

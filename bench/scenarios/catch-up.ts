@@ -1,4 +1,4 @@
-/** An empty secondary: how long it takes until it holds a large log, and how much that slows appends. */
+/** Catch-up of an empty secondary on a large log: its duration, and its effect on appends. */
 import { freePort } from '../../test/support/port.ts';
 import { type Arrival, arrival, arrivalRow, arrivalTable } from '../measure/arrival.ts';
 import { fill, health, startMaster, startSecondary, untilStatus } from '../measure/cluster.ts';
@@ -12,7 +12,7 @@ import { settings } from '../settings.ts';
 import type { Context, Scenario } from './scenario.ts';
 
 const { messages } = settings;
-/** Short, because the transfer is measured, not the time until the master notices the secondary. */
+/** Short, to measure the transfer and not the time to detect the secondary. */
 const HEARTBEAT_INTERVAL_MS = 100;
 
 export const catchUp: Scenario = {
@@ -56,7 +56,7 @@ export const catchUp: Scenario = {
   },
 };
 
-/** Starts the second secondary, waits until it holds the log, and kills it. */
+/** Starts the second secondary, waits until it has caught up, and kills it. */
 async function join(
   master: Started,
   port: number,

@@ -1,4 +1,4 @@
-/** From one client to a thousand: the latency of one, the throughput of many. */
+/** Latency and throughput from 1 to 1024 connections. */
 import { startCluster } from '../measure/cluster.ts';
 import { loadTable, variantOf, versus } from '../measure/load-table.ts';
 import { spreadOf } from '../measure/statistics.ts';

@@ -1,4 +1,6 @@
-/** The cost of durability: on disk with and without fsync, beside memory; and the time of an fsync. */
+/**
+ * The cost of durability: memory against disk with and without fsync, and the latency of one fsync.
+ */
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Latencies } from '../load/latencies.ts';

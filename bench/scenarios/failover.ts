@@ -1,4 +1,4 @@
-/** A master that dies, hangs or hands over: for how long a client that appends without pause has no receipt. */
+/** Write downtime seen by a client when the master is killed, hangs or transfers leadership. */
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { type Member, Members } from '../measure/members.ts';
 import { temporaryDirectory } from '../measure/running.ts';
@@ -11,7 +11,7 @@ const ROUNDS = settings.isQuick ? 2 : 50;
 /** How many appends must have succeeded after the fault. */
 const APPENDS_AFTER = 10;
 
-/** What happens to a master, and how its member comes back. */
+/** A fault of the master, and how to undo it. */
 interface Fault {
   readonly name: string;
   hurt(master: Member): Promise<unknown>;
@@ -54,7 +54,7 @@ export const failover: Scenario = {
   },
 };
 
-/** Plays the fault under a client that appends one message after the other. */
+/** Injects the fault while a client appends sequentially. Returns the longest append, in ms. */
 async function longestAppend(members: Members, { hurt, heal }: Fault): Promise<number> {
   const master = await members.whole();
   const client = new ReplicatedLogClient({ nodes: members.urls });

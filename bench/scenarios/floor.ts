@@ -1,4 +1,6 @@
-/** Starts the floor that every scenario of appends is compared with. */
+/**
+ * Starts the baseline server (`floor` in the results) that the append scenarios are compared with.
+ */
 import { startScript } from '../measure/processes.ts';
 
 export async function startFloor() {

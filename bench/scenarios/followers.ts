@@ -1,4 +1,7 @@
-/** Many followers of the health of an idle and of a busy cluster: their cost for the master and for other requests. */
+/**
+ * Many subscribers to the `/health` stream of an idle or busy cluster: their cost in master CPU and
+ * in latency of other requests.
+ */
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ask } from '../load/ask.ts';
@@ -32,7 +35,7 @@ export const followers: Scenario = {
           ...(await Promise.all(Array.from({ length: more }, () => follow(master.port)))),
         );
       }
-      // Until the master has finished connecting as well.
+      // Let the master finish setting up the connections.
       await sleep(2000);
       for (const isBusy of [false, true]) {
         const name = `${count.toLocaleString('en-US')}, ${isBusy ? '20 appends a second' : 'idle'}`;
@@ -45,7 +48,7 @@ export const followers: Scenario = {
   },
 };
 
-/** Follows the health, and reads all events. Resolves at the first one. */
+/** Subscribes to `/health` and drains the events. Resolves on the first event. */
 function follow(port: number): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect({ port, host: '127.0.0.1' });

@@ -1,4 +1,7 @@
-/** Whether a cluster takes more appends with each node that clients may ask, where nodes do not share their processors. */
+/**
+ * Whether throughput grows when clients spread their appends over all nodes and each node has its
+ * own CPU.
+ */
 import { startSecondary } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
 import { Members } from '../measure/members.ts';
@@ -10,7 +13,7 @@ import type { Scenario } from './scenario.ts';
 
 const [MEMBERS, READERS, SHARE] = [5, 6, 0.1];
 const AT_MASTER = 'at the master';
-/** Slow nodes must not be taken for dead ones. */
+/** Slow nodes must not be treated as down. */
 const PATIENT = { ELECTION_TIMEOUT_MS: 30_000, HEARTBEAT_TIMEOUT_MS: 10_000 };
 
 export const frontEnds: Scenario = {
@@ -32,7 +35,7 @@ export const frontEnds: Scenario = {
         appending(`${connections} connections`, server, { w: 2, variant, connections });
       return [at(AT_MASTER), { ...at('at all nodes'), ports }];
     });
-    // The compiler is done first: with a tenth of a core it would take minutes.
+    // Warm up the JIT first. With a tenth of a core that would take minutes.
     await alternate(load, targets, {
       ...settings.times,
       rounds: 0,

@@ -1,4 +1,4 @@
-/** Appends with an idempotency key each: the cost of a key in time and memory, also when there are many. */
+/** The time and memory cost of idempotency keys, also with millions of them. */
 import { startCluster, startMaster, startSecondary } from '../measure/cluster.ts';
 import { loadTable, versus } from '../measure/load-table.ts';
 import { restingBytes } from '../measure/memory.ts';

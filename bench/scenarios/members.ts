@@ -1,4 +1,4 @@
-/** What it costs that a cluster elects its master: throughput beside a fixed one, and CPU time without work. */
+/** The cost of elections: throughput compared with a fixed master, and idle CPU time. */
 
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -35,13 +35,13 @@ export const members: Scenario = {
   },
 };
 
-/** CPU time of five members that have nothing to do but their heartbeats. */
+/** CPU time of five idle members, which only exchange heartbeats. */
 async function idle(): Promise<Table> {
   await endAll();
   const five = await Members.start(5, temporaryDirectory(settings.diskDirectory));
   const { id } = await five.whole();
   const used = () => Object.values(five.pids).map(cpuMsOf);
-  await sleep(IDLE_MS / 4); // what a start leaves to do
+  await sleep(IDLE_MS / 4); // let startup work finish
   const before = used();
   await sleep(IDLE_MS);
   const after = used();

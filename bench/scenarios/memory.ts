@@ -1,4 +1,4 @@
-/** Resident memory for each message, on every node; and a very large log. */
+/** Resident memory per message on every node, and the behaviour of a very large log. */
 import { fill, startCluster, startMaster } from '../measure/cluster.ts';
 import { LoadGenerator } from '../measure/load.ts';
 import { restingBytes } from '../measure/memory.ts';
@@ -37,7 +37,7 @@ async function bytesPerMessage(): Promise<Table> {
   return { title: memory.shows, columns, rows };
 }
 
-/** A master alone, with the default heap: the longest delays of its event loop and of a probe. */
+/** The longest event loop pause and probe latency of a standalone master with the default heap. */
 async function manyMessages(): Promise<Table> {
   const master = await startMaster([], {}, MEASURING_PAUSES);
   const fresh = residentBytesOf(master.pid);

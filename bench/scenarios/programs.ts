@@ -1,4 +1,7 @@
-/** What a program gets that awaits each append: by our client, a bare `fetch`, and the clients of Redis and NATS. */
+/**
+ * Throughput of an application that awaits each append: with our client, bare `fetch`, and the
+ * Redis and NATS clients.
+ */
 import { createRequire } from 'node:module';
 import type { LibraryName } from '../load/programs.ts';
 import { startCluster } from '../measure/cluster.ts';
@@ -9,7 +12,7 @@ import { startRedis } from '../peers/redis.ts';
 import { settings } from '../settings.ts';
 import type { Context, Scenario } from './scenario.ts';
 
-/** Appends that a program makes at the same time. */
+/** The numbers of concurrent appends. */
 const AT_ONCE = [1, 64, 1000];
 
 export const programs: Scenario = {

@@ -1,4 +1,4 @@
-/** Readers that join a cluster, one of them slow: what they cost those who append. */
+/** The effect of read replicas, one of them slow, on append throughput. */
 import { type Cluster, masterHealth, startCluster, startSecondary } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
 import { until } from '../measure/processes.ts';
@@ -24,7 +24,7 @@ export const readers: Scenario = {
   },
 };
 
-/** Starts the readers one after the other, and waits until the master sends its log to all. */
+/** Starts the read replicas in sequence, and waits until the master replicates to all of them. */
 async function join({ master }: Cluster): Promise<void> {
   const JOIN = `http://127.0.0.1:${master.port}`;
   for (let number = 1; number <= READERS; number += 1) {

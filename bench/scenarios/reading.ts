@@ -1,4 +1,7 @@
-/** A whole log in one answer: its time beside prepared buffers, its memory, and how much it slows appends. */
+/**
+ * Reading a whole log in one response: time compared with prepared buffers, memory, and the effect
+ * on appends.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { askAndStall, readAll } from '../load/reader.ts';
 import { fill, startCluster } from '../measure/cluster.ts';
@@ -14,7 +17,7 @@ import type { Context, Scenario } from './scenario.ts';
 const { messages } = settings;
 const STALLED = 20;
 const STALL_MS = 1000;
-/** The log grows during the measurement; the limit keeps the answer the same. */
+/** The log grows during the measurement. The limit keeps the response constant. */
 const PATH = `/messages?limit=${messages}`;
 
 export const reading: Scenario = {

@@ -1,4 +1,6 @@
-/** A new master over secondaries with a large log: how long it takes until it accepts appends. */
+/**
+ * The time until a new master has recovered a large log from its secondaries and accepts appends.
+ */
 import { fill, health, startCluster, startMaster } from '../measure/cluster.ts';
 import { spreadOf } from '../measure/statistics.ts';
 import { settings } from '../settings.ts';

@@ -1,4 +1,6 @@
-/** A log that lets its oldest messages go: memory and disk while very many are appended, and a large trim at once. */
+/**
+ * Retention: memory and disk usage over very many appends, and the pause caused by one large trim.
+ */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -95,7 +97,7 @@ function bytesIn(directory: string): number {
   return sizes.reduce((sum, size) => sum + size, 0);
 }
 
-/** What others notice when an operator lets nearly all of a large log go. */
+/** The latency of other requests while nearly all of a large log is trimmed. */
 async function trimAtOnce(): Promise<Table> {
   const master = await startMaster([]);
   await fill(master, TRIMMED, 1);

@@ -1,4 +1,7 @@
-/** A secondary that comes back: killed and now empty, or stopped and continued with its log. */
+/**
+ * Catch-up of a returning secondary: killed and restarted empty, or paused and resumed with its
+ * log.
+ */
 import { type Arrival, arrival, arrivalRow, arrivalTable } from '../measure/arrival.ts';
 import {
   type Cluster,

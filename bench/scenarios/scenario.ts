@@ -1,4 +1,4 @@
-/** The parts of a scenario: a name, what it shows, and a run that returns tables and series. */
+/** The scenario interface: a name, a description, and a run that returns tables and series. */
 import type { LoadGenerator } from '../measure/load.ts';
 import type { Spread } from '../measure/statistics.ts';
 import type { Peer } from '../peers/peers.ts';
@@ -6,7 +6,7 @@ import type { Table } from '../report/table.ts';
 
 export interface Context {
   readonly load: LoadGenerator;
-  /** The peers that are loaded as well; all are installed. */
+  /** The installed peers to benchmark as well. */
   readonly peers: ReadonlySet<Peer>;
 }
 
@@ -24,8 +24,8 @@ export interface Outcome {
 
 export interface Scenario {
   readonly name: string;
-  /** In one sentence. */
+  /** A one-sentence description. */
   readonly shows: string;
-  /** Processes that it starts are ended after it. */
+  /** Any processes that it starts are killed afterwards. */
   run(context: Context): Promise<Outcome>;
 }

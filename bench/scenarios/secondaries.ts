@@ -1,4 +1,4 @@
-/** More secondaries; one that hangs or is slow; and clients that wait for it. */
+/** The effect of more secondaries, of a hung or slow secondary, and of clients that wait for it. */
 import { connect } from 'node:net';
 import { type Cluster, health, masterHealth, startCluster } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
@@ -68,10 +68,10 @@ async function wait(master: Started, count: number): Promise<void> {
   const awaiting = getRequest('/messages/1?w=3');
   for (let i = 0; i < count; i += 1) {
     const socket = connect({ port: master.port, host: '127.0.0.1' });
-    // They are still connected when the master is ended.
+    // The sockets are still connected when the master is killed.
     socket.on('error', () => {});
     socket.write((i % 2 === 0 ? append : awaiting).text);
-    // The first message must be there before it is awaited.
+    // The first message must exist before a client can wait for it.
     if (i === 0) await until('a message', async () => (await health(master)).length > 0);
   }
   await until('waiting clients', async () => (await masterHealth(master)).waiting === count);

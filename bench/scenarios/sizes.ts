@@ -25,7 +25,7 @@ export const sizes: Scenario = {
       appending('w=1', cluster, { ...size, w: 1 }),
       appending('w=3', cluster, { ...size, w: 3 }),
     ]);
-    // Every node keeps all messages, so a long run of large ones would fill the memory.
+    // Every node retains all messages, so a long run with large messages would exhaust the memory.
     const { rounds, warmUpMs, measureMs } = settings.times;
     const shortMs = Math.max(200, measureMs / 2);
     const times = { rounds: Math.min(rounds, 5), warmUpMs, measureMs: shortMs, firstMs: shortMs };

@@ -1,4 +1,4 @@
-/** What a front end for streams takes, beside our client at the same cluster, and how much memory it needs. */
+/** Throughput of the streams gateway compared with our client, and its memory usage. */
 import { startCluster } from '../measure/cluster.ts';
 import { loadTable, versus } from '../measure/load-table.ts';
 import { restingBytes } from '../measure/memory.ts';
@@ -19,7 +19,8 @@ export const streams: Scenario = {
   shows:
     'appends of 100 bytes to a stream, w=2, 64 connections, beside our client, the master and a bare server',
   async run({ load }) {
-    // Each has a log of its own: a front end would have to read what the program appends.
+    // Use separate clusters. Otherwise the gateway would have to consume the appends of the other
+    // targets.
     const [own, other] = [await startFrontEnd(), await startCluster(2)];
     await fetch(`${own.url}/s`, { method: 'PUT', headers: JSON_TYPE });
     const floor = await startScript('bench/targets/floor.ts');
@@ -60,7 +61,7 @@ async function startFrontEnd() {
   };
 }
 
-/** Resident bytes of the front end and of the master, for streams and then for messages. */
+/** Resident bytes per stream and per message, for the gateway and the master. */
 async function memory(): Promise<Table> {
   const { url, pids, master } = await startFrontEnd();
   const count = settings.messages / 40;

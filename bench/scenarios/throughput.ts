@@ -1,4 +1,7 @@
-/** Appends of one message, from 64 connections: the floor, every write concern, and the peers. */
+/**
+ * Single-message appends from 64 connections: the baseline server, every write concern, and the
+ * peers.
+ */
 import { startCluster } from '../measure/cluster.ts';
 import { loadTable, ratioOf, versus } from '../measure/load-table.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';

@@ -1,4 +1,4 @@
-/** What TLS costs: a cluster that speaks https, to its clients and between its nodes, beside one that speaks http. */
+/** The cost of TLS: HTTPS for clients and between nodes, compared with plain HTTP. */
 import { Authority } from '../../test/support/certificates.ts';
 import { type Cluster, startCluster, startMaster, startSecondary } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
@@ -24,7 +24,7 @@ export const tls: Scenario = {
   },
 };
 
-/** A master and two secondaries that speak https; the master takes appends. */
+/** Starts a master and two secondaries with HTTPS, and waits until the master accepts appends. */
 async function startSecureCluster(): Promise<Cluster> {
   const authority = new Authority({ after: (remove) => process.once('exit', remove) });
   const { certFile, keyFile } = authority.issue();

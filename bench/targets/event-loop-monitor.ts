@@ -1,19 +1,19 @@
 /**
- * Loaded into a node by `--import`: prints at its end the longest pause of its event loop, and the longest without the time
- * in which it had to wait for a core (Linux: `schedstat` of the main thread).
+ * Loaded into a node with `--import`. On exit it prints the longest event loop pause, both in total
+ * and excluding time spent waiting for a core (from the main thread's `schedstat` on Linux).
  */
 import { existsSync, readFileSync, writeSync } from 'node:fs';
 
-/** How often it looks, in ms; shorter pauses are not seen. */
+/** The sampling interval in ms. Shorter pauses are not detected. */
 const LOOK_MS = 5;
-/** Loading a program is one long pause, which harms nobody. */
+/** Skip startup: loading the modules is one long but harmless pause. */
 const START_MS = 500;
 const SCHEDSTAT = '/proc/self/schedstat';
 const hasSchedstat = existsSync(SCHEDSTAT);
 
 let [last, lastWaited, maxMs, ownMaxMs] = [0, 0, 0, 0];
 
-/** How long the main thread could run and had no core so far, in ms. */
+/** The total time that the main thread has been runnable without a core, in ms. */
 function waited(): number {
   return hasSchedstat ? Number(readFileSync(SCHEDSTAT, 'latin1').split(' ')[1]) / 1e6 : 0;
 }

@@ -1,6 +1,6 @@
 /**
- * The floor, which every service on `node:http` is compared with: a bare server that reads a body, parses it, stores
- * the message and answers 201. It listens on a free port, which it prints.
+ * The baseline server (`floor` in the results): a bare `node:http` server that parses the body,
+ * stores the message and returns 201. It listens on a free port and prints it.
  */
 import http from 'node:http';
 

@@ -1,6 +1,6 @@
 /**
- * The floor of reading: a bare `node:http` server that answers with a log of `MESSAGES` messages of 100 bytes, from
- * prepared buffers of 1 MiB each. It writes the next one when there is room.
+ * The baseline for reads: a bare `node:http` server that returns a log of `MESSAGES` 100-byte
+ * messages from prepared 1 MiB buffers, respecting backpressure.
  */
 import http, { type ServerResponse } from 'node:http';
 

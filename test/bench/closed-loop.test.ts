@@ -1,4 +1,4 @@
-/** The loop against a real server: it counts every answer, and fails on the first bad one. */
+/** The closed loop against a real server: it counts every response and fails on the first error. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import http from 'node:http';
@@ -24,7 +24,7 @@ test('more connections than are opened at once: all are there, and every answer 
   const port = await serve(t, (req, res) => {
     served += 1;
     sockets.add(req.socket);
-    // In two pieces, so that answers are split.
+    // Write in two chunks, so that responses are split.
     res.writeHead(200, { 'Content-Length': 4 }).write('ab');
     setImmediate(() => res.end('cd'));
   });

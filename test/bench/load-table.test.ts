@@ -1,4 +1,4 @@
-/** The table of slices: ratios by round, CPU by process, saturated processes. */
+/** The load table: per-round ratios, CPU by process, and saturated processes. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { Slice } from '../../bench/measure/load.ts';

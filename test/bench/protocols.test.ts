@@ -1,4 +1,4 @@
-/** Where answers end: whole, in every possible split, behind others, and when they are failures. */
+/** Response framing: complete, split at every offset, after another response, and errors. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { NatsProtocol } from '../../bench/load/nats.ts';

@@ -1,4 +1,4 @@
-/** Tables as text and Markdown, and the chart as SVG that can be read. */
+/** Rendering of tables as text and Markdown, and of the chart as SVG. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { chart } from '../../bench/report/chart.ts';

@@ -5,9 +5,9 @@ import { startCluster } from '../support/local.ts';
 import { suitsReaders } from './axe.ts';
 import { itSees, open, skip } from './browser.ts';
 
-/** More than fit, and too long for a line. */
+/** More messages than fit on screen, each too long for one line. */
 const MESSAGES = Array(300).fill('x'.repeat(300));
-/** The page's policy would block axe, as it should. */
+/** The web UI's CSP would correctly block axe. */
 const OPTIONS = { bypassCSP: true, hasTouch: true, tolerated: /401|503|ERR_|Failed to load/ };
 
 describe('everybody can read the page', { skip, concurrency: 2 }, () => {
@@ -26,7 +26,7 @@ describe('everybody can read the page', { skip, concurrency: 2 }, () => {
     await suitsReaders(page, 'a token is wrong');
     await page.enter('#token', 'a-secret');
     await page.locator('#token-form').waitFor({ state: 'hidden' });
-    // Later than axe takes on a busy machine.
+    // Longer than axe takes on a busy machine.
     await put(`${master.url}/secondaries/s2/faults`, { delayMs: 600_000 }, as);
     await appended(master, { messages: MESSAGES, w: 2 }, as);
     await page.untilStates('300', 'visible', 'visible', 'buffered');
@@ -34,7 +34,7 @@ describe('everybody can read the page', { skip, concurrency: 2 }, () => {
     await page.openNode('s2');
     await page.locator('#delayMs-s2:enabled').waitFor();
     await suitsReaders(page, 'a secondary is late, and its faults are open');
-    // On a phone it covers what is below.
+    // On a phone the panel covers the controls below it.
     await page.click('#panel-close');
     await page.click('#self-check-start');
     await page.locator('.step[data-state="running"]').waitFor();

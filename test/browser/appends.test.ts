@@ -18,7 +18,7 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
     const { master, startSecond } = await startDegraded(t);
     const page = await open(t, master, { mode: 'degraded' });
     await page.untilSaid('s2 is away · appends go on');
-    // More than a browser has connections, so that waiting appends must not occupy them.
+    // More appends than the browser has connections, so waiting appends must not occupy one.
     for (let i = 1; i <= 8; i += 1) await page.compose(`waits ${i}`, 'all');
     await page.click('#more-open');
     await page.selectOption('#wait', '0');
@@ -32,7 +32,7 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
     await panel
       .getByText(/It was not heard yet.*(Next attempt in|Trying now).*ECONNREFUSED/)
       .waitFor();
-    // The appends that the page follows count as waiting clients, like the one that the master knows.
+    // Appends tracked by the web UI count as waiting clients, like those that wait on the master.
     await page.untilSaid('8 clients wait');
     const client = new AbortController();
     append(master, { message: 'elsewhere', w: 3 }, {}, client.signal).catch(() => {});
@@ -51,7 +51,7 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
     const s1 = await startSecondary(t, { NODE_ID: 's1' });
     const ports = [s1.port, await freePort()];
     const master = await startRecovered(t, ports, FAST);
-    // A stopped process would not end.
+    // A process paused by SIGSTOP would not exit.
     t.after(() => s1.wake());
     const page = await open(t, master, {
       mode: 'degraded',
@@ -64,7 +64,8 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
     await startMaster(t, ports, { ...FAST, PORT: master.port });
     await page.untilMode('recovering');
     s1.wake();
-    // To a master without memory, the remaining secondary may hold what was acknowledged.
+    // The restarted master has lost its state, and the other secondary may have acknowledged
+    // entries.
     await page.untilSaid(
       'It waits: s2 does not answer and may hold messages that were acknowledged',
     );
@@ -133,10 +134,10 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
     const give = (token: string) => page.enter('#token', token);
     await page.submit('with a token');
     await page.getByText('Nothing was appended. The node requires a token').waitFor();
-    // It cannot be sent in a header.
+    // This token cannot be sent in a header.
     await give('falsch→');
     await page.getByText('A token has letters, digits and signs of ASCII only').waitFor();
-    // While it is checked, no other request uses it.
+    // No other request uses the token while it is being validated.
     const tried = new Promise<Route>((resolve) => page.route('**/messages?limit=1', resolve));
     await give('a-wrong-one');
     const trial = await tried;

@@ -1,4 +1,4 @@
-/** Whether everybody can read the page. */
+/** Accessibility checks of the web UI with axe. */
 import assert from 'node:assert/strict';
 import axe from 'axe-core';
 import type { Page } from 'playwright-core';
@@ -8,10 +8,13 @@ const LOOKS = [
   { colorScheme: 'light', width: 1280 },
   { colorScheme: 'dark', width: 360 },
 ] as const;
-/** How bright the background is, from 0 to 255. */
+/** The brightness of the background, from 0 to 255. */
 const BRIGHTNESS = 'Number(/\\d+/.exec(getComputedStyle(document.body).backgroundColor)[0])';
 
-/** Checks that axe finds nothing wrong with the page as it is now, light, and dark on a phone, and that nothing is beside it. */
+/**
+ * Asserts that the current view has no axe violations and no horizontal overflow, in light mode on
+ * a desktop and dark mode on a phone.
+ */
 export async function suitsReaders(page: Page, state?: string): Promise<void> {
   for (const { colorScheme, width } of LOOKS) {
     await page.emulateMedia({ colorScheme });
@@ -23,7 +26,7 @@ export async function suitsReaders(page: Page, state?: string): Promise<void> {
   }
 }
 
-/** The violations that axe finds, each rule with its places. */
+/** The axe violations, as rule and element. */
 async function violations(page: Page): Promise<string[]> {
   await page.addScriptTag({ content: axe.source });
   const found = await page.evaluate(

@@ -1,6 +1,6 @@
 /**
- * A browser for tests of the page, if one is installed: `CHROMIUM` names it, or it is searched for where
- * packages install it. Every page is watched: its console, its errors, and its requests.
+ * Launches a browser for the web UI tests, if one is installed: the path in `CHROMIUM`, or a
+ * standard package location. Records the console output, errors and requests of every page.
  */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
@@ -17,22 +17,22 @@ import { answersOf } from '../support/described.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { logPage } from './page.ts';
 
-/** The headless shell is the same browser without its own windows: it needs half the time. */
+/** The headless shell is the same browser without its UI, and takes half the time. */
 const INSTALLED = ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium'];
 const CHROMIUM = process.env.CHROMIUM ?? INSTALLED.find(existsSync) ?? '/usr/bin/chromium';
 
-/** Why there are no tests here; false if there are. */
+/** The reason to skip the browser tests; false if they can run. */
 export const skip = existsSync(CHROMIUM) ? false : `there is no browser: ${CHROMIUM} is missing`;
 
-/** The header of an answer that a test gives in place of the node. */
+/** The header that marks a response as mocked by a test. */
 export const PLAYED = 'x-played';
 
-/** For each test, how its pages are closed. */
+/** The functions that close each test's pages. */
 const closers = new WeakMap<TestContext, (() => Promise<void>)[]>();
 
 /**
- * A test whose pages are closed before its nodes are stopped: hooks run in the order in which they were
- * registered, and a page would complain that its master is gone.
+ * Defines a test whose pages are closed before its nodes stop. Hooks run in registration order, and
+ * a page that outlived its master would log errors.
  */
 export function itSees(name: string, body: (t: TestContext) => Promise<void>): void {
   it(name, async (t) => {
@@ -47,37 +47,39 @@ export function itSees(name: string, body: (t: TestContext) => Promise<void>): v
 
 let browser: Promise<Browser> | null = null;
 
-/** The browser of this test process. */
+/** Returns the browser of this test process, launching it on first use. */
 export function launch(): Promise<Browser> {
   browser ??= chromium.launch({ executablePath: CHROMIUM, args: ['--disable-gpu'] });
   return browser;
 }
 
-/** Closes it. */
+/** Closes the browser. */
 export async function quit(): Promise<void> {
   await (await browser)?.close();
   browser = null;
 }
-// All files of tests that a process runs share it.
+// All test files in a process share the browser.
 atEnd(quit);
 
 /**
- * Another program has changed the network of this machine; the page asks again. Or the master was silent on a busy machine, and
- * the page has looked for another one, also at a node that has joined since it was opened.
+ * Errors caused by the environment. Either another program changed the machine's network, and the
+ * web UI retries; or the master stalled on a busy machine, and the web UI probed a node that joined
+ * after loading, which its CSP blocks.
  */
 const NOT_OURS = /ERR_NETWORK_CHANGED|\/health.{1,40}violates/;
 
 interface OpenOptions extends BrowserContextOptions {
   readonly tolerated?: RegExp;
-  /** Waits until the page shows this mode. */
+  /** Wait until the web UI shows this mode. */
   readonly mode?: string;
-  /** Opens it as another tab of the same browser. */
+  /** Open a new tab in the browser context of this page. */
   readonly beside?: Page | undefined;
 }
 
 /**
- * Opens the page of a node. Each of its `complaints` (warnings and errors on its console, uncaught errors, violations of its
- * policy) fails the test, unless `tolerated` matches it. `asked` has the methods and paths of its requests.
+ * Opens the web UI of a node. Any entry in `errors` (console warnings and errors, uncaught
+ * exceptions, CSP violations) fails the test unless `tolerated` matches it. `requests` lists the
+ * method and path of each request.
  */
 export async function open(
   t: TestContext,
@@ -121,12 +123,15 @@ export async function open(
   return Object.assign(page, { complaints, asked });
 }
 
-/** Checks a node's answer to the page against the description; a stream of events never ends. */
+/**
+ * Checks a finished response against the OpenAPI description. Event streams never finish and are
+ * not checked.
+ */
 async function hold(request: Request): Promise<void> {
   const { protocol, port, pathname, search } = new URL(request.url());
   if (protocol === 'data:') return;
   const holdAnswer = answersOf(Number(port));
-  // The answers to a page that was left or closed are lost.
+  // Responses are unavailable once the page has navigated away or closed.
   const answer = await answerTo(request).catch(() => null);
   if (answer === null) return;
   const { status, headers, body } = answer;
@@ -137,7 +142,7 @@ async function hold(request: Request): Promise<void> {
 async function answerTo(request: Request) {
   const response = await request.response();
   if (response === null) return null;
-  // All headers of a 304 are few; the others are those of the answer that the browser had kept.
+  // For a 304, `allHeaders` returns only a few headers; the rest come from the cached response.
   const headers = Object.entries({ ...response.headers(), ...(await response.allHeaders()) });
   return { status: response.status(), headers, body: await response.text() };
 }

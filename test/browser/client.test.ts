@@ -1,4 +1,4 @@
-/** The client in the page of a front end, whose server passes its requests on to the nodes. */
+/** The TypeScript client in a web app whose server proxies requests to the nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +8,7 @@ import { waitFor } from '../support/wait.ts';
 import { itSees, open, skip } from './browser.ts';
 import { startByPath } from './proxy.ts';
 
-/** The program of the page. Without https there is no `randomUUID`. */
+/** The web app's script. It deletes `randomUUID`, which is unavailable without HTTPS. */
 const PROGRAM = `import { ReplicatedLogClient } from './client.ts';
 delete Crypto.prototype.randomUUID;
 const at = (...names) => new ReplicatedLogClient({ nodes: names.map((name) => location.origin + '/' + name) });
@@ -22,7 +22,7 @@ document.title = JSON.stringify({ acked: acked.length, seen, read: read.length, 
 at('nobody').append('Hello');
 `;
 
-/** Fails if something is imported that browsers do not have. */
+/** Bundles the script. Fails if it imports a module that browsers do not have. */
 async function bundled(): Promise<string> {
   const src = fileURLToPath(new URL('../../src', import.meta.url));
   const { outputFiles } = await build({

@@ -1,4 +1,4 @@
-/** The form for appends: what it takes, what it offers, and what it does when no answer comes. */
+/** The append form: its input, its options, and retries after a lost response. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { describe } from 'node:test';
@@ -10,7 +10,7 @@ import { itSees, open, skip } from './browser.ts';
 
 const LONG = 'long '.repeat(5000);
 
-/** Runs a command in a shell, and returns what it prints. */
+/** Runs a shell command and returns its stdout. */
 async function inShell(command: string): Promise<string> {
   const shell = spawn('sh', ['-c', command], { stdio: ['ignore', 'pipe', 'ignore'] });
   return (await shell.stdout.toArray()).join('');
@@ -39,7 +39,7 @@ describe('the composer, by its text and its answer', { skip }, () => {
     await page.keyboard.type('two');
     await page.keyboard.press('Enter');
     await appended('one\ntwo');
-    // Nothing is appended by one Enter too many, or by a double click.
+    // An extra Enter or a double click appends nothing.
     await page.keyboard.press('Enter');
     await page.getByText('To append an empty message, press the button.').waitFor();
     await page.fill('#text', LONG);
@@ -58,7 +58,7 @@ describe('the composer, by its text and its answer', { skip }, () => {
     wanted.push(`it's "$HOME"\n\\`);
     assert.deepEqual(await messages(master), wanted);
 
-    // What got no answer can be sent again, and the log has it once.
+    // An append without a response can be retried, and is stored once.
     const lose = async (text: string, act: (route: Route) => Promise<unknown>) => {
       await page.route('**/messages', act, { times: 1 });
       await page.submit(text);

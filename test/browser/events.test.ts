@@ -1,4 +1,4 @@
-/** A browser's own `EventSource` on the log, while its node stops and comes back empty. */
+/** A native `EventSource` on the log, while its node is killed and restarts empty. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { appended, health, put } from '../support/client.ts';
@@ -7,13 +7,13 @@ import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import { itSees, open, skip } from './browser.ts';
 
-/** `EventSource.readyState`; one that is closed never connects again. */
+/** Values of `EventSource.readyState`. A closed source never reconnects. */
 const [CONNECTING, OPEN] = [0, 1];
 
 describe("a browser's EventSource", { skip }, () => {
   itSees('waits at a secondary that is still empty, and is filled late', async (t) => {
     const { master, s1 } = await startCluster(t);
-    // A document of the same origin that has no policy.
+    // A same-origin document without a CSP.
     const document = { url: `${s1.url}/livez` };
     const page = await open(t, document, { tolerated: /Failed to load|ERR_/ });
     await page.evaluate(`{
@@ -26,7 +26,7 @@ describe("a browser's EventSource", { skip }, () => {
       waitFor(`the state ${state}`, async () => {
         return (await page.evaluate('source.readyState')) === state;
       });
-    /** Waits until it has seen this many messages: from the first to the last, each once and in order. */
+    /** Waits for this many messages, and asserts that each arrived once and in order. */
     const until = async (length: number) => {
       const seen = () => page.evaluate('seen') as Promise<string[]>;
       await waitFor(`${length} messages`, async () => (await seen()).length >= length);

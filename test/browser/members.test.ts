@@ -1,4 +1,7 @@
-/** The pages of members that elect their master: each shows the log of the master, also when another one takes over. */
+/**
+ * The web UI in a cluster with elections: every member shows the master's log, also after a
+ * failover.
+ */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
 import { appended, health, request } from '../support/client.ts';
@@ -7,17 +10,17 @@ import { waitFor } from '../support/wait.ts';
 import { itSees, open, skip } from './browser.ts';
 import type { LogPage } from './page.ts';
 
-/** The node is away for a while. */
+/** Requests fail while a node is down. */
 const TOLERATED = { tolerated: /ERR_|Failed to load/ };
 const EVERYWHERE = ['visible', 'visible', 'visible'];
 
 /**
- * A browser makes a small machine busy, and a master that is only slow must not be replaced, nor a slow member be taken for
- * away. One that was killed is noticed by its refused connection, long before.
+ * A browser slows a small machine down, and slow nodes must not be treated as down. A killed node
+ * is detected much sooner, by its refused connections.
  */
 const PATIENT = { ELECTION_TIMEOUT_MS: 10_000, HEARTBEAT_TIMEOUT_MS: 5000 };
 
-/** Waits until the page marks this node, and no other one, as the master. */
+/** Waits until the web UI marks this node, and no other, as the master. */
 async function untilMaster(page: LogPage, id: string): Promise<void> {
   await page.locator(`th[data-role="master"][data-node="${id}"]`).waitFor();
   assert.equal(await page.locator('th[data-role="master"]').count(), 1);
@@ -35,7 +38,7 @@ describe('the pages of members', { skip, concurrency: 2 }, () => {
   itSees('show a takeover without a hand, and go on at the new master', async (t) => {
     const { members, master, one } = await cluster(t);
     const pages = await Promise.all([master, one].map((member) => open(t, member, TOLERATED)));
-    // That of a secondary is the same.
+    // A secondary's web UI shows the same as the master's.
     for (const page of pages) {
       await page.untilMode('ok');
       await untilMaster(page, master.id);
@@ -55,7 +58,7 @@ describe('the pages of members', { skip, concurrency: 2 }, () => {
     }
     const [page] = pages as [(typeof pages)[0]];
     await page.compose('by the new master', 'majority', 'holds');
-    // Where two members stand at once, it is not the next epoch.
+    // After a split vote the epoch has increased by more than one.
     const { epoch } = await health(next);
     await page.row(new RegExp(`epoch ${epoch}: ${next.id}by the new master`)).waitFor();
     await master.restart();

@@ -11,7 +11,7 @@ const WITH_FAULTS = { master: { FAULT_INJECTION: true } };
 
 describe('the page tells how the cluster is', { skip, concurrency: 2 }, () => {
   itSees('ok: every node with its log, and no lag', async (t) => {
-    // A browser makes a small machine busy: no node is to be suspected that is only slow.
+    // A browser slows a small machine down, and slow nodes must not become Suspected.
     const { master } = await startCluster(t, { master: { HEARTBEAT_TIMEOUT_MS: 5000 } });
     for (const message of ['a', 'b', 'c']) await appended(master, { message });
     const page = await open(t, master);
@@ -83,7 +83,7 @@ describe('the page tells how the cluster is', { skip, concurrency: 2 }, () => {
     });
     await put(`${master.url}/secondaries/s2/faults`, { delayMs: 1000 });
     await page.openNode('s2');
-    // It is refused, perhaps before `check` has looked.
+    // `check()` would fail if the rejection reverted the checkbox before it verified the state.
     await order.click();
     await page.getByText('Not set: Too new').waitFor();
     await waitFor('the switch to go back', async () => !(await order.isChecked()));
@@ -93,7 +93,7 @@ describe('the page tells how the cluster is', { skip, concurrency: 2 }, () => {
 
   itSees('read-only, and what for; back by itself', async (t) => {
     const stopped: RunningNode[] = [];
-    // Registered before the hooks that end the nodes: a stopped process would not end.
+    // Registered before the hooks that stop the nodes: a paused process would not exit.
     t.after(() => {
       for (const node of stopped) node.wake();
     });
@@ -122,7 +122,7 @@ describe('the page tells how the cluster is', { skip, concurrency: 2 }, () => {
     assert.ok(said.length <= 8, said.join('; '));
     for (const node of secondaries) node.wake();
     await page.untilMode('ok');
-    // What is over is not shown any longer.
+    // The error disappears once its cause is gone.
     await page.getByText('Nothing was appended').waitFor({ state: 'hidden' });
   });
 
@@ -152,7 +152,7 @@ describe('the page tells how the cluster is', { skip, concurrency: 2 }, () => {
 
   itSees('no contact with a master that hangs, soon, and contact again', async (t) => {
     const master = await processes.startRecovered(t, []);
-    // A stopped process would not end.
+    // A process paused by SIGSTOP would not exit.
     t.after(() => master.wake());
     const page = await open(t, master, {
       tolerated: /ERR_|Failed to load|Content Security Policy/,

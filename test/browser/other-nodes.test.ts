@@ -1,10 +1,13 @@
-/** What a browser lets the page of a member do at another one. */
+/** Cross-origin requests from one member's web UI to another member. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type Member, startMembers } from '../support/members.ts';
 import { launch, skip } from './browser.ts';
 
-/** Appends, reads twice, is refused, and waits for an event; resolves with what the page could read. */
+/**
+ * Appends, reads twice, sends an invalid request and waits for an event. Resolves with what the
+ * script was allowed to read.
+ */
 const USE = `async (url) => {
   const headers = { 'content-type': 'application/json', 'idempotency-key': url + location.host };
   const body = JSON.stringify({ message: 'x' });
@@ -29,7 +32,7 @@ it('the page of a member may use the others, by each name of this machine', { sk
   const page = await context.newPage();
   for (const name of ['127.0.0.1', 'localhost']) {
     const [at, other] = [a, b].map(({ url }) => url.replace('127.0.0.1', name)) as [string, string];
-    // The browser keeps answers to b's own page, for which that needs no permission.
+    // Fills the browser cache with same-origin responses from b, which have no CORS headers.
     await page.goto(other);
     await page.evaluate("fetch('/messages?from=1')");
     await page.goto(at);

@@ -1,4 +1,4 @@
-/** What tests do with the page of a node, and what they wait for on it. */
+/** Page object for the web UI: the actions and waits that tests use. */
 import type { Page } from 'playwright-core';
 
 export type LogPage = ReturnType<typeof logPage>;
@@ -6,10 +6,10 @@ export type LogPage = ReturnType<typeof logPage>;
 export function logPage(page: Page) {
   const until = (place: string, hasText: string | RegExp = '') =>
     page.locator(place, { hasText }).last().waitFor();
-  /** Waits for an append of the page's own, in this state if one is given. */
+  /** Waits for an append from this tab, in the given state if there is one. */
   const untilAppend = (text: string, state?: string) =>
     until(state === undefined ? '#log [data-state]' : `#log [data-state="${state}"]`, text);
-  /** Appends by the form. */
+  /** Appends through the form. */
   const submit = async (text: string, w?: string) => {
     await page.fill('#text', text);
     if (w !== undefined) await page.selectOption('#w', w);
@@ -20,11 +20,11 @@ export function logPage(page: Page) {
     untilAppend,
     submit,
     untilMode: (mode: string) => until(`#mode[data-mode="${mode}"]`),
-    /** Waits until the page says this of the cluster. */
+    /** Waits until the cluster status contains this text. */
     untilSaid: (words: string | RegExp) => until('#mode', words),
-    /** Waits until the head of a node's column shows this. */
+    /** Waits until a node's column header contains this text. */
     untilHead: (id: string, words: string | RegExp) => until(`th[data-node="${id}"]`, words),
-    /** Waits until a message is in these states on the nodes, in the order of their columns. */
+    /** Waits until a message has these states on the nodes, in column order. */
     untilStates(text: string, ...states: string[]) {
       const shown = states.map((one, i) => `:has(td:nth-child(${i + 4}) [data-shown="${one}"])`);
       return until(`#rows tr${shown.join('')}`, text);
@@ -40,7 +40,7 @@ export function logPage(page: Page) {
       await page.fill(field, text);
       await page.press(field, 'Enter');
     },
-    /** Opens what is known of a node, and returns that panel. */
+    /** Opens a node's panel and returns it. */
     async openNode(id: string) {
       await page.click(`th[data-node="${id}"] button`);
       return page.locator('#panel');

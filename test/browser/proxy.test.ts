@@ -1,4 +1,4 @@
-/** The page behind a proxy that puts a path before those of the node. */
+/** The web UI behind a reverse proxy that adds a path prefix. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { appended } from '../support/client.ts';

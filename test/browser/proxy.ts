@@ -1,12 +1,12 @@
-/** A proxy that puts a path before those of nodes, as the server of a front end does. */
+/** A reverse proxy that serves each node under a path prefix, as a web app's server would. */
 import type { TestContext } from 'node:test';
 import { startProxy } from '../support/http-proxy.ts';
 import { PLAYED } from './browser.ts';
 
-/** Passes `/NAME/...` on to the node of this name, and serves `page` at `/`. */
+/** Forwards `/NAME/...` to the node with that name, and serves `page` at `/`. */
 export function startByPath(t: TestContext, nodes: Record<string, { url: string }>, page = '') {
   return startProxy(t, (path, res) => {
-    // The description of the node knows no such paths.
+    // The OpenAPI description does not cover prefixed paths.
     res.setHeader(PLAYED, 'proxy');
     const [, name = '', rest] = /^\/(\w+)(\/.*)$/.exec(path) ?? [];
     if (name in nodes) return `${nodes[name]?.url}${rest}`;

@@ -1,4 +1,4 @@
-/** Readers and members that come and go while the page is open. */
+/** Read replicas and members that join and leave while the web UI is open. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,15 +14,18 @@ import { itSees, open, skip } from './browser.ts';
 
 /** No election unless a node dies; see members.test.ts. */
 const PATIENT = { ELECTION_TIMEOUT_MS: 30_000 };
-/** A node that is asked for its faults may be late, or forgotten by then; and what is refused is an error on the console. */
+/**
+ * A fault request can hit a slow or removed node, and the browser logs every error status to the
+ * console.
+ */
 const TOLERATED = { tolerated: /404|409|503/ };
 
-/** Starts a node that joins the cluster of this one. */
+/** Starts a read replica that joins the cluster through the given node. */
 function startReader(t: TestContext, id: string, at: { readonly url: string }, more = {}) {
   return startSecondary(t, { NODE_ID: id, JOIN: at.url, FAULT_INJECTION: true, ...more });
 }
 
-/** Waits until these are the columns, in this order: `a master, b secondary`. */
+/** Waits for exactly these columns, in order: `a master, b secondary`. */
 async function untilColumns(page: Page, ...expected: string[]): Promise<void> {
   const shown = `[...document.querySelectorAll('th.node')].map(({ dataset: { node, role } }) => node + ' ' + role)`;
   const now = async () => String(await page.evaluate(shown));
@@ -43,7 +46,7 @@ describe('the page while nodes come and go', { skip, concurrency: 2 }, () => {
     const page = await open(t, master, TOLERATED);
     await untilColumns(page, ...listed);
 
-    // Before it has joined it does not know what it may become.
+    // Until it has joined, a read replica does not know whether it can be promoted.
     const directory = fs.mkdtempSync(join(tmpdir(), 'reader-'));
     const r1 = await startReader(t, 'r1', master, { ...PATIENT, DATA_DIR: directory });
     t.after(() => fs.rmSync(directory, { recursive: true, force: true }));

@@ -1,4 +1,7 @@
-/** The page of a secondary: that of the master if it can be reached, and else its own log. */
+/**
+ * The web UI of a secondary shows the master's view if the master is reachable, and otherwise the
+ * local log.
+ */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { appended } from '../support/client.ts';

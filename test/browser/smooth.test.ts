@@ -6,9 +6,12 @@ import { waitFor } from '../support/wait.ts';
 import { itSees, open, skip } from './browser.ts';
 
 const MESSAGES = 10_000;
-/** What a hundred times as many messages may add to the page. */
+/** The most DOM elements that a hundredfold increase in messages may add. */
 const MORE_ELEMENTS_MAX = 100;
-/** Frames during these messages, also on a slow machine; there are none if the page is stuck until the end. */
+/**
+ * The minimum number of frames during the load, even on a slow machine. A blocked main thread
+ * renders none.
+ */
 const FRAMES_MIN = 10;
 const ELEMENTS = "document.querySelectorAll('*').length";
 

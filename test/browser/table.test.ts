@@ -1,4 +1,4 @@
-/** The log as a table: it follows the end, leads to any message, and finds a text in all of them. */
+/** The message table: following the tail, navigation and search. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { appended } from '../support/client.ts';
@@ -7,7 +7,7 @@ import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import { itSees, open, skip } from './browser.ts';
 
-/** More than a search reads at once. */
+/** More messages than a search reads in one request. */
 const LENGTH = 12_000;
 const LONG = `${'x'.repeat(99_991)} and more`;
 
@@ -31,7 +31,7 @@ describe('the table of messages', { skip, concurrency: 2 }, () => {
     await go('4,000');
     await page.row('m4000.').waitFor();
     assert.equal(await page.row('live').count(), 0);
-    // What comes meanwhile does not move the rows.
+    // New messages do not move the rows in view.
     await appended(master, { message: 'later' });
     await page.button('To the end, 12,002').waitFor();
     await page.row('m4000.').waitFor();
@@ -66,7 +66,7 @@ describe('the table of messages', { skip, concurrency: 2 }, () => {
     await page.fill('#search', 'nowhere');
     await page.getByRole('button', { name: 'Find', exact: true }).click();
     await page.getByText('No message has that text.').waitFor();
-    // An append ends the search: it is to be seen.
+    // An append ends the search, so that its row is visible.
     await page.compose('mine', 'all', 'holds');
     await page.row('later').waitFor();
   });
@@ -85,7 +85,8 @@ describe('the table of messages', { skip, concurrency: 2 }, () => {
     await waitFor('the JSON to be readable', async () => {
       return (await whole.textContent()) === '{\n  "order": 17,\n  "paid": true\n}';
     });
-    // By keyboard: from the last row up and down, and back to where one was.
+    // With the keyboard: move up and down from the last row, open it, and return the focus on
+    // close.
     await page.locator('#rows button[tabindex="0"]').focus();
     await page.keyboard.press('ArrowUp');
     await page.keyboard.press('ArrowDown');

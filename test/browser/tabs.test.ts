@@ -1,4 +1,4 @@
-/** Many tabs of one browser, which opens only six connections to a node. */
+/** Many tabs in one browser, which allows only six connections per node. */
 import { describe, type TestContext } from 'node:test';
 import type { Request } from 'playwright-core';
 import { appended } from '../support/client.ts';
@@ -7,14 +7,14 @@ import { waitFor } from '../support/wait.ts';
 import { itSees, open, skip } from './browser.ts';
 import type { LogPage } from './page.ts';
 
-/** Opens more tabs than a browser opens connections to a node. */
+/** Opens more tabs than the browser has connections per node. */
 async function openTabs(t: TestContext, node: { url: string }, tolerated = /^$/) {
   const pages: LogPage[] = [];
   while (pages.length < 7) pages.push(await open(t, node, { beside: pages[0], tolerated }));
   return pages as [LogPage, ...LogPage[]];
 }
 
-/** Halts or wakes the page, as browsers do with tabs in the background. */
+/** Freezes or resumes the page, as browsers do with background tabs. */
 async function setState(page: LogPage, state: 'frozen' | 'active'): Promise<void> {
   const session = await page.context().newCDPSession(page);
   await session.send('Page.setWebLifecycleState', { state });
@@ -24,7 +24,7 @@ describe('the tabs of a browser', { skip }, () => {
   itSees('do what one does, also when the one that has the stream is gone', async (t) => {
     const { master, startSecond } = await startDegraded(t);
     const pages = await openTabs(t, master);
-    // An append waits in each, and another one is answered.
+    // Each tab has a waiting append, and a further append still succeeds.
     for (const page of pages) await page.compose('waits', 'all', 'waits');
     await pages[0].compose('passes', 'majority', 'holds');
     for (const page of pages) await page.untilSaid('8 messages');

@@ -7,7 +7,9 @@ import { itSees, open, skip } from './browser.ts';
 
 const TEXTS = ['Msg1', 'Msg2', 'Msg3', 'Msg4'];
 const TOUR_MS = 40_000;
-/** A browser makes a small machine busy: no node is suspected that is only slow, or appends would be refused. */
+/**
+ * A browser slows a small machine down. If slow nodes became Suspected, appends would be rejected.
+ */
 const CALM = { HEARTBEAT_TIMEOUT_MS: 5000 };
 const WITH_FAULTS = { master: { FAULT_INJECTION: true, ...CALM } };
 

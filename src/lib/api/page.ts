@@ -1,7 +1,7 @@
 /**
- * `GET /`: the page that shows the log and the cluster, the same on every node. Its parts in `../page/` are joined
- * at the start into one HTML file. The content security policy permits exactly this script and this style, and requests
- * to the nodes of this cluster only.
+ * `GET /`: the web UI, which shows the log and the cluster and is the same on every node. Its
+ * sources in `src/lib/ui` are bundled into one HTML file at startup. The content security policy
+ * allows only this script, this style, and requests to the nodes of this cluster.
  */
 
 import type { IncomingMessage } from 'node:http';
@@ -11,10 +11,17 @@ import { digest, readPart, staticRoute } from '../http/static-answer.ts';
 
 const STYLES = ['base', 'log', 'forms', 'side'].map((name) => `styles/${name}.css`);
 
-/** What the scripts must know of the node before they ask it, by the names of `data-` attributes (`data/setup.js`). */
+/**
+ * Node settings that the scripts need before their first request, keyed by `data-` attribute name
+ * (`ui/data/setup.js`).
+ */
 type Setup = Record<string, string | number>;
 
-/** @param originsFor where the browser that has sent this reaches the other nodes; the page may send requests there */
+/**
+ * Creates the route.
+ * @param originsFor the origins at which the requesting browser reaches the other nodes; the web UI
+ *   may connect to them
+ */
 export function pageRoute(
   setup: Setup,
   originsFor: (req: IncomingMessage) => readonly string[],
@@ -28,12 +35,12 @@ export function pageRoute(
   return staticRoute('/', 'text/html; charset=utf-8', html, headersFor);
 }
 
-/** Joins the document with its style and its script. */
+/** Inlines the styles and the script into the document. */
 function assemble(setup: Setup) {
   const style = STYLES.map(part).join('\n');
   const script = joined('main.js');
   const attributes = Object.entries(setup).map(([key, value]) => `data-${key}="${escaped(value)}"`);
-  // Functions, because `$&` and the like have a meaning in a replacement that is a string.
+  // Use replacer functions: `$&` and similar patterns are special in a replacement string.
   const html = part('page.html')
     .replace('<html lang="en"', () => `<html lang="en" ${attributes.join(' ')}`)
     .replace('<style>', () => `<style>${style}`)
@@ -41,12 +48,15 @@ function assemble(setup: Setup) {
   return { html, policyFor: policyOf(style, script) };
 }
 
-/** An import of names that stay as they are: one that renames them is left, and does not run. */
+/**
+ * Matches named imports without aliases. An import with `as` is left in place and breaks the
+ * script.
+ */
 const IMPORT = /^import \{\s*\w+(?:,\s*\w+)*,?\s*\} from '([^']+)';\n/gm;
 
 /**
- * A module behind all that it imports, as one script: so the page needs one request, and its policy one hash. They share
- * one scope then, so no two modules define the same name at their top (the tests see to that).
+ * Concatenates a module after its imports, so that the web UI needs one request and its policy one
+ * hash. All modules then share one scope, so top-level names must be unique (a test checks this).
  */
 function joined(path: string, known = new Set<string>()): string {
   if (known.has(path)) return '';
@@ -59,20 +69,25 @@ function joined(path: string, known = new Set<string>()): string {
   return imported.join('') + withoutComments(own);
 }
 
-/** A script without the comments that have their lines for themselves. */
+/** Strips the doc comments that are on lines of their own. */
 export function withoutComments(script: string): string {
   return script.replace(/^ *\/\*\*(?:[^*]|\*(?!\/))*\*\/\n/gm, '');
 }
 
-/** The value as the text of an attribute. */
 function escaped(value: string | number): string {
   return String(value).replaceAll('&', '&amp;').replaceAll('"', '&quot;');
 }
 
-/** An origin that a policy can name: none with an address of IPv6 or an underscore. Browsers complain of others. */
+/**
+ * Origins that a CSP source list accepts: no IPv6 addresses or underscores. Browsers log an error
+ * for the others.
+ */
 const NAMEABLE = /^https?:\/\/[a-z\d.-]+(?::\d+)?$/;
 
-/** The policy of a page that may send requests to its own node, and to these origins. */
+/**
+ * Returns a function that builds the CSP, allowing connections to the serving node and the given
+ * origins.
+ */
 function policyOf(style: string, script: string): (origins: readonly string[]) => string {
   const own = [
     "default-src 'none'",

@@ -1,4 +1,4 @@
-/** Connects the parts, and starts the page. */
+/** Entry point of the web UI: wires the modules together and starts them. */
 
 import { appendListeners, followAppends, ownAppends } from './data/appends.js';
 import {
@@ -28,33 +28,36 @@ import { startSelfCheck } from './views/self-check.js';
 import { startTable } from './views/table.js';
 import { startToken } from './views/token.js';
 
-/** How often what changes with time is updated, in ms. */
+/** How often waiting appends are refreshed, in ms. */
 const TICK_MS = 200;
-/** How often the page takes a sample, and looks for the master if its node is none, in ms. */
+/**
+ * How often the web UI takes a sample and, if the endpoint is not the master, searches for the
+ * master, in ms.
+ */
 const LOOK_MS = 1000;
-/** After so many looks in vain it looks less often. */
+/** After this many failed attempts, only every tenth attempt is made. */
 const LOOKS_MAX = 30;
-/** For how long a silent master is taken for one, in ms. */
+/** How long the master may send nothing before discovery starts, in ms. */
 const SURE_MS = 2500;
 
 let looks = 0;
 
-/** Goes to the master while the node that is asked is none. */
+/** Switches to the master if the endpoint is not the master. */
 const lookForMaster = throttled(LOOK_MS, async () => {
-  // A node writes every 2 s: one that hangs may have been replaced.
+  // A node writes to the stream every 2 s. A hung master may have been replaced.
   const isSure = isMaster() && performance.now() - aliveAt < SURE_MS;
   if (isSure) looks = 0;
-  // Members know who it is, and say so at once.
+  // During an election there is no master to find. The endpoint reports the winner immediately.
   const isElecting = isElected() && health?.master === null;
   if (!hasContact || isSure || isElecting || document.hidden) return;
   looks += 1;
-  // Behind a proxy it may never be found.
+  // Behind a proxy the master may never be reachable.
   if (looks > LOOKS_MAX && looks % 10 > 0) return;
   const found = await findPlace();
   if (found?.isMaster) goOnAt(found.url);
 });
 
-/** What to do to see a node die. */
+/** Shows how to stop a node to try out a failure, or how to restart a node that is down. */
 function showStopWords() {
   const others = health?.secondaries.filter((one) => !isSilent(one)) ?? [];
   const id = (isElected() && health?.role === 'master' ? health.nodeId : others.at(-1)?.id) ?? '';
@@ -73,7 +76,7 @@ function showStopWords() {
   }
 }
 
-/** What the page shows, for a terminal. */
+/** Opens a panel with the curl equivalents of the web UI. */
 function openCurl() {
   const token = needsToken ? ' -H "authorization: Bearer $API_TOKEN"' : '';
   const events = "curl -N -H 'accept: text/event-stream'";
@@ -89,14 +92,14 @@ function openCurl() {
   openPanel('By curl', items);
 }
 
-// On a phone the log takes what the state of the cluster leaves of the first screen.
+// On a phone, the log fills the part of the first screen below the cluster status.
 new ResizeObserver(() => {
   document.body.style.setProperty('--top', `${byId('mode').offsetHeight}px`);
 }).observe(byId('mode'));
 startToken();
 startPanel();
 onCluster(showMode);
-// It counts the appends of this page that wait.
+// The cluster status counts the waiting appends of this tab.
 appendListeners.push(showMode);
 startOutbox();
 startTable();

@@ -1,4 +1,4 @@
-/** Makes the animation of the README: a node that lags, and a master that dies, in about twenty seconds. */
+/** Records the README animation of about twenty seconds: a lagging node, then a failover. */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import type { TestContext } from 'node:test';
@@ -17,7 +17,7 @@ const CAPTION_STYLE = `
   }`;
 const LATE_MS = 4000;
 const READ_MS = 2000;
-/** How long the last frame is shown before the animation begins again. */
+/** How long the last frame is shown before the animation loops. */
 const LAST_MS = 3000;
 
 interface Shot {
@@ -25,7 +25,7 @@ interface Shot {
   readonly atMs: number;
 }
 
-/** Plays the story on a cluster of its own, films the page, and writes the animation. */
+/** Runs the scenario on a new cluster, records the web UI, and writes the animation. */
 export async function film(t: TestContext): Promise<void> {
   const members = await startMembers(t, 3, { STARTED_BY: 'make' });
   const master = await members.whole();
@@ -80,7 +80,7 @@ async function caption(page: LogPage, words: string): Promise<void> {
   await sleep(READ_MS);
 }
 
-/** Takes pictures of the page, one after the other, while the story goes on. */
+/** Takes screenshots continuously while the scenario runs. */
 async function record(page: LogPage, story: () => Promise<void>): Promise<Shot[]> {
   const shots: Shot[] = [];
   let isOver = false;
@@ -94,7 +94,7 @@ async function record(page: LogPage, story: () => Promise<void>): Promise<Shot[]
   return shots;
 }
 
-/** Each picture is shown until the next different one. */
+/** Drops repeated frames, and shows each frame until the next different one. */
 function writeAnimation(shots: readonly Shot[], folder: string): void {
   const different = shots.filter(({ png }, i) => shots[i - 1]?.png.equals(png) !== true);
   const list = different.map(({ png, atMs }, i) => {

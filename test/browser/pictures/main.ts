@@ -1,6 +1,6 @@
 /**
- * `npm run pictures`: takes the pictures of the page that the documentation shows, each of a cluster of its own.
- * `npm run pictures -- FOLDER` takes whole pages, to look at.
+ * `npm run pictures` takes the web UI screenshots for the docs, each on a new cluster.
+ * `npm run pictures -- FOLDER` takes full-page screenshots for review.
  */
 import { after, it } from 'node:test';
 import type { BrowserContextOptions } from 'playwright-core';
@@ -14,7 +14,7 @@ import { film } from './film.ts';
 
 interface Shot {
   readonly options?: BrowserContextOptions;
-  /** Brings the cluster and its page into the state that the picture shows. */
+  /** Brings the cluster and the web UI into the state to capture. */
   readonly play: (cluster: Cluster<NodeProcess>, page: LogPage) => Promise<void>;
 }
 

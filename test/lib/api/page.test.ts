@@ -13,16 +13,16 @@ import { MASTER, ROUTES } from './served-routes.ts';
 
 const masterLength = () => Promise.resolve(0);
 
-/** What is defined at the top of a module. */
+/** Matches the top-level declarations of a module. */
 const DEFINED = /^(?:async )?(?:const|let|function\*?|class) (\w+|\{[^}]*\})/gm;
 
-/** The global names of browsers, as the compiler knows them. */
+/** Browser globals, from the compiler's DOM library. */
 const compiler = `@typescript/typescript-${process.platform}-${process.arch}/package.json`;
 const library = join(dirname(createRequire(import.meta.url).resolve(compiler)), 'lib/lib.dom.d.ts');
 const globals = readFileSync(library, 'utf8').matchAll(/^declare (?:var|function) (\w+)/gm);
 const ofBrowsers = new Set([...globals].map(([, name]) => name));
 
-/** Serves a page, without asking for the token of clients. */
+/** Serves the web UI on a server that requires an API token for other routes. */
 function open(t: TestContext, options: Partial<RoutesOptions> = {}, core: object = {}) {
   Object.assign(core, { activeMaster: { readers: () => [] }, fixedMembers: [] });
   const port = { core, now: () => 0 } as unknown as NodePort;
@@ -53,7 +53,7 @@ describe('GET /', () => {
 
   it('joins its modules: each name is defined once, and none hides one of browsers', async (t) => {
     const script = inside((await request(await open(t))).body, 'script');
-    // A block of strict code takes no name twice, and neither imports nor exports.
+    // A strict-mode block fails to compile with a duplicate declaration, an import or an export.
     new Script(`'use strict'; {${script}}`);
     const defined = [...script.matchAll(DEFINED)];
     const names = defined.flatMap(([, name = '']) => name.match(/\w+/g) ?? []);

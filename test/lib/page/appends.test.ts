@@ -1,10 +1,10 @@
-/** What the page shows of its own appends when another master has gone on without them. */
+/** How the web UI tracks its appends across failovers and membership changes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { HERE, healthOf, openPage } from './page.ts';
 
-/** The appends of a page whose node answers like this. */
+/** Loads the appends module with a `fetch` that returns the given responses. */
 async function open(answer: () => { status: number; body: object }, kind = 'fixed') {
   const asked: string[] = [];
   const fetch = async (url: string) => {
@@ -67,7 +67,7 @@ describe('an append of the page', () => {
     await hear(1, 'master', of(2));
     assert.deepEqual(states(), ['waits 2', 'given-up 3']);
     const sent = asked.length;
-    // Whether it is still there can be asked all the same.
+    // The web UI can still check that the entry exists, with w=1.
     await hear(2, 'master', of(2));
     assert.deepEqual(asked.slice(sent), ['/messages/3?w=majority', '/messages/3?w=1']);
   });

@@ -1,4 +1,4 @@
-/** What the page knows of the cluster, by the `/health` of a node in any role. */
+/** The cluster state that the web UI derives from `/health` of a node in any role. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Health, SecondaryHealth } from '../../../src/lib/page/data/answers.d.ts';
@@ -57,7 +57,7 @@ describe('the health of a node, as the page reads it', () => {
   it('tells what came out of order: all later messages wait for the first that is missing', async () => {
     const { page, hear } = await open('fixed');
     const quorum = { required: 2, available: 2, nodes: 2 };
-    /** How messages 5 to 8 are shown on the secondary. */
+    /** The states of messages 5 to 8 on the secondary. */
     const states = (secondary: object) => {
       const secondaries = [{ ...SECONDARY, ...secondary }];
       const told = { ...LOG, length: 8, nodeId: 'master', quorum, waiting: 0, secondaries };
@@ -82,7 +82,7 @@ describe('the health of a node, as the page reads it', () => {
     };
     assert.equal(bufferedAsMaster({}), 6);
     hear({ ...B, members: MEMBERS });
-    // It buffers as many as before, behind a longer log.
+    // The same number of entries is buffered, but after a longer log.
     assert.equal(bufferedAsMaster({ length: 6, sent: 9 }), 7);
   });
 });

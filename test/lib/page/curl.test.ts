@@ -1,4 +1,4 @@
-/** Whether the command that the page offers says the same in every shell. */
+/** The curl command of the web UI must send the same request in every shell. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
@@ -7,10 +7,10 @@ import { openPage } from './page.ts';
 
 const { curlOf } = await openPage({ token: 'none' })('views/curl.js');
 
-/** A command that prints its arguments and its input, in place of curl. */
+/** A stub for curl that prints its arguments and stdin. */
 const CURL = `curl() { for one; do printf '%s\\0' "$one"; done; if [ "$one" = @- ]; then cat; fi; }\n`;
 
-/** What curl is given in this shell: its arguments, and its input if it takes its body from there. */
+/** The arguments that curl receives in this shell, followed by stdin if the body is piped. */
 function given(shell: string, command: string): string[] {
   const { stdout, stderr } = spawnSync(shell, { input: CURL + command, encoding: 'utf8' });
   assert.equal(stderr, '');
@@ -18,7 +18,7 @@ function given(shell: string, command: string): string[] {
 }
 
 const shells = ['sh', 'bash', 'zsh'].filter((name) => spawnSync(name, ['-c', ':']).status === 0);
-/** Characters that mean something to shells, terminals or JSON, and others. */
+/** Strings that mix arbitrary characters with those special to shells, terminals or JSON. */
 const text = fc.string({
   unit: fc.oneof(
     fc.constantFrom(...`'"\\$\`!#&|;<>(){}[]*?~ \n\t\r\0`, '\\\\', "\\'", '\u007f', '\u2028', '😀'),
@@ -48,7 +48,7 @@ describe('the command that appends', () => {
     });
   }
 
-  // Fish makes one backslash of two, and knows an escaped quote.
+  // Fish collapses double backslashes and interprets an escaped quote, even inside single quotes.
   it('is one line of printable characters without quotes or pairs of backslashes', () => {
     const property = fc.property(text, (message) => {
       const [, json = ''] = / -d '(.*)'$/s.exec(curlOf('http://m:1', [message], 1, '')) ?? [];

@@ -1,4 +1,4 @@
-/** What the page says has happened: in words for who has never seen such a cluster. */
+/** The event list of the web UI. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { healthOf, openPage } from './page.ts';
@@ -7,7 +7,10 @@ const MEMBERS = ['a', 'b', 'c'].map((id) => ({ id, url: `http://${id}:8080` }));
 const LOG = { status: 'ok', epoch: 1, logId: 'L', start: 1, length: 5, committed: 5 };
 const QUORUM = { required: 2, available: 3, nodes: 3 };
 
-/** The history of a page; each of its functions returns what was said since it was last read. */
+/**
+ * Loads the event list. Each returned function applies a change and returns the events that it
+ * added.
+ */
 async function open(cluster: 'elected' | 'fixed') {
   const said: string[] = [];
   const list = {
@@ -88,7 +91,7 @@ describe('what happened', () => {
     assert.deepEqual(hear({ ...follows, members: [a, b, c] }), [
       'c is a member now. Of 3 members 2 are a majority.',
     ]);
-    // Whoever becomes the master learns of readers that were there before.
+    // A new master also lists the read replicas that had joined earlier.
     hear({ ...leads, members: [a, b, c], secondaries: [], readers: [secondary('r0', 'Healthy')] });
     const asMaster = (members: object[], ...readers: object[]) => {
       const quorum = { required: 2, available: 2, nodes: members.length };

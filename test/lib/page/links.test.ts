@@ -1,10 +1,10 @@
-/** Where a browser finds the pages of other nodes. */
+/** How the web UI maps cluster-internal URLs to URLs that the browser can reach. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { openPage } from './page.ts';
 
 describe('the address of another node', () => {
-  /** The page is open at `here`, of a node that listens at `port`. */
+  /** The web UI is open at `here`, served by a node that listens on `port`. */
   const table: [what: string, here: string, port: number, other: string, wanted: string][] = [
     ['is its own', '10.0.0.1:8080', 8080, '10.0.0.2:8080', '10.0.0.2:8080'],
     ['is its own on one machine', 'localhost:1', 1, '127.0.0.1:2', '127.0.0.1:2'],

@@ -1,8 +1,11 @@
-/** Opens the page without a browser: its modules run here, with what they find in the global scope of a browser. */
+/** Runs the web UI's modules in Node, with stubs for the browser globals. */
 import { register } from 'node:module';
 import type { HealthBody } from '../../../src/lib/page/data/answers.d.ts';
 
-/** Every page that is opened has modules of its own: the number of a page goes on from each to those that it imports. */
+/**
+ * A resolve hook that gives each opened page its own module instances, by propagating `?page=N` to
+ * all imports.
+ */
 const NUMBERED = `export async function resolve(name, context, next) {
   const found = await next(name, context);
   const number = /\\?page=\\d+$/.exec(context.parentURL ?? '')?.[0] ?? '';
@@ -20,12 +23,12 @@ interface Modules {
 
 let opened = 0;
 
-/** Where the page is open, unless a test says otherwise. */
+/** The default URL of the page. */
 export const HERE = 'http://here:8080';
 
 /**
- * Opens a page of a node that is set up like this (`data-` attributes), with further globals. Returns what imports its
- * modules.
+ * Sets up a page with these `data-` attributes and additional globals. Returns a function that
+ * imports its modules.
  */
 export function openPage(setup: Record<string, string>, globals: object = {}) {
   const { document = {} } = globals as { document?: object };
@@ -39,5 +42,5 @@ export function openPage(setup: Record<string, string>, globals: object = {}) {
   };
 }
 
-/** As much of a health as a test needs. */
+/** Casts a partial health body for a test. */
 export const healthOf = (some: object) => some as HealthBody;

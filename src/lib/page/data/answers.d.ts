@@ -1,15 +1,15 @@
-/** What nodes answer to the page. */
+/** Types of the responses that the web UI receives from nodes. */
 
 export type SecondaryHealth = import('../../client/health.ts').SecondaryOfMaster;
 export type MasterHealth = import('../../client/health.ts').MasterHealth;
 
-/** A member of a cluster that elects its master. */
+/** A voting member of a cluster with elections. */
 export interface Member {
   id: string;
   url: string;
 }
 
-/** What the `GET /health` of this node tells, in every role. */
+/** The fields of `GET /health` that every role reports. */
 export type Told = Omit<
   MasterHealth,
   'role' | 'master' | 'members' | 'quorum' | 'waiting' | 'secondaries' | 'readers'
@@ -17,36 +17,42 @@ export type Told = Omit<
   held?: number;
 };
 
-/** What only some nodes tell: a master, a reader, or a node of a cluster that elects its master. */
+/** The fields that only a master, a read replica, or a node of a cluster with elections reports. */
 export interface Extras {
   role: 'master' | 'secondary' | 'candidate' | 'reader';
-  /** The master as far as this node knows; null if it knows of none, or if none is elected. */
+  /** The master known to this node; null if there is none, or if the cluster has no elections. */
   master: (Member & { epoch: number }) | null;
-  /** All members; empty if no master is elected. */
+  /** All members; empty if the cluster has no elections. */
   members: Member[];
   quorum: MasterHealth['quorum'];
   waiting: number;
   secondaries: readonly SecondaryHealth[];
-  /** They get the log as secondaries do, and count for nothing. */
+  /**
+   * Read replicas. They receive the log like secondaries, but do not count toward `w` or the
+   * quorum.
+   */
   readers: readonly SecondaryHealth[];
 }
 
-/** The body of `GET /health`, as it comes. */
+/** The body of `GET /health` as received. */
 export type HealthBody = Told & Partial<Extras>;
-/** The same with a value for everything. */
+/** `HealthBody` with defaults for the missing fields. */
 export type Health = Told & Extras;
 
-/** The master's answer to an append, or about an entry. */
+/** The master's response to an append, or to a request for one entry. */
 export interface Receipt {
   seq: number;
   epoch: number;
   acked: string[];
   pending: string[];
   count?: number;
-  /** Whether its key was known, so that nothing was appended. */
+  /** Whether the idempotency key was already known, so nothing was appended. */
   duplicate?: boolean;
 }
 
 export type WriteConcern = import('../../client/receipt.ts').WriteConcern;
-/** The faults of a secondary; `reorder` is only there while it is on, and older nodes do not know it. */
+/**
+ * The injected faults of a secondary. `reorder` is present only while enabled; older nodes do not
+ * support it.
+ */
 export type Faults = import('../../core/faults.ts').Faults & { readonly reorder?: boolean };

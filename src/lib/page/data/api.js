@@ -1,11 +1,15 @@
-/** The page's requests, all of them to the node where it is (`place.js`). */
+/** HTTP requests of the web UI. All go to the current endpoint (`endpoint.js`). */
 
 import { placeUrl } from './place.js';
 import { needsToken } from './setup.js';
 
-/** A refusal of the node, in its own words. */
+/** An error response from a node. The message is the problem's title and detail. */
 export class Refused extends Error {
-  /** @param {number} status @param {string} text @param {boolean} [wasAppended] whether the message is in the log nevertheless */
+  /**
+   * @param {number} status
+   * @param {string} text
+   * @param {boolean} [wasAppended] whether the message is in the log despite the error
+   */
   constructor(status, text, wasAppended = false) {
     super(text);
     this.status = status;
@@ -13,13 +17,16 @@ export class Refused extends Error {
   }
 }
 
-/** Kept in memory only; null until the reader has entered one. @type {string | null} */
+/** Kept in memory only; null until the user enters a token. @type {string | null} */
 let apiToken = null;
-/** Called with why a token is not used, or with null once one is. @type {((problem: string | null) => void)[]} */
+/**
+ * Called with the reason when a token is rejected, or with null when it is accepted.
+ * @type {((problem: string | null) => void)[]}
+ */
 export const tokenListeners = [];
 const WRONG_TOKEN = 'That token is not the right one.';
 
-/** Whether the page can send requests that may require a token. */
+/** Whether the web UI can call protected routes: it has a token, or none is required. */
 export function mayAsk() {
   return !needsToken || apiToken !== null;
 }
@@ -31,9 +38,12 @@ function setToken(token, problem) {
 }
 
 /**
- * Sends one request as a client; throws a refusal as `Refused`, and an error that says so if no answer comes.
+ * Sends one client request. Throws `ResponseError` for an error status, and a plain `Error` if
+ * there is no response.
  * @param {string} path
- * @param {{method?: string, body?: object, wait?: number, key?: string, accept?: string, signal?: AbortSignal, keepalive?: boolean, token?: string}} [options]
+ * @param
+ *   {{method?: string, body?: object, wait?: number, key?: string, accept?: string, signal?: AbortSignal, keepalive?: boolean, token?: string}}
+ *   [options]
  */
 export async function call(path, options = {}) {
   const {
@@ -62,14 +72,14 @@ export async function call(path, options = {}) {
   });
   if (response.ok) return response;
   const problem = await response.json().catch(() => ({}));
-  // A late answer to an older token says nothing about the one entered since.
+  // A late 401 for an older token must not invalidate the token entered since.
   if (response.status === 401 && token === apiToken) setToken(null, WRONG_TOKEN);
   const { title = `HTTP ${response.status}`, detail = '', appended = false } = problem;
   const words = detail === '' ? title : `${title}: ${detail}`;
   throw new Refused(response.status, words, appended);
 }
 
-/** The lines of an answer as they come, those of one piece together. @param {Response} response */
+/** Yields the lines of a response body, one array per chunk. @param {Response} response */
 export async function* linesOf({ body }) {
   // Safari cannot iterate over a stream.
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
@@ -81,7 +91,7 @@ export async function* linesOf({ body }) {
   }
 }
 
-/** Checks a token with one request before others use it. @param {string} token */
+/** Validates a token with one request before other requests use it. @param {string} token */
 export async function useToken(token) {
   // Other characters cannot be sent in a header, and nodes accept no such token.
   if (!/^[\x21-\x7e]+$/.test(token)) {

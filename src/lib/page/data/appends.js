@@ -1,7 +1,8 @@
 /**
- * The appends of this page. The request of one waits on the master for up to a second, which times quick ones exactly.
- * A browser opens only six connections to a node, for all its tabs together, so no other request waits there: appends
- * are judged by `/health`, and confirmed by one request.
+ * Tracks the appends made from this tab. An append request waits on the master for at most one
+ * second, which times fast appends exactly. Browsers allow only six connections per node across all
+ * tabs, so no other request blocks: slower appends are tracked through `/health` and confirmed with
+ * one request.
  */
 
 /** @import { Receipt, WriteConcern } from './answers.d.ts' */
@@ -9,53 +10,56 @@ import { call, Refused } from './api.js';
 import { health, holdersOf, isMaster, mayAppend, nodesFor } from './cluster.js';
 import { noteAnswer } from './samples.js';
 
-/** How long the request of an append waits on the master, in s. */
+/** How long an append request waits on the master, in seconds. */
 const FIRST_WAIT_S = 1;
 const FINISHED_MAX = 20;
 
-/** After how long another member asks the master again about an append that waits, in ms. */
+/** How often a waiting append is rechecked when the endpoint is not the master, in ms. */
 const ASK_AGAIN_MS = 1000;
 
-/** How long the master may take beyond that wait, in ms; it may be cut off, and not say so. */
+/**
+ * The time allowed for a response beyond that wait, in ms. A partitioned master may never respond.
+ */
 const ANSWER_MS = 15_000;
 
 /**
- * An append that was made on this page.
+ * An append made from this tab.
  * @typedef {object} OwnAppend
- * @property {string} key the idempotency key of all its requests, by which the log has it once
+ * @property {string} key the idempotency key of all its requests, so that the log stores it once
  * @property {string[]} messages
  * @property {WriteConcern} w
- * @property {number | null} expectedLength how long the log must have been; null for any
- * @property {number} needed how many nodes `w` is
- * @property {string | null} logId the log it went to
- * @property {number} seq its last seq, 0 until it is known
+ * @property {number | null} expectedLength the required length of the log; null for any
+ * @property {number} needed `w` as a number of nodes
+ * @property {string | null} logId the log it was appended to
+ * @property {number} seq its last seq; 0 until known
  * @property {number} epoch the epoch of its entries
  * @property {number} seenEpoch the master's epoch when it was last confirmed
  * @property {number} startedAt
- * @property {number} giveUpAt when this page stops waiting; Infinity for never
+ * @property {number} giveUpAt when the web UI stops waiting; Infinity for never
  * @property {string[]} acked
  * @property {string[]} pending
- * @property {'sent' | 'waits' | 'holds' | 'given-up' | 'failed' | 'unknown'} state `unknown`: no answer came, so it is in
- *   the log or not; `failed`: it was in the log, and is not any more
+ * @property {'sent' | 'waits' | 'holds' | 'given-up' | 'failed' | 'unknown'} state `unknown`: there
+ *   was no response, so it may or may not be in the log; `failed`: it was in the log and has been
+ *   lost
  * @property {number} tookMs
- * @property {boolean} isAsked whether a question about it is under way
+ * @property {boolean} isAsked whether a status request is in flight
  * @property {string} problem
- * @property {string} lesson what sending it again has shown
+ * @property {string} lesson the result of a retry, for display
  */
 
-/** The newest is first. @type {OwnAppend[]} */
+/** Newest first. @type {OwnAppend[]} */
 export let ownAppends = [];
 /** @type {(() => void)[]} */
 export const appendListeners = [];
 
-/** A new idempotency key. Without https browsers have no `randomUUID`. */
+/** Generates an idempotency key. Browsers provide `randomUUID` only in secure contexts. */
 function newKey() {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
 /**
- * The body of the request of an append.
+ * Builds the body of an append request.
  * @param {string[]} messages @param {WriteConcern} w @param {number | null} expectedLength
  */
 export function appendBody(messages, w, expectedLength) {
@@ -64,7 +68,7 @@ export function appendBody(messages, w, expectedLength) {
 }
 
 /**
- * Appends messages and then follows them; throws a refusal.
+ * Appends messages and starts tracking them. Throws if the node rejects the append.
  * @param {Pick<OwnAppend, 'messages' | 'w' | 'expectedLength'>} what @param {number | null} waitS
  */
 export async function append(what, waitS) {
@@ -101,9 +105,9 @@ export async function append(what, waitS) {
 }
 
 /**
- * Sends the request of an append. Without an answer its state is `unknown`; throws a refusal that says that nothing was
- * appended.
- * @param {OwnAppend} own @param {number} waitS how long it may take
+ * Sends an append request and returns whether it was a duplicate. Without a response the state
+ * becomes `unknown`. Throws if the node reports that nothing was appended.
+ * @param {OwnAppend} own @param {number} waitS the longest wait for the write concern
  */
 async function send(own, waitS) {
   const { key, messages, w, expectedLength, startedAt } = own;
@@ -131,7 +135,10 @@ async function send(own, waitS) {
   }
 }
 
-/** Sends an append again under its key: if it is in the log, nothing is appended. @param {OwnAppend} own */
+/**
+ * Retries an append with the same idempotency key, so it is stored only once. @param {OwnAppend}
+ * own
+ */
 export async function sendAgain(own) {
   const { state } = own;
   Object.assign(own, { startedAt: performance.now(), giveUpAt: Number.POSITIVE_INFINITY });
@@ -148,13 +155,16 @@ export async function sendAgain(own) {
   followAppends();
 }
 
-/** Does not show an append any more. @param {OwnAppend} own */
+/** Stops showing an append. @param {OwnAppend} own */
 export function forget(own) {
   ownAppends = ownAppends.filter((one) => one !== own);
   tellAppends();
 }
 
-/** How many appends wait, though no request of theirs does. The page counts them as waiting clients as well. */
+/**
+ * The number of appends that wait without an open request. The web UI counts them as waiting
+ * clients.
+ */
 export function waitingHere() {
   return ownAppends.filter(({ state }) => state === 'waits').length;
 }
@@ -163,40 +173,45 @@ export function waitingHere() {
 export function followAppends() {
   // A recovering master does not know its log yet.
   const canTell = mayAppend() && (health?.logId ?? null) !== null;
-  // The others have no place in the log.
+  // Appends in the other states have no seq in the log.
   const placed = ownAppends.filter(({ state }) => ['waits', 'holds', 'given-up'].includes(state));
   if (canTell) for (const own of placed) judge(own);
   forgetOld();
   tellAppends();
 }
 
-/** The append is not in the log any more. @param {OwnAppend} own @param {string} problem */
+/**
+ * Records that the append is no longer in the log. @param {OwnAppend} own @param {string} problem
+ */
 function lose(own, problem) {
   Object.assign(own, { state: 'failed', problem, acked: [], pending: [] });
 }
 
-/** Updates an append by what `/health` says, and asks the master where that is not enough. @param {OwnAppend} own */
+/**
+ * Updates an append from `/health`, and queries the master if that is not enough. @param
+ * {OwnAppend} own
+ */
 function judge(own) {
   if (own.logId !== health?.logId) {
     return lose(own, 'the log it was appended to is gone: no node had kept it');
   }
   if (isMaster() && own.seq <= health.length) Object.assign(own, holdersOf(own.seq));
-  // A majority, and all, are those of the members of the moment.
+  // `majority` and `all` refer to the current membership.
   if (own.state !== 'holds') own.needed = nodesFor(own.w);
   const isOver = performance.now() >= own.giveUpAt || own.needed > nodesFor('all');
   if (own.state === 'waits' && isOver) own.state = 'given-up';
   if (own.isAsked || health.status === 'recovering') return;
-  // Another member does not know who holds an entry, and asks the master.
+  // Only the master knows which nodes have an entry. Other members forward the request to it.
   const isAnswered = own.state === 'waits' && (!isMaster() || own.acked.length >= own.needed);
-  // A new master may have cut it off, and have another message at its seq.
+  // A new master may have truncated the entry and written another message at its seq.
   if (isAnswered || own.seenEpoch !== health.epoch) question(own);
 }
 
-/** Asks the master whether `w` nodes hold it. @param {OwnAppend} own */
+/** Queries the master whether `w` nodes have acknowledged the append. @param {OwnAppend} own */
 async function question(own) {
   own.isAsked = true;
   try {
-    // No cluster takes a number above that of its members.
+    // The master rejects a `w` above the number of members.
     const w = nodesFor(own.w) > nodesFor('all') ? 1 : own.w;
     const response = await call(`/messages/${own.seq}?w=${w}`, { wait: 0 });
     const { epoch, acked, pending } = await response.json();
@@ -215,7 +230,7 @@ async function question(own) {
       if (!isMaster()) setTimeout(followAppends, ASK_AGAIN_MS);
     }
   } catch (error) {
-    // Without an answer nothing changes; the next event of the health causes the next request.
+    // Other errors change nothing; the next health event triggers another request.
     if (error instanceof Refused && error.status === 404) lose(own, error.message);
   }
   own.isAsked = false;

@@ -1,40 +1,46 @@
-/** The last known health of the cluster, and the state of each message by it. */
+/** The last known health of the cluster, and the per-node message states derived from it. */
 
 /** @import { Health, HealthBody, SecondaryHealth, WriteConcern } from './answers.d.ts' */
 import { addressHere, isMember } from './setup.js';
 
 /**
- * How a message is shown on one node. One that is visible, but not committed yet, is `uncommitted`; one that a silent node showed
- * when it was last heard is `was`.
+ * The state of a message on one node. `uncommitted`: visible but not yet committed. `was`: visible
+ * when the node, now unreachable, was last seen.
  * @typedef {'visible' | 'uncommitted' | 'buffered' | 'sent' | 'absent' | 'was'} ShownState
  */
 
 /**
- * The last seq in each state on one node; each is at least the one before.
+ * Replication progress of one node: the last seq in each state. Each field is at least the previous
+ * one.
  * @typedef {object} Ends
  * @property {number} visible
- * @property {number} overtaken those up to here are on their way, though later ones are there and buffered
+ * @property {number} overtaken messages up to here are in flight, while later ones are already
+ *   buffered
  * @property {number} buffered
  * @property {number} sent
  */
 
 /** @type {Health | null} */
 export let health = null;
-/** When `health` came, by `performance.now()`. */
+/** When `health` was received, by `performance.now()`. */
 let healthAt = 0;
-/** When the node that is asked last gave a sign of life. */
+/** When the endpoint last sent anything, by `performance.now()`. */
 export let aliveAt = 0;
-/** Whether the stream of events is alive. */
+/** Whether the health stream, or polling, is working. */
 export let hasContact = false;
 /** @type {(() => void)[]} */
 const clusterListeners = [];
-/** The last seq that each secondary had received when its heartbeat last changed `held`. @type {Map<string, number>} */
+/**
+ * The last seq that each secondary had received when its heartbeat last changed `held` (its number
+ * of buffered entries).
+ * @type {Map<string, number>}
+ */
 const bufferedEnds = new Map();
-/** The secondaries that get messages out of order. @type {Set<string>} */
+/** The secondaries with the `reorder` fault enabled. @type {Set<string>} */
 export const disordered = new Set();
 
 /**
- * What was last known of a node, for the time when the node that is asked knows nothing of it.
+ * The last known state of a node, shown while the endpoint reports nothing about it.
  * @typedef {{url: string, ends: Ends, at: number | null, isGone: boolean}} Known
  */
 
@@ -42,28 +48,33 @@ export const disordered = new Set();
 const knownNodes = new Map();
 
 /**
- * Another master than before, as this page has seen it: after how long without one, and how long the log was at the end of
- * the one and at the beginning of the other.
- * @typedef {{from: string, to: string, at: number, gapMs: number, lengthBefore: number, length: number}} Takeover
+ * A change of master as observed by this tab: the time without a master, and the log length under
+ * the old master and under the new one.
+ * @typedef
+ *   {{from: string, to: string, at: number, gapMs: number, lengthBefore: number, length: number}}
+ *   Takeover
  */
 
 /** @type {Takeover | null} */
 export let takeover = null;
-/** The last master that was heard of, and how long the log was then. */
+/** The last known master, and the log length at that time. */
 let lastMaster = { id: '', length: 0 };
-/** Who was the master under which epoch, as far as this page has heard. @type {Map<number, string>} */
+/** The master of each epoch that this tab has observed. @type {Map<number, string>} */
 export const mastersByEpoch = new Map();
-/** Since when none is known, by `performance.now()`; null if one is. @type {number | null} */
+/**
+ * Since when no master is known, by `performance.now()`; null if one is known. @type
+ * {number | null}
+ */
 let masterlessSince = null;
 
-/** Calls the listener after each event, and when contact is lost. @param {() => void} listener */
+/** Calls the listener after each health update and on disconnect. @param {() => void} listener */
 export function onCluster(listener) {
   clusterListeners.push(listener);
 }
 
 /**
- * Fills in what the node does not tell. Who is not the master knows no other node's log, and so a node that tells no
- * role is told by that.
+ * Fills in the fields that the node omits. If `role` is missing it is inferred: only a master
+ * reports `secondaries`.
  * @param {HealthBody} body @returns {Health}
  */
 export function filledIn(body) {
@@ -74,16 +85,20 @@ export function filledIn(body) {
   return { ...body, role, master, members, quorum, waiting, secondaries, readers };
 }
 
-/** All nodes that a master sends its log to. @param {Health} now */
+/** All nodes that the master replicates to. @param {Health} now */
 export function peersOf({ secondaries, readers }) {
   return [...secondaries, ...readers];
 }
 
-/** @param {HealthBody} body @param {string} [from] the URL of the node that says so */
+/**
+ * Applies a health report and notifies the listeners.
+ * @param {HealthBody} body @param {string} [from] the URL of the reporting node
+ */
 export function heard(body, from = '') {
   const next = filledIn(body);
   const known = health === null ? [] : peersOf(health);
-  // Another master has other secondaries, and what it knew of their frames ahead is gone.
+  // A different master has different secondaries, and the recorded buffer positions no longer
+  // apply.
   if (next.role !== health?.role || next.nodeId !== health.nodeId) bufferedEnds.clear();
   if (next.logId !== health?.logId) knownNodes.clear();
   for (const secondary of peersOf(next)) {
@@ -105,7 +120,7 @@ function remember(now, from) {
   const { nodeId, members, role } = now;
   const peers = peersOf(now);
   const told = new Set([nodeId, ...members.map(({ id }) => id), ...peers.map(({ id }) => id)]);
-  // Only a master knows all others.
+  // Only the master reports every node.
   if (role === 'master')
     for (const id of knownNodes.keys()) if (!told.has(id)) knownNodes.delete(id);
   const none = { visible: 0, overtaken: 0, buffered: 0, sent: 0 };
@@ -124,7 +139,7 @@ function remember(now, from) {
     const isGone = peer.status === 'Unhealthy';
     const address = /^https?:/.test(peer.url) ? addressHere(peer.url) : '';
     const before = knownNodes.get(peer.id);
-    // A new master knows nothing of who was gone before.
+    // A new master has no data on a node that was already down, so keep the last snapshot.
     const isKnown = !isGone || peer.lastSeenMsAgo !== null || !before;
     const last = isKnown ? { ends: endsOf(peer), at: lastHeardAt(peer) } : before;
     knownNodes.set(peer.id, { ...last, url: address, isGone });
@@ -148,25 +163,30 @@ function noteMaster({ role, nodeId, master, length, epoch }) {
   masterlessSince = null;
 }
 
-/** The addresses of all nodes that are known, as this browser reaches them. */
+/** The URLs at which this browser reaches all known nodes. */
 export function knownUrls() {
   return [...knownNodes.values()].map(({ url }) => url);
 }
 
 /**
- * A node as the page shows it; `peer` is what the master says of it, if it does. `unknown`: nobody says how it is now.
+ * A node as displayed. `peer` is the master's report on it, if any. The status is `unknown` if
+ * there is no current report.
  * @typedef {object} ShownNode
  * @property {string} id
  * @property {string} url
  * @property {Health['role']} role
  * @property {SecondaryHealth['status'] | 'unknown'} status
  * @property {Ends} ends
- * @property {boolean} isSilent whether it is not heard, so that its log is shown as it was
- * @property {number | null} at when it was last heard
+ * @property {boolean} isSilent if true, the last known state of its log is shown
+ * @property {number | null} at when it was last seen
  * @property {SecondaryHealth | null} peer
  */
 
-/** All nodes that are known: members first, in the order of their list, so that one sees the role of the master move. @returns {ShownNode[]} */
+/**
+ * All known nodes. Members come first, in membership order, so that columns stay in place when the
+ * master changes.
+ * @returns {ShownNode[]}
+ */
 export function shownNodes() {
   if (health === null) return [];
   const { nodeId, role, members, master, readers } = health;
@@ -186,7 +206,7 @@ export function shownNodes() {
   });
 }
 
-/** The node is alive, and has no news. */
+/** Records a keep-alive from the endpoint. */
 export function heardSomething() {
   aliveAt = performance.now();
 }
@@ -204,33 +224,33 @@ export function healthAgeMs() {
   return performance.now() - healthAt;
 }
 
-/** Whether the members elect their master. */
+/** Whether the cluster elects its master. */
 export function isElected() {
   return isMember || (health !== null && health.members.length > 0);
 }
 
-/** Whether the node that is asked is the master, as far as the page knows. */
+/** Whether the endpoint is the master, according to its last report. */
 export function isMaster() {
   return health?.role === 'master';
 }
 
-/** Whether appends are taken here, as far as the page knows. */
+/** Whether the endpoint is a master that accepts appends, according to its last report. */
 export function isWritable() {
   const isReady = health?.status === 'ok' || health?.status === 'degraded';
   return hasContact && isMaster() && isReady && health?.fenced === undefined;
 }
 
-/** Whether the node that is asked takes appends, or passes them on. */
+/** Whether the endpoint handles appends, as the master or by forwarding them. */
 export function mayAppend() {
   return hasContact && (isMaster() || isElected());
 }
 
-/** The seq of the first message that is kept. */
+/** The seq of the first retained message. */
 export function logStart() {
   return health?.start ?? 1;
 }
 
-/** The ends of this node's own lane. @param {Health} now @returns {Ends} */
+/** The progress of the endpoint itself. @param {Health} now @returns {Ends} */
 export function ownEnds({ length, held = 0 }) {
   return { visible: length, overtaken: length, buffered: length + held, sent: length + held };
 }
@@ -239,7 +259,7 @@ export function ownEnds({ length, held = 0 }) {
 export function endsOf(secondary) {
   const { id, length, sent } = secondary;
   const isDisordered = disordered.has(id) && sent > length;
-  // All others wait for the first one that is missing.
+  // All later messages wait for the first missing one.
   const overtaken = isDisordered ? length + 1 : length;
   const buffered = secondary.held ? Math.min(bufferedEnds.get(id) ?? length, sent) : length;
   return {
@@ -250,19 +270,29 @@ export function endsOf(secondary) {
   };
 }
 
-/** Whether nobody knows what the secondary shows now: it is dead or cut off, or there is no news of it here. @param {SecondaryHealth} secondary */
+/**
+ * Whether the state of a secondary is unknown: it is down or partitioned, or the web UI is
+ * disconnected.
+ * @param {SecondaryHealth} secondary
+ */
 export function isSilent({ status }) {
   return !hasContact || status === 'Unhealthy';
 }
 
-/** When the secondary was last heard, by `performance.now()`; null if it never was. @param {SecondaryHealth} secondary */
+/**
+ * When the secondary was last seen, by `performance.now()`; null if never.
+ * @param {SecondaryHealth} secondary
+ */
 function lastHeardAt({ status, lastSeenMsAgo }) {
   if (lastSeenMsAgo === null) return null;
-  // A heartbeat that is answered in time is no news.
+  // The master sends no event for a heartbeat that succeeds in time.
   return status === 'Healthy' ? aliveAt : healthAt - lastSeenMsAgo;
 }
 
-/** How a message is shown on a node. @param {Ends} ends @param {number} seq @param {boolean} isSilent @returns {ShownState} */
+/**
+ * The state of a message on a node.
+ * @param {Ends} ends @param {number} seq @param {boolean} isSilent @returns {ShownState}
+ */
 export function stateAt(ends, seq, isSilent) {
   if (isSilent) return seq <= ends.visible ? 'was' : 'absent';
   if (seq <= ends.visible)
@@ -282,14 +312,17 @@ export const STATE_WORDS = {
   was: 'was visible',
 };
 
-/** A write concern as a number of nodes. @param {WriteConcern} w */
+/** Resolves a write concern to a number of nodes. @param {WriteConcern} w */
 export function nodesFor(w) {
   const nodes = health?.quorum.nodes ?? 1;
   if (w === 'all') return nodes;
   return w === 'majority' ? Math.floor(nodes / 2) + 1 : w;
 }
 
-/** Which of the nodes that count hold `seq`, and which do not yet. @param {number} seq */
+/**
+ * Splits the nodes that count toward `w` by whether they have acknowledged `seq`. @param {number}
+ * seq
+ */
 export function holdersOf(seq) {
   if (health === null) return { acked: [], pending: [] };
   const has = health.secondaries.filter(({ length }) => length >= seq);

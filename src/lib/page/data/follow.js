@@ -1,7 +1,8 @@
 /**
- * Follows the health of the node, and goes on at another node when it fails. A browser opens only six connections to a
- * node for all its tabs together, so only the tab that was opened or looked at last has a stream of events. The others
- * poll: once a second, and at once when that tab says that there is news.
+ * Monitors the endpoint's health and fails over to another node when the endpoint fails. Browsers
+ * allow only six connections per node across all tabs, so only the most recently opened or focused
+ * tab keeps an event stream. The other tabs poll once a second, and immediately when that tab
+ * broadcasts an update.
  */
 
 import { linesOf } from './api.js';
@@ -9,19 +10,25 @@ import { heard, heardSomething, lostContact } from './cluster.js';
 import { findPlace, goTo, placeUrl } from './place.js';
 import { ownUrl } from './setup.js';
 
-/** A node that is silent for longer is gone: it writes to a stream at least every 2 s. */
+/**
+ * A node writes to its stream at least every 2 s, so after this long without data it counts as
+ * down.
+ */
 const SILENCE_MS = 4500;
-/** The pause between two requests, in ms. */
+/** The delay between two requests, in ms. */
 const POLL_MS = 1000;
 
-/** To the other tabs with a page of this node; null if the browser forbids it. @type {BroadcastChannel | null} */
+/**
+ * The channel to other tabs served by the same node; null if the browser does not allow it.
+ * @type {BroadcastChannel | null}
+ */
 let otherTabs = null;
 let hasStream = false;
-/** Ends the request that is under way, which is no loss of contact. */
+/** Aborts the request in flight. This does not count as a disconnect. */
 let healthRequest = new AbortController();
 let endPause = () => {};
 
-/** Follows the node while the page is open. */
+/** Monitors the cluster for as long as the tab is open. */
 export async function followHealth() {
   meetOtherTabs();
   for (;;) {
@@ -40,7 +47,7 @@ export async function followHealth() {
   }
 }
 
-/** Goes on at this node. @param {string} url */
+/** Sends all further requests to this node. @param {string} url */
 export function goOnAt(url) {
   if (url === placeUrl) return;
   goTo(url);
@@ -69,13 +76,17 @@ function meetOtherTabs() {
   otherTabs.onmessage = ({ data }) => (data === 'news' ? endPause() : useStream(false));
   document.addEventListener('visibilitychange', () => document.hidden || useStream(true));
   addEventListener('focus', () => useStream(true));
-  // A tab that is halted could not give its connection up.
+  // A frozen tab could not release its connection.
   document.addEventListener('freeze', () => useStream(false));
   addEventListener('pagehide', () => useStream(false));
   useStream(true);
 }
 
-/** Asks once, or reads a stream. Resolves with false at its end, and rejects if the node fails. @param {AbortSignal} ended */
+/**
+ * Polls once, or reads the stream. Resolves with true after a poll, and with false on an error
+ * status or at the end of the stream. Rejects on a network error or timeout.
+ * @param {AbortSignal} ended
+ */
 async function readHealth(ended) {
   const request = new AbortController();
   const abort = () => request.abort();
@@ -94,7 +105,7 @@ async function readHealth(ended) {
     for await (const lines of linesOf(response)) {
       clearTimeout(timer);
       timer = setTimeout(abort, SILENCE_MS);
-      // Of several events in one piece only the last is current.
+      // Only the last event of a chunk is current.
       const last = lines.findLast((line) => line.startsWith('data:'));
       if (last === undefined) heardSomething();
       else {

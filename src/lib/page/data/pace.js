@@ -1,11 +1,14 @@
-/** Waiting, and not doing things too often. */
+/** Timing helpers: sleep and throttle. */
 
 /** @param {number} ms @returns {Promise<void>} */
 export function pause(ms) {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-/** A function that calls `work` at most once in `intervalMs`, the first time at once. @param {number} intervalMs @param {() => void} work */
+/**
+ * Returns a function that runs `work` at most once per `intervalMs`. The first run has no delay.
+ * @param {number} intervalMs @param {() => void} work
+ */
 export function throttled(intervalMs, work) {
   let isDue = false;
   let lastAt = Number.NEGATIVE_INFINITY;

@@ -1,15 +1,15 @@
 /**
- * Where the page asks: at the node that serves it, and when another one is the master, there. When that is silent, the page
- * goes on at a node that lives.
+ * The endpoint is the node that the web UI sends its requests to. It starts as the node that served
+ * the document, moves to the master, and falls back to any live node if the master is unreachable.
  */
 
 import { filledIn, knownUrls } from './cluster.js';
 import { masterUrl, ownUrl } from './setup.js';
 
-/** How long a node may take to say how it is, in ms. */
+/** The timeout of a `/health` probe, in ms. */
 const ANSWER_WITHIN_MS = 1000;
 
-/** The node that is asked, as this browser reaches it; without a slash at its end. */
+/** The URL at which this browser reaches the endpoint, without a trailing slash. */
 export let placeUrl = ownUrl;
 
 /** @param {string} url */
@@ -28,13 +28,16 @@ async function look(url) {
   }
 }
 
-/** The master if one answers, else a node that lives; null if none does. @returns {Promise<{url: string, isMaster: boolean} | null>} */
+/**
+ * Returns the master if it responds, otherwise any live node, or null if no node responds.
+ * @returns {Promise<{url: string, isMaster: boolean} | null>}
+ */
 export async function findPlace() {
   const urls = new Set([placeUrl, ownUrl, masterUrl, ...knownUrls()].filter((url) => url !== ''));
   const looks = await Promise.all([...urls].map(look));
   const alive = looks.filter((one) => one !== null);
   const masters = alive.filter(({ role, fenced }) => role === 'master' && fenced === undefined);
-  // A master that was cut off may not know yet that there is a newer one.
+  // A partitioned master may not know yet that it has been replaced.
   masters.sort((a, b) => b.epoch - a.epoch);
   const best = masters[0] ?? alive[0];
   return best === undefined ? null : { url: best.url, isMaster: masters.length > 0 };

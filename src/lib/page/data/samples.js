@@ -1,4 +1,7 @@
-/** What the charts show of the last three minutes: a sample a second, and how long each append of this page took. */
+/**
+ * Chart data for the last three minutes: one sample per second, and the latency of each append from
+ * this tab.
+ */
 
 import { hasContact, health, isSilent, peersOf } from './cluster.js';
 
@@ -6,22 +9,27 @@ const SHOWN_MS = 180_000;
 const ANSWERS_MAX = 2000;
 
 /**
- * The figures of the charts for one second; `lags` are those of the secondaries that are heard.
- * @typedef {{atMs: number, length: number, appendsPerSecond: number | undefined, lags: Record<string, number>}} Sample
+ * One second of chart data. `lags` covers only the reachable nodes.
+ * @typedef
+ *   {{atMs: number, length: number, appendsPerSecond: number | undefined, lags: Record<string, number>}}
+ *   Sample
  */
 
 /** @type {Sample[]} */
 export const samples = [];
-/** When each append of this page was answered, and how long that took in ms. @type {{atMs: number, value: number}[]} */
+/**
+ * When each append from this tab was acknowledged, and its latency in ms.
+ * @type {{atMs: number, value: number}[]}
+ */
 export const answerTimes = [];
 
-/** An append of this page was answered. @param {number} tookMs */
+/** Records the latency of an acknowledged append. @param {number} tookMs */
 export function noteAnswer(tookMs) {
   answerTimes.push({ atMs: performance.now(), value: tookMs });
   if (answerTimes.length > ANSWERS_MAX) answerTimes.shift();
 }
 
-/** Takes no sample while the page is hidden: browsers slow down its timers then. */
+/** Takes a sample, unless the tab is hidden: browsers throttle the timers of hidden tabs. */
 export function takeSample() {
   if (health === null || !hasContact || document.hidden) return;
   const [atMs, { length }, last] = [performance.now(), health, samples.at(-1)];
@@ -29,7 +37,7 @@ export function takeSample() {
   const appendsPerSecond = hasRate
     ? (1000 * (length - last.length)) / (atMs - last.atMs)
     : undefined;
-  // What a silent node lacks is not known.
+  // The lag of an unreachable node is unknown.
   const answering = peersOf(health).filter((peer) => !isSilent(peer));
   const lags = Object.fromEntries(answering.map(({ id, lag }) => [id, lag]));
   samples.push({ atMs, length, appendsPerSecond, lags });

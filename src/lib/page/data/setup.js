@@ -1,28 +1,37 @@
-/** How this page's node is set up: what `api/page.ts` writes into the document, because the page must know it before it asks. */
+/**
+ * Settings of the serving node. `api/web-ui.ts` embeds them in the document, because the web UI
+ * needs them before its first request.
+ */
 
 const setup = document.documentElement.dataset;
 const THIS_MACHINE = /^(localhost|127\.[\d.]+|\[::1\])$/;
 
-/** Whether this node is one of several that elect their master. */
+/** Whether the serving node is a member of a cluster with elections. */
 export const isMember = setup.cluster === 'elected';
 export const needsToken = setup.token === 'needed';
 export const needsClusterToken = setup.clusterToken === 'needed';
 export const hasFaultInjection = setup.faults === 'on';
-/** The largest age of the last heartbeat of a secondary that answers in time, in ms. */
+/** The maximum age of a responsive secondary's last heartbeat, in ms. */
 export const heartbeatOnTimeMs = Number(setup.onTimeMs);
-/** The URL of the node as this browser has it, without a slash at its end; a proxy may have put a path there. */
+/**
+ * The serving node's URL in this browser, without a trailing slash. A proxy may have added a path
+ * prefix.
+ */
 export const ownUrl = location.origin + location.pathname.replace(/\/[^/]*$/, '');
-/** The port at which the node listens; 0 if the system chose it. */
+/** The port that the serving node listens on; 0 if the OS chose it. */
 export const ownPort = Number(setup.port);
-/** `defaultW` is the write concern of an append that names none. */
+/** `defaultW` is the write concern of an append that specifies none. */
 export const { defaultW = 'all', startedBy = 'other' } = setup;
-/** The master as this browser reaches it; empty if nobody has said it, or if it is this node. */
+/**
+ * The master's URL in this browser; empty if it is not configured, or if the serving node is the
+ * master.
+ */
 export const masterUrl = setup.masterUrl ? addressHere(setup.masterUrl).replace(/\/$/, '') : '';
 
 /**
- * The address at which this browser reaches another node, from the one that the nodes use. Where the page is open on the
- * machine itself and the nodes are in containers, those names mean nothing here. Their ports are published then, moved
- * as far as the port of this page is.
+ * Maps a node's cluster-internal URL to one that this browser can reach. If the web UI is open on
+ * localhost and the nodes run in containers, their host names do not resolve. Their ports are then
+ * assumed to be published with the same offset as the serving node's port.
  * @param {string} url
  */
 export function addressHere(url) {

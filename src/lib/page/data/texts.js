@@ -1,31 +1,46 @@
-/** The texts of messages, and when they were appended: those that were read to be shown, and those that a search has found. */
+/** Loads and caches the messages in view, and searches the log. */
 
 import { call, linesOf } from './api.js';
 import { hasContact, health, logStart } from './cluster.js';
 
-/** How much of each text is kept; the whole is read when somebody wants it. */
+/** The number of characters cached per message. The full text is fetched on demand. */
 const KEPT_LENGTH = 1000;
 const KEPT_MAX = 5000;
-/** How long reading the messages in view may take, in ms. */
+/** The timeout for loading the messages in view, in ms. */
 const EVENTS_MS = 10_000;
-/** How many messages are read at once for a search. */
+/** The number of messages that a search reads per request. */
 const SEARCH_STEP = 5000;
-/** A search ends with so many matches. */
+/** A search stops after this many matches. */
 export const MATCHES_MAX = 1000;
 
-/** @typedef {{seq: number, text: string, length: number, at: Date | null, of: string, epoch: EpochOf | null}} LoadedText a message: its text, or a part of it, the length of the whole, when it was appended, and in which state of the log it was read */
-/** @typedef {{epoch: number, firstSeq: number}} EpochOf under which master a message was written, and where that epoch begins */
+/**
+ * A loaded message: its text or an excerpt, its full length, its append time, and the
+ * `cacheVersion` at which it was read.
+ * @typedef
+ *   {{seq: number, text: string, length: number, at: Date | null, of: string, epoch: EpochOf | null}}
+ *   LoadedText
+ */
+/**
+ * The epoch in which a message was written, and the first seq of that epoch.
+ * @typedef {{epoch: number, firstSeq: number}} EpochOf
+ */
 
-/** The id of an event names the epoch of its entry, and the first seq of that epoch (`wire/event-id.ts`). */
+/**
+ * An SSE event id contains the epoch of its entry and the first seq of that epoch
+ * (`wire/event-id.ts`).
+ */
 const EVENT_ID = /^id: \d+-[\w-]{8}\.(\d+)\.[^.]*\.(\d+)\./;
 
 /** @type {Map<number, LoadedText>} */
 export const texts = new Map();
 let logOfTexts = '';
-/** The log, and which masters may have written in it; when that changes, what was read may be cut off, and is read again. */
+/**
+ * Changes whenever cached messages may have been truncated. Messages of an older version are loaded
+ * again.
+ */
 let textsOf = '';
 
-/** Forgets the texts of another log. */
+/** Updates the cache version, and clears the cache if the log id has changed. */
 export function forgetOtherLog() {
   if (health === null || !hasContact) return;
   const { logId, epoch, discarded, role } = health;
@@ -34,14 +49,17 @@ export function forgetOtherLog() {
   logOfTexts = String(logId);
 }
 
-/** Reads the texts from `from` to `to` that are missing; false if none is. @param {number} from @param {number} to */
+/**
+ * Loads the uncached messages from `from` to `to`. Returns false if all were cached.
+ * @param {number} from @param {number} to
+ */
 export async function readTexts(from, to) {
   const isRead = (/** @type {number} */ seq) => texts.get(seq)?.of === textsOf;
   let [first, last] = [from, to];
   while (first <= last && isRead(first)) first += 1;
   while (last >= first && isRead(last)) last -= 1;
   if (first > last) return false;
-  // Messages that were cut off meanwhile never come.
+  // Without a timeout, the stream would wait forever for messages that were truncated meanwhile.
   const options = { accept: 'text/event-stream', signal: AbortSignal.timeout(EVENTS_MS) };
   const keep = (/** @type {LoadedText} */ one) => texts.set(one.seq, partOf(one, 0));
   await eachMessage(`from=${first}&limit=${last - first + 1}`, keep, options);
@@ -51,14 +69,18 @@ export async function readTexts(from, to) {
   return true;
 }
 
-/** As much of a message as is kept. @param {LoadedText} whole @param {number} first where it begins */
+/**
+ * The part of a message that is cached. @param {LoadedText} whole @param {number} first its offset
+ */
 function partOf(whole, first) {
   return { ...whole, text: (first > 0 ? '…' : '') + whole.text.slice(first, first + KEPT_LENGTH) };
 }
 
 /**
- * Reads messages, a line for each, so that of long ones only one is in memory at a time; as events they have their epochs.
- * @param {string} which @param {(whole: LoadedText) => void} use @param {{accept?: string, signal?: AbortSignal}} [options]
+ * Streams messages line by line, so that only one long message is in memory at a time. Epochs are
+ * available only with `text/event-stream`.
+ * @param {string} which @param {(whole: LoadedText) => void} use
+ * @param {{accept?: string, signal?: AbortSignal}} [options]
  */
 async function eachMessage(which, use, options = {}) {
   const of = textsOf;
@@ -78,9 +100,10 @@ async function eachMessage(which, use, options = {}) {
 }
 
 /**
- * Searches the whole log from its end to its beginning, in any case of letters. Tells what it has found of each part, the last
- * one first, and how much of the log it has read, from 0 to 1.
- * @param {string} wanted @param {AbortSignal} signal @param {(found: LoadedText[], share: number) => void} tell
+ * Searches the whole log backwards, ignoring case. After each range it reports the matches in that
+ * range and the fraction of the log searched (0 to 1).
+ * @param {string} wanted @param {AbortSignal} signal
+ * @param {(found: LoadedText[], share: number) => void} tell
  */
 export async function searchLog(wanted, signal, tell) {
   const low = wanted.toLowerCase();
@@ -92,7 +115,7 @@ export async function searchLog(wanted, signal, tell) {
     const found = [];
     const look = (/** @type {LoadedText} */ one) => {
       const at = one.text.toLowerCase().indexOf(low);
-      // What stands before a match is shown as far as there is room.
+      // Keep as much text before the match as fits in a row.
       if (at >= 0) found.push(partOf(one, at + wanted.length > KEPT_LENGTH / 10 ? at - 20 : 0));
     };
     await eachMessage(`from=${from}&limit=${to - from + 1}`, look, { signal });
@@ -101,7 +124,10 @@ export async function searchLog(wanted, signal, tell) {
   }
 }
 
-/** The seq of the first message since then; null if there is none. @param {string} time as nodes take it @returns {Promise<number | null>} */
+/**
+ * The seq of the first message at or after a time; null if there is none.
+ * @param {string} time in a format that `since` accepts @returns {Promise<number | null>}
+ */
 export async function seqSince(time) {
   /** @type {number | null} */
   let found = null;

@@ -1,4 +1,7 @@
-/** The appends of this page in words: in the rows of their messages, and before the form as long as they have none. */
+/**
+ * Displays the status of this tab's appends: in the row of the message, or above the form if it has
+ * no row.
+ */
 
 /** @import { OwnAppend } from '../data/appends.js' */
 import { appendListeners, forget, ownAppends, sendAgain } from '../data/appends.js';
@@ -6,10 +9,10 @@ import { mayAppend, nodesFor } from '../data/cluster.js';
 import { byId, element, setChildren, smallButton } from './dom.js';
 import { counted, duration, shortened } from './format.js';
 
-/** An append that is answered sooner is only shown in its row, in ms. */
+/** An append that gets a response within this time, in ms, is shown only in its row. */
 const QUICK_MS = 2000;
 
-/** For whom an append waits, or what became of it. @param {OwnAppend} own */
+/** Describes the nodes that an append is waiting for, or its outcome. @param {OwnAppend} own */
 export function appendWords({ needed, acked, pending, state, tookMs, problem, lesson, messages }) {
   const all = messages.length === 1 ? '' : `${counted(messages.length, 'message')}, `;
   const asked = `${all}w=${needed}`;
@@ -39,7 +42,10 @@ function hasNoRow({ state, startedAt }) {
   return isLate || state === 'unknown' || state === 'failed';
 }
 
-/** The elements of appends without a row, and what they said. @type {WeakMap<OwnAppend, {item: Element, said: string}>} */
+/**
+ * The list item of each append without a row, and the key it was rendered for.
+ * @type {WeakMap<OwnAppend, {item: Element, said: string}>}
+ */
 const outboxItems = new WeakMap();
 
 /** @param {OwnAppend} own */

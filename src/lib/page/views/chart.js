@@ -1,4 +1,7 @@
-/** The charts of the last minutes: lines that differ in dashes as well as in colour, or dots, and their figures in words. */
+/**
+ * Charts of the last three minutes. Lines differ in dash pattern as well as colour, and each has a
+ * text label.
+ */
 
 import { health, peersOf } from '../data/cluster.js';
 import { answerTimes, samples } from '../data/samples.js';
@@ -8,10 +11,14 @@ import { openPanel } from './panel.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
 const [WIDTH, HEIGHT] = [300, 90];
-/** Samples that are further apart, in ms, are not joined: the page was hidden in between. */
+/** Samples further apart than this, in ms, are not connected: the tab was hidden in between. */
 const GAP_MS = 5000;
 
-/** The points of a line, or of dots, and what is said of it. @typedef {{points: {atMs: number, value: number | undefined}[], words: string, isDots?: boolean}} Line */
+/**
+ * A line or scatter series and its label.
+ * @typedef {{points: {atMs: number, value: number | undefined}[], words: string, isDots?: boolean}}
+ *   Line
+ */
 
 /** @param {string} name @param {Record<string, string | number>} attributes */
 function svg(name, attributes) {
@@ -21,7 +28,7 @@ function svg(name, attributes) {
 /** @param {Line} line @param {number} highest @returns {string} */
 function pathOf({ points, isDots }, highest) {
   const now = performance.now();
-  // A page that was just opened shows one minute, so that its lines are not only dots.
+  // The time axis starts at one minute, so that the first samples are not squeezed into dots.
   const spanMs = Math.max(60_000, now - (samples[0]?.atMs ?? now));
   let lastMs = Number.NEGATIVE_INFINITY;
   const parts = points.map(({ atMs, value }) => {
@@ -35,7 +42,10 @@ function pathOf({ points, isDots }, highest) {
   return parts.join('');
 }
 
-/** A chart, and what draws it anew. @param {string} title @param {(value: number) => string} scale @param {() => Line[]} linesNow */
+/**
+ * Creates a chart and the function that redraws it.
+ * @param {string} title @param {(value: number) => string} scale @param {() => Line[]} linesNow
+ */
 function chart(title, scale, linesNow) {
   const picture = svg('svg', { role: 'img', viewBox: `0 0 ${WIDTH} ${HEIGHT}` });
   const top = element('span', 'muted');
@@ -45,7 +55,7 @@ function chart(title, scale, linesNow) {
     const values = lines.flatMap(({ points }) => points.map(({ value }) => value ?? 0));
     const highest = Math.max(1, ...values);
     const paths = lines.map((line, i) => {
-      // No two of sixteen lines have the same colour and the same dashes.
+      // Gives sixteen distinct combinations of colour and dash pattern.
       const look = line.isDots ? 'dots' : `hue-${i % 4} dash-${(i + Math.floor(i / 4)) % 4}`;
       return svg('path', { class: `line ${look}`, d: pathOf(line, highest) });
     });
@@ -89,7 +99,7 @@ function lagLines() {
   });
 }
 
-/** Opens the charts of the last minutes. */
+/** Opens the charts panel. */
 export function openCharts() {
   const charts = [
     chart('Messages per second', (rate) => number(Math.ceil(rate)), rateLines),

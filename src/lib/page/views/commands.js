@@ -1,12 +1,15 @@
-/** Commands for a terminal, each with a button that copies it. */
+/** Shell commands with a copy button. */
 
 import { isMember, startedBy } from '../data/setup.js';
 import { element, setText, smallButton } from './dom.js';
 
-/** How long a button says that it has copied, in ms. */
+/** How long a button shows the result of copying, in ms. */
 const COPIED_MS = 1500;
 
-/** A button that copies a text. @param {() => string} text @param {string} what of what, for who does not see it */
+/**
+ * Creates a copy button.
+ * @param {() => string} text @param {string} what names the copied text for screen readers
+ */
 export function copyButton(text, what) {
   const copy = async () => {
     setText(button, (await copied(text())) ? 'Copied' : 'Not copied');
@@ -16,18 +19,19 @@ export function copyButton(text, what) {
   return button;
 }
 
-/** A command, and a button that copies it. @param {string} command */
+/** Renders a command with a copy button. @param {string} command */
 export function commandWords(command) {
   return [element('code', '', command), ' ', copyButton(() => command, 'the command')];
 }
 
-/** Copies a text; false if the browser refuses. @param {string} text */
+/** Returns false if the browser denies clipboard access. @param {string} text */
 async function copied(text) {
   try {
     await navigator.clipboard.writeText(text);
     return true;
   } catch {
-    // Without https there is a clipboard for pages of this machine only, and the older way for all others.
+    // Without HTTPS the Clipboard API is available only on localhost, so fall back to
+    // `execCommand`.
     const field = element('textarea', 'hidden');
     field.value = text;
     document.body.append(field);
@@ -40,7 +44,11 @@ async function copied(text) {
   }
 }
 
-/** The command that stops a node or starts it again, which a page cannot do; null if it is not known what runs the nodes. @param {'stop' | 'start'} verb @param {string} id */
+/**
+ * The shell command that stops or restarts a node; null if it is unknown how the nodes were
+ * started.
+ * @param {'stop' | 'start'} verb @param {string} id
+ */
 function runCommand(verb, id) {
   if (startedBy === 'make') return `make ${verb} NODE=${id}`;
   const file = isMember ? ' -f docker-compose.failover.yml' : '';
@@ -48,8 +56,9 @@ function runCommand(verb, id) {
 }
 
 /**
- * What to do, behind a colon: a command that can be copied, or words.
- * @param {'stop' | 'start'} verb @param {string} id @param {boolean} [isListed] false for a reader, which what runs the others does not know
+ * Instructions to stop or start a node, to follow a colon: a copyable command, or plain text.
+ * @param {'stop' | 'start'} verb @param {string} id
+ * @param {boolean} [isListed] false for a read replica, which make and Compose do not manage
  * @returns {(Node | string)[]}
  */
 export function runWords(verb, id, isListed = true) {

@@ -1,4 +1,4 @@
-/** The form for appends, and the same append as a command for a terminal. */
+/** The append form and its curl equivalent. */
 
 /** @import { Refused } from '../data/api.js' */
 /** @import { WriteConcern } from '../data/answers.d.ts' */
@@ -13,16 +13,19 @@ import { counted, number, shortened } from './format.js';
 import { modeOf } from './mode.js';
 import { followEnd } from './table.js';
 
-/** A node takes bodies up to 16 MiB by default; a browser could not even build much longer ones. */
+/** Nodes accept bodies up to 16 MiB by default. A browser could not even build much larger ones. */
 const SENT_LENGTH_MAX = 64 * 1024 * 1024;
-/** How much of the command is shown; all of it is copied. */
+/** The displayed length of the command. The full command is copied. */
 const CURL_SHOWN_MAX = 400;
-/** Whether Enter begins a new line, because there is no Shift+Enter for that. */
+/** On touch devices Enter inserts a newline, because there is no Shift+Enter. */
 const hasNoShift = matchMedia('(pointer: coarse)');
 
-/** The mode in which the last append was refused; its note goes when the cluster takes appends again. */
+/**
+ * The cluster mode in which the last append was rejected. The error is cleared once writes are
+ * available again.
+ */
 let refusedIn = '';
-/** How long the log must be for the next append; null: that does not matter. @type {number | null} */
+/** The log length required by the next append; null for any. @type {number | null} */
 let expectedLength = null;
 
 export function startComposer() {
@@ -32,7 +35,7 @@ export function startComposer() {
     const isNewLine = event.shiftKey || event.isComposing || hasNoShift.matches;
     if (event.key !== 'Enter' || (isNewLine && !event.ctrlKey && !event.metaKey)) return;
     event.preventDefault();
-    // A second Enter must not append an empty message behind the first.
+    // A second Enter must not append an empty message after the first.
     if (text.value === '') note('good', 'To append an empty message, press the button.');
     else if (!event.repeat) compose();
   });
@@ -41,7 +44,7 @@ export function startComposer() {
     // Neither must a double click.
     if (event.detail > 1 && text.value === '') event.preventDefault();
   });
-  // The note is about the last message, not about the one that is being typed.
+  // The note refers to the previous message, so clear it when the user types.
   text.addEventListener('input', () => note('good', ''));
   byId('composer').addEventListener('input', showForm);
   byId('w').addEventListener('change', () => setData(byId('w'), 'chosen', inputById('w').value));
@@ -54,14 +57,13 @@ export function startComposer() {
   onCluster(() => {
     offerWriteConcerns();
     showForm();
-    // A secondary of a fixed master passes nothing on.
+    // A secondary of a fixed master does not forward appends.
     inputById('append').disabled = hasContact && !mayAppend();
     if (refusedIn !== '' && refusedIn !== modeOf().mode && isWritable()) note('good', '');
     followAppends();
   });
 }
 
-/** What the form says. */
 function composed() {
   return {
     text: inputById('text').value,
@@ -71,19 +73,25 @@ function composed() {
   };
 }
 
-/** The first messages of so many with this text. @param {string} text @param {number} count */
+/**
+ * Builds `count` numbered copies of a message, or the plain message if `count` is 1.
+ * @param {string} text @param {number} count
+ */
 function copiesOf(text, count) {
   const before = text === '' ? '' : `${text} `;
   return count === 1 ? [text] : Array.from({ length: count }, (_, i) => `${before}${i + 1}`);
 }
 
-/** From now on the log must be as long as it is shown, if the box is ticked. */
+/**
+ * Pins the expected length to the current log length if the box is checked, and clears it
+ * otherwise.
+ */
 function expectLength() {
   expectedLength = inputById('expected').checked ? (health?.length ?? 0) : null;
   showForm();
 }
 
-/** Shows what follows from the fields: the length that is expected, and the command. */
+/** Updates the derived parts of the form: the expected length and the curl command. */
 function showForm() {
   setText(byId('curl'), shortened(curlOfForm(CURL_SHOWN_MAX), CURL_SHOWN_MAX));
   setText(byId('expected-length'), counted(expectedLength ?? health?.length ?? 0, 'message'));
@@ -112,7 +120,7 @@ async function compose() {
     note('bad', `Nothing was appended. ${message}`);
     if (status === 503) refusedIn = modeOf().mode;
     if (input.value === '') input.value = text;
-    // The reader sees now what has come in between.
+    // The user can now see the conflicting messages, so expect the new length.
     if (status === 412) expectLength();
   } finally {
     showForm();
@@ -126,7 +134,10 @@ function note(kind, words) {
   setText(byId('composer-note'), words);
 }
 
-/** The command that appends what is in the form. @param {number} [lengthMax] about how long it may be */
+/**
+ * The curl command for the current form values. @param {number} [lengthMax] approximate length
+ * limit
+ */
 function curlOfForm(lengthMax = Number.POSITIVE_INFINITY) {
   const { text, count, w, wait } = composed();
   const fitting = Math.max(2, Math.ceil(lengthMax / (text.length + 1)));
@@ -134,15 +145,15 @@ function curlOfForm(lengthMax = Number.POSITIVE_INFINITY) {
   return curlOf(placeUrl, messages, w, wait, expectedLength);
 }
 
-/** Offers each number of nodes once; `majority` and `all` are the names of two of them. */
+/** Lists one option per node count. Two of them are sent as `majority` and `all`. */
 function offerWriteConcerns() {
   const select = inputById('w');
   const nodes = health?.quorum.nodes ?? 1;
-  // Who takes no appends does not know how many nodes there are.
+  // A node that does not handle appends does not know the cluster size.
   if (select.dataset.nodes === String(nodes) || (hasContact && !mayAppend())) return;
   select.dataset.nodes = String(nodes);
   const byDefault = nodesFor(writeConcern(defaultW));
-  // Members come and go, and what the reader has chosen stays as far as it is possible.
+  // Keep the user's choice across membership changes where possible.
   const { chosen } = select.dataset;
   const selected = chosen === undefined ? byDefault : nodesFor(writeConcern(chosen));
   const options = Array.from({ length: nodes }, (_, index) => {
@@ -153,7 +164,10 @@ function offerWriteConcerns() {
   select.replaceChildren(...options.reverse());
 }
 
-/** How so many nodes are asked for, and what they are called. @param {number} w @param {number} nodes */
+/**
+ * The option value and label for a write concern of `w` nodes. @param {number} w @param {number}
+ * nodes
+ */
 function concernOf(w, nodes) {
   if (w === nodes) return ['all', nodes === 1 ? '' : ' all nodes'];
   if (w === nodesFor('majority')) return ['majority', ' a majority'];

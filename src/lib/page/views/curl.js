@@ -1,17 +1,20 @@
-/** The append in the form as a command for a terminal. */
+/** Builds the curl command for an append. */
 
 /** @import { WriteConcern } from '../data/answers.d.ts' */
 import { appendBody } from '../data/appends.js';
 import { needsToken } from '../data/setup.js';
 
-/** Linux takes no longer argument than 128 KiB, so what is longer is sent from the command's input. */
+/** Linux limits an argument to 128 KiB, so longer bodies are piped through stdin. */
 const ARGUMENT_BYTES_MAX = 100_000;
-/** Characters that a shell, a terminal or a reader could take for something else. JSON can name them by numbers. */
+/**
+ * Characters that a shell, a terminal or a person could misread. They are written as JSON `\u`
+ * escapes.
+ */
 const UNSAFE = /['\u007f-\u009f\u00ad\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]|\\\\/g;
 
 /**
- * JSON that stands in single quotes in any shell: it has no quote in it, and no pair of backslashes, which some shells
- * make one of.
+ * Serializes JSON that is safe inside single quotes in any shell. It contains no single quote, and
+ * no double backslash, which some shells collapse.
  * @param {object} value
  */
 function shellJson(value) {
@@ -21,8 +24,9 @@ function shellJson(value) {
 }
 
 /**
- * The command that appends these messages; it works in sh, bash, zsh and fish.
- * @param {string} url of the node @param {string[]} messages @param {WriteConcern} w @param {string} wait in s; empty without an end
+ * The command that appends these messages. It works in sh, bash, zsh and fish.
+ * @param {string} url of the node @param {string[]} messages @param {WriteConcern} w
+ * @param {string} wait in seconds; empty for no limit
  * @param {number | null} [expectedLength] of the log; null for any
  */
 export function curlOf(url, messages, w, wait, expectedLength = null) {

@@ -1,4 +1,4 @@
-/** Helpers for the document. Text is inserted as text, never as HTML. */
+/** DOM helpers. Text is always inserted as text, never as HTML. */
 
 import { throttled } from '../data/pace.js';
 
@@ -15,10 +15,10 @@ export function inputById(id) {
 }
 
 /**
- * A new element.
+ * Creates an element.
  * @template {keyof HTMLElementTagNameMap} Name
  * @param {Name} name
- * @param {string | Record<string, string | number>} attributes a text is its class
+ * @param {string | Record<string, string | number>} attributes a string sets the class
  * @param {...(Node | string)} children
  */
 export function element(name, attributes, ...children) {
@@ -35,7 +35,7 @@ export function setAttributes(node, attributes) {
   return node;
 }
 
-/** Handles a form in place of the browser. @param {string} id @param {() => void} act */
+/** Replaces the default submit action of a form. @param {string} id @param {() => void} act */
 export function onSubmit(id, act) {
   byId(id).addEventListener('submit', (event) => {
     event.preventDefault();
@@ -43,7 +43,10 @@ export function onSubmit(id, act) {
   });
 }
 
-/** Sets the text if it has changed, because each change costs a layout. @param {Node} node @param {string} text */
+/**
+ * Sets the text only if it differs, because each change triggers a layout.
+ * @param {Node} node @param {string} text
+ */
 export function setText(node, text) {
   if (node.textContent !== text) node.textContent = text;
 }
@@ -54,8 +57,9 @@ export function setData(node, name, value) {
 }
 
 /**
- * Lets a node have these children. Those that keep their order stay where they are, so that a selection, the focus or a hand
- * on a slider survives. @param {Element} node @param {Element[]} children
+ * Replaces the children of a node. Children already in position are not moved, which preserves the
+ * selection, the focus and slider drags.
+ * @param {Element} node @param {Element[]} children
  */
 export function setChildren(node, children) {
   for (const one of [...node.children]) if (!children.includes(one)) one.remove();
@@ -71,13 +75,17 @@ const announceAll = throttled(300, () => {
   setText(byId('announcer'), announcements.splice(0).join(' '));
 });
 
-/** Announces the text to screen readers, together with other texts of the moment. @param {string} text */
+/** Announces the text to screen readers, batched with other recent texts. @param {string} text */
 export function announce(text) {
   announcements.push(text);
   announceAll();
 }
 
-/** A small button. @param {string} words @param {() => void} onClick @param {string} [label] its name, if the words alone say too little */
+/**
+ * Creates a small button.
+ * @param {string} words @param {() => void} onClick
+ * @param {string} [label] the accessible name, if the text alone is ambiguous
+ */
 export function smallButton(words, onClick, label = '') {
   const button = element('button', { class: 'quiet small', type: 'button' }, words);
   if (label !== '') button.setAttribute('aria-label', label);

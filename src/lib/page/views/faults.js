@@ -1,4 +1,4 @@
-/** Sliders for the faults of a secondary. The master passes them on. */
+/** Fault injection controls for a secondary. The master forwards the settings to it. */
 
 /** @import { Faults } from '../data/answers.d.ts' */
 import { call, Refused } from '../data/api.js';
@@ -13,7 +13,11 @@ const RATE = {
   words: (/** @type {number} */ rate) => (rate === 0 ? 'never' : `${Math.round(rate * 100)} %`),
 };
 
-/** `presets` are the values that many want to see. @type {{name: Exclude<keyof Faults, 'reorder'>, label: string, max: number, step: number, presets: number[], words: (value: number) => string}[]} */
+/**
+ * `presets` are common values that get a button.
+ * @type
+ *   {{name: Exclude<keyof Faults, 'reorder'>, label: string, max: number, step: number, presets: number[], words: (value: number) => string}[]}
+ */
 const FAULT_SLIDERS = [
   {
     name: 'delayMs',
@@ -28,10 +32,10 @@ const FAULT_SLIDERS = [
 ];
 
 const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
-/** How long a gap can be seen if messages come out of order, in ms. */
+/** How long the gap stays visible when messages are reordered, in ms. */
 const ORDER_GAP_MS = 5000;
 
-/** How often the faults are read, in ms: other clients may set them as well. */
+/** How often the faults are polled, in ms. Other clients may change them too. */
 const FAULTS_MS = 2000;
 
 /** @param {string} id */
@@ -44,7 +48,10 @@ export async function getFaults(id) {
   return (await call(faultsPath(id))).json();
 }
 
-/** @param {string} id @param {Partial<Faults>} faults @param {boolean} [isFarewell] whether the page is closing @returns {Promise<Faults>} */
+/**
+ * @param {string} id @param {Partial<Faults>} faults
+ * @param {boolean} [isFarewell] whether the tab is closing @returns {Promise<Faults>}
+ */
 export async function putFaults(id, faults, isFarewell = false) {
   const request = { method: 'PUT', body: faults, keepalive: isFarewell };
   return (await call(faultsPath(id), request)).json();
@@ -54,16 +61,22 @@ export class FaultPanel {
   root = element('fieldset', 'fault');
   #id;
   #note = element('p', 'note');
-  /** What is shown. Older nodes refuse `reorder`, so it is only sent to change it. @type {Faults} */
+  /**
+   * The displayed faults. Older nodes reject `reorder`, so it is sent only when it changes.
+   * @type {Faults}
+   */
   #faults = NO_FAULTS;
-  /** Each makes one control show `#faults`. @type {(() => void)[]} */
+  /** One function per control, which syncs it with `#faults`. @type {(() => void)[]} */
   #controls = [];
-  /** How often the reader has changed something. */
+  /** Counts the user's changes, to detect stale responses. */
   #changes = 0;
-  /** The changes that were not sent yet. @type {Partial<Faults>} */
+  /** Changes not yet sent. @type {Partial<Faults>} */
   #due = {};
   #send = throttled(200, () => this.#sendDue());
-  /** When the faults are read next; never while a change is on its way, or if the secondary accepts none. */
+  /**
+   * The time of the next poll. Infinity while a change is in flight, or if the secondary has no
+   * fault injection.
+   */
   #readAt = 0;
 
   /** @param {string} id */
@@ -78,7 +91,7 @@ export class FaultPanel {
     for (const show of this.#controls) show();
   }
 
-  /** Shows the faults that the node has, unless the reader is changing them. @param {string} status */
+  /** Shows the node's current faults, unless the user is changing them. @param {string} status */
   async refresh(status) {
     if (status === 'Unhealthy') {
       this.#readAt = 0;
@@ -90,7 +103,7 @@ export class FaultPanel {
     try {
       const faults = await getFaults(this.#id);
       if (changes !== this.#changes || this.root.querySelector('input:active') !== null) return;
-      // The note said why the panel was closed.
+      // Clear the note that explained why the panel was disabled.
       if (this.root.disabled) setText(this.#note, '');
       this.root.disabled = false;
       this.#show(faults);
@@ -139,7 +152,10 @@ export class FaultPanel {
     );
   }
 
-  /** Lets each second message come first. The delay is then how long the gap stays. */
+  /**
+   * The checkbox that makes every second message arrive first. The delay sets how long the gap
+   * lasts.
+   */
   #orderSwitch() {
     const label = 'Messages come in the wrong order';
     const input = element('input', { type: 'checkbox', 'aria-label': `${label}, ${this.#id}` });
@@ -164,7 +180,10 @@ export class FaultPanel {
     this.#send();
   }
 
-  /** Sends the changes. After the last one the faults are read again, which takes back what the node has refused. */
+  /**
+   * Sends the unsent changes. After the last one the faults are polled again, which reverts any
+   * change that the node rejected.
+   */
   async #sendDue() {
     const [due, changes] = [this.#due, this.#changes];
     this.#due = {};

@@ -1,4 +1,4 @@
-/** Numbers, times and names as text. */
+/** Formatting of numbers, times and names. */
 
 const grouped = new Intl.NumberFormat('en-GB');
 /** `17:03:59` */
@@ -7,7 +7,11 @@ export const clock = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' });
 const day = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' });
 const minute = new Intl.DateTimeFormat('en-GB', { timeStyle: 'short' });
 
-/** When it was, with the date where that is not today: `17:03:59`, `24 Dec 17:03`; an older version has noted no time. @param {Date | null} at */
+/**
+ * Formats a time, with the date unless it is today: `17:03:59`, `24 Dec 17:03`. Entries written by
+ * older versions have no time.
+ * @param {Date | null} at
+ */
 export function whenOf(at) {
   if (at === null) return '–';
   const now = new Date();
@@ -26,7 +30,7 @@ export function counted(count, noun) {
   return `${number(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-/** A time of any size: `0.4 ms`, `12 ms`, `1.5 s`, `3 min` @param {number} ms */
+/** Formats a duration: `0.4 ms`, `12 ms`, `1.5 s`, `3 min` @param {number} ms */
 export function duration(ms) {
   if (ms < 10) return `${ms.toFixed(1)} ms`;
   if (ms < 1000) return `${Math.round(ms)} ms`;
@@ -34,12 +38,12 @@ export function duration(ms) {
   return `${Math.round(ms / 60_000)} min`;
 }
 
-/** How long ago, as an upper bound. @param {number} ms */
+/** Formats an upper bound on an age. @param {number} ms */
 export function within(ms) {
   return ms <= 3000 ? 'just now' : `less than ${Math.ceil(ms / 1000)} s ago`;
 }
 
-/** How long ago. @param {number} ms */
+/** Formats an age: `3 s ago`, `5 min ago` @param {number} ms */
 export function ago(ms) {
   return ms < 120_000
     ? `${Math.max(1, Math.floor(ms / 1000))} s ago`
@@ -57,7 +61,7 @@ export function shortened(text, lengthMax) {
   return text.length <= lengthMax ? text : `${text.slice(0, lengthMax)}…`;
 }
 
-/** What nodes say of errors, and the same for people who do not know the network or elections. @type {[RegExp, string][]} */
+/** Error texts reported by nodes, and their explanations for display. @type {[RegExp, string][]} */
 const PLAIN_WORDS = [
   [/(?:fetch failed: )?(ECONNREFUSED)/g, 'nothing listens at its address ($1)'],
   [/(?:fetch failed: )(ENOTFOUND)/g, 'its name has no address ($1)'],

@@ -1,4 +1,4 @@
-/** The head of each node's column: its state, and how far it is. It opens what can be done with the node. */
+/** The header of each node's column: its status and lag. A click opens the node's panel. */
 
 /** @import { ShownNode } from '../data/cluster.js' */
 import { health, isWritable } from '../data/cluster.js';
@@ -6,7 +6,7 @@ import { byId, element, setChildren, setData, setText } from './dom.js';
 import { number } from './format.js';
 import { openNode } from './node.js';
 
-/** With more columns a sign stands for the state. */
+/** With more columns than this, an icon replaces the status text. */
 const WORDS_MAX = 5;
 const STATUS_SIGNS = { Healthy: '✓', Suspected: '!', Unhealthy: '✕', unknown: '?' };
 
@@ -29,7 +29,7 @@ function showHead(head, node) {
   setData(head, 'role', isSilent && role === 'master' ? 'gone' : role);
   setData(head, 'status', status);
   setText(badge, badgeOf(node));
-  // For narrow columns.
+  // The icon for narrow columns.
   setData(badge, 'sign', role === 'master' && status === 'Healthy' ? '★' : STATUS_SIGNS[status]);
   const whole = `${isSilent ? 'had' : 'has'} ${length === 0 ? 'none' : 'all'}`;
   setText(far, ends.visible >= length ? whole : `lacks ${number(length - ends.visible)}`);

@@ -1,6 +1,6 @@
 /**
- * What happened since the page was opened, the newest first: so one can look away, and understand it later. Each line is
- * for people who have never seen such a cluster: what happened, to whom, and what follows.
+ * The list of cluster events since the tab was opened, newest first. Each line is written for a
+ * newcomer: what happened, to which node, and the consequence.
  */
 
 /** @import { Health, SecondaryHealth } from '../data/answers.d.ts' */
@@ -11,7 +11,7 @@ import { modeOf, takeoverWords } from './mode.js';
 
 const HAPPENED_MAX = 50;
 
-/** Adds a line, and reads it to who uses a screen reader. @param {string} words */
+/** Adds an event and announces it to screen readers. @param {string} words */
 function happened(words) {
   const time = element('time', '', clock.format(new Date()));
   const list = byId('history');
@@ -21,7 +21,8 @@ function happened(words) {
 }
 
 /**
- * What was told of. `statuses` and `readers` are those that a master knows; `readers` is null on the page of another node.
+ * The state last reported. `statuses` and `readers` come from the master; `readers` is null if the
+ * endpoint is not the master.
  * @typedef {ReturnType<typeof toldOf>} Told
  */
 
@@ -43,23 +44,23 @@ function toldOf({ nodeId, master, members, readers }, statuses) {
   };
 }
 
-/** Tells what has changed. */
+/** Adds an event for each change since the last call. */
 export function tellChanges() {
   if (health === null) return;
   const before = told;
   if (before !== null && !hasContact) {
-    // All else is compared with what it will say when it answers again.
+    // Keep the rest of the snapshot, to compare it with the first report after reconnecting.
     if (before.hasContact) happened(goneWords(health));
     before.hasContact = false;
     return;
   }
   const { nodeId, secondaries, readers } = health;
-  // A reader that joins is not Healthy at first, which is no news.
+  // A read replica that has just joined is not Healthy yet, which is not worth an event.
   const watched = readers.filter(({ id, status }) => {
     return status === 'Healthy' || before === null || before.statuses.has(id);
   });
   const peers = [...secondaries, ...watched];
-  // Who is not the master says nothing of others.
+  // Only the master reports the status of other nodes.
   const statuses = new Map(isMaster() ? [] : before?.statuses);
   for (const { id, status } of peers) statuses.set(id, status);
   told = toldOf(health, statuses);
@@ -77,7 +78,10 @@ export function tellChanges() {
   else tellWhetherWritable(before, told, health);
 }
 
-/** Tells who has become a member or a reader, and who is none any more. @param {Told} before @param {Told} now @param {Health} health */
+/**
+ * Reports members and read replicas that were added or removed.
+ * @param {Told} before @param {Told} now @param {Health} health
+ */
 function tellWhoBelongs(before, { members, readers }, { quorum }) {
   const majority = `Of ${quorum.nodes} members ${quorum.required} are a majority.`;
   for (const id of without(members, before.members)) happened(`${id} is a member now. ${majority}`);
@@ -116,14 +120,17 @@ function statusWords({ id, status, lag }) {
   return `${id} answers now, and ${lag === 0 ? 'shows every message' : 'gets what it lacks'}.`;
 }
 
-/** Tells of another master than before, or of none. @param {Told} before @param {Told} now */
+/** Reports a failover, or the loss of the master. @param {Told} before @param {Told} now */
 function tellMaster(before, { takeover, isMasterless }) {
   if (takeover !== null && takeover !== before.takeover) happened(takeoverWords(takeover));
   if (isMasterless && !before.isMasterless)
     happened('No master is known now. The members elect one.');
 }
 
-/** Tells whether the master takes appends, and why not. @param {Told} before @param {Told} now @param {Health} health */
+/**
+ * Reports when writes become available or unavailable, with the cause.
+ * @param {Told} before @param {Told} now @param {Health} health
+ */
 function tellWhetherWritable(before, { isWritable, mode, nodeId }, { quorum }) {
   if (isWritable && !before.isWritable) happened('Messages can be appended again.');
   if (mode === before.mode) return;

@@ -1,4 +1,4 @@
-/** How the cluster is, in words: what it can do now, and why. */
+/** The cluster status line: what the cluster can do now, and why. */
 
 /** @import { Health } from '../data/answers.d.ts' */
 /** @import { Takeover } from '../data/cluster.js' */
@@ -27,7 +27,7 @@ const SIGNS = {
   secondary: '↓',
   'no-master': '↻',
 };
-/** How long a takeover is told of beside the state, in ms. */
+/** How long a failover is shown beside the status, in ms. */
 const TOLD_MS = 60_000;
 
 /** @typedef {keyof typeof SIGNS} Mode */
@@ -39,15 +39,17 @@ function messagesWere(count) {
   return `${counted(count, 'message')} ${count === 1 ? 'was' : 'were'}`;
 }
 
-/** How another master came. @param {Takeover} how */
+/** Describes a failover. @param {Takeover} how */
 export function takeoverWords({ from, to, gapMs, length, lengthBefore }) {
   const after = gapMs === 0 ? '' : `, after ${duration(gapMs)} without a master`;
   return `${to} has taken over from ${from}${after}. Meanwhile ${messagesWere(length - lengthBefore)} appended.`;
 }
 
 /**
- * Names the nodes with this status, such as `s1 and s2 are away`; empty if none has it.
- * @param {readonly {id: string, status: string}[]} nodes @param {string} status @param {string} one @param {string} several
+ * Describes the nodes with this status, such as `Nodes s1 and s2 are down`; empty if there are
+ * none.
+ * @param {readonly {id: string, status: string}[]} nodes @param {string} status
+ * @param {string} one @param {string} several
  */
 function whoIs(nodes, status, one, several) {
   const ids = nodes.filter((node) => node.status === status).map(({ id }) => id);
@@ -65,7 +67,7 @@ function withoutContact() {
   return { mode, word: `${nodeId} does not answer`, why: why.trim() };
 }
 
-/** The mode while the node that is asked is not the master. @param {Health} now @returns {ModeInWords} */
+/** The status while the endpoint is not the master. @param {Health} now @returns {ModeInWords} */
 function modeOfOther({ role, master, reason, nodeId, logId }) {
   const isReader = role === 'reader';
   const gone = whoIs(shownNodes(), 'Unhealthy', 'does not answer', 'do not answer');

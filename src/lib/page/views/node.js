@@ -1,4 +1,4 @@
-/** What is known of a node, and what can be done with it: opened from the head of its column. */
+/** The panel with a node's state and admin actions, opened from its column header. */
 
 /** @import { ShownNode } from '../data/cluster.js' */
 import { call, mayAsk } from '../data/api.js';
@@ -23,8 +23,10 @@ import { openPanel } from './panel.js';
 const memberPath = (id) => `/members/${encodeURIComponent(id)}`;
 
 /**
- * What an operator does with another node; `suits` says for which one it works now.
- * @type {{words: string, of: 'secondary' | 'reader', suits: (node: ShownNode) => boolean, request: (id: string) => {method: string, path: string, body?: object}}[]}
+ * Admin operations on another node. Each applies to one role; `isApplicable` checks the node's
+ * current state.
+ * @type
+ *   {{words: string, of: 'secondary' | 'reader', suits: (node: ShownNode) => boolean, request: (id: string) => {method: string, path: string, body?: object}}[]}
  */
 const OPERATIONS = [
   {
@@ -47,7 +49,7 @@ const OPERATIONS = [
   },
 ];
 
-/** How the node is, in sentences. @param {ShownNode} node */
+/** Describes the state of a node. @param {ShownNode} node */
 function stateWords({ role, status, ends, isSilent, at, peer, id }) {
   const length = health?.length ?? 0;
   const said = [];
@@ -89,7 +91,7 @@ function roleWords(role, status) {
 function timeWords({ status, lastSeenMsAgo, nextAttemptInMs, lastError }) {
   const said = [];
   if (status === 'Healthy' && lastSeenMsAgo !== null) {
-    // The master sends no event for a heartbeat that is answered in time.
+    // The master sends no event for a heartbeat that succeeds in time.
     const isOnTime = lastSeenMsAgo <= heartbeatOnTimeMs;
     said.push(
       `Last heartbeat ${isOnTime ? within(heartbeatOnTimeMs) : ago(lastSeenMsAgo + healthAgeMs())}.`,
@@ -103,7 +105,9 @@ function timeWords({ status, lastSeenMsAgo, nextAttemptInMs, lastError }) {
   return said;
 }
 
-/** The buttons for what an operator may do with a node; the note says what became of it. @param {string} id */
+/**
+ * Creates the admin buttons for a node, and the note that shows their result. @param {string} id
+ */
 function operations(id) {
   const note = element('p', { class: 'note', role: 'status' });
   let isBusy = false;
@@ -133,7 +137,11 @@ function operations(id) {
   return { root: element('div', 'operations', ...buttons, note), refresh };
 }
 
-/** The same for a terminal, where the cluster has a token that does not belong into a browser. @param {string} id @param {boolean} isReader */
+/**
+ * The same operations as curl commands, for clusters with a `CLUSTER_TOKEN`, which must stay out of
+ * browsers.
+ * @param {string} id @param {boolean} isReader
+ */
 function operationCommands(id, isReader) {
   if (!needsClusterToken || !isElected() || !hasFaultInjection || id === health?.nodeId) return [];
   const shown = OPERATIONS.filter(({ of }) => (of === 'reader') === isReader).map(({ request }) => {
@@ -163,7 +171,7 @@ export function openNode(id) {
   openPanel(id, [state, run, root, faults, ...commands, link], () => {
     const node = now();
     refresh(node);
-    // Only a master passes faults on.
+    // Only the master forwards fault settings.
     faults.hidden = !node?.peer || !mayAsk();
     if (node === undefined) return setText(state, `${id} is not there any more.`);
     setText(state, stateWords(node));

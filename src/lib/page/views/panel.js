@@ -1,12 +1,15 @@
-/** What is seldom needed opens here: one thing at a time, beside the log, or over it on a phone. */
+/** The details panel. It shows one view at a time, beside the log, or over it on a phone. */
 
 import { onCluster } from '../data/cluster.js';
 import { byId, setText } from './dom.js';
 
-/** How often what changes with time is shown anew, in ms. */
+/** How often the open panel is refreshed, in ms. */
 const REFRESH_MS = 500;
 
-/** `refresh` brings what is open up to date. @type {{refresh: () => void, opener: HTMLElement | null} | null} */
+/**
+ * The open view; `refresh` updates its content.
+ * @type {{refresh: () => void, opener: HTMLElement | null} | null}
+ */
 let shown = null;
 
 /** @param {string} title @param {(Node | string)[]} content @param {() => void} [refresh] */

@@ -1,4 +1,4 @@
-/** A message as a row of the table, and all of it in the panel. */
+/** Renders a message as a table row, and in full in the panel. */
 
 /** @import { ShownNode } from '../data/cluster.js' */
 /** @import { LoadedText } from '../data/texts.js' */
@@ -12,7 +12,7 @@ import { element, setAttributes, setData, setText } from './dom.js';
 import { counted, number, whenOf } from './format.js';
 import { openPanel } from './panel.js';
 
-/** More of a text than fits in any row. */
+/** More characters than fit in any row. */
 const PREVIEW_LENGTH = 300;
 
 export class Row {
@@ -35,7 +35,10 @@ export class Row {
     this.root = element('tr', '', element('td', 'seq', number(seq)), this.#time, message);
   }
 
-  /** @param {ShownNode[]} nodes @param {LoadedText | undefined} text @param {string} wanted what is marked in it */
+  /**
+   * @param {ShownNode[]} nodes @param {LoadedText | undefined} text
+   * @param {string} wanted the search term to highlight
+   */
   show(nodes, text, wanted) {
     if (text !== this.#text || wanted !== this.#wanted || this.button.childNodes.length === 0) {
       [this.#text, this.#wanted] = [text, wanted];
@@ -62,13 +65,16 @@ export class Row {
   }
 }
 
-/** How a message is on a node, and the same in words. @param {ShownNode} node @param {number} seq */
+/** The state of a message on a node, and its label. @param {ShownNode} node @param {number} seq */
 function stateOn({ id, ends, isSilent }, seq) {
   const state = stateAt(ends, seq, isSilent);
   return [state, `${id}: ${STATE_WORDS[state]}`];
 }
 
-/** The beginning of a text in one line, with what is wanted marked. @param {LoadedText} text @param {string} wanted */
+/**
+ * The start of a message on one line, with the search term highlighted.
+ * @param {LoadedText} text @param {string} wanted
+ */
 function preview({ text, length }, wanted) {
   if (text.trim() === '') {
     const words = length === 0 ? 'empty' : `only white space: ${JSON.stringify(text.slice(0, 20))}`;
@@ -85,7 +91,7 @@ function preview({ text, length }, wanted) {
   ];
 }
 
-/** A text as people read it: JSON with a line for each value. @param {string} text */
+/** Indents JSON; returns any other text unchanged. @param {string} text */
 function readable(text) {
   if (!/^\s*[[{]/.test(text)) return text;
   try {
@@ -95,7 +101,10 @@ function readable(text) {
   }
 }
 
-/** Opens the whole message, and who has it. @param {number} seq @param {...Element} more what else can be done with it */
+/**
+ * Opens the panel with the full message and its state on each node.
+ * @param {number} seq @param {...Element} more additional buttons
+ */
 export async function showMessage(seq, ...more) {
   const whole = element('bdi', '', '…');
   const about = element('p', 'muted');

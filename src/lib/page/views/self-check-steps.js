@@ -1,6 +1,7 @@
 /**
- * The steps of the self-check: (Msg1, w=1) ok; (Msg2, w=2) ok; (Msg3, w=3) waits; (Msg4, w=1) ok; the last
- * secondary comes back, and shows all in order. With n nodes the second and third use w=n-1 and w=n.
+ * The steps of the self-check. With the last secondary down: (Msg1, w=1) succeeds; (Msg2, w=2)
+ * succeeds; (Msg3, w=3) blocks; (Msg4, w=1) succeeds. The secondary then returns and has all four
+ * in order. With n nodes, the second and third append use w=n-1 and w=n.
  */
 
 /** @import { Faults, Health } from '../data/answers.d.ts' */
@@ -13,15 +14,18 @@ import { hasFaultInjection } from '../data/setup.js';
 import { getFaults, putFaults } from './faults.js';
 import { counted, duration, listed, number } from './format.js';
 
-/** The delay of the secondary that plays one that is away; the check ends it. */
+/** The injected delay that simulates an outage of the secondary. The check removes it again. */
 const AWAY_MS = 600_000;
 const CONDITION_MS = 20_000;
-/** How long a node may take to go or to come: without fault injection a person stops and starts it. */
+/**
+ * The timeout for a node to go down or come up. Without fault injection the user stops and starts
+ * it, so there is none.
+ */
 const HAND_MS = hasFaultInjection ? CONDITION_MS : Number.POSITIVE_INFINITY;
 
 /**
- * `run` resolves with what it saw, in words; an error says what was wrong. `hand` is what the reader must do with the node
- * if faults cannot be injected.
+ * `run` resolves with a description of the result, or throws on failure. `manualAction` is what the
+ * user must do to the node if faults cannot be injected.
  * @typedef {{title: string, run: () => Promise<string>, hand?: 'stop' | 'start'}} Step
  */
 
@@ -36,7 +40,7 @@ export class SelfCheck {
   away;
   #nodes;
   #master;
-  /** The faults that `away` had before. @type {Faults | null} */
+  /** The victim's faults before the check. @type {Faults | null} */
   #before = null;
   /** @type {OwnAppend[]} */
   #appends = [];
@@ -90,7 +94,10 @@ export class SelfCheck {
     return `${this.away} does not answer any more.`;
   }
 
-  /** Appends the next message as the form does, so that its row says for whom it waits. @param {number} w */
+  /**
+   * Appends the next message like the form does, so that its row shows the nodes it waits for.
+   * @param {number} w
+   */
   async #append(w) {
     const messages = [`Msg${this.#appends.length + 1}`];
     const own = await append({ messages, w, expectedLength: null }, null);
@@ -103,12 +110,12 @@ export class SelfCheck {
     }
     const third = this.#appends[2];
     if (third === undefined || third.state === 'waits') return words;
-    // The answer may be here before the news of the members that it is right for.
+    // The response may arrive before the health event for the membership change that explains it.
     this.#expectSameMembers(await (await call('/health')).json());
     throw new Error(`Msg3 was answered, though ${this.away} is away`);
   }
 
-  /** Waits until the append is answered. @param {OwnAppend} own */
+  /** Waits until the append is acknowledged. @param {OwnAppend} own */
   async #answered(own) {
     await this.#until(`the answer to ${own.messages[0]}`, () => own.state !== 'waits');
     expect(own.state === 'holds', own.problem);
@@ -144,7 +151,7 @@ export class SelfCheck {
   }
 
   /**
-   * Waits until `holds` is true of `/health`, and of what that says of the secondary that is away.
+   * Waits until `condition` is true of the cluster health and the victim's entry in it.
    * @param {string} what @param {(now: Health, away?: Health['secondaries'][0]) => boolean} holds
    */
   async #until(what, holds, limitMs = CONDITION_MS) {

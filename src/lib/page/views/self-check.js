@@ -9,7 +9,7 @@ import { closePanel } from './panel.js';
 import { SelfCheck } from './self-check-steps.js';
 import { followEnd } from './table.js';
 
-/** The least time of a step, so that the reader can see what happens in the table. */
+/** The minimum duration of a step, so that the user can follow it in the table. */
 const STEP_MS = 900;
 const STEP_SIGNS = { due: '○', running: '▸', passed: '✓', failed: '✕' };
 
@@ -24,7 +24,7 @@ export function startSelfCheck() {
   addEventListener('keydown', ({ key }) => {
     if (key === 'Escape') running?.abort.abort();
   });
-  // The secondary must not stay delayed when the page is closed.
+  // The secondary must not stay delayed after the tab is closed.
   addEventListener('pagehide', () => running?.restore(true).catch(() => {}));
 }
 
@@ -45,7 +45,7 @@ async function play() {
   setRunning(null);
 }
 
-/** Plays the steps until one fails. @param {SelfCheck} check */
+/** Runs the steps until one fails. @param {SelfCheck} check */
 async function playSteps(check) {
   const { away, abort } = check;
   const steps = check.steps();
@@ -95,7 +95,7 @@ function setRunning(check) {
   gone.hidden = true;
   there.hidden = false;
   byId('stop-how').hidden = check !== null;
-  // A button that vanishes loses the focus, and keyboard users would begin at the top again.
+  // A hidden button loses the focus, which would send keyboard users back to the top.
   if (hadFocus) there.focus();
   if (check) verdict(null, '');
 }

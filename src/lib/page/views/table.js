@@ -1,6 +1,7 @@
 /**
- * The log as a table: a row is a message, a column is a node. Only the rows in view are drawn, all of one height, so a log of
- * any length costs the same. It follows the end as long as the reader is there. A search leaves the rows that it has found.
+ * The log as a virtualized table: one row per message, one column per node. Only the rows in view
+ * are rendered and all have the same height, so the cost does not depend on the log length. The
+ * table follows the tail while it is scrolled to the end. A search filters the rows to its matches.
  */
 
 import { mayAsk, tokenListeners } from '../data/api.js';
@@ -29,23 +30,23 @@ import { counted, number } from './format.js';
 import { showHeads } from './heads.js';
 import { Row, showMessage } from './row.js';
 
-/** As in the styles. */
+/** Must match the row height in `styles/log.css`. */
 const ROW_PX = 34;
-/** No browser makes an element much higher; a longer log is scrolled in larger steps. */
+/** Browsers limit the height of an element to about this. A longer log scrolls in larger steps. */
 const HEIGHT_MAX_PX = 15_000_000;
-/** Rows that are drawn above and below those in view. */
+/** Extra rows rendered above and below the viewport. */
 const MORE_ROWS = 4;
 
 /** @type {Map<number, Row>} */
 let rows = new Map();
-/** They take the room of the rows that are not drawn. */
+/** Spacers that stand in for the rows that are not rendered. */
 const [spaceAbove, spaceBelow] = [0, 1].map(() =>
   element('tr', { class: 'space', 'aria-hidden': 'true' }, element('td', { colspan: 3 })),
 );
-/** Whether the end of the log is followed. */
+/** Whether the table follows the tail of the log. */
 let isFollowing = true;
 let lastTopPx = 0;
-/** What a search has found, in the order of the log; null without one. @type {LoadedText[] | null} */
+/** The search results in log order; null if no search is active. @type {LoadedText[] | null} */
 let matches = null;
 let wanted = '';
 let searching = new AbortController();
@@ -66,14 +67,14 @@ function indexOf(seq) {
   return matches?.findIndex((one) => one.seq === seq) ?? seq - logStart();
 }
 
-/** The rows that are in view, by their indexes, and where they stand. */
+/** The index range of the rows to render, and their position. */
 function viewOf() {
   const box = byId('scroll');
   const count = rowCount();
   const viewPx = box.clientHeight - byId('heads').offsetHeight;
   const [fullPx, heightPx] = [count * ROW_PX, Math.min(count * ROW_PX, HEIGHT_MAX_PX)];
   const scale = heightPx === fullPx ? 1 : (fullPx - viewPx) / (heightPx - viewPx);
-  // There may be fewer rows than before.
+  // The number of rows may have shrunk.
   const scrolledPx = Math.min(box.scrollTop, Math.max(0, heightPx - viewPx));
   const topPx = scrolledPx * scale;
   const first = Math.max(0, Math.floor(topPx / ROW_PX) - MORE_ROWS);
@@ -92,7 +93,7 @@ function showTable() {
   const nodes = shownNodes();
   showHeads(nodes);
   const box = byId('scroll');
-  // First the height: the end is where it will be.
+  // Set the height first, so that scrolling reaches the new end.
   const { heightPx, viewPx } = viewOf();
   if (isFollowing && heightPx > viewPx) {
     spaceBelow.style.height = `${heightPx}px`;
@@ -131,7 +132,11 @@ function emptyWords() {
   return 'No messages yet. Type the first one below: it gets a row here, and a square for each node that has it.';
 }
 
-/** Reads the texts that are missing in view; where the reader is by then is read next. @param {number} first @param {number} end */
+/**
+ * Loads the missing messages in view, one request at a time. The redraw afterwards loads the next
+ * range.
+ * @param {number} first @param {number} end
+ */
 async function readRows(first, end) {
   if (isReading || matches !== null || end <= first || !hasContact || !mayAsk()) return;
   isReading = true;
@@ -142,12 +147,12 @@ async function readRows(first, end) {
   }
 }
 
-/** Shows a message in the middle of the table, or the nearest one. @param {number} seq */
+/** Scrolls a message, or the nearest one, to the middle of the table. @param {number} seq */
 function goToSeq(seq) {
   const index = Math.min(Math.max(0, indexOf(seq)), rowCount() - 1);
   isFollowing = false;
   const { scale, viewPx, heightPx } = viewOf();
-  // There may have been fewer rows until now.
+  // The table may have had fewer rows until now.
   spaceBelow.style.height = `${heightPx}px`;
   byId('scroll').scrollTop = (index * ROW_PX - viewPx / 2) / scale;
   showTable();
@@ -162,7 +167,7 @@ async function goToPlace(text) {
     goToSeq(Number(text.replaceAll(',', '')));
     return say('');
   }
-  // A time of the day is one here, and the node may be elsewhere.
+  // A time without a zone is in the browser's time zone, which may differ from the node's.
   const minutes = -new Date().getTimezoneOffset();
   const offset = new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16);
   const zone = `${minutes < 0 ? '-' : '+'}${offset}`;
@@ -177,10 +182,13 @@ async function goToPlace(text) {
   }
 }
 
-/** @param {string} words @param {string} [button] what ends the search, if there is one */
+/**
+ * @param {string} words @param {string} [button] the label of the button that ends the search, if
+ *   any
+ */
 function say(words, button = '') {
   byId('result').hidden = words === '';
-  // Not each step of a search.
+  // Do not announce every progress update of a search.
   if (words !== '' && button !== 'Stop') announce(words);
   setText(byId('found'), words);
   setText(byId('found-stop'), button);
@@ -219,7 +227,7 @@ async function findText() {
   }
 }
 
-/** All messages are shown again. */
+/** Ends the search and shows all messages again. */
 function endSearch() {
   searching.abort();
   [matches, wanted] = [null, ''];
@@ -228,14 +236,14 @@ function endSearch() {
   requestTable();
 }
 
-/** Goes to the end of the log, and follows it. */
+/** Scrolls to the end of the log and follows the tail. */
 export function followEnd() {
   if (matches !== null) endSearch();
   isFollowing = true;
   requestTable();
 }
 
-/** From row to row by the keyboard. @param {KeyboardEvent} event */
+/** Keyboard navigation between rows. @param {KeyboardEvent} event */
 function moveFocus(event) {
   const step = { ArrowUp: -1, ArrowDown: 1, PageUp: -10, PageDown: 10, Home: -1e15, End: 1e15 }[
     event.key
@@ -253,7 +261,7 @@ function openRow({ target }) {
   const row = [...rows.values()].find(({ root }) => root.contains(/** @type {Node} */ (target)));
   if (row === undefined) return;
   const selection = getSelection();
-  // Selecting text is no click.
+  // Selecting text does not count as a click.
   if (selection?.isCollapsed === false && selection.containsNode(row.root, true)) return;
   const { seq } = row;
   const show = () => {
@@ -268,7 +276,7 @@ export function startTable() {
   const box = byId('scroll');
   box.addEventListener('scroll', () => {
     const isAtEnd = box.scrollTop + box.clientHeight >= box.scrollHeight - ROW_PX / 2;
-    // Only who scrolls up leaves the end: the table may as well have become lower.
+    // Stop following only if the user scrolled up. A resize can also move the end out of view.
     isFollowing = isAtEnd || (isFollowing && box.scrollTop >= lastTopPx);
     lastTopPx = box.scrollTop;
     requestTable();
@@ -281,7 +289,7 @@ export function startTable() {
     byId('text').focus();
   });
   onSubmit('find', findText);
-  // The cross of the field, in browsers that have one.
+  // Fired by the clear button of the search field, in browsers that have one.
   inputById('search').addEventListener('search', () => {
     if (inputById('search').value === '') endSearch();
   });

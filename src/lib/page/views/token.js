@@ -1,4 +1,4 @@
-/** The form for the token of a node that requires one. */
+/** The API token form, shown if the node requires a token. */
 
 import { tokenListeners, useToken } from '../data/api.js';
 import { needsToken } from '../data/setup.js';
