@@ -10,58 +10,61 @@ const MESSAGES = Array(300).fill('x'.repeat(300));
 /** The web UI's CSP would correctly block axe. */
 const OPTIONS = { bypassCSP: true, hasTouch: true, tolerated: /401|503|ERR_|Failed to load/ };
 
-describe('everybody can read the page', { skip, concurrency: 2 }, () => {
-  itSees('of a master: ok, late, degraded, read-only, and without contact', async (t) => {
-    const environment = { API_TOKEN: 'a-secret', FAULT_INJECTION: true };
-    const { master, s1, s2 } = await startCluster(t, {
-      master: environment,
-      secondary: environment,
-    });
-    const as = { authorization: 'Bearer a-secret' };
-    const page = await open(t, master, OPTIONS);
-    await page.untilMode('ok');
-    await suitsReaders(page, 'a token is asked for');
-    await page.enter('#token', 'wrong');
-    await page.getByText('That token is not the right one.').waitFor();
-    await suitsReaders(page, 'a token is wrong');
-    await page.enter('#token', 'a-secret');
-    await page.locator('#token-form').waitFor({ state: 'hidden' });
-    // Longer than axe takes on a busy machine.
-    await put(`${master.url}/secondaries/s2/faults`, { delayMs: 600_000 }, as);
-    await appended(master, { messages: MESSAGES, w: 2 }, as);
-    await page.untilStates('300', 'visible', 'visible', 'buffered');
-    await page.compose('waits', 'all');
-    await page.openNode('s2');
-    await page.locator('#delayMs-s2:enabled').waitFor();
-    await suitsReaders(page, 'a secondary is late, and its faults are open');
-    // On a phone the panel covers the controls below it.
-    await page.click('#panel-close');
-    await page.click('#self-check-start');
-    await page.locator('.step[data-state="running"]').waitFor();
-    await suitsReaders(page, 'the self-check runs');
-    await page.keyboard.press('Escape');
-    await page.locator('#self-check-start').waitFor();
-    await s2.stop('SIGKILL');
-    await page.untilMode('degraded');
-    await page.untilHead('s2', 'Unhealthy');
-    await suitsReaders(page, 'degraded');
-    await s1.stop('SIGKILL');
-    await page.untilMode('read-only');
-    await page.submit('refused');
-    await page.getByText(/Nothing was appended/).waitFor();
-    await suitsReaders(page, 'read-only');
-    await master.stop('SIGKILL');
-    await page.untilMode('no-contact');
-    await suitsReaders(page, 'no contact');
-  });
+describe('web UI accessibility', { skip, concurrency: 2 }, () => {
+  itSees(
+    'has no axe violations when ok, lagging, degraded, read-only or disconnected',
+    async (t) => {
+      const environment = { API_TOKEN: 'a-secret', FAULT_INJECTION: true };
+      const { master, s1, s2 } = await startCluster(t, {
+        master: environment,
+        secondary: environment,
+      });
+      const as = { authorization: 'Bearer a-secret' };
+      const page = await open(t, master, OPTIONS);
+      await page.untilMode('ok');
+      await suitsReaders(page, 'token prompt');
+      await page.enter('#token', 'wrong');
+      await page.getByText('Invalid token.').waitFor();
+      await suitsReaders(page, 'invalid token');
+      await page.enter('#token', 'a-secret');
+      await page.locator('#token-form').waitFor({ state: 'hidden' });
+      // Longer than axe takes on a busy machine.
+      await put(`${master.url}/secondaries/s2/faults`, { delayMs: 600_000 }, as);
+      await appended(master, { messages: MESSAGES, w: 2 }, as);
+      await page.untilStates('300', 'visible', 'visible', 'buffered');
+      await page.compose('waiting', 'all');
+      await page.openNode('s2');
+      await page.locator('#delayMs-s2:enabled').waitFor();
+      await suitsReaders(page, 'lagging secondary with its fault panel open');
+      // On a phone the panel covers the controls below it.
+      await page.click('#panel-close');
+      await page.click('#self-check-start');
+      await page.locator('.step[data-state="running"]').waitFor();
+      await suitsReaders(page, 'self-check running');
+      await page.keyboard.press('Escape');
+      await page.locator('#self-check-start').waitFor();
+      await s2.stop('SIGKILL');
+      await page.untilMode('degraded');
+      await page.untilHead('s2', 'Unhealthy');
+      await suitsReaders(page, 'degraded');
+      await s1.stop('SIGKILL');
+      await page.untilMode('read-only');
+      await page.submit('refused');
+      await page.getByText(/Nothing was appended/).waitFor();
+      await suitsReaders(page, 'read-only');
+      await master.stop('SIGKILL');
+      await page.untilMode('no-contact');
+      await suitsReaders(page, 'disconnected');
+    },
+  );
 
-  itSees('on a phone: the last messages and the form are on the first screen', async (t) => {
+  itSees('fits the latest messages and the form on the first screen of a phone', async (t) => {
     const { master } = await startCluster(t);
     await appended(master, { messages: MESSAGES });
     const viewport = { width: 390, height: 844 };
     const page = await open(t, master, { ...OPTIONS, viewport, isMobile: true });
     await page.row('300').waitFor();
-    await page.compose('from a phone', 'all', 'holds');
+    await page.compose('from a phone', 'all', 'acked');
     const isSeen = `[...document.querySelectorAll('#mode-word, th.node, #rows tr:nth-last-child(2), #text, #append')]
       .every((one) => {
         const { top, bottom, left, right } = one.getBoundingClientRect();
@@ -70,6 +73,6 @@ describe('everybody can read the page', { skip, concurrency: 2 }, () => {
     assert.equal(await page.evaluate(isSeen), true);
     await page.row('from a phone').click();
     await page.until('#panel pre', 'from a phone');
-    await suitsReaders(page, 'a message is open');
+    await suitsReaders(page, 'message panel open');
   });
 });

@@ -13,41 +13,41 @@ import {
 import { freePort } from '../support/port.ts';
 import { itSees, open, skip } from './browser.ts';
 
-describe('the appends of the page', { skip, concurrency: 2 }, () => {
-  itSees('wait for whom the row says, and let others pass', async (t) => {
+describe('appends from the web UI', { skip, concurrency: 2 }, () => {
+  itSees('show the nodes they wait for, and do not block other appends', async (t) => {
     const { master, startSecond } = await startDegraded(t);
     const page = await open(t, master, { mode: 'degraded' });
-    await page.untilSaid('s2 is away · appends go on');
+    await page.untilSaid('Node s2 is down · writes available');
     // More appends than the browser has connections, so waiting appends must not occupy one.
     for (let i = 1; i <= 8; i += 1) await page.compose(`waits ${i}`, 'all');
     await page.click('#more-open');
     await page.selectOption('#wait', '0');
     await page.compose('not at all', 'all');
     await page.selectOption('#wait', '');
-    await page.compose('passes', 'majority', 'holds');
-    const waiting = page.locator('#rows tr[data-state="waits"]', { hasText: 'w=3 waits for s2' });
+    await page.compose('passes', 'majority', 'acked');
+    const waiting = page.locator('#rows tr[data-state="waiting"]', {
+      hasText: 'w=3 waiting for s2',
+    });
     await waiting.nth(7).waitFor();
     await page.untilStates('waits 8', 'visible', 'visible', 'absent');
     const panel = await page.openNode('s2');
-    await panel
-      .getByText(/It was not heard yet.*(Next attempt in|Trying now).*ECONNREFUSED/)
-      .waitFor();
+    await panel.getByText(/Never seen.*(Next attempt in|Retrying now).*ECONNREFUSED/).waitFor();
     // Appends tracked by the web UI count as waiting clients, like those that wait on the master.
-    await page.untilSaid('8 clients wait');
+    await page.untilSaid('8 clients waiting');
     const client = new AbortController();
     append(master, { message: 'elsewhere', w: 3 }, {}, client.signal).catch(() => {});
-    await page.untilSaid('9 clients wait');
+    await page.untilSaid('9 clients waiting');
     client.abort();
-    await page.untilSaid('8 clients wait');
-    await page.untilAppend('it goes on replicating', 'given-up');
+    await page.untilSaid('8 clients waiting');
+    await page.untilAppend('still replicating', 'given-up');
     await startSecond();
-    await page.untilAppend('waits 1', 'holds');
-    await page.untilAppend('it holds by now', 'given-up');
+    await page.untilAppend('waits 1', 'acked');
+    await page.untilAppend('acknowledged since', 'given-up');
     await page.untilMode('ok');
     assert.equal(await waiting.count(), 0);
   });
 
-  itSees('go on waiting while the master is away and recovers', async (t) => {
+  itSees('keep waiting while the master is down and while it recovers', async (t) => {
     const s1 = await startSecondary(t, { NODE_ID: 's1' });
     const ports = [s1.port, await freePort()];
     const master = await startRecovered(t, ports, FAST);
@@ -57,7 +57,7 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
       mode: 'degraded',
       tolerated: /ERR_|503|Content Security Policy/,
     });
-    await page.compose('patient', 'all', 'waits');
+    await page.compose('patient', 'all', 'waiting');
     s1.pause();
     await master.stop('SIGKILL');
     await page.untilMode('no-contact');
@@ -67,30 +67,30 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
     // The restarted master has lost its state, and the other secondary may have acknowledged
     // entries.
     await page.untilSaid(
-      'It waits: s2 does not answer and may hold messages that were acknowledged',
+      'Blocked: s2 does not answer and may hold messages that were acknowledged',
     );
     await startSecondary(t, { NODE_ID: 's2', PORT: ports[1] as number });
     await page.untilMode('ok');
-    await page.untilAppend('patient', 'holds');
+    await page.untilAppend('patient', 'acked');
   });
 
-  itSees('are told of when their log is gone, or nobody hears them', async (t) => {
+  itSees('report a lost log, and an unknown outcome when there is no response', async (t) => {
     const s1 = await startSecondary(t, { NODE_ID: 's1' });
     const master = await startRecovered(t, [s1.port], FAST);
     const page = await open(t, master, { mode: 'ok', tolerated: /ERR_|Content Security Policy/ });
-    await page.compose('lost', 'all', 'holds');
+    await page.compose('lost', 'all', 'acked');
     await master.stop('SIGKILL');
     await s1.stop('SIGKILL');
     await page.untilMode('no-contact');
-    await page.compose('nobody hears it', 'all', 'unknown');
-    await page.untilAppend('it may be in the log, or not', 'unknown');
+    await page.compose('unanswered', 'all', 'unknown');
+    await page.untilAppend('it may or may not be in the log', 'unknown');
     await startMaster(t, [], { ...FAST, PORT: master.port });
     await page.untilMode('ok');
-    await page.until('#outbox li', /lost.*is gone/);
+    await page.until('#outbox li', /lost.*no longer exists/);
     await page.locator('th[data-node="s1"]').waitFor({ state: 'detached' });
   });
 
-  itSees('need the keyboard alone, in an order that makes sense', async (t) => {
+  itSees('work with the keyboard alone, in a logical tab order', async (t) => {
     const { master } = await startCluster(t, { master: { FAULT_INJECTION: true } });
     const page = await open(t, master, { mode: 'ok' });
     await page.locator('th[data-node="s2"]').waitFor();
@@ -123,7 +123,7 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
     assert.equal(await focused(), 'text');
   });
 
-  itSees('ask for a token where one is needed, and keep it', async (t) => {
+  itSees('prompt for a required token, validate it and reuse it', async (t) => {
     const environment = { API_TOKEN: 'a-secret', FAULT_INJECTION: true };
     const { master, s1 } = await startCluster(t, {
       master: environment,
@@ -136,7 +136,7 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
     await page.getByText('Nothing was appended. The node requires a token').waitFor();
     // This token cannot be sent in a header.
     await give('falsch→');
-    await page.getByText('A token has letters, digits and signs of ASCII only').waitFor();
+    await page.getByText('A token may contain only printable ASCII characters').waitFor();
     // No other request uses the token while it is being validated.
     const tried = new Promise<Route>((resolve) => page.route('**/messages?limit=1', resolve));
     await give('a-wrong-one');
@@ -145,11 +145,11 @@ describe('the appends of the page', { skip, concurrency: 2 }, () => {
     await page.untilHead('s1', 'Unhealthy');
     await trial.continue();
     await page.unroute('**/messages?limit=1');
-    await page.getByText('That token is not the right one.').waitFor();
+    await page.getByText('Invalid token.').waitFor();
     await give('a-secret');
     await page.locator('#token-form').waitFor({ state: 'hidden' });
     assert.equal(await page.inputValue('#text'), 'with a token');
-    await page.compose('with a token', 'majority', 'holds');
+    await page.compose('with a token', 'majority', 'acked');
     await appended(master, { message: 'x', w: 2 }, { authorization: 'Bearer a-secret' });
     await page.row('x').waitFor();
     await page.openNode('s2');

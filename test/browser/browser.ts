@@ -22,7 +22,7 @@ const INSTALLED = ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium'];
 const CHROMIUM = process.env.CHROMIUM ?? INSTALLED.find(existsSync) ?? '/usr/bin/chromium';
 
 /** The reason to skip the browser tests; false if they can run. */
-export const skip = existsSync(CHROMIUM) ? false : `there is no browser: ${CHROMIUM} is missing`;
+export const skip = existsSync(CHROMIUM) ? false : `no browser installed: ${CHROMIUM} is missing`;
 
 /** The header that marks a response as mocked by a test. */
 export const PLAYED = 'x-played';
@@ -115,7 +115,7 @@ export async function open(
     const serious = complaints.filter(
       (text) => !NOT_OURS.test(text) && tolerated?.test(text) !== true,
     );
-    assert.deepEqual(serious, [], 'the page complained');
+    assert.deepEqual(serious, [], 'the page logged errors');
     assert.deepEqual([...hosts], [new URL(node.url).hostname], 'a request left the cluster');
   });
   await page.goto(node.url);

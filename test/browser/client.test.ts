@@ -37,18 +37,18 @@ async function bundled(): Promise<string> {
 }
 
 describe('the client in a browser', () => {
-  it('is bundled without anything of Node', async () => {
+  it('bundles without Node built-ins', async () => {
     assert.doesNotMatch(await bundled(), /(?:from|import|require)[ (]*["']node:/);
   });
 
   describe('behind a proxy', { skip }, () => {
-    itSees('appends, reads, follows, and says for whom it waits', async (t) => {
+    itSees('appends, reads, tails, and warns about an unreachable node', async (t) => {
       const { master, s1 } = await startCluster(t);
       const html = `<!doctype html><link rel="icon" href="data:,"><script type="module">${await bundled()}</script>`;
       const { url } = await startByPath(t, { master, s1 }, html);
       const tolerated = /Failed to load resource.*(412|nobody)|append\(\) goes on trying/;
       const page = await open(t, { url }, { tolerated });
-      const title = await waitFor('the page', async () => (await page.title()) || null);
+      const title = await waitFor('the page title', async () => (await page.title()) || null);
       assert.deepEqual(JSON.parse(title), {
         acked: 3,
         seen: ['Grüße', 'World'],

@@ -16,79 +16,85 @@ async function inShell(command: string): Promise<string> {
   return (await shell.stdout.toArray()).join('');
 }
 
-describe('the composer, by its text and its answer', { skip }, () => {
-  itSees('takes what the API takes, says the same by curl, and sends again', async (t) => {
-    const { master } = await startCluster(t, { master: { DEFAULT_W: 2 } });
-    const permissions = ['clipboard-read', 'clipboard-write'];
-    const page = await open(t, master, { mode: 'ok', permissions, tolerated: /ERR_FAILED/ });
-    const options = await page.locator('#w option').allTextContents();
-    assert.deepEqual(options, ['w=3 all nodes', 'w=2 a majority', 'w=1 master alone']);
-    assert.equal(await page.inputValue('#w'), 'majority');
+describe('the append form', { skip }, () => {
+  itSees(
+    'accepts any message, shows an equivalent curl command, and retries idempotently',
+    async (t) => {
+      const { master } = await startCluster(t, { master: { DEFAULT_W: 2 } });
+      const permissions = ['clipboard-read', 'clipboard-write'];
+      const page = await open(t, master, { mode: 'ok', permissions, tolerated: /ERR_FAILED/ });
+      const options = await page.locator('#w option').allTextContents();
+      assert.deepEqual(options, ['w=3 all nodes', 'w=2 majority', 'w=1 master only']);
+      assert.equal(await page.inputValue('#w'), 'majority');
 
-    const wanted: string[] = [];
-    const appended = async (text: string) => {
-      wanted.push(text);
-      await waitFor(`message ${wanted.length}`, async () => {
-        return (await messages(master)).length === wanted.length;
+      const wanted: string[] = [];
+      const appended = async (text: string) => {
+        wanted.push(text);
+        await waitFor(`message ${wanted.length}`, async () => {
+          return (await messages(master)).length === wanted.length;
+        });
+        assert.equal(await page.inputValue('#text'), '');
+      };
+      await page.focus('#text');
+      await page.keyboard.type('one');
+      await page.keyboard.press('Shift+Enter');
+      await page.keyboard.type('two');
+      await page.keyboard.press('Enter');
+      await appended('one\ntwo');
+      // An extra Enter or a double click appends nothing.
+      await page.keyboard.press('Enter');
+      await page.getByText('To append an empty message, press the button.').waitFor();
+      await page.fill('#text', LONG);
+      await page.dblclick('#append');
+      await appended(LONG);
+      await page.click('#append');
+      await appended('');
+
+      await page.fill('#text', `it's "$HOME"\n\\`);
+      await page.selectOption('#w', 'all');
+      await page.click('#more-open');
+      await page.until('#curl', '"w":"all"');
+      await page.button('Copy the command').first().click();
+      const command = (await page.evaluate('navigator.clipboard.readText()')) as string;
+      assert.match(await inShell(command), /"acked":\["master","s1","s2"\]/);
+      wanted.push(`it's "$HOME"\n\\`);
+      assert.deepEqual(await messages(master), wanted);
+
+      // An append without a response can be retried, and is stored once.
+      const lose = async (text: string, act: (route: Route) => Promise<unknown>) => {
+        await page.route('**/messages', act, { times: 1 });
+        await page.submit(text);
+        const item = page.locator('#outbox li', { hasText: text });
+        await item.getByText('no response: it may or may not be in the log').waitFor();
+        await item.getByRole('button', { name: 'Retry safely' }).click();
+        return page.row(text);
+      };
+      const kept = await lose('response lost', async (route) => {
+        await route.fetch();
+        await route.abort();
       });
-      assert.equal(await page.inputValue('#text'), '');
-    };
-    await page.focus('#text');
-    await page.keyboard.type('one');
-    await page.keyboard.press('Shift+Enter');
-    await page.keyboard.type('two');
-    await page.keyboard.press('Enter');
-    await appended('one\ntwo');
-    // An extra Enter or a double click appends nothing.
-    await page.keyboard.press('Enter');
-    await page.getByText('To append an empty message, press the button.').waitFor();
-    await page.fill('#text', LONG);
-    await page.dblclick('#append');
-    await appended(LONG);
-    await page.click('#append');
-    await appended('');
+      await kept.getByText('was already in the log; not appended twice').waitFor();
+      const lost = await lose('request lost', (route) => route.abort());
+      await lost.getByText('was not in the log; appended now').waitFor();
+      assert.deepEqual(await messages(master), [...wanted, 'response lost', 'request lost']);
+    },
+  );
 
-    await page.fill('#text', `it's "$HOME"\n\\`);
-    await page.selectOption('#w', 'all');
-    await page.click('#more-open');
-    await page.until('#curl', '"w":"all"');
-    await page.button('Copy the command').first().click();
-    const command = (await page.evaluate('navigator.clipboard.readText()')) as string;
-    assert.match(await inShell(command), /"acked":\["master","s1","s2"\]/);
-    wanted.push(`it's "$HOME"\n\\`);
-    assert.deepEqual(await messages(master), wanted);
-
-    // An append without a response can be retried, and is stored once.
-    const lose = async (text: string, act: (route: Route) => Promise<unknown>) => {
-      await page.route('**/messages', act, { times: 1 });
-      await page.submit(text);
-      const item = page.locator('#outbox li', { hasText: text });
-      await item.getByText('no answer came: it may be in the log, or not').waitFor();
-      await item.getByRole('button', { name: 'Send again, safely' }).click();
-      return page.row(text);
-    };
-    const kept = await lose('answer lost', async (route) => {
-      await route.fetch();
-      await route.abort();
-    });
-    await kept.getByText('it was in the log already, and is there once').waitFor();
-    const lost = await lose('request lost', (route) => route.abort());
-    await lost.getByText('it had not been kept, and is in the log now').waitFor();
-    assert.deepEqual(await messages(master), [...wanted, 'answer lost', 'request lost']);
-  });
-
-  itSees('appends only to the log that its reader has seen, if that is wanted', async (t) => {
-    const { master } = await startCluster(t, { count: 1 });
-    const page = await open(t, master, { mode: 'ok', tolerated: /412/ });
-    await page.click('#more-open');
-    await page.check('#expected');
-    await appended(master, { message: 'theirs' });
-    await page.getByText('Only if the log still has 0 messages').waitFor();
-    await page.submit('mine');
-    await page.getByText('another length: the length of the log is 1').waitFor();
-    await page.getByText('Only if the log still has 1 message').waitFor();
-    await page.click('#append');
-    await page.getByText('Only if the log still has 2 messages').waitFor();
-    assert.deepEqual(await messages(master), ['theirs', 'mine']);
-  });
+  itSees(
+    'rejects a conditional append after another write, then expects the new length',
+    async (t) => {
+      const { master } = await startCluster(t, { count: 1 });
+      const page = await open(t, master, { mode: 'ok', tolerated: /412/ });
+      await page.click('#more-open');
+      await page.check('#expected');
+      await appended(master, { message: 'theirs' });
+      await page.getByText('Only if the log still has 0 messages').waitFor();
+      await page.submit('mine');
+      await page.getByText('another length: the length of the log is 1').waitFor();
+      await page.getByText('Only if the log still has 1 message').waitFor();
+      await page.click('#append');
+      await page.getByText('Only if the log still has 2 messages').waitFor();
+      assert.deepEqual(await messages(master), ['theirs', 'mine']);
+    },
+  );
 });

@@ -34,8 +34,8 @@ async function cluster(t: TestContext, environment = {}) {
   return { members, master, one, two };
 }
 
-describe('the pages of members', { skip, concurrency: 2 }, () => {
-  itSees('show a takeover without a hand, and go on at the new master', async (t) => {
+describe('the web UI with elections', { skip, concurrency: 2 }, () => {
+  itSees('shows an automatic failover and switches to the new master', async (t) => {
     const { members, master, one } = await cluster(t);
     const pages = await Promise.all([master, one].map((member) => open(t, member, TOLERATED)));
     // A secondary's web UI shows the same as the master's.
@@ -46,18 +46,16 @@ describe('the pages of members', { skip, concurrency: 2 }, () => {
     }
     await master.kill();
     const next = await members.master();
-    const said = new RegExp(
-      `${next.id} has taken over from ${master.id}, after .* without a master`,
-    );
+    const said = new RegExp(`Failover from ${master.id} to ${next.id} after .* without a master`);
     for (const page of pages) {
       await page.untilMode('degraded');
       await untilMaster(page, next.id);
-      await page.untilHead(master.id, /Unhealthy.*had all/);
+      await page.untilHead(master.id, /Unhealthy.*was in sync/);
       await page.untilSaid(said);
       await page.until('#history', said);
     }
     const [page] = pages as [(typeof pages)[0]];
-    await page.compose('by the new master', 'majority', 'holds');
+    await page.compose('by the new master', 'majority', 'acked');
     // After a split vote the epoch has increased by more than one.
     const { epoch } = await health(next);
     await page.row(new RegExp(`epoch ${epoch}: ${next.id}by the new master`)).waitFor();
@@ -67,38 +65,41 @@ describe('the pages of members', { skip, concurrency: 2 }, () => {
     await untilMaster(page, next.id);
   });
 
-  itSees('hand over by a button, and follow', async (t) => {
+  itSees('transfers leadership with a button and switches to the new master', async (t) => {
     const { master, one } = await cluster(t);
     const page = await open(t, master, { mode: 'ok' });
     const panel = await page.openNode(one.id);
-    await panel.getByRole('button', { name: 'Hand over to it' }).click();
+    await panel.getByRole('button', { name: 'Transfer leadership' }).click();
     await untilMaster(page, one.id);
-    await page.untilSaid(`${one.id} has taken over from ${master.id}`);
+    await page.untilSaid(`Failover from ${master.id} to ${one.id}`);
     await page.untilMode('ok');
-    await page.compose('after the handover', 'all', 'holds');
+    await page.compose('after the handover', 'all', 'acked');
   });
 
-  itSees('keep the token of the cluster to a terminal, and show what is uncommitted', async (t) => {
-    const { members, master, one, two } = await cluster(t, { CLUSTER_TOKEN: 'a-token-of-nodes' });
-    const page = await open(t, master, { mode: 'ok' });
-    const panel = await page.openNode(one.id);
-    await panel.getByText('Handing over and removing need the CLUSTER_TOKEN').waitFor();
-    await panel.getByText(`-X DELETE ${master.url}/members/${one.id}`).waitFor();
-    assert.equal(await panel.getByRole('button', { name: /Hand over/ }).count(), 0);
-    assert.doesNotMatch(await page.content(), /a-token-of-nodes/);
-    for (const { id } of [one, two]) {
-      await page.openNode(id);
-      await panel.getByRole('slider', { name: `Delay, ${id}` }).fill('10000');
-      await panel.locator('.slider', { hasText: '10 s' }).waitFor();
-      await waitFor('the delay to be set', async () => {
-        const { body } = await request(`${master.url}/secondaries/${id}/faults`);
-        return body.delayMs === 10_000;
-      });
-    }
-    await appended(master, { message: 'm3', w: 1 });
-    const states = members.list.map((member) => (member === master ? 'uncommitted' : 'buffered'));
-    await page.untilStates('m3', ...states);
-    await page.untilStates('m2', ...EVERYWHERE);
-    await page.untilSaid('2 committed');
-  });
+  itSees(
+    'shows curl commands instead of using CLUSTER_TOKEN, and marks uncommitted messages',
+    async (t) => {
+      const { members, master, one, two } = await cluster(t, { CLUSTER_TOKEN: 'a-token-of-nodes' });
+      const page = await open(t, master, { mode: 'ok' });
+      const panel = await page.openNode(one.id);
+      await panel.getByText('Leadership transfer and removal require the CLUSTER_TOKEN').waitFor();
+      await panel.getByText(`-X DELETE ${master.url}/members/${one.id}`).waitFor();
+      assert.equal(await panel.getByRole('button', { name: /Transfer leadership/ }).count(), 0);
+      assert.doesNotMatch(await page.content(), /a-token-of-nodes/);
+      for (const { id } of [one, two]) {
+        await page.openNode(id);
+        await panel.getByRole('slider', { name: `Delay, ${id}` }).fill('10000');
+        await panel.locator('.slider', { hasText: '10 s' }).waitFor();
+        await waitFor('the delay to be set', async () => {
+          const { body } = await request(`${master.url}/secondaries/${id}/faults`);
+          return body.delayMs === 10_000;
+        });
+      }
+      await appended(master, { message: 'm3', w: 1 });
+      const states = members.list.map((member) => (member === master ? 'uncommitted' : 'buffered'));
+      await page.untilStates('m3', ...states);
+      await page.untilStates('m2', ...EVERYWHERE);
+      await page.untilSaid('2 committed');
+    },
+  );
 });

@@ -24,7 +24,9 @@ const USE = `async (url) => {
   return [written.status, reads.every((id) => id !== null), refused.status, (await refused.json()).status];
 }`;
 
-it('the page of a member may use the others, by each name of this machine', { skip }, async (t) => {
+it('allows cross-origin requests between members via 127.0.0.1 and localhost', {
+  skip,
+}, async (t) => {
   const context = await (await launch()).newContext();
   t.after(() => context.close());
   const members = await startMembers(t, 2);

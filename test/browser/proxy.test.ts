@@ -6,22 +6,25 @@ import { startCluster } from '../support/cluster.ts';
 import { itSees, open, skip } from './browser.ts';
 import { startByPath } from './proxy.ts';
 
-describe('the page behind a proxy', { skip }, () => {
-  itSees('talks to its own node, also if another one is open beside it', async (t) => {
-    const { master, s1 } = await startCluster(t);
-    const { url } = await startByPath(t, { master, s1 });
-    const page = await open(t, { url: `${url}/master/` });
-    await page.compose('behind a proxy', 'all', 'holds');
-    await page.click('#more-open');
-    assert.match(
-      await page.locator('#curl').innerText(),
-      new RegExp(`curl ${url}/master/messages`),
-    );
+describe('the web UI behind a proxy', { skip }, () => {
+  itSees(
+    "keeps its path prefix, also with another node's web UI open in a second tab",
+    async (t) => {
+      const { master, s1 } = await startCluster(t);
+      const { url } = await startByPath(t, { master, s1 });
+      const page = await open(t, { url: `${url}/master/` });
+      await page.compose('behind a proxy', 'all', 'acked');
+      await page.click('#more-open');
+      assert.match(
+        await page.locator('#curl').innerText(),
+        new RegExp(`curl ${url}/master/messages`),
+      );
 
-    const beside = await open(t, { url: `${url}/s1/` }, { beside: page });
-    await beside.untilStates('behind a proxy', 'visible');
-    await appended(master, { message: 'more', w: 'all' });
-    await beside.untilStates('more', 'visible');
-    await page.untilStates('more', 'visible', 'visible', 'visible');
-  });
+      const beside = await open(t, { url: `${url}/s1/` }, { beside: page });
+      await beside.untilStates('behind a proxy', 'visible');
+      await appended(master, { message: 'more', w: 'all' });
+      await beside.untilStates('more', 'visible');
+      await page.untilStates('more', 'visible', 'visible', 'visible');
+    },
+  );
 });

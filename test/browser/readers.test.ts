@@ -30,12 +30,12 @@ async function untilColumns(page: Page, ...expected: string[]): Promise<void> {
   const shown = `[...document.querySelectorAll('th.node')].map(({ dataset: { node, role } }) => node + ' ' + role)`;
   const now = async () => String(await page.evaluate(shown));
   await waitFor('the columns', async () => (await now()) === String(expected)).catch(async () =>
-    assert.fail(`the columns are ${await now()}, not ${expected}`),
+    assert.fail(`expected the columns ${expected}, got ${await now()}`),
   );
 }
 
-describe('the page while nodes come and go', { skip, concurrency: 2 }, () => {
-  itSees('has a column for each reader, makes one a member, and removes a member', async (t) => {
+describe('the web UI during membership changes', { skip, concurrency: 2 }, () => {
+  itSees('shows a column per read replica, promotes a replica, and removes a member', async (t) => {
     const members = await startMembers(t, 3, { ...PATIENT, READER_GONE_MS: 3000 });
     const master = await members.whole();
     const [, two] = members.others(master) as [Member, Member];
@@ -55,34 +55,34 @@ describe('the page while nodes come and go', { skip, concurrency: 2 }, () => {
     await untilColumns(page, ...listed, 'r1 reader', 'r2 reader');
     await page.untilStates('m2', ...Array(5).fill('visible'));
     const panel = await page.openNode('r2');
-    await panel.getByText('counts for no w and no quorum').waitFor();
-    await panel.getByRole('button', { name: 'Make it a member' }).click();
+    await panel.getByText('does not count toward w or the quorum').waitFor();
+    await panel.getByRole('button', { name: 'Promote to member' }).click();
     await panel.getByText('Not done: A member needs').waitFor();
-    await page.selectOption('#w', { label: 'w=1 master alone' });
+    await page.selectOption('#w', { label: 'w=1 master only' });
     await page.openNode('r1');
-    await panel.getByRole('button', { name: 'Make it a member' }).click();
+    await panel.getByRole('button', { name: 'Promote to member' }).click();
     await untilColumns(page, ...listed, 'r1 secondary', 'r2 reader');
-    await page.until('#history', 'r1 is a member now. Of 4 members 3 are a majority.');
+    await page.until('#history', 'Node r1 is now a member. The quorum is 3 of 4.');
     assert.equal(await page.inputValue('#w'), '1');
 
     await page.openNode(two.id);
-    await panel.getByRole('button', { name: 'Remove it from the members' }).click();
+    await panel.getByRole('button', { name: 'Remove member' }).click();
     const left = listed.filter((text) => !text.startsWith(two.id));
     await page.locator(`th[data-node="${two.id}"][data-role="reader"]`).waitFor();
     await r2.stop();
     await untilColumns(page, ...left, 'r1 secondary', `${two.id} reader`);
-    await page.until('#history', 'r2, a reader, was away for so long that it is forgotten.');
+    await page.until('#history', 'Read replica r2 was down for too long and has been removed.');
     await r1.stop();
   });
 
-  itSees('shows many readers of a fixed master, and suits every reader', async (t) => {
+  itSees('shows six read replicas of a fixed master without axe violations', async (t) => {
     const { master } = await startCluster(t, { master: { FAULT_INJECTION: true } });
     const ids = ['r1', 'r2', 'r3', 'r4', 'r5', 'r6'];
     await Promise.all(ids.map((id) => startReader(t, id, master)));
     await appended(master, { messages: Array(30).fill('x'.repeat(300)), w: 'all' });
     const options = { ...TOLERATED, hasTouch: true, bypassCSP: true };
     const page = await open(t, master, options);
-    for (const id of ids) await page.untilHead(id, /reader.*has all/);
+    for (const id of ids) await page.untilHead(id, /reader(?!was).*in sync/);
     const panel = await page.openNode('r1');
     await panel.locator('input:enabled').first().waitFor();
     assert.equal(await panel.getByRole('button', { name: /member/ }).count(), 0);

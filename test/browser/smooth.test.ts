@@ -21,8 +21,8 @@ const COUNT_FRAMES = `{
   requestAnimationFrame(frame);
 }`;
 
-describe('ten thousand messages', { skip }, () => {
-  itSees('come in while frames go on, and the page does not grow', async (t) => {
+describe('the web UI under a load of 10,000 messages', { skip }, () => {
+  itSees('keeps rendering frames and does not grow the DOM', async (t) => {
     const { master } = await startCluster(t, { master: { FAULT_INJECTION: true } });
     const page = await open(t, master, { mode: 'ok' });
     await page.evaluate(COUNT_FRAMES);
@@ -43,10 +43,10 @@ describe('ten thousand messages', { skip }, () => {
     await page.click('#append');
     await page.untilStates('20,000', ...everywhere);
     const meanwhile = (await frames()) - atFirst;
-    assert.ok(meanwhile >= FRAMES_MIN, `${meanwhile} frames while they came in`);
+    assert.ok(meanwhile >= FRAMES_MIN, `only ${meanwhile} frames during the load`);
     const many = Number(await page.evaluate(ELEMENTS));
-    assert.ok(many <= few + MORE_ELEMENTS_MAX, `${few} elements have become ${many}`);
+    assert.ok(many <= few + MORE_ELEMENTS_MAX, `the DOM grew from ${few} to ${many} elements`);
     const before = await frames();
-    await waitFor('frames to go on', async () => (await frames()) > before + 10);
+    await waitFor('more frames', async () => (await frames()) > before + 10);
   });
 });

@@ -11,8 +11,8 @@ import { itSees, open, skip } from './browser.ts';
 const LENGTH = 12_000;
 const LONG = `${'x'.repeat(99_991)} and more`;
 
-describe('the table of messages', { skip, concurrency: 2 }, () => {
-  itSees('follows the end, leads to any message, and finds a text in all', async (t) => {
+describe('the message table', { skip, concurrency: 2 }, () => {
+  itSees('follows the tail, jumps to a seq or time, and searches the whole log', async (t) => {
     const { master } = await startCluster(t);
     const texts = range(1, LENGTH).map((seq) =>
       seq % 5000 === 700
@@ -33,16 +33,16 @@ describe('the table of messages', { skip, concurrency: 2 }, () => {
     assert.equal(await page.row('live').count(), 0);
     // New messages do not move the rows in view.
     await appended(master, { message: 'later' });
-    await page.button('To the end, 12,002').waitFor();
+    await page.button('Jump to latest, 12,002').waitFor();
     await page.row('m4000.').waitFor();
     await go('1m');
-    await page.until('#found', '1 is the first since 1m.');
+    await page.until('#found', 'Seq 1 is the first message since 1m.');
     await page.row('m1.').waitFor();
     await go('never');
     await page.until('#found', 'must be a time');
 
     await page.enter('#search', 'nEEDLE');
-    await page.until('#found', '3 messages have it.');
+    await page.until('#found', '3 messages found.');
     assert.deepEqual(await page.locator('#rows mark').allTextContents(), Array(3).fill('Needle'));
     const box = async (place: string) =>
       (await page.locator(place).first().boundingBox()) ?? assert.fail(place);
@@ -59,19 +59,19 @@ describe('the table of messages', { skip, concurrency: 2 }, () => {
       );
     }
     await page.row('5,700').click();
-    await page.button('Show it among the others').click();
+    await page.button('Show in context').click();
     await page.row('m5699.').waitFor();
-    await page.button('To the end').click();
+    await page.button('Jump to latest').click();
     await page.row('later').waitFor();
     await page.fill('#search', 'nowhere');
     await page.getByRole('button', { name: 'Find', exact: true }).click();
-    await page.getByText('No message has that text.').waitFor();
+    await page.getByText('No matching messages.').waitFor();
     // An append ends the search, so that its row is visible.
-    await page.compose('mine', 'all', 'holds');
+    await page.compose('mine', 'all', 'acked');
     await page.row('later').waitFor();
   });
 
-  itSees('shows each text as it is, and all of it when asked', async (t) => {
+  itSees('renders messages as plain text, and opens the full message on request', async (t) => {
     const { master } = await startCluster(t);
     const html = '<img src=x onerror="document.title=1"> & "quotes"';
     await appended(master, { messages: ['', html, '{"order":17,"paid":true}', 'שלום', LONG] });
@@ -82,7 +82,7 @@ describe('the table of messages', { skip, concurrency: 2 }, () => {
     assert.equal(await page.locator('main img').count(), 0);
     const whole = page.locator('#panel pre');
     await page.row('"paid"').click();
-    await waitFor('the JSON to be readable', async () => {
+    await waitFor('the JSON to be indented', async () => {
       return (await whole.textContent()) === '{\n  "order": 17,\n  "paid": true\n}';
     });
     // With the keyboard: move up and down from the last row, open it, and return the focus on

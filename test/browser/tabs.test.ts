@@ -20,49 +20,55 @@ async function setState(page: LogPage, state: 'frozen' | 'active'): Promise<void
   await session.send('Page.setWebLifecycleState', { state });
 }
 
-describe('the tabs of a browser', { skip }, () => {
-  itSees('do what one does, also when the one that has the stream is gone', async (t) => {
-    const { master, startSecond } = await startDegraded(t);
-    const pages = await openTabs(t, master);
-    // Each tab has a waiting append, and a further append still succeeds.
-    for (const page of pages) await page.compose('waits', 'all', 'waits');
-    await pages[0].compose('passes', 'majority', 'holds');
-    for (const page of pages) await page.untilSaid('8 messages');
+describe('seven tabs of the web UI', { skip }, () => {
+  itSees(
+    'all append and stay live, also after the streaming tab is closed or frozen',
+    async (t) => {
+      const { master, startSecond } = await startDegraded(t);
+      const pages = await openTabs(t, master);
+      // Each tab has a waiting append, and a further append still succeeds.
+      for (const page of pages) await page.compose('waiting', 'all', 'waiting');
+      await pages[0].compose('passes', 'majority', 'acked');
+      for (const page of pages) await page.untilSaid('8 messages');
 
-    await (pages.pop() as LogPage).close();
-    await appended(master, { message: 'after a tab was closed', w: 2 });
-    for (const page of pages) await page.untilSaid('9 messages');
-    const frozen = pages.pop() as LogPage;
-    await setState(frozen, 'frozen');
-    await appended(master, { message: 'after a tab was frozen', w: 2 });
-    for (const page of pages) await page.untilSaid('10 messages');
-    await setState(frozen, 'active');
-    await frozen.untilSaid('10 messages');
+      await (pages.pop() as LogPage).close();
+      await appended(master, { message: 'after a tab was closed', w: 2 });
+      for (const page of pages) await page.untilSaid('9 messages');
+      const frozen = pages.pop() as LogPage;
+      await setState(frozen, 'frozen');
+      await appended(master, { message: 'after a tab was frozen', w: 2 });
+      for (const page of pages) await page.untilSaid('10 messages');
+      await setState(frozen, 'active');
+      await frozen.untilSaid('10 messages');
 
-    await startSecond();
-    for (const page of pages)
-      await page.locator('#log [data-state="waits"]').first().waitFor({ state: 'detached' });
-  });
+      await startSecond();
+      for (const page of pages)
+        await page.locator('#log [data-state="waiting"]').first().waitFor({ state: 'detached' });
+    },
+  );
 
-  itSees('leave the stream to the one that is looked at, until it is halted', async (t) => {
-    const pages = await openTabs(t, (await startCluster(t)).master);
-    const streams = new Map<Request, LogPage>();
-    for (const page of pages) {
-      page.on('request', (request) => {
-        const isStream = request.headers().accept === 'text/event-stream';
-        if (isStream && request.url().endsWith('/health')) streams.set(request, page);
-      });
-      page.on('requestfailed', (request) => streams.delete(request));
-    }
-    for (const page of pages) {
-      await page.evaluate("document.dispatchEvent(new Event('visibilitychange'))");
-      await waitFor('one stream', () => streams.size === 1 && [...streams.values()][0] === page);
-    }
-    await pages.at(-1)?.evaluate("document.dispatchEvent(new Event('freeze'))");
-    await waitFor('no stream', () => streams.size === 0);
-  });
+  itSees(
+    'keep one health stream, in the visible tab, and close it when that tab freezes',
+    async (t) => {
+      const pages = await openTabs(t, (await startCluster(t)).master);
+      const streams = new Map<Request, LogPage>();
+      for (const page of pages) {
+        page.on('request', (request) => {
+          const isStream = request.headers().accept === 'text/event-stream';
+          if (isStream && request.url().endsWith('/health')) streams.set(request, page);
+        });
+        page.on('requestfailed', (request) => streams.delete(request));
+      }
+      for (const page of pages) {
+        await page.evaluate("document.dispatchEvent(new Event('visibilitychange'))");
+        await waitFor('one stream', () => streams.size === 1 && [...streams.values()][0] === page);
+      }
+      await pages.at(-1)?.evaluate("document.dispatchEvent(new Event('freeze'))");
+      await waitFor('no stream', () => streams.size === 0);
+    },
+  );
 
-  itSees('do so at a secondary too, and all know when it is away and back', async (t) => {
+  itSees('all stay live on a secondary, and detect its failure and restart', async (t) => {
     const { master, s1 } = await startDegraded(t);
     const pages = await openTabs(t, s1, /ERR_/);
     await appended(master, { message: 'for all', w: 2 });
@@ -73,7 +79,7 @@ describe('the tabs of a browser', { skip }, () => {
     for (const page of pages) await page.untilMode('secondary');
   });
 
-  itSees('poll in a browser that lets none hear another', async (t) => {
+  itSees('fall back to polling without BroadcastChannel', async (t) => {
     const { master } = await startDegraded(t);
     const page = await open(t, master);
     await page.addInitScript('delete globalThis.BroadcastChannel');

@@ -13,26 +13,26 @@ const TOUR_MS = 40_000;
 const CALM = { HEARTBEAT_TIMEOUT_MS: 5000 };
 const WITH_FAULTS = { master: { FAULT_INJECTION: true, ...CALM } };
 
-describe('the self-check of the page', { skip, concurrency: 3 }, () => {
-  itSees('passes beside the log, and leaves the faults as they were', async (t) => {
+describe('the self-check in the web UI', { skip, concurrency: 3 }, () => {
+  itSees('passes all 9 steps on one screen and restores the faults', async (t) => {
     const { master, s2 } = await startCluster(t, WITH_FAULTS);
     const faults = `${master.url}/secondaries/s2/faults`;
     const page = await open(t, master, { mode: 'ok', viewport: { width: 1280, height: 800 } });
     await page.click('#self-check-start');
-    await page.row('Msg3').filter({ hasText: 'waits for s2' }).waitFor();
-    await page.until('.step', /^✓Msg3, w=3: waits/);
+    await page.row('Msg3').filter({ hasText: 'waiting for s2' }).waitFor();
+    await page.until('.step', /^✓Msg3, w=3: blocks/);
     const isSeen = `[...document.querySelectorAll('#mode, th, #rows tr, .step, #append')].every((one) => {
       const { top, bottom } = one.getBoundingClientRect();
       return top >= 0 && bottom <= innerHeight;
     })`;
-    assert.equal(await page.evaluate(isSeen), true, 'all is on the screen');
+    assert.equal(await page.evaluate(isSeen), true, 'everything fits on the screen');
     await page.getByText('Passed: all 9 steps.').waitFor({ timeout: TOUR_MS });
     assert.equal(await page.locator('.step[data-state="passed"]').count(), 9);
     assert.deepEqual(await messages(s2), TEXTS);
     assert.equal((await request(faults)).body.delayMs, 0);
   });
 
-  itSees('puts things right when it is stopped, or the page is closed', async (t) => {
+  itSees('restores the faults when cancelled or when the tab is closed', async (t) => {
     const { master } = await startCluster(t, WITH_FAULTS);
     const faults = `${master.url}/secondaries/s2/faults`;
     const isLate = async () => (await request(faults)).body.delayMs > 0;
@@ -40,19 +40,19 @@ describe('the self-check of the page', { skip, concurrency: 3 }, () => {
     const focused = () => page.evaluate('document.activeElement.id');
     await page.focus('#self-check-start');
     await page.keyboard.press('Enter');
-    await waitFor('s2 to be late', isLate);
+    await waitFor('s2 to be delayed', isLate);
     assert.equal(await focused(), 'self-check-stop');
     await page.keyboard.press('Escape');
-    await page.getByText('Stopped before its end.').waitFor();
-    await waitFor('the focus to be back', async () => (await focused()) === 'self-check-start');
-    await waitFor('s2 to be as before', async () => !(await isLate()));
+    await page.getByText('Cancelled.').waitFor();
+    await waitFor('the focus to return', async () => (await focused()) === 'self-check-start');
+    await waitFor('the delay of s2 to be removed', async () => !(await isLate()));
     await page.click('#self-check-start');
-    await waitFor('s2 to be late again', isLate);
+    await waitFor('s2 to be delayed again', isLate);
     await page.goto('about:blank');
-    await waitFor('s2 to be as before', async () => !(await isLate()));
+    await waitFor('the delay of s2 to be removed', async () => !(await isLate()));
   });
 
-  itSees('asks for a hand where faults cannot be injected', async (t) => {
+  itSees('prompts the user to stop and start a node without fault injection', async (t) => {
     const { master, s2 } = await startCluster(t, { master: CALM });
     const page = await open(t, master, { mode: 'ok' });
     await (await page.openNode('s2'))

@@ -66,13 +66,13 @@ function showStopWords() {
   const how = byId('stop-how');
   if (how.dataset.of === now) return;
   how.dataset.of = now;
-  if (gone !== '') how.replaceChildren(`Start ${gone} again: `, ...runWords('start', gone));
+  if (gone !== '') how.replaceChildren(`Restart node ${gone}: `, ...runWords('start', gone));
   else if (id === '') how.replaceChildren();
   else {
     const what = isElected()
-      ? `See another node take over from ${id}`
-      : `See what happens without ${id}`;
-    how.replaceChildren(`${what}. Stop it: `, ...runWords('stop', id));
+      ? `To watch a failover, stop node ${id}`
+      : `To simulate a failure, stop node ${id}`;
+    how.replaceChildren(`${what}: `, ...runWords('stop', id));
   }
 }
 
@@ -81,15 +81,15 @@ function openCurl() {
   const token = needsToken ? ' -H "authorization: Bearer $API_TOKEN"' : '';
   const events = "curl -N -H 'accept: text/event-stream'";
   const commands = {
-    'Follow the log': `${events}${token} ${placeUrl}/messages`,
-    'Follow the state of the cluster': `${events} ${placeUrl}/health`,
+    'Tail the log': `${events}${token} ${placeUrl}/messages`,
+    'Watch the cluster health': `${events} ${placeUrl}/health`,
     'Read the last ten messages': `curl${token} '${placeUrl}/messages?last=10'`,
-    'See all that a node can be asked': `curl ${placeUrl}/openapi.json`,
+    'Get the OpenAPI description': `curl ${placeUrl}/openapi.json`,
   };
   const items = Object.entries(commands).map(([what, command]) => {
     return element('p', '', `${what}: `, ...commandWords(command));
   });
-  openPanel('By curl', items);
+  openPanel('curl commands', items);
 }
 
 // On a phone, the log fills the part of the first screen below the cluster status.
@@ -110,12 +110,12 @@ startComposer();
 startSelfCheck();
 byId('legend-open').addEventListener('click', () => {
   const { content } = /** @type {HTMLTemplateElement} */ (byId('legend'));
-  openPanel('What the squares mean', [content.cloneNode(true)]);
+  openPanel('Legend', [content.cloneNode(true)]);
 });
 byId('charts-open').addEventListener('click', openCharts);
 byId('curl-open').addEventListener('click', openCurl);
 setInterval(() => {
-  if (ownAppends.some(({ state }) => state === 'waits' || state === 'sent')) followAppends();
+  if (ownAppends.some(({ state }) => state === 'waiting' || state === 'sent')) followAppends();
 }, TICK_MS);
 setInterval(() => {
   lookForMaster();

@@ -48,26 +48,29 @@ export async function film(t: TestContext): Promise<void> {
 async function play(members: Members, master: Member, page: LogPage) {
   const late = members.others(master).at(-1) as Member;
   const everywhere = ['visible', 'visible', 'visible'];
-  await caption(page, 'A message gets a row, and a square for each node that has it.');
-  await page.compose('Hello', 'all', 'holds');
+  await caption(page, 'Each message gets a row, with a square for each node that stores it.');
+  await page.compose('Hello', 'all', 'acked');
   await sleep(READ_MS);
 
-  await caption(page, `${late.id} becomes four seconds late. An append at w=3 waits for it.`);
+  await caption(
+    page,
+    `Node ${late.id} is delayed by four seconds. An append with w=3 waits for it.`,
+  );
   await setFaults(late.process, { delayMs: LATE_MS });
-  await page.compose('All must hold this', 'all', 'waits');
+  await page.compose('Needs all three nodes', 'all', 'waiting');
   await page.compose('Two are enough', 'majority');
-  await page.untilAppend('All must hold this', 'holds');
+  await page.untilAppend('Needs all three nodes', 'acked');
   await setFaults(late.process, { delayMs: 0 });
   await page.untilStates('Two are enough', ...everywhere);
 
-  await caption(page, `${master.id}, the master, is killed. Nobody touches the page.`);
+  await caption(page, `The master, ${master.id}, is killed. Failover is automatic.`);
   await master.kill();
   await page.untilMode('degraded');
   await sleep(READ_MS);
-  await page.compose('by the new master', 'majority', 'holds');
+  await page.compose('by the new master', 'majority', 'acked');
   await sleep(READ_MS);
 
-  await caption(page, `${master.id} starts again, and gets what it lacks.`);
+  await caption(page, `Node ${master.id} restarts and catches up.`);
   await master.restart();
   await page.untilStates('by the new master', ...everywhere);
   await page.untilMode('ok');

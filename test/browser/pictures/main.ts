@@ -35,8 +35,8 @@ const SHOTS: Readonly<Record<string, Shot>> = {
     play: async ({ master, s2 }, page) => {
       await appended(master, { messages: [...ORDERS, ...ORDERS], w: 'all' });
       await setFaults(s2, { delayMs: 600_000 });
-      await page.compose('for all', 'all', 'waits');
-      await page.compose('for two', 'majority', 'holds');
+      await page.compose('for all', 'all', 'waiting');
+      await page.compose('for two', 'majority', 'acked');
       await page.untilStates('for two', 'visible', 'visible', 'buffered');
     },
   },

@@ -34,7 +34,7 @@ function inside(html: string, name: string): string {
 }
 
 describe('GET /', () => {
-  it('is one page, open to all, whose policy admits its own script and style', async (t) => {
+  it('serves one HTML file without a token, with a CSP that allows only its script and style', async (t) => {
     const url = await open(t);
     const { status, headers, body } = await request(url);
     assert.deepEqual([status, headers.get('content-type')], [200, 'text/html; charset=utf-8']);
@@ -51,7 +51,7 @@ describe('GET /', () => {
     assert.doesNotMatch(body, / (src|href|style|on\w+)="(?!data:|#)/);
   });
 
-  it('joins its modules: each name is defined once, and none hides one of browsers', async (t) => {
+  it('bundles its modules without duplicate names or shadowed browser globals', async (t) => {
     const script = inside((await request(await open(t))).body, 'script');
     // A strict-mode block fails to compile with a duplicate declaration, an import or an export.
     new Script(`'use strict'; {${script}}`);
@@ -62,7 +62,7 @@ describe('GET /', () => {
     assert.deepEqual(hidden, []);
   });
 
-  it('is sent once, and then only if it is another one', async (t) => {
+  it('returns 304 for a matching ETag, and another ETag for other settings', async (t) => {
     const url = await open(t);
     const first = await request(url);
     const etag = first.headers.get('etag') ?? '';
@@ -75,7 +75,7 @@ describe('GET /', () => {
     assert.notEqual(other.headers.get('etag'), etag);
   });
 
-  it('knows what is open on this node, and whether a master is elected', async (t) => {
+  it('embeds the node settings and the cluster type as data attributes', async (t) => {
     const master = { ...MASTER, defaultW: 2, clusterToken: 'secret' };
     const started = { master, masterLength, startedBy: 'make', port: 8080 };
     const pages: [options: Partial<RoutesOptions>, attributes: string][] = [
@@ -99,7 +99,7 @@ describe('GET /', () => {
     }
   });
 
-  it('is of what a reader may become, at each request', async (t) => {
+  it('reflects the current cluster type of a read replica on each request', async (t) => {
     const core: { members: [] | null } = { members: null };
     const url = await open(t, { masterLength, join: { urls: ['http://m:8080'] }, port: 1 }, core);
     const first = await request(url);

@@ -34,56 +34,61 @@ const HEALTH = {
 
 const held = (epoch: number) => ({ seq: 3, epoch, acked: ['master', 's1', 's2'], pending: [] });
 
-describe('an append of the page', () => {
+describe('an append tracked by the web UI', () => {
   const outcomes: [what: string, status: number, body: object, problem: RegExp | null][] = [
-    ['is still there', 200, held(1), null],
-    ['was replaced', 200, held(2), /cut off: .* seq 3 is another message/],
-    ['is gone', 404, { title: 'There is no such message' }, /no such message/],
+    ['stays acknowledged if it survived', 200, held(1), null],
+    [
+      'fails if it was overwritten',
+      200,
+      held(2),
+      /truncated by a new master: seq 3 is now a different message/,
+    ],
+    ['fails if it no longer exists', 404, { title: 'There is no such message' }, /no such message/],
   ];
   for (const [what, status, body, problem] of outcomes) {
-    it(`${what} when another master has taken over: asked once, and said`, async () => {
+    it(`${what} after a failover, with one check`, async () => {
       let answer = { status: 201, body: held(1) as object };
       const { asked, hear, append, own } = await open(() => answer);
       await append(['x'], 'all', null);
       await hear(1);
-      assert.deepEqual([own()[0]?.state, asked], ['holds', ['/messages']]);
+      assert.deepEqual([own()[0]?.state, asked], ['acked', ['/messages']]);
       answer = { status, body };
       for (let i = 0; i < 3; i += 1) await hear(2);
       assert.deepEqual(asked.slice(1), ['/messages/3?w=all']);
       const [one] = own();
-      assert.equal(one?.state, problem === null ? 'holds' : 'failed');
+      assert.equal(one?.state, problem === null ? 'acked' : 'failed');
       if (problem !== null) assert.match(one?.problem ?? '', problem);
       assert.equal(one?.acked.length, problem === null ? 3 : 0);
     });
   }
 
-  it('waits for the members of the moment, and no more for a number above theirs', async () => {
+  it('follows the current membership, and gives up if w exceeds the number of members', async () => {
     const { asked, hear, append, own } = await open(() => ({ status: 202, body: held(1) }));
     const of = (nodes: number) => ({ quorum: { ...QUORUM, nodes }, secondaries: [] });
     for (const w of [3, 'majority'] as const) await append(['x'], w, null);
     const states = () => own().map(({ state, needed }) => `${state} ${needed}`);
     await hear(1, 'master', of(5));
-    assert.deepEqual(states(), ['waits 3', 'waits 3']);
+    assert.deepEqual(states(), ['waiting 3', 'waiting 3']);
     await hear(1, 'master', of(2));
-    assert.deepEqual(states(), ['waits 2', 'given-up 3']);
+    assert.deepEqual(states(), ['waiting 2', 'given-up 3']);
     const sent = asked.length;
     // The web UI can still check that the entry exists, with w=1.
     await hear(2, 'master', of(2));
     assert.deepEqual(asked.slice(sent), ['/messages/3?w=majority', '/messages/3?w=1']);
   });
 
-  it('is asked after at a master only, and again when its node is that again', async () => {
+  it('is not checked while a fixed-cluster endpoint is a secondary, but again once it is the master', async () => {
     const { asked, hear, append, own } = await open(() => ({ status: 202, body: held(1) }));
     await append(['x'], 'all', null);
     await turn();
     const sent = asked.length;
     await hear(2, 'secondary');
-    assert.deepEqual([asked.length, own()[0]?.state], [sent, 'waits']);
+    assert.deepEqual([asked.length, own()[0]?.state], [sent, 'waiting']);
     await hear(3);
     assert.equal(asked[sent], '/messages/3?w=all');
   });
 
-  it('is asked after at any member that elects the master, which asks the master', async () => {
+  it('is checked through any member of a cluster with elections', async () => {
     let answer = { status: 202, body: { ...held(1), acked: ['b'], pending: ['a', 'c'] } as object };
     const { asked, hear, append, own } = await open(() => answer, 'elected');
     await hear(1, 'secondary');
@@ -92,6 +97,6 @@ describe('an append of the page', () => {
     assert.deepEqual([asked.at(-1), own()[0]?.acked], ['/messages/3?w=all', ['b']]);
     answer = { status: 200, body: held(1) };
     await hear(1, 'secondary');
-    assert.deepEqual([own()[0]?.state, own()[0]?.acked.length], ['holds', 3]);
+    assert.deepEqual([own()[0]?.state, own()[0]?.acked.length], ['acked', 3]);
   });
 });

@@ -21,8 +21,8 @@ async function open(cluster: 'elected' | 'fixed') {
   return { page, hear };
 }
 
-describe('the health of a node, as the page reads it', () => {
-  it('is of the master where no role is told', async () => {
+describe('the cluster state in the web UI', () => {
+  it('infers the master role from `secondaries` if `role` is missing', async () => {
     const { page, hear } = await open('fixed');
     const quorum = { required: 1, available: 2, nodes: 2 };
     const told = { ...LOG, nodeId: 'master', quorum, waiting: 4, secondaries: [SECONDARY] };
@@ -32,7 +32,7 @@ describe('the health of a node, as the page reads it', () => {
     assert.deepEqual(page.holdersOf(5), { acked: ['master', 'a'], pending: [] });
   });
 
-  it('is of a member that knows no other log than its own', async () => {
+  it("derives the quorum and local progress from a secondary's health", async () => {
     const { page, hear } = await open('elected');
     const health = hear({ ...B, members: MEMBERS, held: 2 });
     assert.deepEqual([page.isMaster(), health.master?.id], [false, 'a']);
@@ -45,16 +45,16 @@ describe('the health of a node, as the page reads it', () => {
     ['elected', 'visible, not committed'],
     ['fixed', 'visible'],
   ] as const) {
-    it(`tells what is committed only if its master is elected: ${cluster}`, async () => {
+    it(`marks uncommitted messages only with elections: ${cluster}`, async () => {
       const { page, hear } = await open(cluster);
       const members = cluster === 'elected' ? MEMBERS : [];
       const ends = page.ownEnds(hear({ ...B, members, held: 1 }));
       const words = [3, 4, 6].map((seq) => page.STATE_WORDS[page.stateAt(ends, seq, false)]);
-      assert.deepEqual(words, ['visible', third, 'held back']);
+      assert.deepEqual(words, ['visible', third, 'buffered']);
     });
   }
 
-  it('tells what came out of order: all later messages wait for the first that is missing', async () => {
+  it('shows the first missing message as in flight and later ones as buffered when reordering', async () => {
     const { page, hear } = await open('fixed');
     const quorum = { required: 2, available: 2, nodes: 2 };
     /** The states of messages 5 to 8 on the secondary. */
@@ -72,7 +72,7 @@ describe('the health of a node, as the page reads it', () => {
     assert.deepEqual(states({ length: 8, sent: 8, held: 0 }), all);
   });
 
-  it('forgets what a former master knew of frames ahead', async () => {
+  it('discards the buffer positions recorded under a previous master', async () => {
     const { page, hear } = await open('elected');
     const quorum = { required: 2, available: 2, nodes: 3 };
     const own = { ...LOG, nodeId: 'b', role: 'master', members: MEMBERS, quorum, waiting: 0 };

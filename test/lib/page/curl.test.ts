@@ -26,9 +26,9 @@ const text = fc.string({
   ),
 });
 
-describe('the command that appends', () => {
+describe('the curl command for an append', () => {
   for (const shell of shells) {
-    it(`gives curl the same message in ${shell}, whatever is in it`, () => {
+    it(`passes arbitrary messages unchanged through ${shell}`, () => {
       const property = fc.property(fc.array(text, { minLength: 1, maxLength: 60 }), (texts) => {
         const [url, ...rest] = given(shell, curlOf('http://m:1', texts, 'all', '5'));
         assert.equal(url, 'http://m:1/messages');
@@ -40,7 +40,7 @@ describe('the command that appends', () => {
       fc.assert(property, { numRuns: 6 });
     });
 
-    it(`has no limit in ${shell}`, () => {
+    it(`pipes a 200 kB body through stdin in ${shell}`, () => {
       const message = "it's long ".repeat(20_000);
       const words = given(shell, curlOf('http://m:1', [message], 2, ''));
       assert.deepEqual(words.slice(-2, -1), ['@-']);
@@ -49,7 +49,7 @@ describe('the command that appends', () => {
   }
 
   // Fish collapses double backslashes and interprets an escaped quote, even inside single quotes.
-  it('is one line of printable characters without quotes or pairs of backslashes', () => {
+  it('has a printable one-line body without single quotes or double backslashes', () => {
     const property = fc.property(text, (message) => {
       const [, json = ''] = / -d '(.*)'$/s.exec(curlOf('http://m:1', [message], 1, '')) ?? [];
       assert.doesNotMatch(json, /['\p{Cc}\p{Zl}\p{Zp}]|\\\\/u);
@@ -58,7 +58,7 @@ describe('the command that appends', () => {
     fc.assert(property);
   });
 
-  it('asks for the token of the reader, which is not in it', async () => {
+  it('refers to $API_TOKEN instead of embedding the token', async () => {
     const needing = await openPage({ token: 'needed' })('views/curl.js');
     const command = needing.curlOf('http://m:1', ['a'], 1, '');
     assert.match(command, /-H "authorization: Bearer \$API_TOKEN"/);

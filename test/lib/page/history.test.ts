@@ -43,45 +43,45 @@ const master = (status: string, ...secondaries: object[]) => {
   return { ...LOG, status, nodeId: 'master', quorum: QUORUM, waiting: 0, secondaries };
 };
 
-describe('what happened', () => {
-  it('is told of secondaries that go and come, and of what follows', async () => {
+describe('the event list', () => {
+  it('reports secondaries going down and up, and the effect on writes', async () => {
     const { hear } = await open('fixed');
     const [s1, s2] = [secondary('s1', 'Healthy'), secondary('s2', 'Healthy')];
-    assert.deepEqual(hear(master('ok', s1, s2)), ['You opened this page.']);
+    assert.deepEqual(hear(master('ok', s1, s2)), ['Monitoring started.']);
     assert.deepEqual(hear(master('ok', s1, s2)), []);
     assert.deepEqual(hear(master('degraded', s1, secondary('s2', 'Suspected'))), [
-      's2 has not answered in time. It is slow, or gone.',
+      'Node s2 missed a heartbeat. It is slow or down.',
     ]);
     const gone = [secondary('s1', 'Unhealthy'), secondary('s2', 'Unhealthy')];
     const alone = { ...master('read-only', ...gone), quorum: { ...QUORUM, available: 1 } };
     assert.deepEqual(hear(alone), [
-      's1 is gone: it does not answer. When it is back, it gets the messages that it lacks.',
-      's2 is gone: it does not answer. When it is back, it gets the messages that it lacks.',
-      'Nothing can be appended now: 2 of 3 nodes must be there, and 1 is. Reading goes on.',
+      'Node s1 is down. It will catch up when it is back.',
+      'Node s2 is down. It will catch up when it is back.',
+      'Writes are unavailable: the quorum is 2 of 3 nodes, and 1 is up. Reads still work.',
     ]);
     assert.deepEqual(hear(master('degraded', secondary('s1', 'Healthy', 5), gone[1] as object)), [
-      's1 answers now, and gets what it lacks.',
-      'Messages can be appended again.',
+      'Node s1 is up and catching up.',
+      'Writes are available again.',
     ]);
   });
 
-  it('is told of a master that was away', async () => {
+  it('reports a master outage once, then its recovery', async () => {
     const { hear, lose } = await open('fixed');
     hear(master('ok', secondary('s1', 'Healthy')));
     assert.deepEqual(lose(), [
-      'master does not answer this page any more. Nothing can be appended until it is back.',
+      'Lost the connection to node master. Writes are unavailable until it is back.',
     ]);
     assert.deepEqual(lose(), []);
     assert.deepEqual(hear(master('recovering', secondary('s1', 'Healthy'))), [
-      'master answers again.',
-      'master has started, and asks the other nodes for their messages. Nothing can be appended until it has them.',
+      'Reconnected to node master.',
+      'Node master has started and is recovering the log from the other nodes. Writes are unavailable until it finishes.',
     ]);
     assert.deepEqual(hear(master('ok', secondary('s1', 'Healthy'))), [
-      'Messages can be appended again.',
+      'Writes are available again.',
     ]);
   });
 
-  it('is told of readers and members that come and go, once they are known', async () => {
+  it('reports members and read replicas that join or leave', async () => {
     const { hear } = await open('elected');
     const [a, b, c] = MEMBERS as [object, object, object];
     const follows = { ...LOG, nodeId: 'a', role: 'secondary', master: { id: 'b', epoch: 1 } };
@@ -89,7 +89,7 @@ describe('what happened', () => {
     const [r1, away] = [secondary('r1', 'Healthy'), secondary('r1', 'Unhealthy')];
     hear({ ...follows, members: [a, b] });
     assert.deepEqual(hear({ ...follows, members: [a, b, c] }), [
-      'c is a member now. Of 3 members 2 are a majority.',
+      'Node c is now a member. The quorum is 2 of 3.',
     ]);
     // A new master also lists the read replicas that had joined earlier.
     hear({ ...leads, members: [a, b, c], secondaries: [], readers: [secondary('r0', 'Healthy')] });
@@ -97,19 +97,19 @@ describe('what happened', () => {
       const quorum = { required: 2, available: 2, nodes: members.length };
       return hear({ ...leads, members, quorum, secondaries: [], readers });
     };
-    const joined = 'r1 has joined as a reader: it gets the log, and counts for nothing.';
-    const forgotten = 'r0, a reader, was away for so long that it is forgotten.';
+    const joined = 'Node r1 joined as a read replica. It does not count toward w or the quorum.';
+    const forgotten = 'Read replica r0 was down for too long and has been removed.';
     assert.deepEqual(asMaster([a, b, c], away), [joined, forgotten]);
     assert.deepEqual(asMaster([a, b, c], r1), []);
     assert.deepEqual(asMaster([a, b, c], away), [
-      'r1 is gone: it does not answer. When it is back, it gets the messages that it lacks.',
+      'Node r1 is down. It will catch up when it is back.',
     ]);
     assert.deepEqual(asMaster([a, b], away, secondary('c', 'Healthy')), [
-      'c is no member any more, and may be stopped. Of 2 members 2 are a majority.',
+      'Node c is no longer a member and can be stopped. The quorum is 2 of 2.',
     ]);
   });
 
-  it('is told of each new master, there and back, without the words of elections', async () => {
+  it('reports each failover and the election before it, without protocol details', async () => {
     const { hear } = await open('elected');
     const own = { ...LOG, nodeId: 'b', members: MEMBERS };
     const follows = (id: string) => {
@@ -121,15 +121,15 @@ describe('what happened', () => {
       ...hear({ ...own, role: 'secondary', master: null, reason }),
       ...hear({ ...own, role: 'candidate', master: null, reason }),
     ];
-    assert.deepEqual(none, ['No master is known now. The members elect one.']);
+    assert.deepEqual(none, ['No master: an election is in progress.']);
     const quorum = QUORUM;
     const asMaster = { ...own, role: 'master', master: MEMBERS[1], quorum, secondaries: [] };
     assert.match(
       hear(asMaster).join(),
-      /^b has taken over from a, after .* without a master\. Meanwhile nothing was appended\.$/,
+      /^Failover from a to b after .* without a master\. Meanwhile nothing was appended\.$/,
     );
     assert.deepEqual(hear({ ...follows('a'), length: 7 }), [
-      'a has taken over from b. Meanwhile 2 messages were appended.',
+      'Failover from b to a. Meanwhile 2 messages were appended.',
     ]);
   });
 });

@@ -24,7 +24,7 @@ let apiToken = null;
  * @type {((problem: string | null) => void)[]}
  */
 export const tokenListeners = [];
-const WRONG_TOKEN = 'That token is not the right one.';
+const WRONG_TOKEN = 'Invalid token.';
 
 /** Whether the web UI can call protected routes: it has a token, or none is required. */
 export function mayAsk() {
@@ -68,7 +68,7 @@ export async function call(path, options = {}) {
   /** @type {RequestInit} */
   const request = { method, headers, body: text, cache: 'no-store', ...rest };
   const response = await fetch(placeUrl + path, request).catch((cause) => {
-    throw new Error('no answer', { cause });
+    throw new Error('no response', { cause });
   });
   if (response.ok) return response;
   const problem = await response.json().catch(() => ({}));
@@ -95,7 +95,7 @@ export async function* linesOf({ body }) {
 export async function useToken(token) {
   // Other characters cannot be sent in a header, and nodes accept no such token.
   if (!/^[\x21-\x7e]+$/.test(token)) {
-    return setToken(null, 'A token has letters, digits and signs of ASCII only, and no spaces.');
+    return setToken(null, 'A token may contain only printable ASCII characters, without spaces.');
   }
   const { status } = await call('/messages?limit=1', { token }).catch((error) => error);
   if (status === 401) setToken(null, WRONG_TOKEN);

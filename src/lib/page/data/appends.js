@@ -38,7 +38,7 @@ const ANSWER_MS = 15_000;
  * @property {number} giveUpAt when the web UI stops waiting; Infinity for never
  * @property {string[]} acked
  * @property {string[]} pending
- * @property {'sent' | 'waits' | 'holds' | 'given-up' | 'failed' | 'unknown'} state `unknown`: there
+ * @property {'sent' | 'waiting' | 'acked' | 'given-up' | 'failed' | 'unknown'} state `unknown`: there
  *   was no response, so it may or may not be in the log; `failed`: it was in the log and has been
  *   lost
  * @property {number} tookMs
@@ -120,16 +120,16 @@ async function send(own, waitS) {
     const response = await call('/messages', { method: 'POST', body, wait, key, signal });
     /** @type {Receipt} */
     const { seq, epoch, acked, pending, duplicate = false } = await response.json();
-    const state = response.status === 202 ? 'waits' : 'holds';
+    const state = response.status === 202 ? 'waiting' : 'acked';
     const place = { seq: seq + messages.length - 1, epoch, seenEpoch: epoch };
     const tookMs = performance.now() - startedAt;
     const logId = health?.logId ?? own.logId;
     Object.assign(own, { ...place, logId, acked, pending, state, tookMs, problem: '' });
-    if (state === 'holds') noteAnswer(tookMs);
+    if (state === 'acked') noteAnswer(tookMs);
     return duplicate;
   } catch (error) {
     if (error instanceof Refused && !error.wasAppended) throw error;
-    const problem = error instanceof Refused ? error.message : 'no answer came';
+    const problem = error instanceof Refused ? error.message : 'no response';
     Object.assign(own, { state: 'unknown', problem });
     return false;
   }
@@ -146,8 +146,8 @@ export async function sendAgain(own) {
     const isDuplicate = await send(own, FIRST_WAIT_S);
     if (own.seq > 0) {
       own.lesson = isDuplicate
-        ? 'it was in the log already, and is there once'
-        : 'it had not been kept, and is in the log now';
+        ? 'was already in the log; not appended twice'
+        : 'was not in the log; appended now';
     }
   } catch (error) {
     Object.assign(own, { state, problem: /** @type {Error} */ (error).message });
@@ -166,7 +166,7 @@ export function forget(own) {
  * clients.
  */
 export function waitingHere() {
-  return ownAppends.filter(({ state }) => state === 'waits').length;
+  return ownAppends.filter(({ state }) => state === 'waiting').length;
 }
 
 /** Updates all appends, and sends the requests that are due. */
@@ -174,7 +174,7 @@ export function followAppends() {
   // A recovering master does not know its log yet.
   const canTell = mayAppend() && (health?.logId ?? null) !== null;
   // Appends in the other states have no seq in the log.
-  const placed = ownAppends.filter(({ state }) => ['waits', 'holds', 'given-up'].includes(state));
+  const placed = ownAppends.filter(({ state }) => ['waiting', 'acked', 'given-up'].includes(state));
   if (canTell) for (const own of placed) judge(own);
   forgetOld();
   tellAppends();
@@ -193,16 +193,16 @@ function lose(own, problem) {
  */
 function judge(own) {
   if (own.logId !== health?.logId) {
-    return lose(own, 'the log it was appended to is gone: no node had kept it');
+    return lose(own, 'its log no longer exists: no node retained it');
   }
   if (isMaster() && own.seq <= health.length) Object.assign(own, holdersOf(own.seq));
   // `majority` and `all` refer to the current membership.
-  if (own.state !== 'holds') own.needed = nodesFor(own.w);
+  if (own.state !== 'acked') own.needed = nodesFor(own.w);
   const isOver = performance.now() >= own.giveUpAt || own.needed > nodesFor('all');
-  if (own.state === 'waits' && isOver) own.state = 'given-up';
+  if (own.state === 'waiting' && isOver) own.state = 'given-up';
   if (own.isAsked || health.status === 'recovering') return;
   // Only the master knows which nodes have an entry. Other members forward the request to it.
-  const isAnswered = own.state === 'waits' && (!isMaster() || own.acked.length >= own.needed);
+  const isAnswered = own.state === 'waiting' && (!isMaster() || own.acked.length >= own.needed);
   // A new master may have truncated the entry and written another message at its seq.
   if (isAnswered || own.seenEpoch !== health.epoch) question(own);
 }
@@ -217,15 +217,12 @@ async function question(own) {
     const { epoch, acked, pending } = await response.json();
     own.seenEpoch = health?.epoch ?? own.seenEpoch;
     if (epoch !== own.epoch) {
-      lose(
-        own,
-        `it was cut off: a master went on without it, and seq ${own.seq} is another message`,
-      );
-    } else if (response.status === 200 && own.state === 'waits') {
+      lose(own, `truncated by a new master: seq ${own.seq} is now a different message`);
+    } else if (response.status === 200 && own.state === 'waiting') {
       const tookMs = performance.now() - own.startedAt;
-      Object.assign(own, { state: 'holds', tookMs, acked, pending });
+      Object.assign(own, { state: 'acked', tookMs, acked, pending });
       noteAnswer(tookMs);
-    } else if (own.state === 'waits') {
+    } else if (own.state === 'waiting') {
       Object.assign(own, { acked, pending });
       if (!isMaster()) setTimeout(followAppends, ASK_AGAIN_MS);
     }
@@ -240,7 +237,7 @@ async function question(own) {
 function forgetOld() {
   let finished = 0;
   ownAppends = ownAppends.filter(({ state }) => {
-    if (state === 'waits' || state === 'sent' || state === 'unknown') return true;
+    if (state === 'waiting' || state === 'sent' || state === 'unknown') return true;
     finished += 1;
     return finished <= FINISHED_MAX;
   });

@@ -4,9 +4,9 @@
 import { addressHere, isMember } from './setup.js';
 
 /**
- * The state of a message on one node. `uncommitted`: visible but not yet committed. `was`: visible
+ * The state of a message on one node. `uncommitted`: visible but not yet committed. `stale`: visible
  * when the node, now unreachable, was last seen.
- * @typedef {'visible' | 'uncommitted' | 'buffered' | 'sent' | 'absent' | 'was'} ShownState
+ * @typedef {'visible' | 'uncommitted' | 'buffered' | 'sent' | 'absent' | 'stale'} ShownState
  */
 
 /**
@@ -294,7 +294,7 @@ function lastHeardAt({ status, lastSeenMsAgo }) {
  * @param {Ends} ends @param {number} seq @param {boolean} isSilent @returns {ShownState}
  */
 export function stateAt(ends, seq, isSilent) {
-  if (isSilent) return seq <= ends.visible ? 'was' : 'absent';
+  if (isSilent) return seq <= ends.visible ? 'stale' : 'absent';
   if (seq <= ends.visible)
     return isElected() && seq > (health?.committed ?? seq) ? 'uncommitted' : 'visible';
   if (seq <= ends.overtaken) return 'sent';
@@ -306,10 +306,10 @@ export function stateAt(ends, seq, isSilent) {
 export const STATE_WORDS = {
   visible: 'visible',
   uncommitted: 'visible, not committed',
-  buffered: 'held back',
-  sent: 'on its way',
-  absent: 'not there',
-  was: 'was visible',
+  buffered: 'buffered',
+  sent: 'in flight',
+  absent: 'missing',
+  stale: 'visible when last seen',
 };
 
 /** Resolves a write concern to a number of nodes. @param {WriteConcern} w */

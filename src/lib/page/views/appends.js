@@ -17,17 +17,17 @@ export function appendWords({ needed, acked, pending, state, tookMs, problem, le
   const all = messages.length === 1 ? '' : `${counted(messages.length, 'message')}, `;
   const asked = `${all}w=${needed}`;
   switch (state) {
-    case 'waits': {
+    case 'waiting': {
       const missing = needed - acked.length;
       const isChoice = missing < pending.length;
       const whom = pending.join(isChoice ? ' or ' : ' and ');
-      return `${asked} waits for ${missing > 1 && isChoice ? `${missing} of ` : ''}${whom}`;
+      return `${asked} waiting for ${missing > 1 && isChoice ? `${missing} of ` : ''}${whom}`;
     }
-    case 'holds':
-      return `${asked} ${lesson === '' ? `answered after ${duration(tookMs)}` : lesson}`;
+    case 'acked':
+      return `${asked} ${lesson === '' ? `acknowledged in ${duration(tookMs)}` : lesson}`;
     case 'given-up': {
-      const why = needed > nodesFor('all') ? 'there are fewer members now' : 'not waited for';
-      return `${asked} ${why}; ${acked.length >= needed ? 'it holds by now' : 'it goes on replicating'}`;
+      const why = needed > nodesFor('all') ? 'exceeds the number of members' : 'stopped waiting';
+      return `${asked} ${why}; ${acked.length >= needed ? 'acknowledged since' : 'still replicating'}`;
     }
     case 'failed':
       return problem;
@@ -56,18 +56,18 @@ function outboxItem(own) {
   if (known?.said === said) return known.item;
   const times = messages.length === 1 ? '' : ` × ${messages.length}`;
   const text = element('bdi', '', `${shortened(messages[0], 60) || 'empty'}${times}`);
-  const doubt = state === 'unknown' ? ': it may be in the log, or not.' : '';
+  const doubt = state === 'unknown' ? ': it may or may not be in the log.' : '';
   const words = element(
     'span',
     'muted',
-    state === 'sent' ? 'sent, no answer yet' : problem + doubt,
+    state === 'sent' ? 'sent, no response yet' : problem + doubt,
   );
   const item = element('li', { 'data-state': state }, text, ' ', words);
   if (state !== 'sent') {
-    const again = smallButton('Send again, safely', () => sendAgain(own));
-    again.title = 'It has a key, by which the log takes it once, however often it is sent.';
+    const again = smallButton('Retry safely', () => sendAgain(own));
+    again.title = 'The append has an idempotency key, so the log stores it only once.';
     again.disabled = !mayAppend();
-    const drop = smallButton('Forget it', () => forget(own));
+    const drop = smallButton('Dismiss', () => forget(own));
     item.append(' ', again, ' ', drop);
   }
   outboxItems.set(own, { item, said });

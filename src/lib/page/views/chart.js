@@ -61,7 +61,7 @@ function chart(title, scale, linesNow) {
     });
     picture.replaceChildren(...paths);
     picture.setAttribute('aria-label', `${title}: ${lines.map(({ words }) => words).join(', ')}`);
-    setText(top, `up to ${scale(highest)}`);
+    setText(top, `max ${scale(highest)}`);
     const items = lines.map(({ words }, i) => {
       const key = svg('svg', { viewBox: '0 0 22 6', 'aria-hidden': 'true' });
       key.append(svg('path', { class: paths[i]?.getAttribute('class') ?? '', d: 'M0 3H22' }));
@@ -84,7 +84,7 @@ function rateLines() {
 /** @returns {Line[]} */
 function answerLines() {
   const times = answerTimes.map(({ value }) => value);
-  if (times.length === 0) return [{ points: [], words: 'nothing was appended on this page' }];
+  if (times.length === 0) return [{ points: [], words: 'no appends from this tab yet' }];
   const median = times.toSorted((a, b) => a - b)[Math.floor((times.length - 1) / 2)];
   const words = `last ${duration(times[times.length - 1])}, median ${duration(median)}`;
   return [{ points: answerTimes, words, isDots: true }];
@@ -95,7 +95,7 @@ function lagLines() {
   return (health === null ? [] : peersOf(health)).map(({ id }) => {
     const points = samples.map(({ atMs, lags }) => ({ atMs, value: lags[id] }));
     const now = points.at(-1)?.value;
-    return { points, words: `${id} ${now === undefined ? 'is not heard' : number(now)}` };
+    return { points, words: `${id} ${now === undefined ? 'unreachable' : number(now)}` };
   });
 }
 
@@ -103,11 +103,11 @@ function lagLines() {
 export function openCharts() {
   const charts = [
     chart('Messages per second', (rate) => number(Math.ceil(rate)), rateLines),
-    chart('Time to answer appends of this page', duration, answerLines),
-    chart('Messages that a node lacks', number, lagLines),
+    chart('Append latency (this tab)', duration, answerLines),
+    chart('Replication lag (messages)', number, lagLines),
   ];
   const roots = charts.map(({ root }) => root);
-  openPanel('The last minutes', roots, () => {
+  openPanel('Charts', roots, () => {
     for (const { refresh } of charts) refresh();
   });
 }

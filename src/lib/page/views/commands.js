@@ -12,7 +12,7 @@ const COPIED_MS = 1500;
  */
 export function copyButton(text, what) {
   const copy = async () => {
-    setText(button, (await copied(text())) ? 'Copied' : 'Not copied');
+    setText(button, (await copied(text())) ? 'Copied' : 'Copy failed');
     setTimeout(() => setText(button, 'Copy'), COPIED_MS);
   };
   const button = smallButton('Copy', copy, `Copy ${what}`);
@@ -66,7 +66,7 @@ export function runWords(verb, id, isListed = true) {
   if (command !== null) return commandWords(command);
   return [
     verb === 'stop'
-      ? 'press Ctrl-C in its terminal, if it has one of its own, or stop its container.'
+      ? 'press Ctrl-C in its terminal, if it has its own, or stop its container.'
       : 'run its command in its terminal, or start its container.',
   ];
 }

@@ -100,7 +100,7 @@ function showForm() {
 async function compose() {
   const { text, count, w, wait } = composed();
   if (text.length * count > SENT_LENGTH_MAX) {
-    note('bad', 'Nothing was appended. That is more than a node takes at once.');
+    note('bad', 'Nothing was appended. The request is too large for a node.');
     return;
   }
   const input = inputById('text');
@@ -114,7 +114,7 @@ async function compose() {
     const own = await append(what, wait === '' ? null : Number(wait));
     if (own.seq === 0) return;
     if (expectedLength !== null) expectedLength = own.seq;
-    if (count > 1) note('good', `${number(count)} messages are in the log.`);
+    if (count > 1) note('good', `Appended ${number(count)} messages.`);
   } catch (error) {
     const { message, status } = /** @type {Refused} */ (error);
     note('bad', `Nothing was appended. ${message}`);
@@ -170,8 +170,8 @@ function offerWriteConcerns() {
  */
 function concernOf(w, nodes) {
   if (w === nodes) return ['all', nodes === 1 ? '' : ' all nodes'];
-  if (w === nodesFor('majority')) return ['majority', ' a majority'];
-  return [String(w), w === 1 ? ' master alone' : ''];
+  if (w === nodesFor('majority')) return ['majority', ' majority'];
+  return [String(w), w === 1 ? ' master only' : ''];
 }
 
 /** @param {string} text @returns {WriteConcern} */

@@ -5,7 +5,7 @@ import { throttled } from '../data/pace.js';
 /** @param {string} id */
 export function byId(id) {
   const found = document.getElementById(id);
-  if (found === null) throw new Error(`there is no #${id}`);
+  if (found === null) throw new Error(`element #${id} not found`);
   return found;
 }
 

@@ -27,8 +27,8 @@ const FAULT_SLIDERS = [
     presets: [1000, 5000],
     words: (ms) => (ms === 0 ? 'none' : `${ms / 1000} s`),
   },
-  { name: 'errorRate', label: 'Fails before it applies', ...RATE },
-  { name: 'errorAfterApplyRate', label: 'Applies, but the ack is lost', ...RATE },
+  { name: 'errorRate', label: 'Error before applying', ...RATE },
+  { name: 'errorAfterApplyRate', label: 'Ack lost after applying', ...RATE },
 ];
 
 const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
@@ -84,8 +84,8 @@ export class FaultPanel {
     this.#id = id;
     const none = () =>
       this.#change({ ...NO_FAULTS, ...(this.#faults.reorder && { reorder: false }) });
-    const reset = smallButton('No faults', none, `No faults on ${id}`);
-    const head = element('div', 'fault-head', element('h3', '', 'Disturb it'), reset);
+    const reset = smallButton('Clear faults', none, `Clear faults on ${id}`);
+    const head = element('div', 'fault-head', element('h3', '', 'Inject faults'), reset);
     const sliders = FAULT_SLIDERS.map((slider) => this.#slider(slider));
     this.root.append(head, ...sliders, this.#orderSwitch(), this.#note);
     for (const show of this.#controls) show();
@@ -95,7 +95,7 @@ export class FaultPanel {
   async refresh(status) {
     if (status === 'Unhealthy') {
       this.#readAt = 0;
-      return this.#close('It does not answer; its faults cannot be set now.');
+      return this.#close('The node is down, so its faults cannot be set.');
     }
     if (performance.now() < this.#readAt) return;
     this.#readAt = performance.now() + FAULTS_MS;
@@ -157,11 +157,11 @@ export class FaultPanel {
    * lasts.
    */
   #orderSwitch() {
-    const label = 'Messages come in the wrong order';
+    const label = 'Deliver messages out of order';
     const input = element('input', { type: 'checkbox', 'aria-label': `${label}, ${this.#id}` });
     input.addEventListener('change', () => {
       const reorder = input.checked;
-      const advice = 'Append two messages: the second waits until the first is there.';
+      const advice = 'Append two messages: the second is buffered until the first arrives.';
       this.#change({ reorder, delayMs: reorder ? ORDER_GAP_MS : 0 }, reorder ? advice : '');
     });
     this.#controls.push(() => {
@@ -188,7 +188,7 @@ export class FaultPanel {
     const [due, changes] = [this.#due, this.#changes];
     this.#due = {};
     await putFaults(this.#id, due).catch(({ message }) =>
-      setText(this.#note, `Not set: ${message}`),
+      setText(this.#note, `Not applied: ${message}`),
     );
     if (changes === this.#changes) this.#readAt = 0;
   }

@@ -52,7 +52,7 @@ export function ago(ms) {
 
 /** `s1`, `s1 and s2`, `s1, s2 and s3` @param {readonly string[]} names */
 export function listed(names) {
-  if (names.length <= 1) return names[0] ?? 'nobody';
+  if (names.length <= 1) return names[0] ?? 'no node';
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }
 
@@ -63,12 +63,12 @@ export function shortened(text, lengthMax) {
 
 /** Error texts reported by nodes, and their explanations for display. @type {[RegExp, string][]} */
 const PLAIN_WORDS = [
-  [/(?:fetch failed: )?(ECONNREFUSED)/g, 'nothing listens at its address ($1)'],
-  [/(?:fetch failed: )(ENOTFOUND)/g, 'its name has no address ($1)'],
-  [/(?:fetch failed: )(EAI_AGAIN)/g, 'no name server answers for it ($1)'],
-  [/(?:fetch failed: )?(EHOSTUNREACH|ENETUNREACH)/g, 'no way leads to its address ($1)'],
-  [/(?:fetch failed: )?(ECONNRESET|UND_ERR_SOCKET)/g, 'it broke the connection off ($1)'],
-  [/it has met a newer ballot/g, 'another member was elected, or stands for it'],
+  [/(?:fetch failed: )?(ECONNREFUSED)/g, 'connection refused ($1)'],
+  [/(?:fetch failed: )(ENOTFOUND)/g, 'host name not found ($1)'],
+  [/(?:fetch failed: )(EAI_AGAIN)/g, 'DNS lookup failed ($1)'],
+  [/(?:fetch failed: )?(EHOSTUNREACH|ENETUNREACH)/g, 'no route to host ($1)'],
+  [/(?:fetch failed: )?(ECONNRESET|UND_ERR_SOCKET)/g, 'connection reset ($1)'],
+  [/it has met a newer ballot/g, 'another member was elected or is campaigning'],
 ];
 
 /** @param {string} text */

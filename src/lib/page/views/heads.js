@@ -12,8 +12,8 @@ const STATUS_SIGNS = { Healthy: '✓', Suspected: '!', Unhealthy: '✕', unknown
 
 /** @param {string} id */
 function newHead(id) {
-  const parts = ['badge', 'far', 'bar'].map((name) => element('span', name));
-  const title = `${id}: its state, its faults, how to stop or start it`;
+  const parts = ['badge', 'lag', 'bar'].map((name) => element('span', name));
+  const title = `Node ${id}: status, faults, how to stop or start it`;
   const button = element('button', { type: 'button', title }, element('b', '', id), ...parts);
   button.addEventListener('click', () => openNode(id));
   return element('th', { class: 'node', scope: 'col', 'data-node': id }, button);
@@ -31,16 +31,15 @@ function showHead(head, node) {
   setText(badge, badgeOf(node));
   // The icon for narrow columns.
   setData(badge, 'sign', role === 'master' && status === 'Healthy' ? '★' : STATUS_SIGNS[status]);
-  const whole = `${isSilent ? 'had' : 'has'} ${length === 0 ? 'none' : 'all'}`;
-  setText(far, ends.visible >= length ? whole : `lacks ${number(length - ends.visible)}`);
+  const whole = `${isSilent ? 'was ' : ''}${length === 0 ? 'empty' : 'in sync'}`;
+  setText(far, ends.visible >= length ? whole : `lag ${number(length - ends.visible)}`);
   bar.style.setProperty('--share', String(length === 0 ? 1 : ends.visible / length));
 }
 
 /** @param {ShownNode} node */
 function badgeOf({ role, status }) {
-  if (status === 'unknown') return 'not known';
-  if (role === 'master' && status === 'Healthy')
-    return isWritable() ? 'takes appends' : 'no appends';
+  if (status === 'unknown') return 'unknown';
+  if (role === 'master' && status === 'Healthy') return isWritable() ? 'writable' : 'not writable';
   return role === 'secondary' || status !== 'Healthy' ? status : role;
 }
 

@@ -64,11 +64,12 @@ export function tellChanges() {
   const statuses = new Map(isMaster() ? [] : before?.statuses);
   for (const { id, status } of peers) statuses.set(id, status);
   told = toldOf(health, statuses);
-  if (before === null) return happened('You opened this page.');
+  if (before === null) return happened('Monitoring started.');
   const isElsewhere = before.nodeId !== nodeId;
   if (isElsewhere && !isElected() && !isMaster()) {
-    happened(`This page goes on at ${nodeId}, which has the log too.`);
-  } else if (isElsewhere ? !isElected() : !before.hasContact) happened(`${nodeId} answers again.`);
+    happened(`Switched to node ${nodeId}, which has a replica of the log.`);
+  } else if (isElsewhere ? !isElected() : !before.hasContact)
+    happened(`Reconnected to node ${nodeId}.`);
   tellWhoBelongs(before, told, health);
   for (const one of peers) {
     const last = before.statuses.get(one.id);
@@ -83,17 +84,18 @@ export function tellChanges() {
  * @param {Told} before @param {Told} now @param {Health} health
  */
 function tellWhoBelongs(before, { members, readers }, { quorum }) {
-  const majority = `Of ${quorum.nodes} members ${quorum.required} are a majority.`;
-  for (const id of without(members, before.members)) happened(`${id} is a member now. ${majority}`);
+  const majority = `The quorum is ${quorum.required} of ${quorum.nodes}.`;
+  for (const id of without(members, before.members))
+    happened(`Node ${id} is now a member. ${majority}`);
   for (const id of without(before.members, members)) {
-    happened(`${id} is no member any more, and may be stopped. ${majority}`);
+    happened(`Node ${id} is no longer a member and can be stopped. ${majority}`);
   }
   if (readers === null || before.readers === null) return;
   for (const id of without(readers, [...before.readers, ...before.members])) {
-    happened(`${id} has joined as a reader: it gets the log, and counts for nothing.`);
+    happened(`Node ${id} joined as a read replica. It does not count toward w or the quorum.`);
   }
   for (const id of without(before.readers, [...readers, ...members])) {
-    happened(`${id}, a reader, was away for so long that it is forgotten.`);
+    happened(`Read replica ${id} was down for too long and has been removed.`);
   }
 }
 
@@ -106,25 +108,24 @@ function without(ids, others) {
 function goneWords({ nodeId, role, members }) {
   const isReplaced = isElected() && members.length > 1;
   const follows = isReplaced
-    ? 'The others elect a new master.'
-    : 'Nothing can be appended until it is back.';
-  return `${nodeId} does not answer this page any more.${role === 'master' ? ` ${follows}` : ''}`;
+    ? 'The other members will elect a new master.'
+    : 'Writes are unavailable until it is back.';
+  return `Lost the connection to node ${nodeId}.${role === 'master' ? ` ${follows}` : ''}`;
 }
 
 /** @param {SecondaryHealth} secondary */
 function statusWords({ id, status, lag }) {
-  if (status === 'Suspected') return `${id} has not answered in time. It is slow, or gone.`;
+  if (status === 'Suspected') return `Node ${id} missed a heartbeat. It is slow or down.`;
   if (status === 'Unhealthy') {
-    return `${id} is gone: it does not answer. When it is back, it gets the messages that it lacks.`;
+    return `Node ${id} is down. It will catch up when it is back.`;
   }
-  return `${id} answers now, and ${lag === 0 ? 'shows every message' : 'gets what it lacks'}.`;
+  return `Node ${id} is up and ${lag === 0 ? 'in sync' : 'catching up'}.`;
 }
 
 /** Reports a failover, or the loss of the master. @param {Told} before @param {Told} now */
 function tellMaster(before, { takeover, isMasterless }) {
   if (takeover !== null && takeover !== before.takeover) happened(takeoverWords(takeover));
-  if (isMasterless && !before.isMasterless)
-    happened('No master is known now. The members elect one.');
+  if (isMasterless && !before.isMasterless) happened('No master: an election is in progress.');
 }
 
 /**
@@ -132,13 +133,13 @@ function tellMaster(before, { takeover, isMasterless }) {
  * @param {Told} before @param {Told} now @param {Health} health
  */
 function tellWhetherWritable(before, { isWritable, mode, nodeId }, { quorum }) {
-  if (isWritable && !before.isWritable) happened('Messages can be appended again.');
+  if (isWritable && !before.isWritable) happened('Writes are available again.');
   if (mode === before.mode) return;
   const there = `${quorum.available} ${quorum.available === 1 ? 'is' : 'are'}`;
   const why = {
-    'read-only': `Nothing can be appended now: ${quorum.required} of ${quorum.nodes} nodes must be there, and ${there}. Reading goes on.`,
-    recovering: `${nodeId} has started, and asks the other nodes for their messages. Nothing can be appended until it has them.`,
-    fenced: `Another master has taken over from ${nodeId}. Append there.`,
+    'read-only': `Writes are unavailable: the quorum is ${quorum.required} of ${quorum.nodes} nodes, and ${there} up. Reads still work.`,
+    recovering: `Node ${nodeId} has started and is recovering the log from the other nodes. Writes are unavailable until it finishes.`,
+    fenced: `Node ${nodeId} was replaced by a newer master. Send appends there.`,
   }[String(mode)];
   if (why !== undefined) happened(why);
 }

@@ -41,8 +41,8 @@ function messagesWere(count) {
 
 /** Describes a failover. @param {Takeover} how */
 export function takeoverWords({ from, to, gapMs, length, lengthBefore }) {
-  const after = gapMs === 0 ? '' : `, after ${duration(gapMs)} without a master`;
-  return `${to} has taken over from ${from}${after}. Meanwhile ${messagesWere(length - lengthBefore)} appended.`;
+  const after = gapMs === 0 ? '' : ` after ${duration(gapMs)} without a master`;
+  return `Failover from ${from} to ${to}${after}. Meanwhile ${messagesWere(length - lengthBefore)} appended.`;
 }
 
 /**
@@ -53,48 +53,51 @@ export function takeoverWords({ from, to, gapMs, length, lengthBefore }) {
  */
 function whoIs(nodes, status, one, several) {
   const ids = nodes.filter((node) => node.status === status).map(({ id }) => id);
-  return ids.length === 0 ? '' : `${listed(ids)} ${ids.length === 1 ? one : several}`;
+  if (ids.length === 0) return '';
+  return ids.length === 1 ? `Node ${ids[0]} ${one}` : `Nodes ${listed(ids)} ${several}`;
 }
 
 /** @returns {ModeInWords} */
 function withoutContact() {
   const mode = 'no-contact';
-  if (health === null) return { mode, word: 'No contact', why: 'The node does not answer yet.' };
+  if (health === null)
+    return { mode, word: 'Not connected', why: 'The node has not responded yet.' };
   const { nodeId } = health;
   const others = shownNodes().filter(({ id, url }) => id !== nodeId && url !== '');
-  const asked = others.length === 0 ? '' : ` Asking ${listed(others.map(({ id }) => id))}.`;
-  const why = `${isMaster() ? 'It was the master.' : ''}${asked} Below is what was known last.`;
-  return { mode, word: `${nodeId} does not answer`, why: why.trim() };
+  const asked = others.length === 0 ? '' : ` Trying ${listed(others.map(({ id }) => id))}.`;
+  const why = `${isMaster() ? 'It was the master.' : ''}${asked} Showing the last known state.`;
+  return { mode, word: `Node ${nodeId} is unreachable`, why: why.trim() };
 }
 
 /** The status while the endpoint is not the master. @param {Health} now @returns {ModeInWords} */
 function modeOfOther({ role, master, reason, nodeId, logId }) {
   const isReader = role === 'reader';
-  const gone = whoIs(shownNodes(), 'Unhealthy', 'does not answer', 'do not answer');
-  const word = `${nodeId} is a ${isReader ? 'reader' : 'secondary'}`;
+  const gone = whoIs(shownNodes(), 'Unhealthy', 'is unreachable', 'are unreachable');
+  const word = `Node ${nodeId} is a ${isReader ? 'read replica' : 'secondary'}`;
   if (!isElected()) {
     if (logId === null) {
       const who = isReader
-        ? 'It announces itself until one answers'
-        : 'One does whose SECONDARIES name it';
-      const why = `No master has written to it yet. ${who}.`;
-      return { mode: 'no-master', word: `${nodeId} waits for its master`, why };
+        ? 'It keeps trying to join until a master responds'
+        : 'List it in the SECONDARIES of a master';
+      const why = `No master has replicated to it yet. ${who}.`;
+      return { mode: 'no-master', word: `Node ${nodeId} is waiting for a master`, why };
     }
     if (gone !== '') {
-      const why = `This page goes on at ${nodeId}, which has the log too.`;
-      return { mode: 'read-only', word: `${gone} · no appends`, why };
+      const why = `Switched to node ${nodeId}, which has a replica of the log.`;
+      return { mode: 'read-only', word: `${gone} · writes unavailable`, why };
     }
-    const where = masterUrl === '' ? 'MASTER_URL would say here where that is' : `at ${masterUrl}`;
-    const why = `It shows what the master sends. Appends go to the master: ${where}.`;
+    const where =
+      masterUrl === '' ? ' (set MASTER_URL to show its address here)' : ` at ${masterUrl}`;
+    const why = `It replicates the master's log. Send appends to the master${where}.`;
     return { mode: 'secondary', word, why };
   }
   if (master === null) {
     const who = gone === '' ? '' : `${gone}. `;
     const last = reason === undefined || isReader ? '' : ` ${nodeId}: ${plainly(reason)}.`;
-    const why = `${who}The other members elect a new master. What you append now waits for it.${last}`;
-    return { mode: 'no-master', word: 'No master now', why };
+    const why = `${who}An election is in progress. Appends wait for the new master.${last}`;
+    return { mode: 'no-master', word: 'No master', why };
   }
-  const why = `${master.id} is the master. Appends at ${nodeId} are passed on to it.`;
+  const why = `Node ${master.id} is the master. Node ${nodeId} forwards appends to it.`;
   return { mode: 'secondary', word, why };
 }
 
@@ -104,38 +107,38 @@ export function modeOf() {
   if (!isMaster()) return modeOfOther(health);
   const { quorum, secondaries, fenced, nodeId } = health;
   const are = `${number(quorum.available)} ${quorum.available === 1 ? 'is' : 'are'}`;
-  const away = whoIs(secondaries, 'Unhealthy', 'is away', 'are away');
+  const away = whoIs(secondaries, 'Unhealthy', 'is down', 'are down');
   if (fenced !== undefined) {
-    const by = fenced.byEpoch === null ? '' : ` under epoch ${fenced.byEpoch}`;
-    const why = `Another master has taken over${by}. ${nodeId} accepts nothing any more.`;
-    return { mode: 'fenced', word: `${nodeId} is the master no more`, why };
+    const by = fenced.byEpoch === null ? '' : ` in epoch ${fenced.byEpoch}`;
+    const why = `A newer master was started${by}. Node ${nodeId} rejects all writes.`;
+    return { mode: 'fenced', word: `Node ${nodeId} is no longer the master`, why };
   }
   switch (health.status) {
     case 'ok': {
       const peers = peersOf(health).map(({ id }) => id);
-      const name = nodeId === 'master' ? 'the master' : `${nodeId}, the master`;
+      const name = nodeId === 'master' ? 'the master' : `the master, ${nodeId}`;
       const why =
         peers.length === 0
-          ? `${nodeId} is the master, and alone: it has no secondaries.`
-          : `Each new message goes to ${name}, which sends it to ${listed(peers)}.`;
+          ? `Node ${nodeId} is a standalone master: it has no secondaries.`
+          : `Appends go to ${name}, which replicates them to ${listed(peers)}.`;
       const word =
-        quorum.nodes === 1 ? 'The node is there' : `All ${number(quorum.nodes)} nodes are there`;
+        quorum.nodes === 1 ? 'The node is up' : `All ${number(quorum.nodes)} nodes are up`;
       return { mode: 'ok', word, why };
     }
     case 'degraded': {
-      const late = whoIs(secondaries, 'Suspected', 'is late', 'are late');
-      const word = `${away}${away && late && ', '}${late} · appends go on`;
-      const why = `${number(quorum.required)} of ${counted(quorum.nodes, 'node')} are enough to append, and ${are} there. Who comes back gets what it lacks.`;
+      const late = whoIs(secondaries, 'Suspected', 'is slow', 'are slow');
+      const word = `${away}${away && late && ' · '}${late} · writes available`;
+      const why = `The quorum is ${number(quorum.required)} of ${counted(quorum.nodes, 'node')}, and ${are} up. Nodes catch up when they return.`;
       return { mode: 'degraded', word, why };
     }
     case 'recovering': {
-      const waits = health.reason === undefined ? '' : ` It waits: ${plainly(health.reason)}.`;
-      const why = `It asks the other nodes what they hold; then it takes appends.${waits}`;
-      return { mode: 'recovering', word: `${nodeId} has just started`, why };
+      const waits = health.reason === undefined ? '' : ` Blocked: ${plainly(health.reason)}.`;
+      const why = `It recovers the log from the other nodes before it accepts appends.${waits}`;
+      return { mode: 'recovering', word: `Node ${nodeId} is recovering`, why };
     }
     case 'read-only': {
-      const why = `${number(quorum.required)} of ${counted(quorum.nodes, 'node')} must be there to append, and ${are}. Reading goes on.`;
-      return { mode: 'read-only', word: `${away} · no appends`, why };
+      const why = `The quorum is ${number(quorum.required)} of ${counted(quorum.nodes, 'node')}, and ${are} up. Reads still work.`;
+      return { mode: 'read-only', word: `${away} · writes unavailable`, why };
     }
   }
 }
@@ -158,7 +161,7 @@ export function showMode() {
   if (isMaster()) facts.push(`quorum ${quorum.required} of ${quorum.nodes}`);
   if (epoch > 0) facts.push(`epoch ${number(epoch)}`);
   const waits = isMaster() ? waiting + waitingHere() : 0;
-  if (waits > 0) facts.push(`${counted(waits, 'client')} ${waits === 1 ? 'waits' : 'wait'}`);
-  facts.push(hasContact ? `live from ${health.nodeId}` : 'not live');
+  if (waits > 0) facts.push(`${counted(waits, 'client')} waiting`);
+  facts.push(hasContact ? `live from ${health.nodeId}` : 'disconnected');
   setText(byId('facts'), facts.join(' · '));
 }

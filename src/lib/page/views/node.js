@@ -30,19 +30,19 @@ const memberPath = (id) => `/members/${encodeURIComponent(id)}`;
  */
 const OPERATIONS = [
   {
-    words: 'Hand over to it',
+    words: 'Transfer leadership',
     of: 'secondary',
     suits: ({ status, peer }) => status === 'Healthy' && peer?.complete === true,
     request: (id) => ({ method: 'POST', path: '/handover', body: { to: id } }),
   },
   {
-    words: 'Remove it from the members',
+    words: 'Remove member',
     of: 'secondary',
     suits: () => true,
     request: (id) => ({ method: 'DELETE', path: memberPath(id) }),
   },
   {
-    words: 'Make it a member',
+    words: 'Promote to member',
     of: 'reader',
     suits: ({ status }) => status === 'Healthy',
     request: (id) => ({ method: 'PUT', path: memberPath(id) }),
@@ -55,36 +55,34 @@ function stateWords({ role, status, ends, isSilent, at, peer, id }) {
   const said = [];
   const { visible, overtaken, buffered, sent } = ends;
   if (isSilent) {
-    const when =
-      at === null ? 'It was not heard yet' : `It was last heard ${ago(performance.now() - at)}`;
-    said.push(status === 'Unhealthy' ? 'It does not answer.' : 'Nobody says how it is now.');
-    said.push(`${when}${at === null ? '' : `, and showed ${counted(visible, 'message')}`}.`);
+    const when = at === null ? 'Never seen' : `Last seen ${ago(performance.now() - at)}`;
+    said.push(status === 'Unhealthy' ? 'The node is down.' : 'Its current status is unknown.');
+    said.push(`${when}${at === null ? '' : `, with ${counted(visible, 'message')}`}.`);
   } else {
     said.push(roleWords(role, status));
-    said.push(`It shows ${number(visible)} of ${number(length)}.`);
+    said.push(`${number(visible)} of ${number(length)} messages visible.`);
     if (buffered > overtaken) {
-      const until = overtaken > visible ? ` until ${number(overtaken)} is there` : '';
-      said.push(`${number(buffered - overtaken)} held back${until}.`);
+      const until = overtaken > visible ? ` until seq ${number(overtaken)} arrives` : '';
+      said.push(`${number(buffered - overtaken)} buffered${until}.`);
     }
     const onTheirWay = sent - buffered + overtaken - visible;
-    if (onTheirWay > 0) said.push(`${number(onTheirWay)} on the way.`);
+    if (onTheirWay > 0) said.push(`${number(onTheirWay)} in flight.`);
     if (peer?.complete === false && role !== 'reader')
-      said.push('It may lack what it had before it was started.');
+      said.push('It may have lost entries that it had before its restart.');
   }
   if (id === health?.nodeId && (health.start ?? 1) > 1)
-    said.push(`${number(health.start - 1)} are trimmed.`);
+    said.push(`${number(health.start - 1)} trimmed.`);
   return [...said, ...(peer === null || !hasContact ? [] : timeWords(peer))].join(' ');
 }
 
 /** @param {ShownNode['role']} role @param {ShownNode['status']} status */
 function roleWords(role, status) {
-  if (role === 'master')
-    return `It is the master, and takes ${isWritable() ? '' : 'no '}appends now.`;
+  if (role === 'master') return `Master: writes are ${isWritable() ? 'available' : 'unavailable'}.`;
   if (role === 'reader')
-    return 'It is a reader: it gets the log, and counts for no w and no quorum.';
+    return 'Read replica: it receives the log, but does not count toward w or the quorum.';
   return status === 'Suspected'
-    ? 'It has not answered in time.'
-    : 'It gets the log from the master.';
+    ? 'It missed a heartbeat.'
+    : 'Secondary: it replicates the log from the master.';
 }
 
 /** @param {NonNullable<ShownNode['peer']>} peer */
@@ -99,7 +97,7 @@ function timeWords({ status, lastSeenMsAgo, nextAttemptInMs, lastError }) {
   }
   if (nextAttemptInMs !== null) {
     const leftMs = Math.max(0, nextAttemptInMs - healthAgeMs());
-    said.push(leftMs === 0 ? 'Trying now.' : `Next attempt in ${(leftMs / 1000).toFixed(1)} s.`);
+    said.push(leftMs === 0 ? 'Retrying now.' : `Next attempt in ${(leftMs / 1000).toFixed(1)} s.`);
   }
   if (lastError !== null) said.push(`Last error: ${plainly(shortened(lastError, 200))}.`);
   return said;
@@ -115,11 +113,11 @@ function operations(id) {
   const operate = async ({ words, request }) => {
     isBusy = true;
     setData(note, 'kind', 'good');
-    setText(note, `${words}: under way.`);
+    setText(note, `${words}: in progress.`);
     try {
       const { path, ...options } = request(id);
       const { status } = await call(path, options);
-      setText(note, status === 202 ? 'Written, but not certain until a majority has it.' : 'Done.');
+      setText(note, status === 202 ? 'Written, but not yet committed by a majority.' : 'Done.');
     } catch (error) {
       setData(note, 'kind', 'bad');
       setText(note, `Not done: ${/** @type {Error} */ (error).message}`);
@@ -150,8 +148,8 @@ function operationCommands(id, isReader) {
     const command = `curl -H "authorization: Bearer $CLUSTER_TOKEN" -X ${method} ${placeUrl}${path}`;
     return element('p', '', ...commandWords(command + json));
   });
-  const what = isReader ? 'Making it a member needs' : 'Handing over and removing need';
-  return [element('p', 'muted', `${what} the CLUSTER_TOKEN, in a terminal:`), ...shown];
+  const what = isReader ? 'Promotion requires' : 'Leadership transfer and removal require';
+  return [element('p', 'muted', `${what} the CLUSTER_TOKEN. Run in a terminal:`), ...shown];
 }
 
 /** @param {string} id */
@@ -160,24 +158,24 @@ export function openNode(id) {
   const state = element('p', '');
   const run = element('div', '');
   const { url = '', role } = now() ?? {};
-  const link = element('a', { href: `${url}/` }, `Open the page of ${id}`);
+  const link = element('a', { href: `${url}/` }, `Open the web UI of ${id}`);
   link.hidden = url === '';
   const commands = operationCommands(id, role === 'reader');
   const { root, refresh } = operations(id);
   const panel = hasFaultInjection ? new FaultPanel(id) : null;
   const how =
-    'Start the nodes with FAULT_INJECTION=true, also the master, to delay it here, or let it fail.';
+    'Start the nodes with FAULT_INJECTION=true, including the master, to inject delays and errors here.';
   const faults = element('div', '', panel?.root ?? how);
   openPanel(id, [state, run, root, faults, ...commands, link], () => {
     const node = now();
     refresh(node);
     // Only the master forwards fault settings.
     faults.hidden = !node?.peer || !mayAsk();
-    if (node === undefined) return setText(state, `${id} is not there any more.`);
+    if (node === undefined) return setText(state, `Node ${id} is no longer in the cluster.`);
     setText(state, stateWords(node));
     const verb = node.status === 'Unhealthy' ? 'start' : 'stop';
     if (run.dataset.verb !== verb) {
-      run.replaceChildren(`To ${verb} it: `, ...runWords(verb, id, node.role !== 'reader'));
+      run.replaceChildren(`To ${verb} this node: `, ...runWords(verb, id, node.role !== 'reader'));
     }
     run.dataset.verb = verb;
     if (!faults.hidden) panel?.refresh(node.status);

@@ -22,7 +22,7 @@ export class Row {
   button = element('button', { class: 'text', type: 'button', dir: 'auto' });
   #time = element('td', 'time');
   #epoch = element('span', 'tag');
-  #note = element('span', 'for-whom');
+  #note = element('span', 'append-status');
   /** @type {LoadedText | undefined} */
   #text;
   #wanted = '';
@@ -77,7 +77,7 @@ function stateOn({ id, ends, isSilent }, seq) {
  */
 function preview({ text, length }, wanted) {
   if (text.trim() === '') {
-    const words = length === 0 ? 'empty' : `only white space: ${JSON.stringify(text.slice(0, 20))}`;
+    const words = length === 0 ? 'empty' : `whitespace only: ${JSON.stringify(text.slice(0, 20))}`;
     return [element('span', 'muted', words)];
   }
   const line = text.slice(0, PREVIEW_LENGTH).replace(/\s*\n\s*/g, ' ↵ ');
@@ -109,7 +109,7 @@ export async function showMessage(seq, ...more) {
   const whole = element('bdi', '', '…');
   const about = element('p', 'muted');
   const tools = element('p', 'operations', ...more);
-  const holders = element('ul', 'holders');
+  const holders = element('ul', 'node-states');
   const refresh = () => {
     const words = shownNodes().map((node) => stateOn(node, seq)[1]);
     if (holders.textContent !== words.join('')) {

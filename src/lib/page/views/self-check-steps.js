@@ -55,18 +55,18 @@ export class SelfCheck {
   /** @returns {Step[]} */
   steps() {
     const [away, all] = [this.away, this.#nodes];
-    const leave = hasFaultInjection ? `${away} is taken away` : `You stop ${away}`;
-    const comeBack = hasFaultInjection ? `${away} comes back` : `You start ${away} again`;
+    const leave = hasFaultInjection ? `${away} goes down (simulated)` : `Stop ${away}`;
+    const comeBack = hasFaultInjection ? `${away} comes back` : `Restart ${away}`;
     return [
-      { title: 'All nodes are there', run: () => this.#allThere() },
+      { title: 'All nodes are up', run: () => this.#allThere() },
       { title: leave, run: () => this.#leave(), hand: 'stop' },
-      { title: 'Msg1, w=1: answered', run: () => this.#append(1) },
-      { title: `Msg2, w=${all - 1}: answered`, run: () => this.#append(all - 1) },
-      { title: `Msg3, w=${all}: waits`, run: () => this.#append(all) },
-      { title: 'Msg4, w=1: answered, and Msg3 still waits', run: () => this.#append(1) },
+      { title: 'Msg1, w=1: acknowledged', run: () => this.#append(1) },
+      { title: `Msg2, w=${all - 1}: acknowledged`, run: () => this.#append(all - 1) },
+      { title: `Msg3, w=${all}: blocks`, run: () => this.#append(all) },
+      { title: 'Msg4, w=1: acknowledged; Msg3 still blocks', run: () => this.#append(1) },
       { title: comeBack, run: () => this.#comeBack(), hand: 'start' },
-      { title: 'Msg3 is answered', run: () => this.#answered(this.#appends[2]) },
-      { title: `${away} shows all four, in order`, run: () => this.#inOrder() },
+      { title: 'Msg3 is acknowledged', run: () => this.#answered(this.#appends[2]) },
+      { title: `${away} has all four, in order`, run: () => this.#inOrder() },
     ];
   }
 
@@ -78,20 +78,20 @@ export class SelfCheck {
   }
 
   async #allThere() {
-    await this.#until('every node to be Healthy and without lag', ({ status, secondaries }) => {
+    await this.#until('every node to be Healthy and in sync', ({ status, secondaries }) => {
       return status === 'ok' && secondaries.every(({ lag }) => lag === 0);
     });
-    return `${counted(this.#nodes, 'node')}, all Healthy, none behind.`;
+    return `${counted(this.#nodes, 'node')}, all Healthy and in sync.`;
   }
 
   async #leave() {
     if (hasFaultInjection) {
       this.#before = await getFaults(this.away);
       await putFaults(this.away, { ...this.#before, delayMs: AWAY_MS });
-      return 'It gets messages, but shows none: for w it is away.';
+      return 'It receives messages but acknowledges none.';
     }
-    await this.#until(`${this.away} to be gone`, (_, away) => away?.status !== 'Healthy', HAND_MS);
-    return `${this.away} does not answer any more.`;
+    await this.#until(`${this.away} to go down`, (_, away) => away?.status !== 'Healthy', HAND_MS);
+    return `${this.away} is unreachable.`;
   }
 
   /**
@@ -103,51 +103,60 @@ export class SelfCheck {
     const own = await append({ messages, w, expectedLength: null }, null);
     expect(own.state !== 'unknown', own.problem);
     this.#appends.push(own);
-    let words = `It is in the log. No answer: ${this.away} must hold it first.`;
+    let words = `In the log. Waiting for the ack of ${this.away}.`;
     if (w < this.#nodes) {
       words = await this.#answered(own);
-      expect(!own.acked.includes(this.away), `${this.away} holds it, though it should be away`);
+      expect(
+        !own.acked.includes(this.away),
+        `${this.away} acknowledged the append although it should be down`,
+      );
     }
     const third = this.#appends[2];
-    if (third === undefined || third.state === 'waits') return words;
+    if (third === undefined || third.state === 'waiting') return words;
     // The response may arrive before the health event for the membership change that explains it.
     this.#expectSameMembers(await (await call('/health')).json());
-    throw new Error(`Msg3 was answered, though ${this.away} is away`);
+    throw new Error(`Msg3 was acknowledged although ${this.away} is down`);
   }
 
   /** Waits until the append is acknowledged. @param {OwnAppend} own */
   async #answered(own) {
-    await this.#until(`the answer to ${own.messages[0]}`, () => own.state !== 'waits');
-    expect(own.state === 'holds', own.problem);
+    await this.#until(`${own.messages[0]} to be acknowledged`, () => own.state !== 'waiting');
+    expect(own.state === 'acked', own.problem);
     const { seq, acked } = own;
-    return `Seq ${number(seq)}: ${listed(acked)} ${acked.length === 1 ? 'holds' : 'hold'} it.`;
+    return `Seq ${number(seq)}: stored on ${listed(acked)}.`;
   }
 
   async #comeBack() {
     await this.restore();
     await this.#until(`${this.away} to be back`, (_, away) => away?.status === 'Healthy', HAND_MS);
-    return `${this.away} is Healthy, and gets what it missed.`;
+    return `${this.away} is Healthy and catching up.`;
   }
 
   async #inOrder() {
     const seqs = this.#appends.map(({ seq }) => seq);
     const last = seqs[3];
-    await this.#until(`${this.away} to show seq ${last}`, (_, away) => (away?.length ?? 0) >= last);
+    await this.#until(
+      `${this.away} to reach seq ${last}`,
+      (_, away) => (away?.length ?? 0) >= last,
+    );
     const isAscending = seqs.every((seq, i) => i === 0 || seq > seqs[i - 1]);
-    expect(isAscending, `the places are ${seqs.join(', ')}`);
+    expect(isAscending, `the seqs are out of order: ${seqs.join(', ')}`);
     const texts = [];
     for (const seq of seqs) {
       const response = await call(`/messages/${seq}?w=all`, { wait: 5, signal: this.abort.signal });
-      expect(response.status === 200, `not all nodes hold seq ${seq}`);
+      expect(response.status === 200, `seq ${seq} is not on all nodes`);
       texts.push((await response.json()).message);
     }
-    expect(texts.join() === 'Msg1,Msg2,Msg3,Msg4', `the log has ${texts.join(', ')} there`);
+    expect(
+      texts.join() === 'Msg1,Msg2,Msg3,Msg4',
+      `unexpected messages at these seqs: ${texts.join(', ')}`,
+    );
     return `${texts.join(', ')} at ${seqs.map(number).join(', ')}.`;
   }
 
   /** @param {Pick<Health, 'quorum'>} now */
   #expectSameMembers({ quorum }) {
-    expect(quorum.nodes === this.#nodes, 'the members have changed meanwhile');
+    expect(quorum.nodes === this.#nodes, 'the membership changed during the check');
   }
 
   /**
@@ -161,9 +170,9 @@ export class SelfCheck {
       const away = now.secondaries.find(({ id }) => id === this.away);
       if (hasContact && holds(now, away)) return;
       this.abort.signal.throwIfAborted();
-      expect(now.nodeId === this.#master, 'another master has taken over');
+      expect(now.nodeId === this.#master, 'the master changed during the check');
       this.#expectSameMembers(now);
-      expect(performance.now() < end, `waited ${duration(limitMs)} for ${what}`);
+      expect(performance.now() < end, `timed out after ${duration(limitMs)} waiting for ${what}`);
       await pause(50);
     }
   }

@@ -18,7 +18,7 @@ let running = null;
 
 export function startSelfCheck() {
   if (!hasFaultInjection)
-    byId('self-check-how').append(' You stop and start it yourself, when asked.');
+    byId('self-check-how').append(' You stop and start the node yourself when prompted.');
   byId('self-check-start').addEventListener('click', play);
   byId('self-check-stop').addEventListener('click', () => running?.abort.abort());
   addEventListener('keydown', ({ key }) => {
@@ -30,10 +30,10 @@ export function startSelfCheck() {
 
 async function play() {
   if (health === null || !isMaster() || health.secondaries.length === 0) {
-    return verdict(false, 'Not run: it needs a master that answers this page, and a secondary.');
+    return verdict(false, 'Not run: it needs a reachable master and a secondary.');
   }
   if (!hasFaultInjection && health.secondaries.length === 1) {
-    const why = 'without fault injection it needs two secondaries, one of which stays';
+    const why = 'without fault injection it needs two secondaries, so that one stays up';
     return verdict(false, `Not run: ${why}.`);
   }
   const check = new SelfCheck(health);
@@ -64,10 +64,10 @@ async function playSteps(check) {
     } catch (error) {
       const why = abort.signal.aborted ? 'stopped' : /** @type {Error} */ (error).message;
       show('failed', why);
-      return verdict(false, abort.signal.aborted ? 'Stopped before its end.' : `Failed: ${why}`);
+      return verdict(false, abort.signal.aborted ? 'Cancelled.' : `Failed: ${why}`);
     }
   }
-  verdict(true, `Passed: all ${steps.length} steps. ${away} is as it was before.`);
+  verdict(true, `Passed: all ${steps.length} steps. ${away} is restored.`);
 }
 
 /** @param {string} title @param {keyof typeof STEP_SIGNS} state @param {(Node | string)[]} words */
@@ -75,14 +75,14 @@ function stepItem(title, state, words = []) {
   const sign = {
     class: 'step-state',
     role: 'img',
-    'aria-label': state === 'due' ? 'to come' : state,
+    'aria-label': state === 'due' ? 'pending' : state,
   };
   return element(
     'li',
     { class: 'step', 'data-state': state },
     element('span', sign, STEP_SIGNS[state]),
     element('span', '', title),
-    element('span', 'said muted', ...words),
+    element('span', 'detail muted', ...words),
   );
 }
 

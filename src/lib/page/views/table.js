@@ -121,15 +121,15 @@ function showTable() {
   setText(byId('no-rows'), rowCount() > 0 ? '' : emptyWords());
   setText(byId('next'), number(length + 1));
   byId('latest').hidden = isFollowing || matches !== null;
-  setText(byId('latest'), `↓ To the end, ${number(length)}`);
+  setText(byId('latest'), `↓ Jump to latest, ${number(length)}`);
   readRows(first, end).catch(() => {});
 }
 
 function emptyWords() {
-  if (!mayAsk()) return 'The messages appear here when the token is entered.';
-  if (matches !== null) return wanted === '' ? '' : 'No message has that text.';
-  if (health?.logId === null) return 'The log is not known yet.';
-  return 'No messages yet. Type the first one below: it gets a row here, and a square for each node that has it.';
+  if (!mayAsk()) return 'Enter the token to see the messages.';
+  if (matches !== null) return wanted === '' ? '' : 'No matching messages.';
+  if (health?.logId === null) return 'The log is not available yet.';
+  return 'No messages yet. Type one below: it gets a row here, with a square for each node that stores it.';
 }
 
 /**
@@ -174,9 +174,9 @@ async function goToPlace(text) {
   const isLocal = /:|-\d\d|day$/.test(text) && !/z$|[+-]\d\d:?\d\d$/i.test(text);
   try {
     const seq = await seqSince(isLocal ? `${text} ${zone}` : text);
-    if (seq === null) return say(`No message came since ${text}.`);
+    if (seq === null) return say(`No messages since ${text}.`);
     goToSeq(seq);
-    say(`${number(seq)} is the first since ${text}.`);
+    say(`Seq ${number(seq)} is the first message since ${text}.`);
   } catch (error) {
     say(/** @type {Error} */ (error).message);
   }
@@ -206,8 +206,7 @@ async function findText() {
   const bar = /** @type {HTMLProgressElement} */ (byId('progress'));
   [bar.value, bar.hidden] = [0, false];
   const total = number(health?.length ?? 0);
-  const words = () =>
-    `${counted(found.length, 'message')} ${found.length === 1 ? 'has' : 'have'} it`;
+  const words = () => `${counted(found.length, 'message')} found`;
   say(`Searching ${total} messages`, 'Stop');
   try {
     await searchLog(text, search.signal, (news, share) => {
@@ -216,7 +215,7 @@ async function findText() {
       say(`${words()}, ${Math.floor(share * 100)} % of ${total} searched`, 'Stop');
       requestTable();
     });
-    const isCut = found.length >= MATCHES_MAX ? ' or more; these are the last' : '';
+    const isCut = found.length >= MATCHES_MAX ? ' (limit reached; showing the newest)' : '';
     say(`${words()}${isCut}.`, 'Show all messages');
   } catch (error) {
     if (matches !== found) return;
@@ -268,7 +267,7 @@ function openRow({ target }) {
     endSearch();
     goToSeq(seq);
   };
-  const more = matches === null ? [] : [smallButton('Show it among the others', show)];
+  const more = matches === null ? [] : [smallButton('Show in context', show)];
   showMessage(seq, ...more);
 }
 
