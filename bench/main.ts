@@ -18,7 +18,7 @@ function say(text = ''): void {
 
 const unknown = settings.only.filter((name) => !SCENARIOS.some((each) => each.name === name));
 if (unknown.length > 0) {
-  say(`no such scenario: ${unknown.join(', ')}; there are:`);
+  say(`unknown scenario: ${unknown.join(', ')}; available scenarios:`);
   for (const { name, shows } of SCENARIOS) say(`  ${name.padEnd(12)} ${shows}`);
   process.exit(1);
 }
@@ -43,7 +43,7 @@ function findPeers(): Record<string, string> {
   if (!settings.withPeers) return {};
   const found: Record<string, string> = {};
   for (const [name, version] of Object.entries(installedPeers())) {
-    if (version === null) say(`${name} is not installed and is left out`);
+    if (version === null) say(`${name} is not installed; skipping it`);
     else found[name] = version;
   }
   return found;
@@ -77,7 +77,7 @@ async function play(scenario: Scenario): Promise<ScenarioResult> {
 async function bounded(scenario: Scenario, context: Context): Promise<Outcome> {
   const giveUp = new AbortController();
   const tooLate = sleep(settings.scenarioMs, undefined, { signal: giveUp.signal }).then(() => {
-    throw new Error(`not over after ${settings.scenarioMs / 1000} s`);
+    throw new Error(`timed out after ${settings.scenarioMs / 1000} s`);
   });
   try {
     return await Promise.race([scenario.run(context), tooLate]);

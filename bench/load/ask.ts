@@ -11,9 +11,9 @@ export function ask(port: number, protocol: Protocol, timeoutMs = 60_000): Promi
       reject(error);
       socket.destroy();
     };
-    socket.setTimeout(timeoutMs, () => fail(new Error(`no answer from port ${port}`)));
+    socket.setTimeout(timeoutMs, () => fail(new Error(`no response from port ${port}`)));
     socket.on('error', reject);
-    socket.on('close', () => reject(new Error(`no answer from port ${port}`)));
+    socket.on('close', () => reject(new Error(`no response from port ${port}`)));
     socket.on('connect', () => {
       socket.write(protocol.greeting);
       socket.write(protocol.request);

@@ -101,7 +101,7 @@ class Client {
     this.#rest = null;
     this.#isBusy = false;
     if (end !== all.length) {
-      this.#loop.fail(new Error('more came than was asked for'));
+      this.#loop.fail(new Error('unexpected bytes after the response'));
       return;
     }
     const ms = performance.now() - this.#sentAt;

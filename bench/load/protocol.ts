@@ -87,5 +87,5 @@ function indexWithin(bytes: Buffer, what: Buffer, start: number, end: number): n
 }
 
 function failure(bytes: Buffer, start: number, end: number): string {
-  return `an answer that is none: ${bytes.toString('latin1', start, Math.min(end, start + 400))}`;
+  return `unexpected response: ${bytes.toString('latin1', start, Math.min(end, start + 400))}`;
 }

@@ -28,7 +28,7 @@ export function readAll(port: number, path: string): Promise<Read> {
       const text = part.toString('latin1', 0, end);
       const [, length] = /\r\ncontent-length: (\d+)/i.exec(text) ?? [];
       if (!text.startsWith('HTTP/1.1 200') || length === undefined) {
-        throw new Error(`an answer that is none: ${text.slice(0, 200)}`);
+        throw new Error(`unexpected response: ${text.slice(0, 200)}`);
       }
       expected = Number(length);
       return end + HEADERS_END.length;
@@ -47,7 +47,9 @@ export function readAll(port: number, path: string): Promise<Read> {
     const onread = { buffer: Buffer.allocUnsafe(READ_BYTES), callback };
     const socket = connect({ port, host: '127.0.0.1', onread });
     socket.on('error', reject);
-    socket.on('close', () => reject(new Error(`${bytes} of ${expected} bytes came`)));
+    socket.on('close', () =>
+      reject(new Error(`connection closed after ${bytes} of ${expected} bytes`)),
+    );
     socket.write(request(path));
   });
 }

@@ -53,7 +53,7 @@ function lineEndAfter(bytes: Buffer, start: number, end: number): number {
 function lengthBetween(bytes: Buffer, start: number, end: number): number {
   let length = 0;
   for (let at = start; at < end; at += 1) {
-    if (bytes[at] === MINUS) throw new Error('redis: nothing where something was asked for');
+    if (bytes[at] === MINUS) throw new Error('redis: unexpected null reply');
     length = length * 10 + (bytes[at] as number) - ZERO;
   }
   return length;

@@ -23,7 +23,7 @@ export async function arrival(
   length: number,
 ): Promise<Arrival> {
   const isComplete = async () => (await health(secondary)).length >= length;
-  await until(`${id} to be complete`, isComplete, { everyMs: 2 });
+  await until(`${id} to catch up`, isComplete, { everyMs: 2 });
   const completeMs = performance.now() - since;
   const signs = [
     master.logged('secondary-status', (line) => {

@@ -62,7 +62,7 @@ export function health({ port }: Started): Promise<Health> {
 export async function masterHealth(master: Started): Promise<MasterHealth> {
   const said = await health(master);
   if (said.role === 'master') return said;
-  throw new Error(`${said.nodeId} is no master`);
+  throw new Error(`${said.nodeId} is not the master`);
 }
 
 /**

@@ -28,7 +28,7 @@ export class LoadGenerator {
     endWithThisProcess(this.#child);
     this.#child.on('message', (answer: WorkerAnswer) => this.#onAnswer(answer));
     this.#child.on('exit', () => {
-      this.#onAnswer({ kind: 'failed', reason: 'the load generator has ended' });
+      this.#onAnswer({ kind: 'failed', reason: 'the load generator has exited' });
     });
   }
 
@@ -73,6 +73,6 @@ export class LoadGenerator {
 
   #order(order: WorkerOrder): void {
     if (this.#child.connected) this.#child.send(order);
-    else this.#onAnswer({ kind: 'failed', reason: 'the load generator has ended' });
+    else this.#onAnswer({ kind: 'failed', reason: 'the load generator has exited' });
   }
 }

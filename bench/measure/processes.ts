@@ -72,7 +72,7 @@ export class Started {
     for (;;) {
       const line = this.logged(name);
       if (line !== undefined) return line;
-      if (this.#hasEnded) throw new Error(`a server has ended: ${this.#errors}`);
+      if (this.#hasEnded) throw new Error(`a server has exited: ${this.#errors}`);
       await Promise.race([once(this.#lines, 'line'), this.#ended]);
     }
   }
@@ -111,7 +111,7 @@ export async function until<Value>(
   for (;;) {
     const value = await condition().catch(() => null);
     if (value !== null && value !== false) return value;
-    if (performance.now() > end) throw new Error(`waited in vain for ${what}`);
+    if (performance.now() > end) throw new Error(`timed out waiting for ${what}`);
     await new Promise((resolve) => setTimeout(resolve, everyMs));
   }
 }

@@ -26,7 +26,7 @@ export async function startEtcd(): Promise<Target> {
     const where = ['--name', name, '--data-dir', temporaryDirectory(MEMORY_DIRECTORY)];
     return new Started('etcd', [...where, ...urls, ...peerUrls, '--initial-cluster', cluster]);
   });
-  const leader = await until('a leader of etcd', async () => {
+  const leader = await until('an etcd leader', async () => {
     for (const { client } of members) {
       const answer = await fetch(`${client}/v3/maintenance/status`, { method: 'POST', body: '{}' });
       const { leader, header } = (await answer.json()) as Status;

@@ -24,7 +24,7 @@ export async function startNats(): Promise<Target> {
     const store = ['-js', '-sd', temporaryDirectory(MEMORY_DIRECTORY)];
     return new Started('nats-server', [...own, ...cluster, '--routes', routes, ...store]);
   });
-  const leader = await until('a stream of NATS', () => createStream(ports[0] as number));
+  const leader = await until('a NATS stream', () => createStream(ports[0] as number));
   return {
     kind: 'nats',
     variant: '',

@@ -42,7 +42,7 @@ export async function follow(replica: Started, primaryPort: number): Promise<voi
   await redis(replica.port, 'REPLICAOF', '127.0.0.1', `${primaryPort}`);
   const isLinked = async () =>
     (await redis(replica.port, 'INFO', 'replication')).includes('master_link_status:up');
-  await until('the replica of redis', isLinked, { everyMs: 2 });
+  await until('the Redis replica', isLinked, { everyMs: 2 });
 }
 
 /** Adds entries to a stream, one for each message. */

@@ -31,12 +31,12 @@ const STYLE = `text{font:13px system-ui,sans-serif;fill:#24292f}.small{font-size
 /** The line panels, two per row. */
 const PANELS: readonly { readonly panel: Series['panel']; readonly title: string }[][] = [
   [
-    { panel: 'batches', title: 'messages a second, by messages in a request' },
-    { panel: 'connections', title: 'p50 of an append in ms, by connections' },
+    { panel: 'batches', title: 'Messages per second, by batch size' },
+    { panel: 'connections', title: 'Append latency (p50, ms), by connections' },
   ],
   [
-    { panel: 'memory', title: 'resident MiB of nodes that keep 64 MiB, by appends' },
-    { panel: 'files', title: 'MiB in their files, by appends' },
+    { panel: 'memory', title: 'Resident MiB with 64 MiB retention, by appends' },
+    { panel: 'files', title: 'MiB on disk with 64 MiB retention, by appends' },
   ],
 ];
 
@@ -61,7 +61,7 @@ export function chart(all: readonly [Results, ...Results[]]): string {
   const subtitle = `64 connections, 100 bytes, a master and two secondaries; ${runs}${cores} cores of ${cpu}, ${date}`;
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" role="img" aria-label="Benchmark">
 <style>${STYLE}</style>
-${text(MARGIN, MARGIN + 6, 'Appends a second, as a ratio to a bare node:http server', 'title')}
+${text(MARGIN, MARGIN + 6, 'Appends per second, relative to a bare node:http server', 'title')}
 ${text(MARGIN, MARGIN + 26, subtitle, 'small')}
 ${bars.svg}${lines}</svg>
 `;

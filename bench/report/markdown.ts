@@ -5,8 +5,8 @@ import { markdownTable } from './table.ts';
 export function page(all: readonly Results[]): string {
   return `# Benchmark
 
-All figures of a table are from the same minutes on the same machine; a ratio is the median of the ratios of each round, with
-its quartiles.
+All figures in a table come from one run on one machine. A ratio is the median of the per-round ratios, with its
+quartiles.
 
 ${all.map(section).join('\n')}`;
 }

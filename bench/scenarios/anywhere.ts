@@ -11,7 +11,7 @@ const AT_MASTER = 'at the master';
 export const anywhere: Scenario = {
   name: 'anywhere',
   shows:
-    'appends of 100 bytes, w=2, at the elected master of three nodes on disk, and at other members',
+    '100-byte appends, w=2, three members on disk: sent to the master, or forwarded by other members',
   async run({ load }) {
     const members = await Members.start(3, temporaryDirectory(settings.diskDirectory));
     const { pids } = members;

@@ -20,8 +20,7 @@ const SIZES = [
 
 export const batches: Scenario = {
   name: 'batches',
-  shows:
-    'appends of 10 and 100 messages of 100 bytes in one request from 64 connections, of 1000 from 16',
+  shows: 'batches of 100-byte messages: 10 and 100 from 64 connections, 1000 from 16',
   async run({ load, peers }) {
     const floor = await startFloor();
     const { master, pids } = await startCluster(2);

@@ -17,7 +17,7 @@ const HEARTBEAT_INTERVAL_MS = 100;
 
 export const catchUp: Scenario = {
   name: 'catch-up',
-  shows: `an empty secondary that joins a log of ${messages.toLocaleString('en-US')} messages of 100 bytes, a heartbeat each ${HEARTBEAT_INTERVAL_MS} ms`,
+  shows: `catch-up of an empty secondary on ${messages.toLocaleString('en-US')} messages of 100 bytes, with a heartbeat every ${HEARTBEAT_INTERVAL_MS} ms`,
   async run({ load, peers }) {
     const { port } = await startSecondary(1);
     const newPort = await freePort();
@@ -51,7 +51,7 @@ export const catchUp: Scenario = {
       [{ ...target, variant: 'nobody joins' }, undisturbed],
       [{ ...target, variant: 'one joins' }, beside],
     ]);
-    const title = 'appends of 100 bytes, w=1, 16 connections, meanwhile';
+    const title = '100-byte appends during the catch-up, w=1, 16 connections';
     return { tables: [arrivalTable(catchUp.shows, rows), loadTable(title, slices, {})] };
   },
 };

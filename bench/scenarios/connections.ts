@@ -13,7 +13,7 @@ const COUNTS = settings.isQuick ? [1, 64, 1024] : [1, 16, 64, 256, 1024];
 
 export const connections: Scenario = {
   name: 'connections',
-  shows: 'appends of 100 bytes from one connection, and from up to 1024',
+  shows: '100-byte appends from 1 to 1024 connections',
   async run({ load, peers }) {
     const floor = await startFloor();
     const { master, pids } = await startCluster(2);

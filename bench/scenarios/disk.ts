@@ -17,7 +17,7 @@ const WRITE_BYTES = 4096;
 
 export const disk: Scenario = {
   name: 'disk',
-  shows: 'appends of 100 bytes, w=3, 64 connections, in memory, and on disk on every node',
+  shows: '100-byte appends, w=3, 64 connections: all nodes in memory or on disk',
   async run({ load }) {
     const directory = temporaryDirectory(settings.diskDirectory);
     const fsync = await measureFsync(directory);
@@ -49,7 +49,7 @@ async function measureFsync(directory: string): Promise<Table> {
   await file.close();
   const { p50, p99, max } = latencies.percentiles();
   return {
-    title: `a write of ${WRITE_BYTES} bytes and its fdatasync, on the same disk, alone`,
+    title: `one ${WRITE_BYTES}-byte write and fdatasync on the same disk, without other load`,
     columns: ['p50 ms', 'p99 ms', 'max ms'],
     rows: [[p50, p99, max]],
   };

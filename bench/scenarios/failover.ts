@@ -38,7 +38,7 @@ const FAULTS: readonly Fault[] = [
 
 export const failover: Scenario = {
   name: 'failover',
-  shows: `the longest append at majority of a client while the master of three members goes, ${ROUNDS} times each`,
+  shows: `the longest append at w=majority during a failover of three members, ${ROUNDS} rounds per fault`,
   async run() {
     const directory = temporaryDirectory(settings.diskDirectory);
     const members = await Members.start(3, directory);

@@ -23,7 +23,7 @@ const APPEND_EVERY_MS = 50;
 export const followers: Scenario = {
   name: 'followers',
   shows:
-    'followers of /health as events: a master of two secondaries, idle, and with 20 appends a second',
+    'subscribers to the /health event stream of a master with two secondaries: idle, and at 20 appends per second',
   async run() {
     const { master, pids } = await startCluster(2);
     const rows: Cell[][] = [];

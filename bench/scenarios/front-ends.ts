@@ -18,7 +18,7 @@ const PATIENT = { ELECTION_TIMEOUT_MS: 30_000, HEARTBEAT_TIMEOUT_MS: 10_000 };
 
 export const frontEnds: Scenario = {
   name: 'front-ends',
-  shows: `appends of 100 bytes, w=2, at ${MEMBERS} members and ${READERS} readers that have ${SHARE} of a core each`,
+  shows: `100-byte appends, w=2, to ${MEMBERS} members and ${READERS} read replicas with ${SHARE} of a core each`,
   async run({ load }) {
     if (process.getuid?.() !== 0) return { tables: [] };
     const directory = temporaryDirectory(settings.diskDirectory);

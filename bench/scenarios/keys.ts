@@ -18,7 +18,7 @@ const many = MANY.toLocaleString('en-US');
 
 export const keys: Scenario = {
   name: 'keys',
-  shows: `appends of 100 bytes with and without a key, to an empty log and to one with ${many} keys`,
+  shows: `100-byte appends with and without idempotency keys, to an empty log and to a log with ${many} keys`,
   async run({ load }) {
     const { full, table } = await fillSecondaries();
     const { master: fresh, pids } = await startCluster(1);
@@ -40,7 +40,7 @@ export const keys: Scenario = {
     const rounds = await alternate(load, targets, settings.times);
     const ratios = { 'to no keys': versus('no keys') };
     const recovery: Table = {
-      title: `a new master adopts the log with ${many} keys`,
+      title: `a new master recovers a log with ${many} keys`,
       columns: ['', 's'],
       rows: [['from listening to ready for appends', (recovered - listening) / 1000]],
     };
@@ -65,7 +65,7 @@ async function fillSecondaries(): Promise<{ full: Started; table: Table }> {
     if (!isKeyed) await secondary.stop();
   }
   const columns = ['', 'filled in s', 'slowest frame ms', 'bytes a message', 'bytes a key'];
-  const title = `${many} messages of ${MESSAGE.length} bytes in a secondary, ${FRAME_ENTRIES} a frame`;
+  const title = `${many} messages of ${MESSAGE.length} bytes on a secondary, ${FRAME_ENTRIES} per frame`;
   return { full: full as Started, table: { title, columns, rows } };
 }
 

@@ -16,8 +16,7 @@ const IDLE_MS = settings.isQuick ? 2000 : 20_000;
 
 export const members: Scenario = {
   name: 'members',
-  shows:
-    'appends of 100 bytes, w=2, 64 connections, on the disks of three nodes: a fixed and an elected master',
+  shows: '100-byte appends, w=2, 64 connections, three nodes on disk: fixed or elected master',
   async run({ load }) {
     const directory = temporaryDirectory(settings.diskDirectory);
     const fixed = await startCluster(2, (node) => ({ DATA_DIR: join(directory, node) }));
@@ -48,7 +47,7 @@ async function idle(): Promise<Table> {
   const percentOf = (index: number) =>
     (100 * ((after[index] ?? 0) - (before[index] ?? 0))) / IDLE_MS;
   return {
-    title: 'five members without any request',
+    title: 'five idle members',
     columns: ['member', '% of a core'],
     rows: five.list.map((member, i) => [
       member.id === id ? `${member.id}, the master` : member.id,

@@ -16,7 +16,7 @@ const PROBE_EVERY_MS = 5;
 
 export const memory: Scenario = {
   name: 'memory',
-  shows: `resident bytes for each of ${messages.toLocaleString('en-US')} messages of 100 bytes`,
+  shows: `resident bytes per message, with ${messages.toLocaleString('en-US')} messages of 100 bytes`,
   async run() {
     const each = await bytesPerMessage();
     return { tables: settings.isQuick ? [each] : [each, await manyMessages()] };
@@ -52,7 +52,7 @@ async function manyMessages(): Promise<Table> {
   const full = await restingBytes(master.pid, REST_MS);
   const pause = await longestPauseOf(master);
   return {
-    title: `a master alone with ${MANY.toLocaleString('en-US')} messages, filled in batches of 1000, its default heap; a probe each ${PROBE_EVERY_MS} ms`,
+    title: `a standalone master with the default heap, filled with ${MANY.toLocaleString('en-US')} messages in batches of 1000 and probed every ${PROBE_EVERY_MS} ms`,
     columns: ['filled in s', 'bytes a message', 'probe p99.9 ms', 'probe max ms', 'loop max ms'],
     rows: [[seconds, (full - fresh) / MANY, p999, max, pause.all]],
   };

@@ -18,7 +18,7 @@ const AT_ONCE = [1, 64, 1000];
 export const programs: Scenario = {
   name: 'programs',
   shows:
-    'appends of 100 bytes, w=2, each awaited by a program, a master and two secondaries in memory',
+    '100-byte appends through client libraries, each awaited, w=2, a master and two secondaries in memory',
   async run({ load, peers }) {
     const { master, pids } = await startCluster(2);
     const servers: [LibraryName, Pick<Target, 'port' | 'pids'>][] = [

@@ -11,7 +11,7 @@ const SLOW = { FAULT_INJECTION: true, FAULT_DELAY_MS: 200 };
 
 export const readers: Scenario = {
   name: 'readers',
-  shows: `appends of 100 bytes, w=2 of three nodes, 64 connections, without readers and with ${READERS}, one of them ${SLOW.FAULT_DELAY_MS} ms late`,
+  shows: `100-byte appends, w=2 of three nodes, 64 connections, with 0 or ${READERS} read replicas, one delayed by ${SLOW.FAULT_DELAY_MS} ms`,
   async run({ load }) {
     const [alone, read] = [await startCluster(2), await startCluster(2)];
     await join(read);
@@ -31,7 +31,7 @@ async function join({ master }: Cluster): Promise<void> {
     const NODE_ID = `r${number}`;
     await startSecondary(number, { NODE_ID, JOIN, ...(number === 1 ? SLOW : {}) });
   }
-  await until('all readers', async () => {
+  await until('all read replicas', async () => {
     const { readers: joined = [] } = await masterHealth(master);
     return joined.filter(({ status }) => status === 'Healthy').length === READERS;
   });

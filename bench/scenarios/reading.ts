@@ -44,14 +44,15 @@ async function times(master: Started): Promise<Table> {
   for (let round = 0; round <= 2 * settings.repeats; round += 1) {
     const own = await readAll(master.port, PATH);
     const other = await readAll(prepared.port, PATH);
-    if (own.bytes !== other.bytes) throw new Error(`${own.bytes} bytes, not ${other.bytes}`);
+    if (own.bytes !== other.bytes)
+      throw new Error(`the master returned ${own.bytes} bytes, expected ${other.bytes}`);
     if (round === 0) continue;
     ours.push(own.ms);
     theirs.push(other.ms);
   }
   const ratios = theirs.map((ms, i) => ms / (ours[i] as number));
   return {
-    title: `${reading.shows}, beside the same bytes from prepared buffers`,
+    title: `${reading.shows}, compared with the same bytes from prepared buffers`,
     columns: ['server', 'ms', 'as fast as prepared'],
     rows: [
       ['prepared', spreadOf(theirs), 1],
@@ -73,7 +74,7 @@ async function memory({ pid, port }: Started): Promise<Table> {
   });
   const MEBIBYTE = 2 ** 20;
   return {
-    title: "what the master's resident memory grows by meanwhile",
+    title: "growth of the master's resident memory during the read",
     columns: ['readers', 'MiB'],
     rows: [
       ['one that reads', median(one) / MEBIBYTE],

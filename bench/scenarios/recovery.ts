@@ -10,7 +10,7 @@ const { messages } = settings;
 
 export const recovery: Scenario = {
   name: 'recovery',
-  shows: `a new master, while two secondaries hold ${messages.toLocaleString('en-US')} messages of 100 bytes`,
+  shows: `recovery of a new master from two secondaries with ${messages.toLocaleString('en-US')} messages of 100 bytes`,
   async run() {
     const { master, secondaries } = await startCluster(2);
     await fill(master, messages, 3);

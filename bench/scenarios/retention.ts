@@ -28,7 +28,7 @@ const PANELS = ['memory', 'files'] as const;
 
 export const retention: Scenario = {
   name: 'retention',
-  shows: `memory and files of nodes on disk that keep ${RETAIN_BYTES / MEBIBYTE} MiB, while messages of 100 bytes are appended in batches of 1000`,
+  shows: `memory and disk usage of nodes that retain ${RETAIN_BYTES / MEBIBYTE} MiB, while 100-byte messages are appended in batches of 1000`,
   async run({ load }) {
     const cost = await costOf(load);
     await endAll();
@@ -48,7 +48,7 @@ async function costOf(load: LoadGenerator): Promise<Table> {
     appending('w=3', { port: some.master.port, pids: some.pids }, { ...batch, variant: '64 MiB' }),
   ];
   const rounds = await alternate(load, targets, settings.times);
-  const title = 'batches of 1000 in memory, by how much of the log is kept';
+  const title = 'batches of 1000 in memory, by retention limit';
   return loadTable(title, rounds, { 'to all': variantOf('all') });
 }
 
@@ -79,7 +79,7 @@ async function manyMessages(): Promise<Outcome> {
   });
   const pauses = await Promise.all([master, ...secondaries].map(longestPauseOf));
   const longest = {
-    title: 'the longest pause of the event loop of each node meanwhile, in ms',
+    title: 'the longest event loop pause of each node during the load, in ms',
     columns: ['', ...Object.keys(pids)],
     rows: [
       ['in all', ...pauses.map(({ all }) => all)],
@@ -115,10 +115,10 @@ async function trimAtOnce(): Promise<Table> {
   const trim = await rowOf('the trim', async () => {
     const url = `http://127.0.0.1:${master.port}/messages?before=${TRIMMED}`;
     const { status } = await fetch(url, { method: 'DELETE' });
-    if (status !== 200) throw new Error(`the trim was answered with ${status}`);
+    if (status !== 200) throw new Error(`the trim returned status ${status}`);
   });
   return {
-    title: `${TRIMMED.toLocaleString('en-US')} messages trimmed at once, and a probe each ${PROBE_EVERY_MS} ms`,
+    title: `${TRIMMED.toLocaleString('en-US')} messages trimmed at once, with a probe every ${PROBE_EVERY_MS} ms`,
     columns: ['during', 'probe p50 ms', 'probe max ms'],
     rows: [idle, trim],
   };

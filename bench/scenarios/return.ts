@@ -19,7 +19,7 @@ const ROUNDS = settings.isQuick ? 1 : 3;
 
 export const comeBack: Scenario = {
   name: 'return',
-  shows: `a secondary that comes back ${MISSED.toLocaleString('en-US')} messages behind, a heartbeat each second`,
+  shows: `a secondary that returns with a lag of ${MISSED.toLocaleString('en-US')} messages, with a heartbeat every second`,
   async run() {
     const killed: Arrival[] = [];
     const stopped: Arrival[] = [];

@@ -15,7 +15,7 @@ const DELAY_MS = 200;
 
 export const secondaries: Scenario = {
   name: 'secondaries',
-  shows: 'more secondaries, one that hangs or is slow, and clients that wait for it',
+  shows: 'more secondaries, a hung or slow secondary, and clients that wait for it',
   async run(context) {
     return { tables: [await more(context), await unwell(context), await waiting(context)] };
   },
@@ -29,7 +29,7 @@ async function more({ load }: Context): Promise<Table> {
     targets.push(appending('w=2', { port: master.port, pids: masterOf(pids) }, { w: 2, variant }));
   }
   const rounds = await alternate(load, targets, settings.times);
-  const title = "w=2, 64 connections, with more secondaries: what counts is the master's CPU";
+  const title = "w=2, 64 connections, with more secondaries: compare the master's CPU";
   return loadTable(title, rounds, { 'to 2 secondaries': variantOf(`${COUNTS[0]} secondaries`) });
 }
 
@@ -43,7 +43,7 @@ async function unwell({ load }: Context): Promise<Table> {
   const variants = { 'all well': well, 's2 hung': hung, [`s2 ${DELAY_MS} ms late`]: slow };
   const targets = Object.entries(variants).map(([variant, cluster]) => w2(cluster, variant));
   const rounds = await alternate(load, targets, settings.times);
-  const title = 'w=2, 64 connections, while the other secondary is stopped by SIGSTOP, or late';
+  const title = 'w=2, 64 connections, while the other secondary is paused by SIGSTOP or delayed';
   return loadTable(title, rounds, { 'to all well': variantOf('all well') });
 }
 
@@ -58,7 +58,7 @@ async function waiting({ load }: Context): Promise<Table> {
     targets.push(appending('w=1', at, { w: 1, variant }), w2(cluster, variant));
   }
   const rounds = await alternate(load, targets, settings.times);
-  const title = `64 connections beside ${WAITING} clients that wait for a stopped secondary`;
+  const title = `64 connections while ${WAITING} clients wait for a paused secondary`;
   return loadTable(title, rounds, { 'to 0 waiting': variantOf('0 waiting') });
 }
 

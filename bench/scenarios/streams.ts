@@ -17,7 +17,7 @@ const REST_MS = settings.isQuick ? 500 : 8000;
 export const streams: Scenario = {
   name: 'streams',
   shows:
-    'appends of 100 bytes to a stream, w=2, 64 connections, beside our client, the master and a bare server',
+    '100-byte appends to a stream through the gateway, w=2, 64 connections, compared with our client, the master and a bare server',
   async run({ load }) {
     // Use separate clusters. Otherwise the gateway would have to consume the appends of the other
     // targets.

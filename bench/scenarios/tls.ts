@@ -8,7 +8,7 @@ import type { Scenario } from './scenario.ts';
 
 export const tls: Scenario = {
   name: 'tls',
-  shows: 'appends of 100 bytes from 64 connections, over http, and over https on every way',
+  shows: '100-byte appends from 64 connections, over HTTP and over HTTPS on every link',
   async run({ load }) {
     const [plain, secure] = [await startCluster(2), await startSecureCluster()];
     const targets = [1, 3].flatMap((w) => [

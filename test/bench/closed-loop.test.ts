@@ -18,7 +18,7 @@ function serve(t: TestContext, handle: http.RequestListener): Promise<number> {
   return listen(t, http.createServer(handle));
 }
 
-test('more connections than are opened at once: all are there, and every answer counts', async (t) => {
+test('opens 150 connections in stages and counts every response', async (t) => {
   let served = 0;
   const sockets = new Set();
   const port = await serve(t, (req, res) => {
@@ -32,14 +32,14 @@ test('more connections than are opened at once: all are there, and every answer 
   const latencies = new Latencies();
   loop.recordIn(latencies);
   await loop.begun;
-  await waitFor('some rounds', () => latencies.count > 1000);
+  await waitFor('1000 responses', () => latencies.count > 1000);
   loop.end();
   await loop.over;
   assert.equal(sockets.size, 150);
   assert.equal(latencies.count, served);
 });
 
-test('it speaks TLS', async (t) => {
+test('supports TLS', async (t) => {
   const { certFile, keyFile } = new Authority(t).issue();
   const pair = { cert: readFileSync(certFile), key: readFileSync(keyFile) };
   const answer: http.RequestListener = (_, res) =>
@@ -48,12 +48,12 @@ test('it speaks TLS', async (t) => {
   const loop = new ClosedLoop({ port, isTls: true, connections: 3, newProtocol });
   const latencies = new Latencies();
   loop.recordIn(latencies);
-  await waitFor('some answers', () => latencies.count > 10);
+  await waitFor('10 responses', () => latencies.count > 10);
   loop.end();
   await loop.over;
 });
 
-test('the first failure ends it', async (t) => {
+test('fails on the first error response', async (t) => {
   let served = 0;
   const port = await serve(t, (_, res) => {
     served += 1;
@@ -63,15 +63,15 @@ test('the first failure ends it', async (t) => {
   await assert.rejects(loop.over, /503/);
 });
 
-test('a connection that the server closes is a failure', async (t) => {
+test('fails if the server closes a connection', async (t) => {
   const port = await serve(t, (req) => req.socket.destroy());
   const loop = new ClosedLoop({ port, connections: 1, newProtocol });
   await assert.rejects(loop.over);
 });
 
-test('one question has one answer', async (t) => {
+test('sendOnce returns the response, or rejects on timeout', async (t) => {
   const port = await serve(t, (_, res) => res.writeHead(200, { 'Content-Length': 2 }).end('hi'));
   assert.match((await ask(port, newProtocol())).toString(), /\r\n\r\nhi$/);
   const silent = await serve(t, () => {});
-  await assert.rejects(ask(silent, newProtocol(), 20), /no answer/);
+  await assert.rejects(ask(silent, newProtocol(), 20), /no response/);
 });

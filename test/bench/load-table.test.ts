@@ -31,10 +31,10 @@ test('a ratio is the median of the ratios of each round, not the ratio of the me
   const both = rounds([floor, slow], [ours, half]);
   assert.deepEqual(ratioOf(both, ours, versus('floor')), { median: 0.5, low: 0.5, high: 0.7 });
   assert.equal(ratioOf(both, floor, versus('floor'))?.median, 1);
-  assert.equal(ratioOf(both, ours, versus('redis')), null, 'who is not there');
+  assert.equal(ratioOf(both, ours, versus('redis')), null, 'no ratio without the baseline');
 });
 
-test('a ratio is to the same variant; a request of many messages counts as many', () => {
+test('a ratio compares the same variant, and throughput counts each message of a batch', () => {
   const floor = appending('floor', place, { variant: 'x10', messages: 10 });
   const other = appending('floor', place);
   const ours = appending('w=3', place, { variant: 'x10', messages: 10 });
@@ -43,7 +43,7 @@ test('a ratio is to the same variant; a request of many messages counts as many'
   assert.equal(ratioOf(all, ours, versus('floor'))?.median, 0.5);
 });
 
-test('CPU is told for each request, and who had no more to give', () => {
+test('reports CPU per request and the saturated processes', () => {
   const slices = [
     slice(100, { load: 100, master: 950 }, 1500),
     slice(300, { load: 100, master: 950 }),
@@ -53,7 +53,7 @@ test('CPU is told for each request, and who had no more to give', () => {
   assert.equal(saturated([slice(1, { master: 10 }, 1900)], 2), 'all cores');
 });
 
-test('columns without anything are left out', () => {
+test('omits empty columns', () => {
   const target = appending('floor', place);
   const table = loadTable('title', rounds([target, [slice(1234)]]), {
     'to Redis': versus('redis'),

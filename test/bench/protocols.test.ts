@@ -6,7 +6,7 @@ import { HttpProtocol, type Protocol } from '../../bench/load/protocol.ts';
 import { protocolOf } from '../../bench/load/protocols.ts';
 import { RedisProtocol, redisCommand } from '../../bench/load/redis.ts';
 
-test('requests with keys have another one of 20 characters each time, on each connection', () => {
+test('keyed requests get a unique 20-character key across connections', () => {
   const text = 'POST /messages HTTP/1.1\r\nHost: a\r\n\r\n{}';
   const protocols = [0, 1].map(() => protocolOf({ protocol: 'http', text, isKeyed: true }));
   const keys = new Set<string>();
@@ -24,18 +24,22 @@ const http = new HttpProtocol('');
 
 const ANSWERS: [name: string, protocol: Protocol, answer: string][] = [
   ['http', http, 'HTTP/1.1 201 Created\r\nContent-Length: 12\r\nX: y\r\n\r\n{"seq":1234}'],
-  ['http, lower case and last', http, 'HTTP/1.1 200 OK\r\nX: y\r\ncontent-length: 2\r\n\r\n{}'],
-  ['redis, a bulk and a number', new RedisProtocol('', 2), '$5\r\n1-\r\n2\r\n:2\r\n'],
+  [
+    'http, lower-case content-length as the last header',
+    http,
+    'HTTP/1.1 200 OK\r\nX: y\r\ncontent-length: 2\r\n\r\n{}',
+  ],
+  ['redis, a bulk string and an integer', new RedisProtocol('', 2), '$5\r\n1-\r\n2\r\n:2\r\n'],
   ['redis, a status', new RedisProtocol('', 1), '+OK\r\n'],
   [
-    'nats, behind what it says first',
+    'nats, after INFO and PING',
     new NatsProtocol('log', 'x'),
     'INFO {"a":1}\r\nPING\r\nMSG _INBOX.1 1 22\r\n{"stream":"l","seq":1}\r\n',
   ],
 ];
 
 for (const [name, protocol, answer] of ANSWERS) {
-  test(`the answer ends where it ends: ${name}`, () => {
+  test(`finds the end of a response: ${name}`, () => {
     const bytes = Buffer.from(answer);
     assert.equal(protocol.answerEnd(bytes, 0, bytes.length), bytes.length);
     for (let end = 0; end < bytes.length; end += 1) {
@@ -52,19 +56,19 @@ const FAILURES: [answer: string, protocol: Protocol, reason: RegExp][] = [
   ['HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n', http, /503/],
   ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n', http, /no Content-Length/],
   ['$3\r\n1-1\r\n-ERR no\r\n', new RedisProtocol('', 2), /-ERR no/],
-  ['$-1\r\n', new RedisProtocol('', 1), /nothing/],
+  ['$-1\r\n', new RedisProtocol('', 1), /null reply/],
   ["INFO {}\r\n-ERR 'Maximum Payload Violation'\r\n", new NatsProtocol('log', 'x'), /Payload/],
   ['MSG _INBOX.1 1 21\r\n{"error":{"code":503}}\r\n', new NatsProtocol('log', 'x'), /503/],
 ];
 
 for (const [answer, protocol, reason] of FAILURES) {
-  test(`a failure is no answer: ${JSON.stringify(answer)}`, () => {
+  test(`throws on an error response: ${JSON.stringify(answer)}`, () => {
     const bytes = Buffer.from(answer);
     assert.throws(() => protocol.answerEnd(bytes, 0, bytes.length), reason);
   });
 }
 
-test('requests are the bytes that go over the wire', () => {
+test('encodes requests in the wire format of each protocol', () => {
   const text = (protocol: Protocol) => Buffer.from(protocol.request).toString();
   assert.equal(redisCommand('SET', 'ö', ''), '*3\r\n$3\r\nSET\r\n$2\r\nö\r\n$0\r\n\r\n');
   assert.equal(text(protocolOf({ protocol: 'http', text: 'GET / ö' })), 'GET / ö');
@@ -72,5 +76,8 @@ test('requests are the bytes that go over the wire', () => {
   const nats = protocolOf({ protocol: 'nats', subject: 'log', text: 'ö' });
   assert.match(text(nats), /^PUB log _INBOX\.bench\.\S+ 2\r\nö\r\n$/);
   const [, inbox] = /SUB (\S+) 1/.exec(Buffer.from(nats.greeting).toString()) ?? [];
-  assert.ok(inbox !== undefined && text(nats).includes(` ${inbox} `), 'it listens where it asks');
+  assert.ok(
+    inbox !== undefined && text(nats).includes(` ${inbox} `),
+    'subscribes to its reply subject',
+  );
 });

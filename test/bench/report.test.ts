@@ -34,19 +34,19 @@ function results(runtime: string): Results {
   return { machine: { ...machine, runtime }, isQuick: false, peers: { redis: '7.0.1' }, scenarios };
 }
 
-test('numbers keep three digits that count', () => {
+test('formats numbers with three significant digits', () => {
   const texts = [0, 1, 0.5123, 9.876, 12.34, 123.4, 12345.6, Number.NaN].map(numberText);
   assert.deepEqual(texts, ['0', '1', '0.51', '9.88', '12.3', '123', '12,346', '-']);
 });
 
-test('a cell is text, a number, a spread or shares by name', () => {
+test('formats empty cells, spreads and named numbers', () => {
   assert.equal(cellText(null), '');
   assert.equal(cellText({ median: 0.5, low: 0.4, high: 0.6 }), '0.50 (0.40-0.60)');
   assert.equal(cellText({ median: 1, low: 1, high: 1 }), '1');
   assert.equal(cellText({ load: 12, master: 3.5 }), 'load 12, master 3.50');
 });
 
-test('text is aligned, numbers to the right', () => {
+test('aligns text tables, with numbers right-aligned', () => {
   const lines = textTable(table).split('\n');
   assert.deepEqual(lines.slice(2, 6), [
     '  target   msg/s             ratio',
@@ -56,20 +56,20 @@ test('text is aligned, numbers to the right', () => {
   ]);
 });
 
-test('Markdown has as many cells in every line', () => {
+test('writes the same number of cells in every Markdown row', () => {
   const lines = markdownTable(table).trim().split('\n').slice(2);
   assert.deepEqual(lines.slice(0, 2), ['| target | msg/s | ratio |', '| --- | ---: | ---: |']);
   for (const line of lines) assert.equal(line.match(/(?<!\\)\|/g)?.length, 4, line);
 });
 
-test('the page names the machine, the peers, and what failed', () => {
+test('the report lists the runtime, the peers and failed scenarios', () => {
   const text = page([results('Node 26.0.0'), results('Bun 1.0.0')]);
   for (const part of ['## Node 26.0.0', '## Bun 1.0.0', 'redis 7.0.1', '### one', 'Failed: why']) {
     assert.ok(text.includes(part), part);
   }
 });
 
-test('the chart is one SVG with a bar for each target, inside of its frame', () => {
+test('the chart is one SVG with a bar per target, all within the viewBox', () => {
   const one = chart([results('Node 26.0.0')]);
   const two = chart([results('Node 26.0.0'), results('Bun 1.0.0')]);
   assert.equal(one.match(/<rect /g)?.length, 3);
@@ -87,7 +87,7 @@ test('the chart is one SVG with a bar for each target, inside of its frame', () 
   }
 });
 
-test('a run of other scenarios has a chart without panels', () => {
+test('renders a chart for a run without any series', () => {
   const none = { ...results('Node 26.0.0'), scenarios: [] };
   assert.match(chart([none]), /<\/svg>\n$/);
 });
