@@ -1,9 +1,9 @@
 /**
- * The self-check, on a new cluster of its own: start M + S1; (Msg1, w=1) ok; (Msg2, w=2) ok;
- * (Msg3, w=3) waits; (Msg4, w=1) ok; start S2; S2 shows all four, in order.
+ * The self-check, on a fresh cluster: start M + S1; (Msg1, w=1) ok; (Msg2, w=2) ok; (Msg3, w=3)
+ * waits; (Msg4, w=1) ok; start S2; S2 shows all four, in order.
  *
- *   WHERE=docker|local  where the cluster runs; default: in Docker if an engine answers
- *   RUNTIME="bun"       what runs local nodes; default: node with tsx
+ *   WHERE=docker|local  where the cluster runs; default: Docker if an engine is available
+ *   RUNTIME="bun"       the runtime for local nodes; default: node with tsx
  */
 
 import assert from 'node:assert/strict';
@@ -26,7 +26,7 @@ interface Cluster {
   cleanUp(): unknown;
 }
 
-/** Nodes as processes of this machine. */
+/** Runs the nodes as local processes. */
 async function localCluster(): Promise<Cluster> {
   const ports = { s1: await freePort(), s2: await freePort() };
   const nodes: NodeProcess[] = [];
@@ -45,7 +45,7 @@ async function localCluster(): Promise<Cluster> {
   };
 }
 
-/** Nodes as containers, of a compose project of their own, on ports that Docker picks. */
+/** Runs the nodes as containers in a separate Compose project, on ports that Docker picks. */
 function dockerCluster(): Cluster {
   const project = `replicated-log-acceptance-${process.pid}`;
   const CLUSTER_TOKEN = randomBytes(16).toString('hex');
@@ -67,11 +67,14 @@ function step(text: string): void {
   console.log(`ok  ${text}`);
 }
 
-/** How long the whole check may take, in ms, with building images; an append would be retried without end. */
+/**
+ * Deadline for the whole check in ms, including image builds. Without it an append would be retried
+ * forever.
+ */
 const CHECK_MS_MAX = 600_000;
 const tooLong = new AbortController();
 
-/** Starts a node; resolves with a client of it alone when it serves. */
+/** Starts a node and, once it is serving, resolves with a client for that node only. */
 async function start(cluster: Cluster, name: Name): Promise<ReplicatedLogClient> {
   const nodes = [await cluster.start(name)];
   const client = new ReplicatedLogClient({ nodes, signal: tooLong.signal });

@@ -1,10 +1,11 @@
 /**
- * Plays what can happen to a cluster that elects its master, on a new cluster of its own: kills, hangs, cuts,
- * handovers, a lost disk, a stop of all. A client appends through it all. Exits with 1 when an acknowledged append is
- * lost, doubled or out of order, or when appends fail for longer than they may. The story is in `failover/story.ts`.
+ * Runs the failover scenario (`failover/failover.ts`) on a fresh cluster with elections: kills,
+ * hangs, partitions, leadership transfers, a lost disk and a full restart, while a client keeps
+ * appending. Exits with 1 if an acknowledged append is lost, duplicated or reordered, or if writes
+ * are unavailable for too long.
  *
- *   WHERE=docker|local  where the cluster runs; default: in Docker if an engine answers
- *   RUNTIME="bun"       what runs local nodes; default: node with tsx
+ *   WHERE=docker|local  where the cluster runs; default: Docker if an engine is available
+ *   RUNTIME="bun"       the runtime for local nodes; default: node with tsx
  */
 import { check, dockerIfThere } from './failover/check.ts';
 import { playFailover } from './failover/story.ts';

@@ -1,13 +1,13 @@
 /**
- * Times without faults: every writer must be answered, and all nodes must agree,
- * each within its time. What is not meant to heal by itself is repaired here, as an operator
- * would.
+ * Fault-free periods, in which every pending append must complete and all nodes must converge
+ * before a deadline. States that are not meant to heal automatically are repaired here, as an
+ * operator would repair them.
  */
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import type { Hands } from './hands.ts';
 import { type Health, healthOf } from './http.ts';
 
-/** The run cannot go on, because something did not happen in time. The name is the one that the checker reports. */
+/** Aborts the run because a deadline was missed. `name` becomes the name of the finding. */
 export class Broken extends Error {
   constructor(name: string, detail: string) {
     super(detail);
@@ -15,7 +15,7 @@ export class Broken extends Error {
   }
 }
 
-/** Waits for a condition; if it does not come the run is broken, and what `last` returns says why. */
+/** Waits for a condition. On timeout, throws a `LivenessError` that includes `lastState()`. */
 async function within(
   name: string,
   isThere: () => boolean | Promise<boolean>,
@@ -27,18 +27,18 @@ async function within(
 }
 
 export class Calm {
-  /** The longest time until all writers were answered and all nodes agreed, in ms. */
+  /** The longest time until all appends had completed and all nodes had converged, in ms. */
   longestMs = 0;
   readonly #hands: Hands;
   readonly #count: (repair: string) => void;
 
-  /** @param count is told of each repair */
+  /** @param count called for each repair */
   constructor(hands: Hands, count: (repair: string) => void) {
     this.#hands = hands;
     this.#count = count;
   }
 
-  /** Lets the writers finish what they have begun, and waits until all nodes agree. */
+  /** Pauses the writers, then waits for pending appends to complete and all nodes to converge. */
   async rest(): Promise<void> {
     const { run } = this.#hands;
     const from = run.now();
@@ -54,7 +54,7 @@ export class Calm {
     }
   }
 
-  /** Waits until one master reports that all is well, and each secondary confirms it. */
+  /** Waits until exactly one master reports `ok` and every secondary has the same log. */
   agree(): Promise<void> {
     const { cluster } = this.#hands;
     let healths: (Health | null)[] = [];
@@ -73,9 +73,9 @@ export class Calm {
   }
 
   /**
-   * A fixed master that has met a newer one has stopped for good, and is started again. A secondary that
-   * nobody could ask when all others had lost their memory still holds the old log, and refuses the
-   * new one, until it is started again as well.
+   * Restarts nodes that cannot recover on their own: a fixed master that was fenced by a newer one,
+   * and a secondary with a foreign log. The latter was unreachable while all other nodes lost their
+   * memory, so it still stores the old log and rejects the new one.
    */
   async #operate(healths: readonly (Health | null)[]): Promise<void> {
     const master = healths.find((one) => one?.role === 'master');
@@ -98,7 +98,7 @@ function isForeign(health: Health | null, { logId }: Health): boolean {
   return health !== null && health.logId !== null && health.logId !== logId;
 }
 
-/** Whether no client waits, and every node has the whole log and is complete. */
+/** Whether no append is waiting and every node has the whole log and is complete. */
 function agree(healths: readonly (Health | null)[]): boolean {
   const [master, another] = healths.filter((one) => one?.role === 'master');
   if (master?.role !== 'master' || master.status !== 'ok' || another) return false;

@@ -1,14 +1,15 @@
 /**
- * `make chaos`: real nodes, real clients, real faults; then a checker that names what it found.
+ * `make chaos`: runs real nodes and clients under injected faults, then checks the recorded history
+ * for violations.
  *
- *   SECONDS=60          how long faults go on, in all
- *   SEED=7              draws the faults and the clients' wishes; random, and printed, by default
- *   ELECTIONS=1         members that elect their master, and come and go, instead of a fixed one
- *   MODE=memory|disk    where the nodes keep the log; default: one after the other, half of the time each. Members have disks
- *   NODES=3             nodes in the cluster, the master included; of members, those with which it begins
- *   FAULTS=kill,link    only faults whose names begin so
- *   WHERE=docker|local  where the nodes run; default local
- *   RETAIN_MESSAGES=99  how many messages the nodes keep at least; default all
+ *   SECONDS=60          total duration of fault injection
+ *   SEED=7              seeds the faults and the workload; default: random, and printed
+ *   ELECTIONS=1         use elections and membership changes instead of a fixed master
+ *   MODE=memory|disk    where the log is stored; default: half of the time each (elections: disk)
+ *   NODES=3             number of nodes, including the master; with elections, of initial members
+ *   FAULTS=kill,link    only faults whose names start with one of these prefixes
+ *   WHERE=docker|local  where the nodes run; default: local
+ *   RETAIN_MESSAGES=99  minimum number of messages that the nodes retain; default: all
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { seededRandom } from '../../src/lib/runtime/random.ts';
@@ -44,7 +45,7 @@ function readSettings() {
   };
 }
 
-/** One cluster, from its start to its end: everything hurt for `seconds`, then healed, and all that was seen. */
+/** Starts a cluster, injects faults for `seconds`, heals it, and returns the checked history. */
 async function run(
   { kind, seed, nodes, faults, isInDocker }: ReturnType<typeof readSettings>,
   mode: Mode,
@@ -70,7 +71,7 @@ async function run(
         follow(clients, cluster.nodes, dice(170 + index), true),
       ]),
       followAll(clients, cluster.nodes),
-      // In memory the final log is there whole, for the checker.
+      // In-memory runs do not trim, so that the checker sees the whole final log.
       ...(mode === 'disk' ? [trim(clients, dice(190))] : []),
     ];
     const writers = Array.from({ length: WRITERS }, (_, index) =>
@@ -110,7 +111,7 @@ async function run(
   };
 }
 
-// Nodes and containers are removed when the process exits; a signal must let it.
+// Nodes and containers are removed by exit handlers, which do not run on an unhandled signal.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
 const settings = readSettings();
 const { kind, modes, seconds, seed, nodes, faults, isInDocker } = settings;
@@ -120,7 +121,7 @@ const outcomes: Outcome[] = [];
 for (const mode of modes) outcomes.push(await run(settings, mode, seconds / modes.length));
 const bad = outcomes.filter(({ findings }) => findings.length > 0);
 console.log(`\n${table(outcomes)}`);
-// Last, as it is what somebody looks for who sees only the end of what a run printed.
+// Print violations last, so that they are visible in the tail of the output.
 for (const outcome of bad) report(outcome);
 console.log(`${outcomes.reduce((sum, { findings }) => sum + findings.length, 0)} violations`);
 if (bad.length > 0) {

@@ -1,4 +1,4 @@
-/** Histories written by hand, each with what the checker must find in it. */
+/** Handcrafted histories, each with the violations that the checker must report. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { check, coverage } from './checker.ts';
@@ -20,10 +20,10 @@ const MASTER = 'master';
 const ALL = [MASTER, 's1', 's2'];
 const ALONE = [MASTER];
 const TWO = [MASTER, 's1'];
-/** What the receipt of two of four members says besides. */
+/** The remaining fields of a receipt that two of four members have acknowledged. */
 const FOUR = { pending: ['s2', 's3'] };
 
-/** A history on a clock that ticks with every line. */
+/** Builds a history on a clock that advances with every step. */
 class Story {
   readonly history: History;
   now = 0;
@@ -31,7 +31,7 @@ class Story {
   #epoch = 1;
   #master = MASTER;
 
-  /** @param master null: the nodes elect it */
+  /** @param master null if the master is elected */
   constructor(mode: Mode, master: string | null) {
     this.history = emptyHistory(mode, ALL, master);
   }
@@ -41,12 +41,12 @@ class Story {
     return this.now;
   }
 
-  /** An append, answered with a receipt of these nodes. */
+  /** An append that the nodes in `acked` have acknowledged. */
   append(texts: string | string[], seq: number, acked = ALL, changes: Partial<Receipt> = {}): this {
     return this.sent(texts).answer([texts].flat()[0] as string, seq, acked, changes);
   }
 
-  /** An append that has no answer yet. */
+  /** An append without a response yet. */
   sent(texts: string | string[], changes: Partial<Append> = {}): this {
     const list = [texts].flat();
     const key = list[0] as string;
@@ -55,12 +55,12 @@ class Story {
     return this;
   }
 
-  /** One without a key, which is tried once. */
+  /** An append without an idempotency key, which is not retried. */
   once(texts: string | string[], outcome: Append['outcome'] = 'open'): this {
     return this.sent(texts, { key: null, outcome });
   }
 
-  /** What the append with this text is answered. */
+  /** The response to the append with this text. */
   answer(text: string, seq: number, acked = ALL, changes: Partial<Receipt> = {}): this {
     const append = this.history.appends.find(({ texts }) => texts[0] === text) as Append;
     const pending = ALL.filter((node) => !acked.includes(node));
@@ -71,7 +71,7 @@ class Story {
     return this;
   }
 
-  /** An append is asked for again, and told so after so many ms. */
+  /** A retry of an acknowledged append, whose response takes `ms`. */
   repeat(what: string, ms: number): this {
     const [since, sentAt] = [this.now, this.tick()];
     this.history.knowns.push({ what, since, sentAt, at: sentAt + ms });
@@ -103,12 +103,12 @@ class Story {
     return this.read(node, texts, { concern: 'linearizable' });
   }
 
-  /** What is read as committed, in an epoch of which nobody else reads. */
+  /** A majority read, in an epoch that no other read uses. */
   committed(node: string, ...texts: string[]): this {
     return this.read(node, texts, { concern: 'majority', epoch: 0 });
   }
 
-  /** Somebody follows the log, and is told this: entries, and what they are reset to. */
+  /** A tail that receives these entries and resets. */
   tail(...events: (readonly [seq: number, text: string] | Reset)[]): this {
     const log: string[] = [];
     const told = events.map((event: readonly [number, string] | Reset): Told => {
@@ -127,7 +127,7 @@ class Story {
     return this;
   }
 
-  /** The same of somebody who follows what is committed. */
+  /** Like `tail`, for a tail of committed entries. */
   committedTail(...events: (readonly [seq: number, text: string] | Reset)[]): this {
     this.tail(...events);
     const tail = this.history.tails.pop() as History['tails'][number];
@@ -140,7 +140,9 @@ class Story {
     return this;
   }
 
-  /** The master is killed, and the next one has recovered or was elected; these nodes are out of reach meanwhile. */
+  /**
+   * Kills the master; the next one recovers or is elected while the `absent` nodes are unreachable.
+   */
   recovery(...absent: string[]): this {
     this.kill(this.#master);
     this.#epoch += 1;
@@ -156,7 +158,7 @@ class Story {
     return this;
   }
 
-  /** A node is out of reach while no master recovers. */
+  /** A node is unreachable at a time when no master is recovering. */
   outage(node: string): this {
     this.history.outages.push({ node, what: 'link cut', from: this.tick(), to: this.tick() });
     return this;
@@ -167,25 +169,25 @@ class Story {
     return this;
   }
 
-  /** More nodes lose their memory at once than the promise allows. */
+  /** More nodes lose their memory at once than the fault model allows. */
   void(): this {
     this.history.voids.push(this.tick());
     return this;
   }
 
-  /** From now on these may be the members. */
+  /** Adds a member list that may be in effect from now on. */
   members(...members: string[]): this {
     this.history.lists.push({ from: this.tick(), members });
     return this;
   }
 
-  /** A client lets go what is before this seq. */
+  /** A client trims the entries before this seq. */
   trim(before: number): this {
     this.history.trims.push({ sentAt: this.tick(), before, isDone: true });
     return this;
   }
 
-  /** The log of all nodes at the end, or of one. */
+  /** Sets the final log of all nodes; `finalOf` sets it for one node. */
   final(...texts: string[]): this {
     for (const node of ALL) this.history.final.set(node, texts);
     return this;
@@ -201,7 +203,7 @@ class Story {
     return this;
   }
 
-  /** The names of what the checker finds. */
+  /** The distinct names of the checker's findings. */
   found(): string[] {
     return [...new Set(check(this.history).map(({ name }) => name))];
   }
@@ -213,7 +215,10 @@ const ofMembers = () => new Story('disk', null);
 
 type Stories = Readonly<Record<string, (story: Story) => Story>>;
 
-/** Lets the checker judge these stories; the title of each begins with what is to be found, if `found` does not say it. */
+/**
+ * Declares a test for each case. Unless `expected` is given, the title up to its colon is the name
+ * of the expected finding.
+ */
 function judge(about: string, begin: () => Story, stories: Stories, found?: string[]): void {
   describe(`the checker ${about}`, () => {
     for (const [title, tell] of Object.entries(stories)) {
@@ -224,7 +229,7 @@ function judge(about: string, begin: () => Story, stories: Stories, found?: stri
   });
 }
 
-/** `b` has taken the place of `x`, which only the master had. */
+/** `b` has replaced `x`, which only the master had stored. */
 const lost = (s: Story) => s.append('a', 1).append('x', 2, ALONE).recovery().append('b', 2);
 const abc = (s: Story) => s.append(['a', 'b', 'c'], 1);
 

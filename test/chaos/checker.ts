@@ -1,6 +1,6 @@
 /**
- * Judges a history: names everything that breaks a promise of the log. Pure; each rule is a function
- * with the name it reports, and `checker.test.ts` has a bad history for each.
+ * The history checker: reports every violation of the log's guarantees. It is pure. Each rule is a
+ * function that returns named findings, and `checker.test.ts` has a failing history for each.
  */
 import { type Finding, type History, TRIMMED } from './history.ts';
 import * as logRules from './log-rules.ts';
@@ -23,13 +23,13 @@ export function check(history: History): Finding[] {
     ...readRules.needlessResets(history, promises),
     ...readRules.untrueTrims(history),
   ];
-  // A run that broke off has no final logs to be judged by.
+  // An aborted run has no final logs to check against.
   if (history.final.size === 0) return inAnyCase;
   const kept = finalLog(history);
   const log = withTrimmed(kept, history, promises);
   const seqOf = new Map<string, number>();
   for (const [index, text] of log.entries()) {
-    // Of what is trimmed the last one counts.
+    // For `TRIMMED`, keep the last seq.
     if (text === TRIMMED || !seqOf.has(text)) seqOf.set(text, index + 1);
   }
   return [
@@ -55,14 +55,14 @@ export function finalLog({ final }: History): readonly string[] {
   return final.values().next().value ?? [];
 }
 
-/** A final log with the texts that are not kept, as far as anybody was shown them as committed. */
+/** The final log with its trimmed entries filled in from committed reads and tails, where known. */
 function withTrimmed(
   kept: readonly string[],
   { tails, isRetained }: History,
   promises: Promises,
 ): readonly string[] {
   const end = kept.lastIndexOf(TRIMMED) + 1;
-  // Where nodes let messages go by themselves, an append whose key went with them may be there twice.
+  // With retention, an append whose key was trimmed along with its entry may be in the log twice.
   if (end === 0 || isRetained) return kept;
   const log = [...kept];
   const learn = (text: string, seq: number) => {
@@ -79,12 +79,15 @@ function withTrimmed(
   return log;
 }
 
-/** The epochs in which appends were acknowledged, each by a master of its own. */
+/** The epochs in which appends were acknowledged. Each stands for one master. */
 export function epochsIn({ appends }: History): ReadonlySet<number> {
   return new Set(appends.flatMap(({ receipts }) => receipts.map(({ epoch }) => epoch)));
 }
 
-/** How much a run has tested: what was acknowledged, and how much of that had to survive which faults. */
+/**
+ * What a run exercised: the appends that were acknowledged, that had to survive (`strict`), that
+ * had to survive a change of master, and that were lost as the guarantees allow.
+ */
 export function coverage(history: History): {
   acknowledged: number;
   strict: number;

@@ -1,4 +1,4 @@
-/** What the clients of a run share: the nodes, what goes on, and the history they write. */
+/** State shared by the clients of a run: the cluster, the current phase and the history. */
 import type { Cluster } from './cluster.ts';
 import { Groups } from './groups.ts';
 import type { History } from './history.ts';
@@ -6,20 +6,20 @@ import type { History } from './history.ts';
 export class ClientRun {
   readonly history: History;
   readonly cluster: Cluster;
-  /** Who can be the master: those take appends, and answer linearizable reads. */
+  /** The nodes that can be master. Appends and linearizable reads are sent to these. */
   readonly candidates: readonly string[];
   readonly groups = new Groups(this);
-  /** Closed in times of calm: what is under way goes on, nothing new begins. */
+  /** Set during quiescence: pending appends continue, but no new append starts. */
   isPaused = false;
-  /** Writers end with what they have begun. */
+  /** Writers finish their pending appends and then stop. */
   isClosing = false;
-  /** Everybody stops now. */
+  /** All clients stop immediately. */
   isOver = false;
-  /** Appends that are not acknowledged yet. */
+  /** The number of pending appends. */
   underWay = 0;
-  /** How often appends were answered with each status, or not at all. */
+  /** The number of append attempts by HTTP status; `none` if there was no response. */
   readonly answers = new Map<string, number>();
-  /** Every text that was sent; pages that are read refer to these instead of keeping copies. */
+  /** Interns every sent text, so that recorded reads do not keep copies. */
   readonly texts = new Map<string, string>();
 
   constructor(history: History, cluster: Cluster) {

@@ -1,11 +1,11 @@
-/** A cluster that can be hurt: what the nemesis may do to nodes, wherever they run. */
+/** The operations that the nemesis performs on a cluster, whether local or in Docker. */
 import type { Dice } from '../lib/support.ts';
 import type { LogLine } from '../support/cluster.ts';
 import { freePort } from '../support/port.ts';
 import type { Finding } from './history.ts';
 import type { Kind, Mode } from './kinds.ts';
 
-/** The way that the calls of one node to another take, with the answers. */
+/** The connections that one node opens to another, including their responses. */
 export interface Link {
   readonly from: string;
   readonly to: string;
@@ -19,17 +19,17 @@ export abstract class Cluster {
   readonly kind: Kind;
   readonly mode: Mode;
   readonly nodes: readonly string[];
-  /** Those with which it begins; there are never fewer. */
+  /** The initial members. The membership never shrinks below their number. */
   readonly members: readonly string[];
-  /** The ways by which nodes call each other. */
+  /** All links on which one node sends requests to another. */
   readonly links: readonly Link[];
-  /** What can happen to a link here. */
+  /** The link faults that this implementation supports. */
   abstract readonly linkFaults: readonly string[];
-  /** Where the present incarnation of each node listens. */
+  /** The port of each node's current incarnation. */
   protected readonly ports = new Map<string, number>();
   readonly #ends: Finding[] = [];
 
-  /** @param count of the members with which it begins */
+  /** @param count the number of initial members */
   constructor(kind: Kind, mode: Mode, count: number) {
     this.kind = kind;
     this.mode = mode;
@@ -38,31 +38,31 @@ export abstract class Cluster {
     this.links = kind.links(this.nodes);
   }
 
-  /** Where clients reach the present incarnation of the node, whatever happens to its links. */
+  /** The client URL of the node's current incarnation. Link faults do not affect it. */
   url(node: string): string {
     return `http://127.0.0.1:${this.port(node)}`;
   }
 
-  /** Which incarnation of the node is the present one, or was the last; from 1. */
+  /** The number of the node's current or last incarnation, starting at 1. */
   abstract incarnation(node: string): number;
   /** Starts the node, and waits until it listens. */
   abstract start(node: string): Promise<void>;
-  /** Ends it by this signal: SIGKILL, or SIGTERM, at which an elected master hands over. */
+  /** Stops the node with this signal. On SIGTERM an elected master transfers leadership. */
   abstract end(node: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void>;
-  /** Stops a node in the middle of whatever it does. */
+  /** Suspends the node's process. */
   abstract freeze(node: string): Promise<void>;
   abstract thaw(node: string): Promise<void>;
-  /** Its disk is replaced by an empty one; it must not run. */
+  /** Replaces the node's disk with an empty one. The node must be down. */
   abstract wipe(node: string): Promise<void>;
   abstract disturb(links: readonly Link[], fault: string, dice: Dice): Promise<void>;
   abstract heal(links: readonly Link[]): Promise<void>;
 
-  /** Ends nodes that still run, in peace; resolves when nothing of the cluster is left. */
+  /** Stops the remaining nodes gracefully and releases all resources. */
   abstract close(): Promise<void>;
-  /** All that the node has logged; of containers once they are closed. */
+  /** The node's log lines. For containers they are available only after `close`. */
   abstract logOf(node: string): readonly LogLine[];
 
-  /** What the nodes' logs and ends tell of defects. */
+  /** Defects found in the nodes' logs and exit codes. */
   findings(): Finding[] {
     const defects = this.nodes
       .flatMap((node) => this.logOf(node))
@@ -71,7 +71,7 @@ export abstract class Cluster {
     return [...this.#ends, ...defects];
   }
 
-  /** The last lines of each node's log, for people. */
+  /** The last lines of each node's log, for the failure report. */
   lastLines(count: number): string {
     const lines = this.nodes.flatMap((node) => this.logOf(node).slice(-count));
     return lines.map((line) => JSON.stringify(line)).join('\n');
@@ -85,7 +85,7 @@ export abstract class Cluster {
     return this.ports.get(node) as number;
   }
 
-  /** Records an end that nobody had ordered, or not so. */
+  /** Records an unexpected exit or exit code. */
   protected endedBadly(node: string, how: string): void {
     const detail = `${node}, incarnation ${this.incarnation(node)}, ${how}`;
     this.#ends.push({ name: 'unexpected exit', detail });

@@ -1,6 +1,7 @@
 /**
- * Nodes as containers. Each two of them share a network that nobody else is on, so that `docker network disconnect` cuts
- * one pair, in both directions. Clients come by another network, so they reach a node whose links are all cut.
+ * A cluster of containers. Each pair of nodes shares a private network, so
+ * `docker network disconnect` partitions exactly that pair, in both directions. Clients use a
+ * separate network and can still reach a fully partitioned node.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,18 +16,18 @@ import { call } from './http.ts';
 import { TOKEN } from './kinds.ts';
 
 const PORT = 8080;
-/** The beginning of the names of all containers and networks. */
+/** The name prefix of all containers and networks. */
 const PROJECT = `replicated-log-chaos-${process.pid}`;
 
 export class DockerCluster extends Cluster {
   readonly linkFaults = ['cut'];
-  /** Has the compose file and the disks. */
+  /** Contains the Compose file and the data directories. */
   readonly #directory = mkdtempSync(join(tmpdir(), 'replicated-log-chaos-'));
   readonly #file = join(this.#directory, 'compose.json');
   readonly #incarnations = new Map<string, number>();
   readonly #logs = new Map<string, LogLine[]>();
 
-  /** Builds the image, and makes the containers; nothing runs yet. */
+  /** Builds the image and creates the containers without starting them. */
   async open(): Promise<this> {
     await this.findPorts();
     const links = this.links.map(({ from, to }) => [networkOf(from, to), { internal: true }]);
@@ -101,7 +102,7 @@ export class DockerCluster extends Cluster {
     return this.#logs.get(node) ?? [];
   }
 
-  /** However a run ends, nothing of it stays. */
+  /** Removes all containers, networks and files, however the run ends. */
   readonly #remove = () => {
     // A paused container cannot be stopped.
     spawnSync('docker', ['unpause', ...this.nodes.map(containerOf)], { stdio: 'ignore' });
@@ -114,7 +115,7 @@ export class DockerCluster extends Cluster {
     return compose('-f', this.#file, '-p', PROJECT, ...command);
   }
 
-  /** What compose is told of a node. */
+  /** The Compose service definition of a node. */
   #serviceOf(node: string): object {
     const urlOf = (other: string) => `http://${aliasOf(other)}:${PORT}`;
     const { entry, environment } = this.kind.launch(node, this.members, urlOf);
@@ -142,18 +143,18 @@ export class DockerCluster extends Cluster {
   }
 }
 
-/** A value of what the engine knows of a node's container. */
+/** One field of `docker inspect` for a node's container. */
 async function inspect(node: string, field: string) {
   return JSON.parse(await docker('inspect', '--format', `{{json .${field}}}`, containerOf(node)));
 }
 
-/** Gives a command until the node's container is in the state that the command is for. */
+/** Retries a Docker command until the node's container is in the wanted state. */
 function bring(node: string, state: 'Running' | 'Paused', wanted: boolean, ...command: string[]) {
   const isThere = async () => (await inspect(node, `State.${state}`)) === wanted;
   return insist(() => docker(...command, containerOf(node)), isThere);
 }
 
-/** Connects the first node of each pair to their network, or disconnects it. */
+/** Connects the first node of each pair to the pair's network, or disconnects it. */
 async function connect(links: readonly Link[], wanted: boolean): Promise<void> {
   for (const pair of new Set(links.map(({ from, to }) => [from, to].sort().join()))) {
     const [one, other] = pair.split(',') as [string, string];
@@ -171,7 +172,7 @@ async function logsOf(node: string): Promise<LogLine[]> {
     try {
       return [JSON.parse(line)];
     } catch {
-      return []; // SIGKILL has cut it.
+      return []; // The line was truncated by SIGKILL.
     }
   });
 }
@@ -184,7 +185,9 @@ function networkOf(one: string, other: string): string {
   return `link-${[one, other].sort().join('-')}`;
 }
 
-/** The name of a node for the others; by its plain name it would be found by way of the clients' network. */
+/**
+ * The host name that peers use for a node. Its plain name would resolve on the clients' network.
+ */
 function aliasOf(node: string): string {
   return `${node}.nodes`;
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, mock } from 'node:test';
 import { insist } from './engine.ts';
 
-/** A command that fails so often. */
+/** A command that fails the first `failures` times. */
 function stubborn(failures: number) {
   const command = mock.fn(async () => assert(calls() >= failures, `refused ${calls() + 1} times`));
   const calls = (): number => command.mock.callCount();

@@ -6,7 +6,7 @@ import { Dice } from '../lib/support.ts';
 import { FAULTS, type Fault } from './faults.ts';
 import type { Hands } from './hands.ts';
 
-/** A node whose link breaks for some requests; records the requests that it gets, in order. */
+/** A fake node that drops some requests or responses, and records the requests it receives. */
 async function nodeThatMisses(
   t: TestContext,
   isMissed: (request: number) => 'lost' | 'unanswered' | null,

@@ -1,7 +1,8 @@
 /**
- * The table of faults: what each does, to whom and in which clusters, and below it how. What of it is recorded in the
- * history tells the checker what excuses a loss: of what a majority held only that more nodes lost their memory at once than
- * the promise allows, or that a second fixed master ran.
+ * The fault table (what each fault does, to which nodes, in which clusters), followed by the
+ * implementations. Faults are recorded in the history, so that the checker can decide which losses
+ * are allowed. An entry that a majority stored may be lost only if more nodes lost their memory at
+ * once than the fault model allows, or a second fixed master ran.
  */
 import type { Dice } from '../lib/support.ts';
 import { waitFor } from '../support/wait.ts';
@@ -10,35 +11,35 @@ import type { Hands } from './hands.ts';
 import { call, type Health, healthOf, operate, sleep } from './http.ts';
 import { LocalCluster } from './local-cluster.ts';
 
-/** How long an old master may go on beside a new one, in ms; other faults go on meanwhile. */
+/** Deadline for an old master to be fenced while other faults continue, in ms. */
 const FENCE_MS = 20_000;
-/** How long a change of the members may take beside other faults, in ms. */
+/** Deadline for a membership change while other faults continue, in ms. */
 const CHANGE_MS = 60_000;
-/** How long a node may be down, frozen or cut off before it can be told to inject nothing, in ms. */
+/** Deadline for clearing injected faults on a node that is down, frozen or partitioned, in ms. */
 const INJECTION_END_MS = 60_000;
 
-/** Ends what a fault has begun. */
+/** Ends a fault. */
 export type End = () => Promise<unknown>;
 
 export interface Fault {
   readonly name: string;
-  /** How often it is drawn, compared with the others. */
+  /** The relative probability of this fault. */
   readonly weight: number;
-  /** What it takes hold of; no two faults have hold of the same of one node. */
+  /** The resource that the fault locks. Only one fault at a time may use a resource of a node. */
   readonly place: 'process' | 'links' | 'frames' | 'disk' | 'names';
-  /** `one`: as often the master as any node. `most`: each node with a chance of its own. */
+  /** `one`: the master half of the time, otherwise another node. `most`: a random subset. */
   readonly hits: 'one' | 'master' | 'secondary' | 'member' | 'reader' | 'most' | 'all';
   readonly isFor: (hands: Hands) => boolean;
   readonly begin: Begin;
-  /** Of which one is drawn, and added to the name. */
+  /** One variant is picked at random and appended to the name. */
   readonly variants: (cluster: Cluster) => readonly string[];
 }
 
 export type Nodes = readonly [string, ...string[]];
-/** Resolves to null if the nodes are in no state for it. */
+/** Starts a fault. Resolves to null if the nodes' state does not allow it. */
 type Begin = (hands: Hands, nodes: Nodes, how: How) => Promise<End | null>;
 
-/** What is drawn when a fault is planned. */
+/** The random choices made when a fault is planned. */
 export interface How {
   readonly variant: string;
   readonly dice: Dice;
@@ -49,33 +50,36 @@ const isFixed = ({ run }: Hands) => run.history.master !== null;
 const isElected = (hands: Hands) => !isFixed(hands);
 const isOnDisk = ({ cluster }: Hands) => cluster.mode === 'disk';
 const isFixedOnDisk = (hands: Hands) => isFixed(hands) && isOnDisk(hands);
-/** Only machines of local nodes can be made to fail. */
+/** Disk and DNS faults can only be simulated for local processes. */
 const hasMachines = ({ cluster }: Hands) => cluster instanceof LocalCluster;
 const local = ({ cluster }: Hands) => cluster as LocalCluster;
 const hasDisks = (hands: Hands) => isOnDisk(hands) && hasMachines(hands);
-/** A fixed master is told its secondaries, and nobody else knows them. */
+/** Only with elections: a fixed master's secondaries are configured, not stored on its disk. */
 const hasCopies = (hands: Hands) => isElected(hands) && hasDisks(hands);
-/** Who breaks more than the promise allows; disks would survive it. */
+/** Whether this run may exceed the fault model. In memory only, since disks would survive it. */
 const isWild = (hands: Hands) => !isOnDisk(hands) && hands.isReckless;
 const hasSpares = (hands: Hands) => isWild(hands) && hasMachines(hands);
 
 /*
- * name            what happens                                     what it excuses
- * kill, stop      SIGKILL or SIGTERM, and a start later            in memory: what only nodes held that ended since
- * kill all        the end of all nodes at once                     in memory: all; on disk: nothing
- * freeze          SIGSTOP; connections stay open                   what only nodes held that no recovery could ask
- * link            bytes between a node and others are late, lost   the same
- *                 or spoiled, in one direction or both
- * no name server  most nodes find no other node anew               the same
- * second master   one takes over while the first is frozen         all since all nodes agreed
- * injected        a secondary is late, fails, or loses acks        nothing
- * hand over       the master lets another member stand             nothing
- * wipe            an empty disk, within the promise                nothing
- * add, remove     a reader becomes a member, a member a reader;    nothing
- *                 half of them lose their disk meanwhile
- * disk full       of one node, or of all                           nothing
- * failed sync     ends the node; one run later its machine loses   nothing
- *                 its power, and what was not synced is gone
+ *   name            effect                                       losses that it allows
+ *   kill, stop      SIGKILL or SIGTERM, and a later restart      in memory: entries stored only on
+ *                                                                nodes that restarted since
+ *   kill all        all nodes are killed at once                 in memory: all; on disk: none
+ *   freeze          SIGSTOP; connections stay open               entries stored only on nodes that
+ *                                                                a recovery could not reach
+ *   link            traffic of a node is delayed, dropped or     same as freeze
+ *                   corrupted, in one direction or both
+ *   no name server  DNS lookups fail on most nodes               same as freeze
+ *   second master   a new master starts while the old is frozen  all since the last convergence
+ *   injected        a secondary is slow, fails, or drops acks    none
+ *   hand over       leadership transfer                          none
+ *   wipe            an empty disk, within the fault model        none
+ *   add, remove     a read replica is promoted, or a member      none
+ *                   demoted; half also lose their disk
+ *   disk full       on one node, or on all                       none
+ *   failed sync     the node exits; one incarnation later a      none
+ *                   power loss discards the unsynced data
+ *   copied disk     a second cluster starts on copies of a disk  none
  */
 export const FAULTS: readonly Fault[] = [
   fault('kill', 4, 'process', 'one', always, ending('SIGKILL')),
@@ -98,7 +102,7 @@ export const FAULTS: readonly Fault[] = [
   fault('copied disk', 1, 'disk', 'member', hasCopies, copyDisk),
 ];
 
-/** One row. */
+/** Builds one row of the table. */
 function fault(
   name: string,
   weight: number,
@@ -146,13 +150,15 @@ async function wipe(hands: Hands, [node]: Nodes): Promise<End | null> {
   return start;
 }
 
-/** Makes a reader a member, or a member a reader. */
+/** Promotes a read replica to a member, or demotes a member to a read replica. */
 async function changeMembers(hands: Hands, [node]: Nodes, { dice }: How): Promise<End | null> {
   const { cluster, memories } = hands;
   const method = memories.members.includes(node) ? 'DELETE' : 'PUT';
   const done = await memories.change(node);
   if (done === null) return null;
-  /** Asked again until it is certain, as an operator does: a master may end before most members know. */
+  /**
+   * Retried until confirmed, as an operator would: the master may die before the change commits.
+   */
   const isCertain = async () => {
     const master = await hands.master();
     if (master === null) return false;
@@ -173,9 +179,9 @@ async function changeMembers(hands: Hands, [node]: Nodes, { dice }: How): Promis
   return async () => {};
 }
 
-/** The first master goes on in the end, and must be fenced. */
+/** Starts a second master while the first is frozen. Once resumed, the first must be fenced. */
 async function usurp(hands: Hands, [master]: Nodes): Promise<End | null> {
-  // If it still recovers when it goes on, it is rightly the newer of the two.
+  // A master that resumes in the middle of its recovery would legitimately be the newer one.
   if (hands.isRecovering) return null;
   hands.memories.void();
   const { url, thaw, kill } = await hands.takeOver(master, () => local(hands).usurp(master));
@@ -187,8 +193,9 @@ async function usurp(hands: Hands, [master]: Nodes): Promise<End | null> {
 }
 
 /**
- * A replaced master must say that it has stopped for good. It must at least be read-only if no node can tell it of the
- * new master: because all others had lost their memory and began another log, or because it reaches none.
+ * A replaced master must report that it is fenced. Read-only is enough if it cannot learn of the
+ * new master: either all other nodes lost their memory and started a new log, or it reaches no
+ * secondary.
  */
 async function seeFenced({ cluster, run }: Hands, url: string, master: string): Promise<void> {
   const seen: (Health | null)[] = [];
@@ -210,15 +217,15 @@ async function seeFenced({ cluster, run }: Hands, url: string, master: string): 
   });
 }
 
-// --- what is between nodes -------------------------------------------------------------------
+// --- network ---------------------------------------------------------------------------------
 
-/** Half of them are partitions: connections end, or bytes are swallowed. */
+/** Weights the link faults so that half are partitions (closed or black-holed connections). */
 function linkFaults({ linkFaults: all }: Cluster): readonly string[] {
   const partitions = all.filter((one) => one === 'cut' || one === 'half-open');
   return [...all, ...partitions, ...partitions];
 }
 
-/** Disturbs what a node says to some others or all, what it hears from them, or both. */
+/** Breaks a node's outbound links, inbound links or both, to some or all of its peers. */
 async function breakLinks(
   hands: Hands,
   [node]: Nodes,
@@ -235,7 +242,8 @@ async function breakLinks(
     const peer = link.from === node ? link.to : link.from;
     return peers.includes(peer) && (way === 'both' || link[way] === node);
   });
-  // Between fixed nodes there is one way only, and maybe one peer.
+  // With a fixed master, links have one direction and a node may have one peer, so `wanted` can be
+  // empty.
   const links = (wanted.length > 0 ? wanted : own).filter((link) => !broken.has(nameOf(link)));
   if (links.length === 0) return null;
   const healed = links.map(({ to }) => hands.outage(to, `link ${variant}`));
@@ -270,7 +278,7 @@ async function inject(
   [node]: Nodes,
   { variant, dice }: How,
 ): Promise<End | null> {
-  /** Whether the node has taken the faults; false if it is down, frozen or cut off. */
+  /** Sets the injected faults. False if the node is down, frozen or partitioned. */
   const put = (body: object) =>
     call(`${cluster.url(node)}/faults`, { method: 'PUT', body, timeoutMs: 1000 }).then(
       ({ status }) => status === 200,
@@ -279,7 +287,7 @@ async function inject(
   const end = () =>
     waitFor(`${node} to inject nothing any more`, () => put(NONE), INJECTION_END_MS);
   if (await put(INJECTED[variant]?.(dice) ?? NONE)) return end;
-  // The node may have taken it although no answer came.
+  // The node may have applied the request even though the response was lost.
   await end();
   return null;
 }
@@ -299,7 +307,10 @@ async function failSync(hands: Hands, [node]: Nodes): Promise<End | null> {
   return () => hands.start(node);
 }
 
-/** It has the same names and tokens, and a list that may name nodes of this cluster. */
+/**
+ * Starts a second cluster on copies of the disk. It has the same node ids and tokens, and its
+ * stored member list may point to nodes of this cluster.
+ */
 async function copyDisk(hands: Hands, [node]: Nodes): Promise<End> {
   return local(hands).copy(node);
 }

@@ -8,12 +8,12 @@ import { ClientRun } from './clients.ts';
 import type { Cluster } from './cluster.ts';
 import { emptyHistory } from './history.ts';
 
-/** What becomes of two appends, `a` and `b`, that a node answers so; and what is found. */
+/** Sends appends `a` and `b` to a fake node; returns their seqs and the recorded findings. */
 async function ask(t: TestContext, answer: (res: ServerResponse) => void) {
   const url = await serve(t, (_, res) => answer(res));
   const cluster = { url: () => url, incarnation: () => 1 } as unknown as Cluster;
   const run = new ClientRun(emptyHistory('memory', ['m'], 'm'), cluster);
-  // This one puts nothing else into the group.
+  // A fixed seed keeps the request deterministic.
   const dice = new Dice(2);
   const appends = ['a', 'b'].map((key) => run.groups.append({ key, texts: [key], w: 1 }, dice));
   const told = await Promise.allSettled(appends);
@@ -41,7 +41,7 @@ describe('appends of a group', () => {
     const answers = { 'wrong answer': line(0, 1, 7), reorder: line(0, 1, 8) + line(1, 1, 7) };
     for (const [name, answer] of Object.entries(answers)) {
       const { findings } = await ask(t, (res) => res.end(answer));
-      // It is judged when it is over.
+      // The response is checked only after it has ended.
       await waitFor(name, () => findings.some((finding) => finding.name === name));
     }
   });

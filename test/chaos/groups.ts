@@ -1,6 +1,7 @@
 /**
- * Appends of all writers that are made at about the same time, and ask for as many nodes, share a request. So one that is
- * repeated comes in another group, beside new ones, and at another node.
+ * Coalesces concurrent appends with the same `w`, from all writers, into bulk requests. A retry
+ * therefore arrives in a different bulk request, next to new appends, and possibly at a different
+ * node.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Dice } from '../lib/support.ts';
@@ -8,19 +9,19 @@ import type { ClientRun } from './clients.ts';
 import type { Append, WriteConcern } from './history.ts';
 import { type Answer, ask, wholeAnswer } from './http.ts';
 
-/** What became of one attempt to append. */
+/** The result of one append attempt. */
 export interface Told extends Answer {
-  /** Who was asked, in which incarnation. */
+  /** The node that received the request. */
   readonly node: string;
   readonly incarnation: number;
-  /** Of appends that travel together: when all had their positions. */
+  /** For a bulk request: when the headers arrived, by which time every append had its seq. */
   readonly takenAt?: number | undefined;
 }
 
-/** What a group needs to know of an append. */
+/** The fields of an append that go into a bulk request. */
 type Member = Pick<Append, 'key' | 'texts' | 'w'>;
 
-/** An append that waits for others, and then for its answer. */
+/** An append that is queued or waiting for its result. */
 interface Waiting {
   readonly append: Member;
   readonly resolve: (told: Told) => void;
@@ -35,7 +36,7 @@ export class Groups {
     this.#run = run;
   }
 
-  /** Rejects if the answer breaks off before it says anything of this append. */
+  /** Rejects if the response is aborted before it includes this append's result. */
   append(append: Member, dice: Dice): Promise<Told> {
     return new Promise((resolve, reject) => {
       const due = this.#due.get(append.w) ?? [];
@@ -62,11 +63,11 @@ export class Groups {
       for (const { resolve } of group) resolve({ ...answer, ...by });
     };
     const end = await ask(`${url}/appends`, options, read).catch((error: unknown) => error);
-    // Who was told something before has that.
+    // No effect on appends that are already resolved.
     for (const { reject } of group) reject(end);
   }
 
-  /** Tells each what its line says, as soon as that is there. */
+  /** Resolves each append as soon as its response line arrives. */
   async #read(
     response: IncomingMessage,
     group: readonly Waiting[],
@@ -101,7 +102,7 @@ export class Groups {
   }
 }
 
-/** Whom to ask, and how patiently. */
+/** Picks a random node, `Prefer: wait` header and timeout. */
 export function drawCall({ cluster, candidates }: ClientRun, dice: Dice) {
   const node = dice.pick(candidates);
   const headers: Record<string, string> = dice.chance(0.2)

@@ -1,4 +1,4 @@
-/** What all faults do to nodes, and what of it is recorded in the history. */
+/** Node operations shared by all faults. Records kills, outages and recoveries in the history. */
 import type { ClientRun } from './clients.ts';
 import type { Cluster } from './cluster.ts';
 import type { Interval, Recovery } from './history.ts';
@@ -9,11 +9,11 @@ export class Hands {
   readonly cluster: Cluster;
   readonly run: ClientRun;
   readonly memories: Memories;
-  /** Whether more may be done than the promise allows. */
+  /** Whether faults may exceed what the durability guarantee tolerates. */
   readonly isReckless: boolean;
-  /** A node that nothing ends or cuts off now. */
+  /** A node that is currently exempt from process and link faults. */
   spared: string | null = null;
-  /** The links that are broken now, by name. */
+  /** The names of the currently broken links. */
   readonly broken = new Set<string>();
 
   constructor(run: ClientRun, isReckless: boolean) {
@@ -23,7 +23,7 @@ export class Hands {
     this.memories = new Memories(run);
   }
 
-  /** The present master; null if there is none that answers. */
+  /** The current master, or null if no master responds. */
   async master(): Promise<string | null> {
     const { run, cluster } = this;
     if (run.history.master !== null) return run.history.master;
@@ -34,7 +34,7 @@ export class Hands {
     return Promise.any(masters).catch(() => null);
   }
 
-  /** Ends a node; resolves to what starts it again. */
+  /** Stops a node. Resolves to a function that restarts it. */
   async end(node: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<() => Promise<void>> {
     const isUp = this.outage(node, 'down');
     const kill = this.#interval(node, 'kill');
@@ -49,19 +49,19 @@ export class Hands {
     };
   }
 
-  /** Starts a node that has ended. */
+  /** Restarts a stopped node. */
   async start(node: string): Promise<void> {
     const start = () => this.cluster.start(node);
     if (node === this.run.history.master) await this.takeOver(node, start);
     else await start();
   }
 
-  /** Whether a fixed master recovers now. */
+  /** Whether a fixed master is recovering. */
   get isRecovering(): boolean {
     return this.run.history.recoveries.at(-1)?.to === Number.POSITIVE_INFINITY;
   }
 
-  /** Starts a new incarnation of a fixed master, and records its recovery when it comes. */
+  /** Starts a new incarnation of a fixed master and records the interval of its recovery. */
   async takeOver<Started>(master: string, start: () => Promise<Started>): Promise<Started> {
     const incarnation = this.cluster.incarnation(master) + 1;
     const recovery = { incarnation, from: this.run.now(), to: Number.POSITIVE_INFINITY };
@@ -83,7 +83,7 @@ export class Hands {
     }
   }
 
-  /** Records that a node is out of reach, until what is returned is called. */
+  /** Records that a node is unreachable until the returned function is called. */
   outage(node: string, what: string): () => void {
     const outage = this.#interval(node, what);
     this.run.history.outages.push(outage);

@@ -1,7 +1,7 @@
 /**
- * The history of a run, which the checker judges: what clients asked and were answered, what
- * readers saw, and what was done to the nodes. Plain data, so that the checker can be tested with
- * histories made by hand, and a bad one can be written to a file. All times are ms of one clock.
+ * The history of a run, which is the checker's input: client requests and responses, reads, and
+ * faults. It is plain data, so that tests can build histories and a failing one can be written to a
+ * file. All times are in ms, from one clock.
  */
 import type { Answer } from './http.ts';
 import { type Mode, RETAIN_MESSAGES } from './kinds.ts';
@@ -9,7 +9,7 @@ import { type Mode, RETAIN_MESSAGES } from './kinds.ts';
 export type WriteConcern = number | 'majority' | 'all';
 export type ReadConcern = 'local' | 'majority' | 'linearizable';
 
-/** An answer of any status that says where a message is and which nodes hold it. */
+/** A response of any status that reports a message's seq and the nodes that store it. */
 export interface Receipt {
   readonly status: number;
   readonly seq: number;
@@ -17,76 +17,79 @@ export interface Receipt {
   readonly count: number;
   readonly acked: readonly string[];
   readonly pending: readonly string[];
-  /** When the client had the answer. */
+  /** When the client received the response. */
   readonly at: number;
-  /** Of appends that travelled together: when the client knew that all had their positions. */
+  /** For a bulk request: when the client knew that every append had its seq. */
   readonly takenAt?: number | undefined;
-  /** The master, and which incarnation of the node that was asked. */
+  /** The master. `incarnation` refers to the node that received the request. */
   readonly node: string;
   readonly incarnation: number;
 }
 
-/** One message or batch that a client wants in the log, with all that was answered. */
+/** One message or batch that a client appends, with the receipts of all attempts. */
 export interface Append {
-  /** Idempotency key; null if it is tried once, without one. */
+  /** The idempotency key; null for an append that is never retried. */
   readonly key: string | null;
-  /** The texts; each is unique in the run. */
+  /** The messages. Each is unique within the run. */
   readonly texts: readonly string[];
   readonly w: WriteConcern;
   readonly firstSentAt: number;
   readonly receipts: Receipt[];
   /**
-   * `open`: it is not known. `acknowledged`: 200 or 201. `refused`: 4xx, 503 or 507 without
-   * `"appended": true`, in its one attempt.
+   * `open`: unknown. `acknowledged`: 200 or 201. `refused`: its only attempt got a 4xx, 503 or 507
+   * without `"appended": true`.
    */
   outcome: 'open' | 'acknowledged' | 'refused';
 }
 
-/** An attempt whose answer the master knew when it came, though others of its group may wait: a repeat, or a refusal. */
+/**
+ * An attempt that needs an immediate response, even if other appends in its bulk request wait: a
+ * retry of an acknowledged append, or a rejected append.
+ */
 export interface Known {
   readonly what: string;
-  /** Since when a master knows the answer, if it goes on. */
+  /** Since when the master has known the result, unless it restarted. */
   readonly since: number;
   readonly sentAt: number;
-  /** When the client was told, or did not wait any more. */
+  /** When the client received the response or timed out. */
   readonly at: number;
 }
 
-/** One page of a reader, or the entries that a tail got of the log as it was when it connected. */
+/** One page of a list read, or the entries that already existed when a tail connected. */
 export interface Read {
   readonly concern: ReadConcern;
   readonly node: string;
-  /** Which incarnation of the node. */
+  /** The node's incarnation. */
   readonly incarnation: number;
   readonly sentAt: number;
   readonly at: number;
-  /** The log; null if the reader does not know it. */
+  /** Null if the response has no log id. */
   readonly logId: string | null;
   readonly epoch: number;
-  /** How many messages the node showed to readers of this concern. */
+  /** The log length that the node reported for this read concern. */
   readonly length: number;
   readonly from: number;
-  /** With `TRIMMED` for what the node did not keep, if it is read from the beginning. */
+  /** A read from seq 1 has `TRIMMED` in place of trimmed entries. */
   readonly texts: readonly string[];
 }
 
-/** All events of one reader that followed the log, over all its connections. */
+/** All events of one tail, across reconnects. */
 export interface Tail {
   readonly reader: string;
-  /** Whether it follows only what is committed. */
+  /** Whether the tail receives committed entries only. */
   readonly isCommitted: boolean;
   readonly told: Told[];
-  /** The log by these events: all entries, without those that resets took back. */
+  /** The log reconstructed from the events, with resets applied. */
   readonly log: readonly string[];
 }
 
-/** One event: an entry, or that the entries from `reset` on are no longer valid. */
+/** One event of a tail: an entry, or a reset that invalidates the entries from `reset` on. */
 export type Told = { readonly at: number } & (
   | { readonly seq: number; readonly text: string; readonly reset?: undefined }
   | { readonly reset: number; readonly reason: 'cut' | 'other-log' | 'trimmed' }
 );
 
-/** A time in which a node was out of order. */
+/** A period during which a node was affected by a fault. */
 export interface Interval {
   readonly node: string;
   readonly what: string;
@@ -95,64 +98,64 @@ export interface Interval {
   to: number;
 }
 
-/** Who counts, from when on that may have been so. */
+/** A member list, and the earliest time at which it may have taken effect. */
 export interface MemberList {
   readonly from: number;
   readonly members: readonly string[];
 }
 
-/** A start of the master after the first, until it served; it has the number of its incarnation. */
+/** A restart of a fixed master, up to the time it started serving. */
 export interface Recovery {
   readonly incarnation: number;
   readonly from: number;
-  /** When it was seen to have recovered, or was killed before that; Infinity while it recovers. */
+  /** When the master was seen serving, or was killed before that; Infinity while it recovers. */
   to: number;
 }
 
-/** Something wrong that was found while the run went on. */
+/** A violation, found during the run or by the checker. */
 export interface Finding {
   readonly name: string;
   readonly detail: string;
 }
 
-/** A client that let messages go. */
+/** A client's trim request. */
 export interface Trim {
   readonly sentAt: number;
-  /** The first seq that it wanted to be kept. */
+  /** The first seq to keep. */
   readonly before: number;
-  /** Whether they are gone on all nodes that are there. */
+  /** Whether the request returned 200: all reachable nodes have trimmed. */
   isDone: boolean;
 }
 
 export interface History {
   readonly mode: Mode;
   readonly nodes: readonly string[];
-  /** The node that is always the master; null if they elect it. */
+  /** The fixed master; null with elections. */
   readonly master: string | null;
-  /** All that there were, in order. */
+  /** All member lists, in order. */
   readonly lists: MemberList[];
-  /** Whether nodes let messages go by themselves, also those of appends that are repeated. */
+  /** Whether retention is on. Nodes may then trim entries whose appends are still being retried. */
   readonly isRetained: boolean;
   readonly appends: Append[];
   readonly knowns: Known[];
   readonly reads: Read[];
   readonly tails: Tail[];
   readonly trims: Trim[];
-  /** SIGKILLs: the memory of a node is gone, at some moment between the order and its end. */
+  /** Kills and stops. The node loses its memory at some point between the signal and its exit. */
   readonly kills: Interval[];
-  /** Times in which a node was down, stopped or behind a broken link. */
+  /** Periods during which a node was down, frozen or behind a broken link. */
   readonly outages: Interval[];
-  /** Of a fixed master. */
+  /** Recoveries of a fixed master. */
   readonly recoveries: Recovery[];
-  /** Moments at which all nodes were seen to hold the same log, to be complete, and the master knew. */
+  /** Times of convergence: all nodes had the same log and were complete, and the master knew it. */
   readonly agreements: number[];
   /**
-   * Moments at which the faults went beyond the promise: more than m-1 members lost their
-   * memory at once, or a second master ran.
+   * Times at which faults exceeded the fault model and voided the durability guarantee: more than
+   * majority - 1 members had lost their memory at once, or a second master ran.
    */
   readonly voids: number[];
   readonly findings: Finding[];
-  /** The log of every node at the end, once the faults were over; with `TRIMMED` for what is not kept. */
+  /** Each node's log after the last fault, with `TRIMMED` in place of trimmed entries. */
   readonly final: Map<string, readonly string[]>;
 }
 
@@ -183,16 +186,19 @@ export function emptyHistory(
   };
 }
 
-/** Stands in a final log, or in that of a tail, for a text that was trimmed. */
+/** Placeholder for a trimmed message in a final log or a tail's log. */
 export const TRIMMED = '(trimmed)';
 
-/** The log of an answer, from seq 1 on: with `TRIMMED` for what is before its `Log-Start`. */
+/** The log in a response, padded with `TRIMMED` from seq 1 up to its `Log-Start`. */
 export function wholeLogOf({ headers, body }: Answer): string[] {
   const trimmed = new Array<string>(Number(headers['log-start']) - 1).fill(TRIMMED);
   return [...trimmed, ...(body as string[])];
 }
 
-/** The index at which texts that begin at seq `from` are other ones than those of the log, as far as both are known; or -1. */
+/**
+ * The first index at which `texts`, starting at seq `from`, differ from `log`, or -1. Trimmed
+ * entries match anything.
+ */
 export function differsAt(texts: readonly string[], log: readonly string[], from = 1): number {
   return texts.findIndex((text, index) => {
     const there = log[from - 1 + index];
@@ -200,20 +206,20 @@ export function differsAt(texts: readonly string[], log: readonly string[], from
   });
 }
 
-/** How many nodes a write concern asks for in a cluster of `nodes`. */
+/** The number of acks that a write concern requires in a cluster of `nodes`. */
 export function requiredNodes(w: WriteConcern, nodes: number): number {
   if (w === 'all') return nodes;
   return w === 'majority' ? Math.floor(nodes / 2) + 1 : w;
 }
 
-/** Whether a majority of the members of that moment held the entry when a client was told of it. */
+/** Whether a majority of the members at that time had acknowledged the entry. */
 export function isHeldByMajority({ acked, pending }: Receipt): boolean {
   return acked.length > pending.length;
 }
 
 /**
- * The seq up to which no append is still repeated: one that is not acknowledged yet was sent after this entry was held by a
- * majority, and so comes after it.
+ * The highest seq up to which no append is still being retried. Every pending append was first sent
+ * after a majority had stored this entry, so it comes later in the log.
  */
 export function answeredUpTo(history: History): number {
   const open = history.appends.filter(({ key, outcome }) => key !== null && outcome === 'open');
@@ -224,7 +230,7 @@ export function answeredUpTo(history: History): number {
     .reduce((most, { seq, count }) => Math.max(most, seq + count - 1), 0);
 }
 
-/** A text as it is shown to people. */
+/** Quotes and abbreviates a message for a report. */
 export function brief(text: string | undefined): string {
   if (text === undefined) return 'nothing';
   return `'${text.length > 40 ? `${text.slice(0, 40)}...` : text}'`;

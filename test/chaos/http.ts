@@ -1,4 +1,4 @@
-/** One HTTP request with a time limit: ends with a whole answer or an error, and never hangs. */
+/** HTTP requests with a timeout: each ends with a full response or an error, and never hangs. */
 import { once } from 'node:events';
 import { Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -22,12 +22,12 @@ export interface CallOptions {
 
 const agent = new Agent({ keepAlive: true, maxSockets: 256 });
 
-/** Asks; rejects when there is no whole answer within `timeoutMs` (default 2 s). */
+/** Sends a request. Rejects unless the full response arrives within `timeoutMs` (default 2 s). */
 export function call(url: string, options: CallOptions = {}): Promise<Answer> {
   return ask(url, options, wholeAnswer);
 }
 
-/** The same, for who reads the answer in another way. */
+/** Like `call`, with a custom function that reads the response. */
 export async function ask<Result>(
   url: string,
   options: CallOptions,
@@ -40,7 +40,7 @@ export async function ask<Result>(
       ? {}
       : { 'content-type': 'application/json', 'content-length': bytes.length };
   const req = request(url, { method, agent, headers: { ...about, ...headers } });
-  // What breaks a request that is answered already breaks the answer as well.
+  // An error after the headers have arrived also surfaces on the response stream.
   req.on('error', () => {});
   const timer = setTimeout(() => req.destroy(new Error(`no answer in ${timeoutMs} ms`)), timeoutMs);
   try {
@@ -60,13 +60,16 @@ export async function wholeAnswer(response: IncomingMessage): Promise<Answer> {
 
 export { type Health, sleep };
 
-/** What `GET /health` says, by the project's own client, which also names the role; null if there is no answer in a second. */
+/**
+ * `GET /health` through the project's client, which adds the role. Null if it fails or takes over a
+ * second.
+ */
 export function healthOf(url: string): Promise<Health | null> {
   const client = new ReplicatedLogClient({ nodes: [url], timeoutMs: 1000 });
   return client.health().catch(() => null);
 }
 
-/** What an operator asks of a node; null if there is no answer. */
+/** Sends an authenticated operator request. Null if there is no response. */
 export function operate(
   url: string,
   method: string,

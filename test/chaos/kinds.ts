@@ -1,23 +1,23 @@
 /**
- * The two kinds of clusters: one whose master is fixed, and one whose members elect it. What differs between them is said
- * here, and by the rows of the table of faults.
+ * The two kinds of cluster: with a fixed master, and with elections. All their differences are here
+ * and in the fault table.
  */
 import type { Environment } from '../support/cluster.ts';
 import type { Link } from './cluster.ts';
 
-/** Where the nodes keep their log: in memory only, or on disk with every ack on it. */
+/** Where nodes store the log: in memory only, or on disk with a sync before every ack. */
 export type Mode = 'memory' | 'disk';
 
 export const TOKEN = 'the-token-of-chaos';
-/** How many messages are kept at least; empty if all are. */
+/** The minimum number of retained messages; empty to retain all. */
 export const { RETAIN_MESSAGES = '' } = process.env;
-/** Less than the default, so that it costs little to exceed it. */
+/** Below the default, so that exceeding it is cheap. */
 export const MAX_MESSAGE_BYTES = 4000;
 
 /**
- * How a master is configured here: short times, so that a minute sees many of everything. Only a
- * recovery has the time of the default: a secondary that is merely slow, on a busy machine, must not
- * count as out of reach, for the checker does not excuse it.
+ * The master's settings. Timeouts are short, so that a one-minute run has many failures and
+ * retries. Only the recovery timeout keeps its default: a secondary that is merely slow on a busy
+ * machine must not count as unreachable, because the checker allows no loss for it.
  */
 const MASTER_TIMES = {
   HEARTBEAT_INTERVAL_MS: 100,
@@ -32,19 +32,21 @@ const MASTER_TIMES = {
 
 export interface Kind {
   readonly modes: readonly Mode[];
-  /** The fewest nodes that make sense. */
+  /** The minimum cluster size. */
   readonly nodesMin: number;
-  /** So many more start as readers, and may become members. */
+  /** The number of additional nodes that start as read replicas and may be promoted. */
   readonly readers: number;
-  /** The names of so many nodes. */
+  /** The ids of `count` nodes. */
   nodes(count: number): string[];
-  /** The node that is always the master; null if they elect it. */
+  /** The fixed master; null with elections. */
   readonly master: string | null;
-  /** How many of so many members may be without their memory or disk at once. */
+  /** How many of `members` may have lost their memory or disk at the same time. */
   lostMax(members: number): number;
-  /** The ways by which they call each other. */
+  /** The links on which the nodes send requests to each other. */
   links(nodes: readonly string[]): Link[];
-  /** The program that runs as a node, and its settings; `urlOf` is where it reaches another one. */
+  /**
+   * The entry point and environment of a node. `urlOf` returns the URL at which it reaches a peer.
+   */
   launch(
     node: string,
     members: readonly string[],
@@ -52,7 +54,7 @@ export interface Kind {
   ): { entry: 'master' | 'secondary'; environment: Environment };
 }
 
-/** The first node is the master, whoever else runs. */
+/** The first node is always the master. */
 export const FIXED: Kind = {
   modes: ['memory', 'disk'],
   nodesMin: 2,
@@ -68,7 +70,7 @@ export const FIXED: Kind = {
   },
 };
 
-/** Members elect their master; readers may become members. */
+/** Members elect the master; read replicas may be promoted. */
 export const ELECTED: Kind = {
   modes: ['disk'],
   nodesMin: 3,
@@ -83,7 +85,7 @@ export const ELECTED: Kind = {
       ...MASTER_TIMES,
       ELECTION_TIMEOUT_MS: 1000,
       MEMBERS: members.map((each) => `${each}=${urlOf(each)}`).join(),
-      // For those that are not in this list.
+      // For nodes that are not in `MEMBERS`.
       JOIN: urlOf(members[0] as string),
       ADVERTISE_URL: urlOf(node),
     };

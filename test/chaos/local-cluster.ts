@@ -1,6 +1,6 @@
 /**
- * Nodes as processes of this machine, over all their runs. Each way from one to another has a faulty proxy of its own;
- * clients reach all nodes directly.
+ * A cluster of local processes, tracked across restarts. Each link between two nodes has its own
+ * fault-injecting proxy; clients connect to the nodes directly.
  */
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,18 +15,20 @@ import { drawStrength, FaultyProxy, LINK_FAULTS, type LinkFault } from './proxy.
 /** The exit code after a failed sync. */
 const EXIT_IO = 74;
 
-/** How long a sync is waited for that fails, in ms. */
+/** How long to wait for the node to hit the failing sync, in ms. */
 const SYNC_MS = 1000;
 
 export class LocalCluster extends Cluster {
   readonly linkFaults = LINK_FAULTS;
   readonly machines = new Machines();
   readonly #runs = new Map<string, NodeProcess[]>();
-  /** Processes that were ended on purpose; any other end is a defect. */
+  /** Processes that were stopped on purpose. Any other exit is a defect. */
   readonly #ended = new Set<NodeProcess>();
   readonly #proxies = new Map<string, FaultyProxy>();
 
-  /** Finds ports; nothing runs yet. `random` draws where garbage is inserted. */
+  /**
+   * Allocates ports and starts the proxies, but no nodes. `random` decides where data is corrupted.
+   */
   async open(random: () => number): Promise<this> {
     await this.findPorts();
     for (const link of this.links) {
@@ -67,7 +69,8 @@ export class LocalCluster extends Cluster {
     const run = this.#run(node);
     const isServing = run.events('listening').length > 0;
     const ending = this.#end(run, signal);
-    // Others ask at once whether a killed node is down, and only a refused connection says so.
+    // Peers immediately probe whether a killed node is down, and only a refused connection proves
+    // it.
     if (signal === 'SIGKILL') for (const proxy of this.#proxiesTo(node)) proxy.refuse();
     const code = await ending;
     if (signal === 'SIGTERM' && isServing && code !== 0) {
@@ -87,7 +90,7 @@ export class LocalCluster extends Cluster {
     rmSync(this.machines.directory(node), { recursive: true, force: true });
   }
 
-  /** The node's next sync fails, which ends it; false if it has synced nothing in time. */
+  /** Fails the node's next sync, which makes it exit. False if it did not sync in time. */
   async failSync(node: string): Promise<boolean> {
     const run = this.#run(node);
     if (!run.isRunning) return false;
@@ -103,7 +106,9 @@ export class LocalCluster extends Cluster {
     return true;
   }
 
-  /** Freezes a node in memory, and gives its place to a new one on another machine, so to speak. */
+  /**
+   * Freezes an in-memory master and starts a replacement on a new port, as if on another machine.
+   */
   async usurp(node: string) {
     const deposed = this.#run(node);
     const url = this.url(node);
@@ -113,7 +118,10 @@ export class LocalCluster extends Cluster {
     return { url, thaw: () => deposed.wake(), kill: () => this.#end(deposed, 'SIGKILL') };
   }
 
-  /** Begins a test cluster on copies of this node's disk, at other addresses; resolves to what ends it. */
+  /**
+   * Starts a second cluster on copies of this node's disk, on other ports. Resolves to a function
+   * that stops it.
+   */
   async copy(node: string): Promise<() => Promise<unknown>> {
     const ports = new Map<string, number>();
     for (const member of this.members) ports.set(member, await freePort());
@@ -150,7 +158,7 @@ export class LocalCluster extends Cluster {
     return (this.#runs.get(node) ?? []).flatMap(({ log }) => log);
   }
 
-  /** The present run, or the last one. */
+  /** The process of the node's current or last incarnation. */
   #run(node: string): NodeProcess {
     return this.#runs.get(node)?.at(-1) as NodeProcess;
   }

@@ -1,7 +1,4 @@
-/**
- * The rules of the checker about the final log and the answers to writers: each finds violations of one
- * sentence of the contract, and names it.
- */
+/** Checker rules for the final log and for append responses. Each rule checks one guarantee. */
 import {
   type Append,
   brief,
@@ -13,7 +10,7 @@ import {
 } from './history.ts';
 import type { Promises } from './promise.ts';
 
-/** All nodes must have this log at the end. */
+/** All nodes end with the same log. */
 export function disagreements(final: History['final'], log: readonly string[]): Finding[] {
   return [...final].flatMap(([node, texts]) => {
     const at = differsAt(texts, log);
@@ -36,7 +33,7 @@ export function duplicates(log: readonly string[]): Finding[] {
   });
 }
 
-/** Every entry of the log, and whatever a tail was told, was sent by a writer and not refused. */
+/** Every entry in the log or in a tail was sent by a writer and was not rejected. */
 export function phantoms({ appends, tails }: History, log: readonly string[]): Finding[] {
   const isRefused = new Map<string, boolean>([[TRIMMED, false]]);
   for (const { texts, outcome } of appends) {
@@ -57,7 +54,7 @@ export function phantoms({ appends, tails }: History, log: readonly string[]): F
   });
 }
 
-/** A receipt names the members, each once, and as many of them as its status requires. */
+/** A receipt lists each member exactly once, with as many acks as its status requires. */
 export function badReceipts({ lists }: History, append: Append): Finding[] {
   return append.receipts.flatMap((receipt) => {
     const { acked, pending, status, count, at } = receipt;
@@ -82,9 +79,9 @@ export function badReceipts({ lists }: History, append: Append): Finding[] {
 }
 
 /**
- * One master after the other gives messages their seq: it answers 201, and who is asked again by a key answers 200. Two that
- * were elected without seeing each other may have the same epoch. But a majority that has listened to the second takes
- * nothing more from the first, so what a majority holds of each is in a row.
+ * Masters assign seqs one after the other (status 201; a deduplicated retry gets 200). Two masters
+ * that were elected without seeing each other may share an epoch. But a majority that has accepted
+ * the second rejects the first, so the committed entries of each master are contiguous.
  */
 export function twoMasters({ appends }: History, promises: Promises): Finding[] {
   const given = appends.flatMap((append) =>
@@ -105,7 +102,7 @@ export function twoMasters({ appends }: History, promises: Promises): Finding[] 
   });
 }
 
-/** What had to survive is in the log, at the seq and with the text that were acknowledged. */
+/** Every append that had to survive is in the log, with the acknowledged seq and text. */
 export function lossesAndChanges(
   append: Append,
   promises: Promises,
@@ -126,7 +123,7 @@ export function lossesAndChanges(
   });
 }
 
-/** A batch is there whole and in a row, or not at all; its beginning may be trimmed. */
+/** A batch is atomic and contiguous, except that its first entries may be trimmed. */
 export function brokenBatches({ texts }: Append, seqOf: ReadonlyMap<string, number>): Finding[] {
   const seqs = texts.map((text) => seqOf.get(text));
   const start = (seqOf.get(TRIMMED) ?? 0) + 1;
@@ -139,7 +136,7 @@ export function brokenBatches({ texts }: Append, seqOf: ReadonlyMap<string, numb
   return [{ name: 'broken batch', detail }];
 }
 
-/** Once the faults are over, every writer is answered. */
+/** Once the faults have ended, every retried append is acknowledged. */
 export function unfinished({ appends }: History): Finding[] {
   return appends
     .filter(({ key, outcome }) => key !== null && outcome !== 'acknowledged')

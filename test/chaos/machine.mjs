@@ -1,13 +1,13 @@
 /**
- * Loaded into a node before its program: lets its machine fail, as files in a directory say, which is in the query of
- * this module's URL (`?state=/tmp/...`).
+ * Preloaded into a node to simulate OS failures. Files in a state directory control the failures;
+ * its path is in the query of this module's URL (`?state=/tmp/...`).
  *
- *   full       how many bytes are left on the disk
- *   sync       the next sync fails, once; `unwritten` says then what has not reached the disk
- *   nameless   the name server does not answer
+ *   full       contains the number of free bytes on the disk
+ *   sync       the next sync fails, once; `unwritten` then records what did not reach the disk
+ *   nameless   DNS lookups fail
  *
- * The rest of the query (`&8081=23001`) leads connections from one port to another. So each way from node to node can have
- * a faulty proxy of its own, though all nodes have the same list of addresses.
+ * The rest of the query (`&8081=23001`) redirects connections from one port to another. This gives
+ * each link its own faulty proxy, although all nodes have the same list of addresses.
  */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -22,16 +22,16 @@ function systemError(code, syscall) {
   return Object.assign(new Error(`${code}: played, ${syscall}`), { code, syscall });
 }
 
-// --- a disk that is full ---
+// --- full disk ---
 
 const { writeSync, unlinkSync } = fs;
 
-/** Bytes left on the disk; null if there are enough. */
+/** Free bytes on the disk; null if unlimited. */
 function roomLeft() {
   return fs.existsSync(full) ? Number(fs.readFileSync(full, 'utf8')) : null;
 }
 
-/** Notes how many are left now, unless the disk has been given room meanwhile: then the file is gone, and stays so. */
+/** Updates the free bytes, unless the fault has ended: the deleted file must not be recreated. */
 function leave(room) {
   try {
     const fd = fs.openSync(full, 'r+');
@@ -58,9 +58,9 @@ fs.unlinkSync = function unlinkOnDisk(path) {
   if (room !== null) leave(room + freed);
 };
 
-// --- a sync that fails: the system tells it once, and takes what it remembers for written ---
+// --- failed sync: the OS reports the error once, then treats the dirty pages as written ---
 
-/** How much of each file is on the disk, by its inode; all that this process finds. */
+/** The synced size of each file, by inode. Files that exist at startup count as synced. */
 const synced = new Map();
 const { DATA_DIR = '' } = process.env;
 for (const name of fs.existsSync(DATA_DIR) ? fs.readdirSync(DATA_DIR) : []) {
@@ -68,19 +68,19 @@ for (const name of fs.existsSync(DATA_DIR) ? fs.readdirSync(DATA_DIR) : []) {
   synced.set(ino, size);
 }
 
-/** Whether this is to happen now, once. */
+/** Deletes a one-shot trigger file; returns whether it existed. */
 function isAsked(path) {
   if (!fs.existsSync(path)) return false;
   try {
     unlinkSync(path);
     return true;
   } catch {
-    // It was taken back at this moment.
+    // The test removed the trigger concurrently.
     return false;
   }
 }
 
-/** Notes what a sync has brought to the disk, or throws for it. */
+/** Throws if this sync must fail; otherwise returns a function that records the synced size. */
 function beginSync(fd) {
   const stats = fs.fstatSync(fd);
   const { ino, size } = stats;
@@ -111,12 +111,12 @@ for (const name of ['fdatasync', 'fsync']) {
 }
 syncBuiltinESMExports();
 
-// --- detours, and a name server that does not answer ---
+// --- port redirects and DNS failure ---
 
 const { connect } = Socket.prototype;
 
 Socket.prototype.connect = function connectOnMachine(...args) {
-  // `net.connect` passes its arguments as one list.
+  // `net.connect` passes its arguments as one array.
   const [options] = Array.isArray(args[0]) ? args[0] : args;
   const detour = query.get(String(options?.port));
   if (detour !== null) options.port = Number(detour);

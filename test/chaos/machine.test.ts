@@ -6,7 +6,7 @@ import { serve } from '../lib/replication/serve.ts';
 import { newDirectory } from '../support/directory.ts';
 import { run } from './engine.ts';
 
-/** What a program prints on a machine that fails as `state` says, and the directory that says it. */
+/** Runs a program with the given state files; returns its output and the state directory. */
 async function play(
   t: TestContext,
   state: Readonly<Record<string, string>>,

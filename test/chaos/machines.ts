@@ -1,5 +1,6 @@
 /**
- * The machines of local nodes: each has a directory for its log, and another one that says how it fails (`machine.mjs`).
+ * The simulated machines of local nodes. Each has a data directory and a state directory that
+ * controls its failures (see `machine.mjs`).
  */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,14 +13,14 @@ export class Machines {
     process.once('exit', this.remove);
   }
 
-  /** Where a node keeps its log. */
+  /** The node's data directory. */
   directory(node: string): string {
     const directory = join(this.#path, node);
     fs.mkdirSync(directory, { recursive: true });
     return directory;
   }
 
-  /** Copies the disk of a node for another cluster, as it is now; returns where that is. */
+  /** Copies a node's data directory for another cluster and returns the copy's path. */
   copy(node: string, to: string): string {
     const copy = fs.mkdtempSync(join(this.#path, `copy-${to}-`));
     const isFile = (path: string) => !fs.statSync(path, { throwIfNoEntry: false })?.isSocket();
@@ -27,21 +28,21 @@ export class Machines {
     return copy;
   }
 
-  /** The module to be loaded before a node's program; `detours` says to which port each port of another node leads. */
+  /** The module to preload into a node. `redirects` maps each peer's port to a proxy port. */
   moduleOf(node: string, detours: Readonly<Record<string, string>>): URL {
     const state = new URLSearchParams({ state: this.directory(`${node}.machine`), ...detours });
     return new URL(`machine.mjs?${state}`, import.meta.url);
   }
 
   /**
-   * From now on the disk of a node is `full`, but for so many bytes; its next `sync` fails, which ends it; or it is
-   * `nameless`: no name server answers it.
+   * Starts a fault. `full`: the disk has only `bytes` free. `sync`: the next sync fails, so the
+   * node exits. `nameless`: DNS lookups fail.
    */
   fail(node: string, how: 'full' | 'sync' | 'nameless', bytes = 0): void {
     fs.writeFileSync(this.#stateOf(node, how), String(bytes));
   }
 
-  /** Ends that; false if it has happened already, where it does once. */
+  /** Ends a fault. False if a one-shot fault has already fired. */
   mend(node: string, how: 'full' | 'sync' | 'nameless'): boolean {
     try {
       fs.unlinkSync(this.#stateOf(node, how));
@@ -52,8 +53,9 @@ export class Machines {
   }
 
   /**
-   * Where a sync has failed, one run reads what the system remembers. Before the next one the machine loses its power,
-   * and what was not written anew is gone.
+   * Called before each start. After a failed sync, the next incarnation still reads the unsynced
+   * data from the page cache. Before the incarnation after that, a power loss discards the data
+   * unless it was rewritten.
    */
   losePower(node: string): void {
     const unwritten = this.#stateOf(node, 'unwritten');
@@ -66,7 +68,7 @@ export class Machines {
     if (fs.existsSync(unwritten)) fs.renameSync(unwritten, remembered);
   }
 
-  /** Removes all that nodes have written. */
+  /** Removes all files of all nodes. */
   readonly remove = () => fs.rmSync(this.#path, { recursive: true, force: true });
 
   #stateOf(node: string, name: string): string {

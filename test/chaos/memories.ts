@@ -1,18 +1,20 @@
 /**
- * Who the members are, and which of them remember, as those must know who break things: the promise says how many may be
- * without their memory or disk at once. One that was killed or wiped has lost it, until its next incarnation says that it
- * is complete. While the members change that holds for both lists.
+ * Keeps the nemesis within the fault model, which limits how many members may have lost their
+ * memory or disk at once. A killed or wiped node counts as lost until its next incarnation reports
+ * that it is complete. During a membership change the limit applies to both member lists.
  */
 import type { ClientRun } from './clients.ts';
 import { healthOf } from './http.ts';
 
 export class Memories {
   readonly #run: ClientRun;
-  /** Who the members are, and after that who they are about to be, while that is not certain. */
+  /** The current member list, followed by the next one while a change is unconfirmed. */
   #lists: readonly (readonly string[])[];
-  /** By node: the incarnation that has last said that it is complete. */
+  /** By node: the last incarnation that reported being complete. */
   readonly #completeIn = new Map<string, number>();
-  /** By node: the incarnation that was about to lose its memory last; until it ends it may say what it likes. */
+  /**
+   * By node: the last incarnation chosen to lose its state. Its health is ignored until it exits.
+   */
   readonly #lostIn = new Map<string, number>();
 
   constructor(run: ClientRun) {
@@ -25,9 +27,9 @@ export class Memories {
   }
 
   /**
-   * Records that a node is about to become a member, or a member to be none any more. Returns what is to be called once
-   * that is certain; null, and it must not be, if another change is under way, or fewer members or disks would be left
-   * than there must be.
+   * Records that a node is about to be added or removed, and returns a function to call once the
+   * change is confirmed. Returns null, forbidding the change, if another one is in progress or too
+   * few members or disks would remain.
    */
   async change(node: string): Promise<(() => void) | null> {
     await this.#look();
@@ -36,7 +38,7 @@ export class Memories {
     const isMember = members.includes(node);
     const next = isMember ? members.filter((one) => one !== node) : [...members, node];
     if (this.#lists.length > 1 || next.length < cluster.members.length) return null;
-    // The list will name the disk that a reader has.
+    // The new list will refer to the read replica's current disk.
     if (!isMember) this.#completeIn.set(node, cluster.incarnation(node));
     if (!this.#isWithin(next)) return null;
     this.#lists = [members, next];
@@ -47,12 +49,13 @@ export class Memories {
   }
 
   /**
-   * Records that this node is about to lose its memory, and returns true; false, and it must not, if that
-   * would be more than the promise allows. `isForced`: it does in any case, and the promise is void.
+   * Records that a node is about to lose its state and returns true. Returns false, forbidding it,
+   * if that would exceed the fault model. With `isForced` it records a breach instead and returns
+   * true.
    */
   async forget(node: string, isForced: boolean): Promise<boolean> {
     await this.#look();
-    // Nothing may come between looking and noting: another node may be about to be killed as well.
+    // No await between the check and the update: another node may be about to be killed too.
     const isWithin = this.#lists.every((members) => {
       return !members.includes(node) || this.#isWithin(members, node);
     });
@@ -62,12 +65,12 @@ export class Memories {
     return true;
   }
 
-  /** The promise was not kept by those who break things. */
+  /** Records that the faults exceeded the fault model. */
   void(): void {
     this.#run.history.voids.push(this.#run.now());
   }
 
-  /** Whether so many of these members remember as the promise asks for, also without this one. */
+  /** Whether enough of these members are complete, even if `without` loses its state. */
   #isWithin(members: readonly string[], without?: string): boolean {
     const forgetful = members.filter((one) => one === without || !this.#isComplete(one));
     return forgetful.length <= this.#run.cluster.kind.lostMax(members.length);

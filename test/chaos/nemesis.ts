@@ -1,7 +1,7 @@
 /**
- * Does to the nodes what the outside does to them, as a seed says: storms of faults, of which several are there at once,
- * and after each a calm in which the cluster must agree. The plan depends on the seed alone; what the nodes make of it also
- * depends on the machine.
+ * Injects seeded faults in storms of overlapping faults, each followed by a quiet period in which
+ * the cluster must converge. The plan depends only on the seed; the nodes' behaviour also depends
+ * on timing.
  */
 import { Dice } from '../lib/support.ts';
 import { stop } from '../support/settings.ts';
@@ -12,32 +12,34 @@ import { FAULTS, type Fault, type How, type Nodes } from './faults.ts';
 import { Hands } from './hands.ts';
 import { sleep } from './http.ts';
 
-/** How many appends are made between two storms, if that does not take longer than so many ms. */
+/** How many new appends to wait for between storms, and for at most how many ms. */
 const [NEW_APPENDS, NEW_APPENDS_MS] = [30, 5000];
 
-/** One fault of a storm, all drawn before it begins: what comes next must not depend on what is faster. */
+/**
+ * One fault of a storm. All random choices are made up front, so that they do not depend on timing.
+ */
 interface Plan extends How {
   readonly fault: Fault;
   readonly name: string;
   readonly forMs: number;
-  /** Until the next one. */
+  /** The delay before the next fault starts. */
   readonly pauseMs: number;
 }
 
 export class Nemesis {
-  /** How often each kind of fault was. */
+  /** How often each fault was injected. */
   readonly counts = new Map<string, number>();
   readonly calm: Calm;
   readonly #hands: Hands;
   readonly #dice: Dice;
-  /** Of these it draws. */
+  /** The weighted faults to pick from. */
   readonly #choices: readonly Pick<Plan, 'fault' | 'variant' | 'name'>[];
-  /** What some fault has hold of. */
+  /** The node resources that active faults have locked. */
   readonly #held = new Set<string>();
 
-  /** @param wanted only faults whose names begin with one of these; all if there is none */
+  /** @param wanted name prefixes of the faults to use; empty for all */
   constructor(run: ClientRun, dice: Dice, wanted: readonly string[]) {
-    // In one of three runs it does more than the promise allows: ends whom it likes, and starts second masters.
+    // One run in three exceeds the fault model: it kills any nodes and starts second masters.
     this.#hands = new Hands(run, dice.chance(1 / 3));
     this.#dice = dice;
     const isWanted = ({ name }: { name: string }) =>
@@ -47,7 +49,7 @@ export class Nemesis {
     this.calm = new Calm(this.#hands, (what) => this.#count(what));
   }
 
-  /** Starts all nodes, the first one last: it may be a master who asks the others. */
+  /** Starts all nodes, the first one last: it may be a master that recovers from the others. */
   async start(): Promise<void> {
     const { cluster } = this.#hands;
     const [first, ...others] = cluster.nodes as [string, ...string[]];
@@ -56,7 +58,7 @@ export class Nemesis {
     await this.calm.agree();
   }
 
-  /** Goes on until `endAt`. */
+  /** Alternates storms and quiet periods until `endAt`. */
   async torment(endAt: number): Promise<void> {
     while (performance.now() < endAt) {
       await this.#letAppend();
@@ -65,7 +67,7 @@ export class Nemesis {
     }
   }
 
-  /** Each storm finds something new that it may lose, also on a slow machine. */
+  /** Gives each storm new entries to lose, even on a slow machine. */
   async #letAppend(): Promise<void> {
     const { answers } = this.#hands.run;
     const made = () => answers.get('201') ?? 0;
@@ -79,19 +81,19 @@ export class Nemesis {
     this.#hands.spared = this.#drawSpared();
     for (let left = this.#dice.integer(6, 16); left > 0 && performance.now() < endAt; left -= 1) {
       const plan = this.#draw();
-      // What hits all nodes would find some of them in no state for it.
+      // A fault on all nodes would be skipped while other faults have locked some of them.
       if (plan.fault.hits === 'all') await Promise.all(under);
       under.push(this.#play(plan).catch((error) => void failures.push(error)));
       await sleep(plan.pauseMs);
     }
-    // All have ended, so that nothing goes on behind the back of a run that is over.
+    // Wait for all faults before throwing, so that none outlives the run.
     await Promise.all(under);
     if (failures.length > 0) throw failures[0];
   }
 
   /**
-   * Who breaks the promise in memory leaves mostly one secondary whole and in reach, or there would be little left
-   * to check.
+   * An in-memory run that exceeds the fault model usually spares one secondary. Otherwise nearly
+   * every loss would be allowed, leaving little to check.
    */
   #drawSpared(): string | null {
     const { cluster, isReckless } = this.#hands;
@@ -108,7 +110,7 @@ export class Nemesis {
     return { fault, variant, name, forMs, pauseMs, dice: own };
   }
 
-  /** One fault, from its beginning to its end, if nothing else has hold of its nodes. */
+  /** Starts one fault and later ends it. Skips it if its resources are locked. */
   async #play({ fault, name, forMs, ...how }: Plan): Promise<void> {
     const master = await this.#hands.master();
     const nodes = this.#nodesOf(fault, master, how.dice);
@@ -148,7 +150,7 @@ export class Nemesis {
   }
 }
 
-/** Each fault with each of its variants, as often as its weight says. */
+/** Every variant of every applicable fault, repeated in proportion to its weight. */
 function choicesFor(hands: Hands) {
   return FAULTS.filter(({ isFor }) => isFor(hands)).flatMap((fault) => {
     const variants = fault.variants(hands.cluster);

@@ -1,15 +1,16 @@
 /**
- * The rules of the checker about what came before. All are one comparison: a fact says that the log had a seq at some
- * moment, and what began later must not claim less.
+ * Checker rules for real-time order. They share one comparison: a fact states that the log had
+ * reached a seq at some time, and an operation that started later must not claim a lower seq.
  *
- * So appends at majority and linearizable reads are checked for linearizability without a search. That is sound because a
- * log gives every append its place for good: the only order that could explain a history is the order of the seqs, and a
- * read of length L can only stand between the appends L and L + 1. It is enough that this one order agrees with real time.
+ * This checks majority appends and linearizable reads for linearizability without a search. It is
+ * sound because the log fixes the position of every append: the only order that could explain a
+ * history is seq order, and a read of length L can only fall between appends L and L + 1. So it is
+ * enough that this order agrees with real time.
  */
 import { brief, type Finding, type History, type Read } from './history.ts';
 import type { Promises } from './promise.ts';
 
-/** A fact or a claim; those of one scope are compared. */
+/** A fact or a claim. Only points with the same scope are compared. */
 interface Point {
   readonly at: number;
   readonly seq: number;
@@ -34,7 +35,7 @@ function contradictions(name: string, facts: Point[], claims: Point[]): Finding[
   });
 }
 
-/** When each append was sent that is in the log, and where it is. */
+/** The send time and final seq of every append that is in the log. */
 function sendsIn({ appends }: History, seqOf: ReadonlyMap<string, number>): Point[] {
   return appends.flatMap(({ texts, firstSentAt }) => {
     const seq = seqOf.get(texts[0] as string);
@@ -42,7 +43,7 @@ function sendsIn({ appends }: History, seqOf: ReadonlyMap<string, number>): Poin
   });
 }
 
-/** If one append was answered before another was sent, it comes first in the log. */
+/** If an append returned before another was sent, it comes first in the log. */
 export function reorders(history: History, seqOf: ReadonlyMap<string, number>): Finding[] {
   const answers = history.appends.flatMap(({ texts, receipts }) => {
     const seq = seqOf.get(texts[0] as string);
@@ -56,15 +57,15 @@ export function reorders(history: History, seqOf: ReadonlyMap<string, number>): 
   return contradictions('reorder', answers, sendsIn(history, seqOf));
 }
 
-/** After how long an answer is late that the master knew when the request came, in ms; machines are slow at times. */
+/** The limit for a response that should be immediate, in ms. It allows for slow machines. */
 const HELD_UP_MS = 2000;
 
 /**
- * An append whose answer is known is told so at once, though others of its group wait: as long as the master is the same, and
- * was not stopped, and all nodes go on that held it.
+ * An append whose result is already known gets its response immediately, even if others in its bulk
+ * request wait. This holds unless the master restarted or was frozen, or a node was killed.
  */
 export function heldUp({ knowns, kills, outages, recoveries, master }: History): Finding[] {
-  // Of members another one may have become the master.
+  // With elections, the master may have changed.
   if (master === null) return [];
   const stops = outages.filter(({ node }) => node === master);
   return knowns.flatMap(({ what, since, sentAt, at }) => {
@@ -76,7 +77,7 @@ export function heldUp({ knowns, kills, outages, recoveries, master }: History):
   });
 }
 
-/** In one run of a node and under one epoch the log only grows, and so does what it shows as committed. */
+/** Within one incarnation and epoch, neither a node's log nor its committed prefix shrinks. */
 export function shrunkReads(promises: Promises): Finding[] {
   const points = promises
     .readsByEpoch()
@@ -88,7 +89,9 @@ export function shrunkReads(promises: Promises): Finding[] {
   return contradictions('non-monotone read', points, claims);
 }
 
-/** A node that a receipt names shows the entry to every later reader, in the same incarnation and epoch. */
+/**
+ * A node listed in `acked` returns the entry to every later read in the same incarnation and epoch.
+ */
 export function untrueReceipts({ appends, kills }: History, promises: Promises): Finding[] {
   const endsOf = (node: string, isCounted: (kill: History['kills'][number]) => boolean) =>
     kills.filter((kill) => kill.node === node && isCounted(kill)).length;
@@ -120,7 +123,10 @@ const endOf = ({ node, at, length }: Read): Point => ({
   what: `${node} showed its end`,
 });
 
-/** A linearizable read shows all that a majority had acknowledged, and all that was read so, before it was sent. */
+/**
+ * A linearizable read includes everything that a majority had acknowledged, or that another
+ * linearizable read had returned, before it was sent.
+ */
 export function staleReads({ appends, reads }: History, promises: Promises): Finding[] {
   const acknowledged = appends.flatMap((append) =>
     append.receipts
@@ -137,7 +143,7 @@ export function staleReads({ appends, reads }: History, promises: Promises): Fin
   return contradictions('stale read', [...acknowledged, ...shown], claims);
 }
 
-/** No read shows as committed what was sent after the read had ended. */
+/** No read returns as committed an append that was sent after the read ended. */
 export function earlyReads(
   history: History,
   promises: Promises,

@@ -1,17 +1,19 @@
 /**
- * Which acknowledged entries must be there at the end. THE PROMISE: an entry acknowledged at a majority or
- * more is never missing, as long as never more than m-1 nodes are without their memory at once, and one
- * fixed master runs at a time. A node that was paused, late or cut off is no excuse.
+ * Decides which acknowledged entries must be in the final log.
  *
- * At a smaller `w`, or if the faults went beyond that, elected masters promise nothing. Of a fixed master an entry may be
- * lost only if every node that its receipt names has lost its memory since, or was out of reach of a recovery since; with
- * disks never.
+ * The guarantee: an entry that a majority has acknowledged is never lost within the fault model.
+ * That is, at most majority - 1 nodes have lost their memory at once, and only one fixed master
+ * runs at a time. A paused, slow or partitioned node does not justify a loss.
  *
- * Nodes show a prefix of the master's log, so a node that holds seq 9 holds 1 to 8 as well, and a receipt
- * for seq 9 renews the promise of all before it. Without that, a run in which every node dies once
- * would promise nothing. So for each recovery there is a watermark: the last seq for which some
- * receipt of an earlier run names a node that has been there, whole and in reach, ever since. Up
- * to it the new master must have everything that the old one had.
+ * For a smaller `w`, or outside the fault model, elected masters guarantee nothing. With a fixed
+ * master in memory, an entry may then be lost only if every node in its receipt has since lost its
+ * memory or been unreachable during a recovery. With a fixed master on disk, it is never lost.
+ *
+ * Every node stores a prefix of the master's log, so a receipt for seq 9 renews the guarantee for
+ * seqs 1 to 8. Without that, a run in which every node dies once would guarantee nothing. Each
+ * recovery therefore has a watermark: the last seq for which a receipt from an earlier incarnation
+ * lists a node that has stayed up and reachable ever since. Up to the watermark, the new master
+ * must have every entry that the old one had.
  */
 import {
   type Append,
@@ -24,9 +26,9 @@ import {
 
 export class Promises {
   readonly #history: History;
-  /** Of each incarnation of the master after the first: the last seq it must have from those before. */
+  /** By master incarnation after the first: the last seq that it must recover. */
   readonly #watermarks = new Map<number, number>();
-  /** By seq and text: in which of its incarnations a master showed that last. */
+  /** By seq and text: the last incarnation of the master that returned this entry. */
   readonly #shownIn = new Map<string, number>();
 
   constructor(history: History) {
@@ -43,7 +45,7 @@ export class Promises {
     }
   }
 
-  /** The first receipt of this append that must be true at the end; null if none must. */
+  /** The append's first receipt that the final log must match; null if the append may be lost. */
   strictReceipt(append: Append): Receipt | null {
     const holding = append.receipts.filter(({ acked }) => acked.length > 0);
     const { mode, master } = this.#history;
@@ -53,14 +55,14 @@ export class Promises {
     return holding.find(isStrict) ?? null;
   }
 
-  /** Whether the promise covers it. */
+  /** Whether the majority guarantee covers this receipt. */
   isCommitted({ firstSentAt }: Append, receipt: Receipt): boolean {
     return isHeldByMajority(receipt) && this.isKept(firstSentAt);
   }
 
   /**
-   * Whether the faults kept within the promise for what was committed at `at`: from a moment before that, when all nodes
-   * had the same log, to `until`.
+   * Whether the faults stayed within the fault model for entries committed at `at`, from the last
+   * convergence before `at` up to `until`.
    */
   isKept(at: number, until = Number.POSITIVE_INFINITY): boolean {
     const { agreements, voids } = this.#history;
@@ -68,21 +70,23 @@ export class Promises {
     return !voids.some((moment) => moment >= since && moment <= until);
   }
 
-  /** The reads of what is committed that the promise covers. */
+  /** The majority and linearizable reads that the guarantee covers. */
   committedReads(): Read[] {
     return this.#history.reads.filter(({ concern, at }) => concern !== 'local' && this.isKept(at));
   }
 
   /**
-   * The reads whose epoch tells which log they are of. Of members that are those of what is committed: two elected masters
-   * may have taken the same epoch.
+   * The reads whose epoch identifies their log. With elections this excludes local reads, because
+   * two elected masters may share an epoch.
    */
   readsByEpoch(): Read[] {
     const { reads, master } = this.#history;
     return reads.filter(({ concern }) => master !== null || concern !== 'local');
   }
 
-  /** Whether a node may have lost, at this moment, what it had shown: another master may have had less. */
+  /**
+   * Whether a node may have truncated entries by this time, because a new master had a shorter log.
+   */
   mayHaveCut(at: number): boolean {
     const { master, recoveries } = this.#history;
     return master === null || recoveries.some(({ from }) => from < at);
@@ -94,7 +98,10 @@ export class Promises {
     return [...this.#watermarks].every(([later, mark]) => later <= since || last <= mark);
   }
 
-  /** The last seq for which a receipt of an earlier incarnation names a secondary that still had it in this recovery. */
+  /**
+   * The last seq for which a receipt from an earlier incarnation lists a secondary that still
+   * stored the entry during this recovery.
+   */
   #watermarkOf({ incarnation, to }: Recovery): number {
     const { nodes, master, recoveries, kills, outages, appends } = this.#history;
     const secondaries = nodes.filter((node) => node !== master);
@@ -126,9 +133,9 @@ export class Promises {
   }
 
   /**
-   * Since when the named nodes hold the entry, as late as is certain. A node may have acknowledged,
-   * and died, while the client waited for others; the master can only know when it hears of the
-   * node's next incarnation. At an agreement it has.
+   * The latest time at which the listed nodes are known to have stored the entry. A node may have
+   * acknowledged and died while the client waited for other nodes. The master learns of that only
+   * from the node's next incarnation, which it has seen by the next convergence.
    */
   #heldSince({ firstSentAt }: Append, { at }: Receipt): number {
     return Math.max(firstSentAt, this.#history.agreements.findLast((moment) => moment <= at) ?? 0);

@@ -6,7 +6,7 @@ import { openRaw } from '../support/raw.ts';
 import { waitFor } from '../support/wait.ts';
 import { FaultyProxy, type LinkFault, reset, type Strength } from './proxy.ts';
 
-/** A server that records and sends back what it gets, a proxy in front of it, and a client of the proxy. */
+/** Starts a recording echo server and a proxy in front of it. */
 async function echo(t: TestContext): Promise<{ proxy: FaultyProxy; seen: () => string }> {
   let seen = '';
   const sockets = new Set<Socket>();
@@ -29,7 +29,7 @@ async function echo(t: TestContext): Promise<{ proxy: FaultyProxy; seen: () => s
   return { proxy, seen: () => seen };
 }
 
-/** A connection that worked, and then met a fault. */
+/** Opens a connection, checks that it works, and then injects a fault. */
 async function disturbed(t: TestContext, fault: LinkFault, strength: Partial<Strength> = {}) {
   const { proxy, seen } = await echo(t);
   const client = openRaw(t, proxy);
@@ -109,7 +109,7 @@ describe('the faulty proxy', () => {
     const text = '0123456789'.repeat(10);
     client.socket.write(text);
     await waitFor('all of it', () => client.received === `before.${text}`);
-    // Some of the fifty may arrive together.
+    // Some of the 50 chunks may be coalesced.
     assert(drops > 5, `all came in ${drops} pieces`);
   });
 

@@ -1,11 +1,11 @@
 /**
- * A TCP proxy that breaks the bytes between two nodes, as a network would, or worse. A fault counts
- * for all connections, the present and the new; `heal` ends it, and with it every connection that
- * lived under it, for a stream that lost bytes must not go on as if it had not.
+ * A TCP proxy that injects network faults between two nodes. A fault applies to existing and new
+ * connections. `heal` ends it and closes those connections, because a stream that has lost bytes
+ * must not continue.
  *
- * TCP without TLS has no integrity of its own: a flipped bit could turn one frame into another frame
- * just as good, and no protocol on top of it could tell. So garbage here is made of bytes that are
- * never valid UTF-8 (0xff, 0xfe): what they touch is neither JSON nor HTTP any more, whatever it was.
+ * TCP without TLS does not protect integrity: a flipped bit could turn one valid frame into
+ * another, which no protocol above it could detect. So corruption uses bytes that are never valid
+ * UTF-8 (0xff, 0xfe), and the affected data is neither valid JSON nor valid HTTP.
  */
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Dice } from '../lib/support.ts';
 import { freePort } from '../support/port.ts';
 
-/** What the proxy can do to connections. */
+/** The faults that the proxy can inject. */
 export const LINK_FAULTS = [
   'delay',
   'cut',
@@ -26,20 +26,20 @@ export const LINK_FAULTS = [
 ] as const;
 export type LinkFault = (typeof LINK_FAULTS)[number];
 
-/** How strong a fault is; each kind looks at its own number. */
+/** Fault parameters. Each fault uses only its own field. */
 export interface Strength {
-  /** `delay`: how late every byte arrives, in ms. */
+  /** `delay`: the added latency in each direction, in ms. */
   readonly delayMs: number;
-  /** `drip`: so many bytes every `DRIP_INTERVAL_MS`. */
+  /** `drip`: bytes forwarded per `DRIP_INTERVAL_MS`. */
   readonly dripBytes: number;
-  /** `garbage`: how many of the chunks of bytes are spoiled, 0..1. */
+  /** `garbage`: the fraction of chunks that are corrupted, 0..1. */
   readonly garbageRate: number;
 }
 
 const DEFAULT_STRENGTH: Strength = { delayMs: 200, dripBytes: 3, garbageRate: 0.5 };
 const DRIP_INTERVAL_MS = 5;
 
-/** As strong as chance has it. */
+/** Random fault parameters. */
 export function drawStrength(dice: Dice): Strength {
   return {
     delayMs: dice.integer(50, 1200),
@@ -48,7 +48,7 @@ export function drawStrength(dice: Dice): Strength {
   };
 }
 
-/** Never part of UTF-8, whatever stands around them. */
+/** Invalid UTF-8 in any context. */
 const GARBAGE = Buffer.from([0xff, 0xfe, 0xff, 0xff]);
 
 type Direction = 'there' | 'back';
@@ -65,7 +65,7 @@ export class FaultyProxy {
   #fault: LinkFault | null = null;
   #strength = DEFAULT_STRENGTH;
 
-  /** @param random draws which chunks are spoiled, and how */
+  /** @param random decides which chunks are corrupted, and how */
   constructor(targetPort: number, random: () => number = Math.random) {
     this.#targetPort = targetPort;
     this.#random = random;
@@ -79,32 +79,32 @@ export class FaultyProxy {
     return this;
   }
 
-  /** Refuses connections until `listen`, as the machine of a node does whose process has ended. */
+  /** Refuses connections until the next `listen`, like a host whose process has exited. */
   refuse(): void {
     this.#server.close();
   }
 
-  /** How many connections pass through now. */
+  /** The number of open connections. */
   get connections(): number {
     return this.#pairs.size;
   }
 
   /**
-   * Leads new connections to another port, as when an address passes to another machine while somebody connects; those
-   * that stand stay where they are.
+   * Sends new connections to another port, as when an address is reassigned to another machine.
+   * Existing connections are not affected.
    */
   leadTo(port: number): void {
     this.#targetPort = port;
   }
 
-  /** Switches a fault on, in the place of another. */
+  /** Injects a fault, replacing the current one. */
   disturb(fault: LinkFault, strength: Partial<Strength> = {}): void {
     this.#fault = fault;
     this.#strength = { ...DEFAULT_STRENGTH, ...strength };
     if (fault === 'cut' || fault === 'reset') for (const pair of this.#pairs) this.#end(...pair);
   }
 
-  /** Ends the fault and the connections it had. */
+  /** Ends the fault and closes the affected connections. */
   heal(): void {
     if (this.#fault === null) return;
     for (const pair of this.#pairs) this.#end(...pair);
@@ -137,7 +137,7 @@ export class FaultyProxy {
     far.once('close', end);
   }
 
-  /** Carries the bytes of one direction, in order. */
+  /** Forwards the bytes of one direction, in order. */
   #join(from: Socket, to: Socket, direction: Direction): void {
     let carried = Promise.resolve();
     let waiting = 0;
@@ -159,7 +159,7 @@ export class FaultyProxy {
     from.on('end', () => carry(passEnd));
   }
 
-  /** Passes one chunk as the fault of this moment has it. */
+  /** Forwards one chunk, applying the current fault. */
   async #pass(chunk: Buffer, arrivedAt: number, to: Socket, direction: Direction): Promise<void> {
     if (this.#swallows(direction)) return;
     if (this.#fault === 'delay') {
@@ -190,7 +190,7 @@ export class FaultyProxy {
     }
   }
 
-  /** The chunk with garbage somewhere in it: put between its bytes, or in their place. */
+  /** Inserts garbage into the chunk, or overwrites part of it, at a random position. */
   #spoiled(chunk: Buffer): Buffer {
     const at = Math.floor(this.#random() * chunk.length);
     const skipped = this.#random() < 0.5 ? 0 : GARBAGE.length;
@@ -206,15 +206,15 @@ export class FaultyProxy {
 }
 
 /**
- * Resets a connection. One that was ended is closed instead: libuv refuses to reset what is being
- * shut down, node then never closes it, and the process spins for ever where it should exit.
+ * Resets a connection. A half-closed socket is destroyed instead: libuv cannot reset a socket that
+ * is shutting down, Node then never closes it, and the process spins forever instead of exiting.
  */
 export function reset(socket: Socket): void {
   if (socket.writableEnded) socket.destroy();
   else socket.resetAndDestroy();
 }
 
-/** Writes; resolves when there is room for more, or nobody there any more. */
+/** Writes with backpressure: resolves when the socket has drained or closed. */
 function write(to: Socket, bytes: Buffer): void | Promise<void> {
   if (to.write(bytes) || to.destroyed) return;
   return new Promise((resolve) => {

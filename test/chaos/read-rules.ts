@@ -1,4 +1,4 @@
-/** The rules of the checker about the texts that readers saw while the run went on, by pages or as events. */
+/** Checker rules for the messages that list reads and tails returned during the run. */
 import {
   brief,
   differsAt,
@@ -11,13 +11,13 @@ import {
 import type { Promises } from './promise.ts';
 
 /**
- * In one run of a node and under one epoch no seq changes its text. (A new epoch may cut off what it does not share.) Under
- * one epoch of one master all nodes show the same.
+ * Within one incarnation and epoch, the text at a seq never changes. (A new epoch may truncate a
+ * divergent suffix.) Within one epoch of one master, all nodes return the same texts.
  */
 export function changedTexts({ master }: History, promises: Promises): Finding[] {
   const inOrder = promises.readsByEpoch().sort((a, b) => a.at - b.at);
   const epochOf = ({ logId, epoch }: Read) => `${logId}, epoch ${epoch}`;
-  // Two masters that both lost their memory may have taken the same epoch, one after the other.
+  // Two incarnations of an in-memory master may have used the same epoch, one after the other.
   const masters = new Map<string, Set<number>>();
   for (const read of inOrder) {
     if (read.node !== master) continue;
@@ -46,7 +46,7 @@ export function changedTexts({ master }: History, promises: Promises): Finding[]
   });
 }
 
-/** What is committed stays: whatever was read so is in the final log. */
+/** Every entry that was read as committed is in the final log. */
 export function changedCommits(promises: Promises, log: readonly string[]): Finding[] {
   return promises.committedReads().flatMap(({ node, concern, from, texts }) => {
     const index = differsAt(texts, log, from);
@@ -57,7 +57,7 @@ export function changedCommits(promises: Promises, log: readonly string[]): Find
   });
 }
 
-/** Nobody leaves out a message that no client had let go. */
+/** No read or tail reports an entry as trimmed unless a client requested that trim. */
 export function untrueTrims({ reads, tails, trims, isRetained }: History): Finding[] {
   const left = [
     ...reads.map(({ node, at, texts }) => ({ who: node, at, seq: texts.lastIndexOf(TRIMMED) + 1 })),
@@ -77,7 +77,7 @@ export function untrueTrims({ reads, tails, trims, isRetained }: History): Findi
   });
 }
 
-/** A tail is told every seq once and in order, but for what a reset takes back, and goes on where that says. */
+/** A tail receives every seq once and in order. After a reset it resumes at the reset's seq. */
 export function brokenTails({ tails }: History): Finding[] {
   return tails.flatMap(({ reader, told }) => {
     let last = 0;
@@ -94,15 +94,15 @@ export function brokenTails({ tails }: History): Finding[] {
 }
 
 /**
- * What was told is taken back only when another master may have had less. What is
- * committed is taken back only when those who break things did not keep within the promise.
+ * A tail is reset only if a new master may have had a shorter log. A committed tail is reset only
+ * if the faults exceeded the fault model.
  */
 export function needlessResets({ tails, mode }: History, promises: Promises): Finding[] {
   return tails.flatMap((tail) =>
     tail.told.flatMap((one) => {
       if (one.reset === undefined || one.reason === 'trimmed') return [];
       const { at, reset, reason } = one;
-      // A disk keeps its log; nothing of it becomes another one.
+      // On disk the log id never changes, so truncation is the only valid reason.
       const isPossible = promises.mayHaveCut(at) && (mode === 'memory' || reason === 'cut');
       const isKept = tail.isCommitted && promises.isKept(toldAt(tail, reset) ?? at, at);
       if (isPossible && !isKept) return [];
@@ -112,14 +112,15 @@ export function needlessResets({ tails, mode }: History, promises: Promises): Fi
   );
 }
 
-/** When a tail was told this seq, or what comes after it, first. */
+/** When a tail first received this seq or a later one. */
 function toldAt({ told }: Tail, seq: number): number | undefined {
   return told.find((one) => one.reset === undefined && one.seq >= seq)?.at;
 }
 
 /**
- * What a tail was not told to forget is in the log, at that seq: nothing was changed or left out in silence. And once the
- * faults are over it was told all. (What must not be lost is judged by the receipts.)
+ * Every entry that a tail received and no reset invalidated is in the final log at the same seq.
+ * Once the faults have ended, the tail has received the whole log. (Durability is checked through
+ * the receipts.)
  */
 export function untrueTails({ tails }: History, log: readonly string[]): Finding[] {
   return tails.flatMap(({ reader, log: told }) => {

@@ -1,4 +1,4 @@
-/** Readers that follow the log of each node by pages, and begin again when it may have changed. */
+/** Clients that poll each node's log page by page, and start over when it may have changed. */
 import type { Dice } from '../lib/support.ts';
 import type { ClientRun } from './clients.ts';
 import type { Cluster } from './cluster.ts';
@@ -7,7 +7,7 @@ import { type Answer, call, sleep } from './http.ts';
 
 const PAGE_MESSAGES = 1000;
 
-/** Follows the log of one node until the run is over: all that it has, or what is committed. */
+/** Polls one node until the run ends, for its whole log or for committed entries only. */
 export async function read(
   run: ClientRun,
   node: string,
@@ -30,8 +30,8 @@ export async function read(
       continue;
     }
     const { incarnation, epoch, texts, length } = page;
-    // A new incarnation or epoch may have another log, so it is read from the beginning. So is any other
-    // now and then, to check that nothing has changed.
+    // A new incarnation or epoch may have a different log, so reread it from the start. Otherwise
+    // reread from a random seq occasionally, to check that nothing has changed.
     const isNew = incarnation !== last?.incarnation || epoch !== last.epoch;
     if (from > 1 && (isNew || length < from - 1)) from = 1;
     else if (texts.length === 0 && dice.chance(0.02)) from = dice.integer(1, length + 1);
@@ -50,7 +50,7 @@ async function readPage(
   const incarnation = cluster.incarnation(node);
   const sentAt = now();
   const query = new URLSearchParams({ limit: String(PAGE_MESSAGES), readConcern: concern });
-  // Without `from` it begins with what is kept.
+  // Without `from`, the read starts at the first retained entry.
   if (from > 1) query.set('from', String(from));
   try {
     const headers = { prefer: 'wait=1' };
@@ -69,7 +69,7 @@ async function readPage(
   }
 }
 
-/** Which log an answer is of, and under which epoch. */
+/** The log id and epoch of a response. */
 export function logOf({ headers }: Pick<Answer, 'headers'>): Pick<Read, 'logId' | 'epoch'> {
   const name = headers['log-id'] as string | undefined;
   return {
@@ -78,7 +78,7 @@ export function logOf({ headers }: Pick<Answer, 'headers'>): Pick<Read, 'logId' 
   };
 }
 
-/** The whole log of a node, as it is now, with `TRIMMED` for what is not kept. */
+/** A node's current log, with `TRIMMED` in place of trimmed entries. */
 export async function wholeLog(cluster: Cluster, node: string): Promise<string[]> {
   return wholeLogOf(await call(`${cluster.url(node)}/messages`, { timeoutMs: 20_000 }));
 }

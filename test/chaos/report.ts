@@ -1,20 +1,20 @@
-/** What a run prints: how far it is, the table at its end, and what was found. */
+/** The output of a run: progress lines, the summary table and the violations. */
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { coverage, epochsIn, finalLog } from './checker.ts';
 import type { Append, Finding, History } from './history.ts';
 
-/** Findings of one name that are printed; the history has them all. */
+/** The maximum number of findings printed per name. */
 const PRINTED_MAX = 5;
 
 export interface Outcome {
   readonly history: History;
   readonly answers: ReadonlyMap<string, number>;
   readonly counts: ReadonlyMap<string, number>;
-  /** For how long this process itself did not get to run, at most: a busy machine, or a slow one. */
+  /** The longest event loop delay of the test process, in ms. It reveals a busy or slow machine. */
   readonly pauseMs: number;
-  /** How long a calm took at most until all agreed, in ms. */
+  /** The longest time to converge after a storm, in ms. */
   readonly calmMs: number;
   readonly findings: readonly Finding[];
   readonly logs: string;
@@ -84,7 +84,7 @@ function hasTravelled({ receipts, outcome }: Append): boolean {
   return outcome === 'acknowledged' && receipts.some(({ takenAt }) => takenAt !== undefined);
 }
 
-/** Prints what was found, by name, and where the rest is. */
+/** Prints the findings by name, and saves the history and the nodes' logs. */
 export function report({ history, findings, logs }: Outcome): void {
   for (const name of new Set(findings.map((finding) => finding.name))) {
     const list = findings.filter((finding) => finding.name === name);

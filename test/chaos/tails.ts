@@ -1,6 +1,6 @@
 /**
- * Readers that follow the log as events, which go away and come back with the last id they saw, as a browser does; and the
- * project's own client.
+ * Tails: SSE consumers that disconnect and resume with `Last-Event-ID`, as a browser does, and one
+ * that uses the project's client.
  */
 import { type LogReset, ReplicatedLogClient } from '../../src/client.ts';
 import type { Dice } from '../lib/support.ts';
@@ -13,7 +13,7 @@ import { logOf } from './readers.ts';
 
 interface Following extends Tail {
   readonly log: string[];
-  /** Of the last event. */
+  /** The id of the last event. */
   lastId: string;
 }
 
@@ -23,7 +23,7 @@ function begin({ history }: ClientRun, reader: string, isCommitted: boolean): Fo
   return tail;
 }
 
-/** Follows the log over many connections, each to one of these nodes, until the run is over. */
+/** Tails the log until the run ends, reconnecting repeatedly to a random one of these nodes. */
 export async function follow(
   run: ClientRun,
   nodes: readonly string[],
@@ -58,7 +58,8 @@ async function connect(run: ClientRun, node: string, tail: Following, forMs: num
   const { logId, epoch } = logOf(reader as Pick<Answer, 'headers'>);
   const isOneEpoch = Number(after?.headers['log-epoch'] ?? Number.NaN) === epoch;
   if (cluster.incarnation(node) !== incarnation || !isOneEpoch || reader.resets.length > 0) return;
-  // What was there when it asked belongs to the epoch that the headers name, as that is still the same.
+  // The epoch has not changed, so the entries that existed at connect time belong to the epoch in
+  // the headers.
   const length = Number(reader.headers['log-length']);
   const texts = tail.log.slice(next, length);
   if (texts.length === 0) return;
@@ -66,7 +67,7 @@ async function connect(run: ClientRun, node: string, tail: Following, forMs: num
   history.reads.push({ ...where, sentAt, at: now(), length, from: next + 1, texts });
 }
 
-/** Follows the log with the client, which goes from node to node by itself. */
+/** Tails the log with the client, which fails over between nodes automatically. */
 export async function followAll(run: ClientRun, names: readonly string[]): Promise<void> {
   const tail = begin(run, 'the tail of a client', false);
   const end = new AbortController();
@@ -88,14 +89,14 @@ export async function followAll(run: ClientRun, names: readonly string[]): Promi
   await watching;
 }
 
-/** Waits until all tails take this for the log, for as long as they may take; the checker names those that do not. */
+/** Waits until every tail has this log. A timeout is ignored: the checker reports lagging tails. */
 export async function caughtUp({ history }: ClientRun, log: readonly string[]): Promise<void> {
   const isThere = (tail: Tail) => tail.log.length === log.length && differsAt(tail.log, log) < 0;
   await waitFor('every tail', () => history.tails.every(isThere)).catch(() => {});
 }
 
-/** Adds what an event has told to the tail. */
-// biome-ignore lint/suspicious/noExplicitAny: the data of an event, which was held against its description
+/** Applies an event to the tail. */
+// biome-ignore lint/suspicious/noExplicitAny: event data, already validated against the OpenAPI schema
 function take({ texts, now }: ClientRun, tail: Following, id: string, type: string, data: any) {
   const { told, log } = tail;
   tail.lastId = id;

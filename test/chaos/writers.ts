@@ -1,7 +1,7 @@
 /**
- * Writers append unique texts, each with an idempotency key and until it is acknowledged, whatever
- * happens in between; a few try once, without a key. Many attempts share a request (`groups.ts`). Another client lets old
- * messages go.
+ * Writers append unique texts with an idempotency key and retry until acknowledged; a few appends
+ * have no key and are tried once. Many attempts are coalesced into bulk requests (`coalescer.ts`).
+ * A separate client trims the log.
  */
 import type { Dice } from '../lib/support.ts';
 import type { ClientRun } from './clients.ts';
@@ -17,7 +17,7 @@ import {
 import { type Answer, call, sleep } from './http.ts';
 import { MAX_MESSAGE_BYTES } from './kinds.ts';
 
-/** Appends one thing after another, or some at once, until the run closes. */
+/** Appends in a loop, one or several at a time, until the run is closing. */
 export async function write(run: ClientRun, client: string, dice: Dice): Promise<void> {
   for (let number = 1; !run.isClosing; number += 1) {
     while (run.isPaused && !run.isClosing) await sleep(10);
@@ -40,7 +40,10 @@ async function append(run: ClientRun, append: Append, dice: Dice): Promise<void>
   run.underWay -= 1;
 }
 
-/** Is always refused, beside others that wait. It is none of the appends, so it is a phantom if it gets into the log. */
+/**
+ * Sends an append that must be rejected, next to others that wait. It is not recorded as an append,
+ * so the checker reports a phantom if it reaches the log.
+ */
 async function appendTooMuch(run: ClientRun, w: WriteConcern, dice: Dice): Promise<void> {
   const { history, now } = run;
   const sentAt = now();
@@ -72,7 +75,7 @@ function drawAppend({ now }: ClientRun, name: string, w: WriteConcern, dice: Dic
   };
 }
 
-/** Tries those who take appends until one acknowledges. Some do not notice that, and ask again. */
+/** Retries at random nodes until acknowledged. One ack in ten is ignored, to test deduplication. */
 async function tryUntilAcknowledged(run: ClientRun, append: Append, dice: Dice): Promise<void> {
   while (!run.isOver) {
     const answer = await attempt(run, append, dice);
@@ -90,7 +93,7 @@ async function tryUntilAcknowledged(run: ClientRun, append: Append, dice: Dice):
   }
 }
 
-/** Without a key a second attempt would be another message. */
+/** Without a key, a retry would append a duplicate. */
 async function tryOnce(run: ClientRun, append: Append, dice: Dice): Promise<void> {
   const answer = await attempt(run, append, dice);
   if (answer === null) return;
@@ -102,7 +105,7 @@ function isDone(status: number): boolean {
   return status === 200 || status === 201;
 }
 
-/** What a good append may not be answered with, whatever happens to the nodes. */
+/** Statuses that a valid append must never get, under any fault. */
 function isImpossible(status: number): boolean {
   return status >= 300 && ![503, 504, 507].includes(status);
 }
@@ -120,7 +123,7 @@ async function attempt(run: ClientRun, append: Append, dice: Dice): Promise<Answ
     return answer;
   } catch {
     run.countAnswer('none');
-    return null; // No answer is an answer: it may be in the log, or not.
+    return null; // No response: the append may or may not be in the log.
   } finally {
     const known = { what: `the repeat of ${brief(append.texts[0])}`, sentAt, at: run.now() };
     if (acknowledged) run.history.knowns.push({ ...known, since: acknowledged.at });
@@ -139,12 +142,15 @@ function receiptOf({ status, body, ...asked }: Told, at: number): Receipt | null
   if (typeof body?.seq !== 'number' || !Array.isArray(body.acked)) return null;
   const { seq, epoch, acked, pending, count = 1 } = body;
   const { incarnation, takenAt } = asked;
-  // Another member may have passed it on.
+  // The request may have been forwarded. The master is first in `acked`.
   const [node = asked.node] = acked;
   return { status, seq, epoch, count, acked, pending, at, takenAt, node, incarnation };
 }
 
-/** Lets old messages go, again and again. An entry is kept while its append is repeated, for its key goes with it. */
+/**
+ * Trims the log repeatedly. Entries of appends that are still being retried are kept, because
+ * trimming also drops their keys.
+ */
 export async function trim(run: ClientRun, dice: Dice): Promise<void> {
   while (!run.isClosing) {
     await sleep(dice.integer(50, 500));

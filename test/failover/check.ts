@@ -1,4 +1,4 @@
-/** Plays a story on a new cluster, and ends the process: with 1 if the cluster breaks a promise. */
+/** Runs a scenario on a fresh cluster and exits, with 1 if a guarantee is violated. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { DockerCluster } from '../chaos/docker-cluster.ts';
@@ -7,10 +7,10 @@ import { LocalCluster } from '../chaos/local-cluster.ts';
 import { choiceIn } from '../support/settings.ts';
 import { Stage } from './stage.ts';
 
-/** How long a check may take, in ms, with building the image. */
+/** Deadline for a check in ms, including the image build. */
 const CHECK_MS_MAX = 600_000;
 
-/** The members of `make chaos`, but with the times that nodes have by default. d and e join when they are started. */
+/** The cluster of `make chaos`, with default timeouts. Nodes d and e join when they are started. */
 const UNHURRIED: Kind = {
   ...ELECTED,
   launch(node, members, urlOf) {
@@ -23,13 +23,16 @@ const UNHURRIED: Kind = {
 const PLACES = ['docker', 'local'] as const;
 type Place = (typeof PLACES)[number];
 
-/** In Docker where an engine answers and Compose is there. */
+/** `docker` if an engine and Compose are available, otherwise `local`. */
 export function dockerIfThere(): Place {
   const look = 'docker info && { docker compose version || docker-compose version; }';
   return spawnSync('sh', ['-c', look]).status === 0 ? 'docker' : 'local';
 }
 
-/** @param otherwise where the cluster runs if `WHERE` does not say */
+/**
+ * Runs a scenario and exits the process.
+ * @param defaultPlace where the cluster runs if `WHERE` is not set
+ */
 export async function check(
   title: string,
   otherwise: Place,
@@ -38,7 +41,7 @@ export async function check(
   const where = choiceIn('WHERE', PLACES, otherwise);
   const Cluster = where === 'docker' ? DockerCluster : LocalCluster;
   const cluster = await new Cluster(UNHURRIED, 'disk', 3).open(Math.random);
-  // Nodes and containers are removed when the process exits; a signal must let it.
+  // Nodes and containers are removed by exit handlers, which do not run on an unhandled signal.
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.once(signal, () => process.exit(130));
   setTimeout(() => {

@@ -1,9 +1,12 @@
-/** How three members become others: one joins, the master dies and is replaced by a new machine, and one is removed. */
+/**
+ * The membership scenario: a node joins, the master dies and is replaced by a new machine, and a
+ * member is removed.
+ */
 import assert from 'node:assert/strict';
 import { waitFor } from '../support/wait.ts';
 import { KILL_MS, listOf, type Stage } from './stage.ts';
 
-/** Rejects with the first violation. */
+/** Runs the scenario. Rejects with the first violation. */
 export async function playMembership(stage: Stage): Promise<void> {
   const { cluster } = stage;
   await stage.firstStart();
@@ -30,7 +33,7 @@ export async function playMembership(stage: Stage): Promise<void> {
   await stage.compare();
 }
 
-/** Starts a node with an empty disk that joins by itself. */
+/** Starts a node with an empty disk, which joins as a read replica. */
 async function join(stage: Stage, id: string, what = ''): Promise<void> {
   const { cluster, writer } = stage;
   stage.say(`${id}${what} starts with an empty disk, and is told only where others are (JOIN)`);
@@ -50,14 +53,14 @@ async function join(stage: Stage, id: string, what = ''): Promise<void> {
   );
 }
 
-/** Makes a reader a member, or a member none. */
+/** Promotes a read replica to a member, or removes a member. */
 async function change(stage: Stage, id: string, isMember: boolean): Promise<void> {
   const { writer, master } = stage;
   const method = isMember ? 'PUT' : 'DELETE';
   stage.say(`${id} ${isMember ? 'becomes a member' : 'is removed'} (${method} /members/${id})`);
   writer.measure();
   const members = await waitFor('most members to have the list', async () => {
-    // 202: it is written, and not certain yet.
+    // 202: the change is written but not committed yet.
     const { status, body } = await stage.operate(method, `/members/${id}`, [200, 202]);
     return status === 200 && body.members;
   });

@@ -1,7 +1,8 @@
 /**
- * The cluster of a check, what happens to it in any story, and what is told of it: each step prints what it did, who is the
- * master then, in which epoch, and for how long no append was acknowledged. The bounds are those of the contract. A busy
- * machine is given twice as long, and the longest pause that was seen while nothing happened to the master.
+ * The cluster of a check, with the steps that all scenarios share. Each step prints what it did,
+ * the resulting master and epoch, and how long no append was acknowledged. The bounds are the
+ * documented ones. To allow for a busy machine, a step fails only above twice its bound plus the
+ * longest pause seen under a stable master.
  */
 import assert from 'node:assert/strict';
 import { ReplicatedLogClient } from '../../src/client.ts';
@@ -10,9 +11,9 @@ import { call, operate } from '../chaos/http.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { Writer } from './writer.ts';
 
-/** How long appends may fail when a master dies, in ms. */
+/** The bound on write downtime after the master is killed, in ms. */
 export const KILL_MS = 2000;
-/** How many times as long a busy machine is given. */
+/** The multiple of a bound that a busy machine is allowed. */
 const PATIENCE = 2;
 
 interface Master {
@@ -23,13 +24,13 @@ interface Master {
 export class Stage {
   readonly cluster: Cluster;
   readonly writer: Writer;
-  /** Those that count now. */
+  /** The current voting members. */
   members: readonly string[];
   master: Master = { id: 'a', epoch: 0 };
-  /** Members that do not answer. */
+  /** Members that are down or unreachable. */
   readonly #away = new Set<string>();
   #step = 0;
-  /** The longest pause of appends while nothing happened to the master, in ms. */
+  /** The longest gap between acknowledged appends under a stable master, in ms. */
   #ordinaryMs = 0;
 
   constructor(cluster: Cluster) {
@@ -38,7 +39,7 @@ export class Stage {
     this.writer = new Writer(cluster);
   }
 
-  // --- steps -----------------------------------------------------------------------------------------
+  // --- steps -----------------------------------------------------------------------------------
 
   async firstStart(): Promise<void> {
     this.say('a, b and c start for the first time, with empty disks');
@@ -52,7 +53,7 @@ export class Stage {
     await this.whole();
   }
 
-  /** Does something to the master, and waits for another one. Returns who it was. */
+  /** Injects a fault into the master and waits for a new master. Returns the old master's id. */
   async loseMaster(hurt: (id: string) => Promise<unknown>, boundMs: number): Promise<string> {
     const { id } = this.master;
     this.writer.measure();
@@ -69,14 +70,14 @@ export class Stage {
     await this.writer.acknowledgedIn(this.master.epoch);
   }
 
-  /** Ends the master, waits for another one, and starts it again. */
+  /** Stops the master, waits for a new one, and restarts the old one. */
   async restartMaster(signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL', boundMs = KILL_MS): Promise<void> {
     const lost = await this.loseMaster((id) => this.cluster.end(id, signal), boundMs);
     this.say(`${lost} is started again`);
     await this.comeBack(lost, () => this.cluster.start(lost));
   }
 
-  /** Lets a member come back; it must follow, and change nothing. */
+  /** Brings a member back. It must follow the current master without causing an election. */
   async comeBack(id: string, start: () => Promise<void>): Promise<void> {
     const { epoch } = this.master;
     this.writer.measure();
@@ -93,7 +94,7 @@ export class Stage {
     );
   }
 
-  /** Every acknowledged append is on every member once, in the order in which it was made. */
+  /** Checks that every member has every acknowledged append exactly once and in order. */
   async compare(): Promise<void> {
     this.say('The client stops, and what it was told is compared with the logs of all members');
     await this.writer.stop();
@@ -119,9 +120,9 @@ export class Stage {
     );
   }
 
-  // --- what the members say -------------------------------------------------------------------------
+  // --- cluster state ---------------------------------------------------------------------------
 
-  /** Waits until all that are up name one master, of a later epoch than this one. */
+  /** Waits until all reachable members report the same master, in an epoch above `epoch`. */
   agreed(epoch: number): Promise<Master> {
     return waitFor('one master that all others follow', async () => {
       const views = await Promise.all(this.#present.map((id) => this.health(id)));
@@ -134,7 +135,9 @@ export class Stage {
     });
   }
 
-  /** Waits until all are there, complete and Healthy, so that the next one may be lost. */
+  /**
+   * Waits until all members are up, complete and Healthy, so that any one of them may fail next.
+   */
   async whole(): Promise<void> {
     await waitFor('all members to be complete', async () => {
       const views = await Promise.all(this.members.map((id) => this.health(id)));
@@ -150,7 +153,7 @@ export class Stage {
     return answer?.body;
   }
 
-  /** Asks the master as an operator; fails unless it answers with one of these statuses. */
+  /** Sends an operator request to the master. Fails unless the status is one of `statuses`. */
   async operate(method: string, path: string, statuses: readonly number[], body?: object) {
     const answer = await operate(
       this.cluster.url(this.master.id) + path,
@@ -181,13 +184,13 @@ export class Stage {
     return this.members.filter((id) => !this.#away.has(id));
   }
 
-  // --- words -----------------------------------------------------------------------------------------
+  // --- output ----------------------------------------------------------------------------------
 
   who(): string {
     return `${this.master.id} (epoch ${this.master.epoch})`;
   }
 
-  /** Tells for how long appends failed, and fails if that was too long. */
+  /** Prints the write downtime, and fails if it was too long. */
   tellPause(boundMs: number): void {
     const { longestMs } = this.writer;
     const isLate = longestMs > boundMs;
@@ -210,5 +213,5 @@ export class Stage {
   }
 }
 
-/** For people: `a, b and c`. */
+/** Formats ids as `a, b and c`. */
 export const listOf = (ids: readonly string[]) => new Intl.ListFormat('en-GB').format(ids);

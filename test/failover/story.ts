@@ -1,13 +1,16 @@
-/** What happens to three members that stay the same: a master dies, hangs, is cut off, hands over; a disk is lost; all stop. */
+/**
+ * The failover scenario, on three fixed members: the master is killed, hangs, is partitioned and
+ * transfers leadership; a disk is lost; all nodes restart.
+ */
 import assert from 'node:assert/strict';
 import { Dice } from '../lib/support.ts';
 import type { Stage } from './stage.ts';
 
-/** How long appends may fail, in ms. */
+/** Bounds on write downtime, in ms. */
 const HANG_MS = 6000;
 const HANDOVER_MS = 300;
 
-/** Rejects with the first violation. */
+/** Runs the scenario. Rejects with the first violation. */
 export async function playFailover(stage: Stage): Promise<void> {
   const { cluster } = stage;
   await stage.firstStart();
@@ -33,7 +36,7 @@ export async function playFailover(stage: Stage): Promise<void> {
   await stage.compare();
 }
 
-/** Nobody hears the master any more, nor does it hear others. */
+/** Partitions the master from all other members, in both directions. */
 async function cutOff(stage: Stage): Promise<void> {
   const { cluster, master } = stage;
   stage.say(`The master, ${master.id}, is cut off from the others`);

@@ -1,6 +1,6 @@
 /**
- * A client that appends without pause, one message after the other, each at `majority`, and knows for how long none was
- * acknowledged.
+ * A client that appends continuously, one message at a time at `majority`, and measures the longest
+ * gap between acknowledgements.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from '../../src/client.ts';
@@ -13,15 +13,15 @@ export interface Acknowledged {
   readonly epoch: number;
 }
 
-/** After so long an attempt is given up, and made at another member, in ms. */
+/** Timeout of one attempt before it is retried at another member, in ms. */
 const ATTEMPT_MS = 500;
-/** At most between attempts, in ms. */
+/** The maximum backoff between attempts, in ms. */
 const RETRY_MS = 10;
-/** Between two appends, so that a minute does not fill the log. */
+/** Delay between appends in ms, so that a one-minute run does not fill the log. */
 const PACE_MS = 3;
 
 export class Writer {
-  /** In the order in which they were acknowledged. */
+  /** In order of acknowledgement. */
   readonly acknowledged: Acknowledged[] = [];
   readonly #client: ReplicatedLogClient;
   #isStopped = false;
@@ -43,17 +43,17 @@ export class Writer {
     });
   }
 
-  /** Begins to measure anew. */
+  /** Resets `longestMs`. */
   measure(): void {
     this.#longestMs = 0;
   }
 
-  /** The longest time without an acknowledged append since `measure`, in ms. */
+  /** The longest time without an acknowledged append since `resetMeasurement`, in ms. */
   get longestMs(): number {
     return Math.round(Math.max(this.#longestMs, performance.now() - this.#lastAt));
   }
 
-  /** Waits until an append is acknowledged that was made in this epoch or a later one. */
+  /** Waits for a new acknowledgement from this epoch or a later one. */
   async acknowledgedIn(epoch: number): Promise<void> {
     const count = this.acknowledged.length;
     await waitFor(`an append that is acknowledged in epoch ${epoch}`, () => {
@@ -62,7 +62,7 @@ export class Writer {
     });
   }
 
-  /** Waits for the append that is being made, and ends. */
+  /** Waits for the pending append and stops. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#done;

@@ -1,4 +1,4 @@
-/** Members that elect their master: clients need not know who it is, also while it dies. */
+/** Request forwarding with elections: clients may send to any member, even during a failover. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { clientOf } from '../client/support.ts';
@@ -60,7 +60,7 @@ describe('a member that is not the master', () => {
     const [, master, ...others] = await startElected(t);
     const client = clientOf(others);
     let sent = 0;
-    // Half of them bring no key, and the others share the requests of a client.
+    // Half of the writers send no key; the others share one client's bulk requests.
     const writers = range(1, 8).map(async (writer) => {
       for (const i of range(1, 25)) {
         const message = `${writer}-${i}`;

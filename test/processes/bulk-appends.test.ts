@@ -23,7 +23,7 @@ import { range } from '../support/range.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { startElected } from './elections-support.ts';
 
-/** Sends these appends in one request; returns the lines of the answer, in the order of the appends. */
+/** Sends a bulk request and returns the response lines, sorted by append index. */
 async function linesOf({ url }: { readonly url: string }, body: object, headers = {}) {
   const { status, body: text } = await post(`${url}/appends`, body, headers);
   assert.equal(status, 200, JSON.stringify(text));
@@ -81,7 +81,7 @@ describe('POST /appends', () => {
     await appended(master, { message: 'a' }, { 'idempotency-key': 'a' });
     await setFaults(s1, { errorRate: 1 });
     const all = (texts: string[]) => linesOf(master, { messages: texts, keys: texts });
-    // The repeat parts two runs, of which only one may wait.
+    // The duplicate splits the request into two runs, and only one of them may wait.
     const first = all(['b', 'a', 'c']);
     await waitFor('one to wait', async () => (await health(master)).waiting === 1);
     const statuses = (lines: { status: number }[]) => lines.map(({ status }) => status);
@@ -130,7 +130,7 @@ describe('POST /appends', () => {
   });
 });
 
-/** The paths of the client's requests that append; each is sent when `hold` has resolved. */
+/** Records the paths of the client's POST requests. Each is sent once `beforeSend` has resolved. */
 function watchCalls(t: TestContext, hold = (_path: string): unknown => null): string[] {
   const [paths, { fetch }] = [[] as string[], globalThis];
   t.mock.method(globalThis, 'fetch', async (url: string, init: RequestInit) => {
@@ -146,7 +146,7 @@ describe('append() at the same time', () => {
     const client = clientOf([master]);
     const calls = watchCalls(t);
     const texts = Array.from({ length: 25_000 }, (_, i) => `${i}`);
-    // One that waits for other nodes may be asked again.
+    // w=1, because an append that waits for other nodes may be retried.
     const receipts = await Promise.all(texts.map((text) => client.append(text, { w: 1 })));
     assert.deepEqual(
       receipts.map(({ seq }) => seq),
@@ -299,7 +299,7 @@ describe('members that pass appends on', () => {
   it('are told of all appends at once that they have asked a node that is not the master', async (t) => {
     const [, master, other] = await startElected(t);
     await appended(master, { message: 'a', w: 'all' }, { 'idempotency-key': 'a' });
-    // It knows the first key, so it might look at each by itself.
+    // The member knows the first key, but must not handle the appends separately.
     const body = { messages: ['a', 'b'], keys: ['a', 'b'] };
     await is('421 not-master', post(`${other.url}/appends`, body, { [FORWARDED]: '1' }));
   });

@@ -1,4 +1,4 @@
-/** The command `replicated-log` against real nodes: what it prints, and with what it exits. */
+/** The `replicated-log` command against real nodes: its output and exit codes. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,13 +21,13 @@ const valuesIn = (output: string) =>
     .split('\n')
     .map((line) => JSON.parse(line));
 
-/** Runs the command with these variables. */
+/** Runs the command with these environment variables. */
 function runWith(t: TestContext, variables: NodeJS.ProcessEnv, ...args: string[]) {
   const { command, env } = programOf('cli');
   return new CommandRun(t, [...command, ...args], { ...env, ...variables });
 }
 
-/** Runs a line of the shell, in which `"$0" "$@"` is the command. */
+/** Runs a shell line in which `"$0" "$@"` is the command. */
 function inShell(t: TestContext, variables: NodeJS.ProcessEnv, line: string) {
   const { command, env } = programOf('cli');
   return new CommandRun(t, ['sh', '-c', line, ...command], { ...env, ...variables }).ended;
@@ -90,7 +90,7 @@ describe('the command', () => {
       assert.equal((await messages(master)).length, first);
 
       writeFileSync(file, `${text}ü`);
-      // A shell may have read a part of it.
+      // The shell may already have consumed part of the file.
       const { code, errors } = await shell(
         '{ dd bs=9 count=1 >&2 2>/dev/null; "$0" "$@" append -; } <"$FILE"',
       );
@@ -138,7 +138,7 @@ describe('the command', () => {
       ];
       const checks = failures.map(async ([line, wanted, said]) => {
         const { code, errors } = await run(line.split(' '), Buffer.of(0xff, 0x0a)).ended;
-        // A busy machine may be told of, too.
+        // On a busy machine, stderr may also have "still waiting" notices.
         const first = errors.split('\n').find((one) => !one.includes(': still '));
         const prefix = line.endsWith('--json') ? '' : 'replicated-log: ';
         assert.deepEqual([code, first], [wanted, prefix + said], line);
@@ -153,7 +153,7 @@ describe('the command', () => {
       const [head, tail, idle, watch, full, closed, terminal] = await Promise.all([
         shell('{ "$0" "$@" read; echo $? >&2; } | head -n 1'),
         shell('{ "$0" "$@" tail --from 1; echo $? >&2; } | head -n 1'),
-        // Nothing more comes, so no write tells that nobody reads.
+        // No further message arrives, so no failed write reveals that the pipe is closed.
         shell('{ "$0" "$@" tail; echo $? >&2; } | head -n 1'),
         shell('{ "$0" "$@" health --watch; echo $? >&2; } | head -c 4'),
         shell('"$0" "$@" read >/dev/full'),
@@ -176,7 +176,7 @@ describe('the command', () => {
 
     await suite.test('tells how all nodes are', async () => {
       const nodes = [master, s1, nowhere];
-      // A busy machine misses heartbeats, and then the master takes no appends for a moment.
+      // A busy machine misses heartbeats, which makes the master read-only for a moment.
       const view = await waitFor('a cluster that takes appends', async () => {
         const { code, output } = await runCommand(suite, nodes, ['health', '--json']).ended;
         return code === 0 && JSON.parse(output);
@@ -198,7 +198,7 @@ describe('the command', () => {
     await suite.test('reads its settings as files and people write them', async () => {
       const REPLICATED_LOG_NODES = `"${master.url}/messages, 127.0.0.1:${s1.port}/"\r`;
       const run = runWith(suite, { REPLICATED_LOG_NODES }, 'health', '--json');
-      // Whether they answer in time does not matter here.
+      // It does not matter here whether the nodes respond in time.
       const { nodes } = JSON.parse((await run.ended).output);
       const urls = nodes.map(({ url }: { url: string }) => url);
       assert.deepEqual(urls.slice(0, 2), [master.url, s1.url]);
@@ -310,7 +310,7 @@ describe('the command', () => {
   });
 
   it('tells and changes who the members are', async (t) => {
-    // The master stays, however busy the machine is.
+    // Keep the same master, however busy the machine is.
     const shared = { CLUSTER_TOKEN, ELECTION_TIMEOUT_MS: 30_000 };
     const members = await startCalmMembers(t, shared);
     const [other] = members.others(await members.whole()) as [Member];

@@ -8,7 +8,7 @@ import { openRaw, rawAppend } from '../support/raw.ts';
 import { isBun } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
 
-/** The timer of a connection, as Linux reports it: its kind (2: keep-alive), and how many ms are left. */
+/** A connection's TCP timer from /proc/net/tcp: its kind (2: keep-alive) and the remaining ms. */
 function timerOf(localPort: number, remotePort: number): { kind: number; leftMs: number } | null {
   const port = (address = '') => Number.parseInt(address.slice(-4), 16);
   for (const line of readFileSync('/proc/net/tcp', 'utf8').split('\n').slice(1)) {
@@ -60,7 +60,7 @@ describe('connections that do not behave', () => {
       return told?.kind === 1 ? null : told;
     });
     assert.equal(timer.kind, 2, 'by TCP keep-alive');
-    // Ten times, a second apart.
+    // Ten probes, one second apart.
     assert(timer.leftMs <= TCP_KEEP_ALIVE_MS && TCP_KEEP_ALIVE_MS + 10_000 < 180_000);
   });
 

@@ -1,4 +1,4 @@
-/** The README's de-duplication exercise on real nodes. */
+/** The deduplication exercise from the docs, on real nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { appended, messages, request, setFaults } from '../support/client.ts';

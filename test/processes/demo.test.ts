@@ -1,4 +1,4 @@
-/** `replicated-log demo`: three nodes in one terminal, which leave nothing behind. */
+/** `replicated-log demo`: runs three nodes in one terminal and cleans up on exit. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it, type TestContext } from 'node:test';
@@ -8,7 +8,7 @@ import { freePorts } from '../support/port.ts';
 import { programOf } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
 
-/** Starts the demo at free ports, with these variables and arguments. */
+/** Starts the demo on free ports, with these environment variables and arguments. */
 async function startDemo(t: TestContext, variables = {}, ...args: string[]) {
   const port = await freePorts(3);
   const { command, env } = programOf('cli');

@@ -1,4 +1,7 @@
-/** SIGKILL at any instant: what was acknowledged is there after the restart, at its seq, once. */
+/**
+ * SIGKILL at a random time: after the restart, every acknowledged append is at its seq exactly
+ * once.
+ */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { call } from '../chaos/http.ts';
@@ -8,7 +11,7 @@ import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
 const ROUNDS = 5;
 const CONNECTIONS = 4;
-/** Between the acks a round waits for and its end, at random, in ms. */
+/** The maximum random delay between a round's last awaited ack and the kill, in ms. */
 const MORE_MS_MAX = 60;
 
 it('a master that is killed at any instant has every append it acknowledged', async (t) => {

@@ -175,7 +175,7 @@ describe('a directory that is taken away from a running node', () => {
     const told = await waitFor('s1 to notice', () => s1.events('disk-failed')[0]);
     assert.equal(await s1.exited(), 74);
     assert.match(told.reason as string, /s1\/log-\S+: was removed or moved away \(ENOENT\)/);
-    // After its master has filled it again, it acknowledges what it has.
+    // It acknowledges again once the master has replicated the log to it.
     const refilled = await cluster.secondary('s1');
     assert.deepEqual((await waiting).body.acked, ['master', 's1']);
     assert.deepEqual(await messages(refilled), ['a', 'b']);

@@ -1,4 +1,4 @@
-/** Members that lose their disks, and members that are configured with another list. */
+/** Members that lose their disks, and members that are configured with a different member list. */
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { describe, it } from 'node:test';
@@ -30,7 +30,7 @@ function recover({ url }: Member, body: object) {
 
 describe('a member whose disk was wiped', () => {
   it('is refilled and read, counts for no w until it is admitted, and counts then', async (t) => {
-    // Nobody is elected in this test, however long a member is paused.
+    // No election must occur in this test, however long a member is paused.
     const [members, master, wiped, other] = await startElected(t, { ELECTION_TIMEOUT_MS: 15_000 });
     assert.equal((await append(master, { messages: ['one', 'two'], w: 3 })).status, 201);
     await wiped.kill();
@@ -71,7 +71,7 @@ describe('a member that was removed', () => {
     removed.wipe();
     const change = await request(`${master.url}/members/${removed.id}`, { method: 'DELETE' });
     assert.equal(change.status, 200);
-    // The next master has never heard of it.
+    // The next master has never seen the removed node.
     await waitFor('another master', async () => {
       await members.handOver(master);
       return (await members.master()) !== master;
@@ -120,7 +120,7 @@ describe('POST /recovery', () => {
     const [kept, ...lost] = members.list as [Member, Member, Member];
     await Promise.all(members.list.map((member) => member.kill()));
     for (const member of lost) member.wipe();
-    // They are refilled slowly, and answer meanwhile: that is no reason to step down.
+    // They catch up slowly but keep responding, so the master must not step down.
     const slow = { FAULT_DELAY_MS: 5000 };
     await Promise.all([kept.start(), ...lost.map((member) => member.start(slow))]);
     const isBlocked = async () => {

@@ -1,6 +1,7 @@
 /**
- * A master that hangs while clients wait. When it wakes it has been replaced: it answers them 503 with the receipt, and
- * the same key at the new master appends once, whether that one has the entry or not.
+ * A master hangs while clients wait, and is replaced. When it resumes, it returns 503 with the
+ * receipt. A retry with the same key at the new master appends exactly once, whether or not the new
+ * master has the entry.
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
@@ -12,14 +13,17 @@ import { startElected } from './elections-support.ts';
 
 const KEY = { 'idempotency-key': '"once"' };
 
-/** A master with one message on all members, and two others. */
+/** Three members that all store one message. */
 async function started(t: TestContext) {
   const elected = await startElected(t);
   assert.equal((await append(elected[1], { message: 'first', w: 3 })).status, 201);
   return elected;
 }
 
-/** A keyed append for which the master waits, and which is on its disk; resolves with the promise of its answer. */
+/**
+ * Starts a keyed append and resolves, with the pending response, once it is on the master's disk
+ * and waiting for acks.
+ */
 async function waiting(master: Member, w: number) {
   const answer = append(master, { message: 'late', w }, KEY);
   answer.catch(() => {}); // A failure is reported where it is awaited.
@@ -33,7 +37,7 @@ async function waiting(master: Member, w: number) {
 describe('a master that hangs and wakes', () => {
   it('answers 503 fenced; the new master has the entry, and finds it by its key', async (t) => {
     const [members, old, b, c] = await started(t);
-    // It takes no frame until it has promised another master; the frames are stale then.
+    // c applies no frame until it has voted for another master, by which time the frames are stale.
     await setFaults(c, { delayMs: 60_000 });
     const { answer } = await waiting(old, 3);
     await allShow([b], 2);

@@ -1,4 +1,4 @@
-/** A master hands over to another member: by `POST /handover`, and when it is told to stop. */
+/** Leadership transfer, by `POST /handover` and on SIGTERM. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { allHave, append, appended, health, is, messages } from '../support/client.ts';
@@ -9,7 +9,9 @@ import { startElected } from './elections-support.ts';
 
 const TOKEN = 'the-token-of-members';
 
-/** A master hands over to nobody who seems to be away, and for no longer than an election may take. */
+/**
+ * A master does not transfer to a member that seems down, and gives up after the election timeout.
+ */
 const UNHURRIED = { ELECTION_TIMEOUT_MS: 15_000, HEARTBEAT_TIMEOUT_MS: 5000 };
 
 describe('POST /handover', () => {
@@ -32,7 +34,7 @@ describe('POST /handover', () => {
     const after = await append(target, { message: 'after' });
     assert.deepEqual([after.status, after.body.seq, after.body.epoch], [201, 22, body.epoch]);
 
-    // None is named: somebody else takes over. The master itself is named: nothing happens.
+    // Without a target, another member takes over. With the master as the target, nothing happens.
     const again = await members.handOver(target);
     assert.equal(again.status, 200);
     const third = await members.master();
@@ -50,7 +52,7 @@ describe('POST /handover', () => {
 
   it('is noticed by readers as soon as the stream of the old master ends', async (t) => {
     const [members, old] = await startElected(t, UNHURRIED);
-    // In silence it would look for another master only after this test.
+    // By timeout alone, the replica would look for a new master only after this test has ended.
     const patient = { ELECTION_TIMEOUT_MS: 10 * DEADLINE_MS };
     const reader = await startSecondary(t, { ...patient, NODE_ID: 'r', JOIN: old.url });
     await waitFor('the reader to have the log', async () => (await health(reader)).logId);
@@ -71,12 +73,13 @@ describe('POST /handover', () => {
     const answer = await append(master, { message: 'meanwhile' });
     const answeredAt = performance.now();
     const { status, body } = await handover;
-    // The two answers come over two connections, so either may be seen first. An append takes some ms.
+    // The responses use separate connections, so either may arrive first. An append takes a few ms.
     assert(answeredAt > overAt - 500, 'the append was answered before the handover was over');
     assert.deepEqual([status, body.type], [503, '/problems/handover-failed']);
     assert.match(body.detail, new RegExp(`^${target.id} `));
     assert.deepEqual([answer.status, answer.body.epoch], [201, 1], 'the old master goes on');
-    // The member may find the offer when it wakes: it asks the master first, which goes on.
+    // On resuming, the member may receive the old offer. It checks with the master first, which
+    // stays.
     target.wake();
     assert.equal(await members.whole(), master);
     assert.equal((await health(master)).epoch, 1);

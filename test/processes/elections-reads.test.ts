@@ -1,4 +1,7 @@
-/** Linearizable reads on every member, also while the master hangs or cannot be sure that it is the master. */
+/**
+ * Linearizable reads on every member, including while the master hangs or cannot confirm its
+ * leadership.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { READ_WAIT_MS } from '../../src/lib/http/limits.ts';
@@ -32,7 +35,7 @@ describe('a linearizable read', () => {
   });
 
   it('gives up in time while the master hangs; the next master confirms it', async (t) => {
-    // Time enough to ask while it is still taken for the master.
+    // Long enough to send the reads while the other members still follow the paused master.
     const [members, master] = await startElected(t, { ELECTION_TIMEOUT_MS: 6000 });
     await appended(master, { message: 'one', w: 3 });
     master.pause();
@@ -49,7 +52,7 @@ describe('a linearizable read', () => {
     }
     await appended(next, { message: 'two' });
     master.wake();
-    // The old master must not show an old state as a current one, not even in its first moment.
+    // The old master must not serve stale state as current, not even right after it resumes.
     const woken = await read(master, { prefer: 'wait=5' });
     if (woken.status === 200) assert.deepEqual(woken.body, ['one', 'two']);
     else assert.deepEqual([woken.status, woken.body.type], [503, '/problems/not-linearizable']);

@@ -1,14 +1,14 @@
-/** Members whose elections nothing but the test causes, also on a machine that is busy. */
+/** Clusters in which only the test causes elections, even on a busy machine. */
 import type { TestContext } from 'node:test';
 import type { Environment } from '../support/cluster.ts';
 import { type Member, type Members, startMembers } from '../support/members.ts';
 
-/** So long a busy machine may stop a process without an election. */
+/** A busy machine may stall a process for this long without causing an election. */
 const CALM = { ELECTION_TIMEOUT_MS: 3000 };
 
 /**
- * Three members; killed after the test, because a master that is told to stop after the others looks for a successor
- * for the whole election time-out.
+ * Starts three members. They are killed after the test, because a master that gets SIGTERM after
+ * the others would look for a successor for the whole election timeout.
  */
 export async function startCalmMembers(
   t: TestContext,
@@ -20,7 +20,7 @@ export async function startCalmMembers(
   return members;
 }
 
-/** The same; then their master, and the two others. */
+/** Like `startStableMembers`; also returns the master and the two other members. */
 export async function startElected(
   t: TestContext,
   environment: Environment = {},

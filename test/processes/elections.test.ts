@@ -1,4 +1,4 @@
-/** Members elect their master: the first start, a master that is killed, and what the others tell clients. */
+/** Elections: the first start, a killed master, and the other members' responses to clients. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { allHave, append, appended, health, is, messages, request } from '../support/client.ts';
@@ -7,7 +7,7 @@ import type { Member } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
 import { startCalmMembers, startElected } from './elections-support.ts';
 
-/** Waits for no master. */
+/** Do not wait for a master. */
 const AT_ONCE = { prefer: 'wait=0' };
 
 describe('the first start of members', () => {

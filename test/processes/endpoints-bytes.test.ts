@@ -1,4 +1,7 @@
-/** Requests that could take more memory than their bytes: endless, byte by byte, nested, many at once. */
+/**
+ * Requests that could use far more memory than their size: endless, one byte per chunk, deeply
+ * nested, or many at once.
+ */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
@@ -11,7 +14,9 @@ import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
 const skip = !existsSync('/proc');
 const MIB = 1024 * 1024;
-/** The CPU time that two nodes may take to refuse 16 MiB; parsing them would take many times that. */
+/**
+ * The CPU time that two nodes may use to reject 16 MiB. Parsing it would take many times as long.
+ */
 const CPU_SECONDS_MAX = 5;
 
 async function start(t: TestContext): Promise<{ master: NodeProcess; secondary: NodeProcess }> {
@@ -44,9 +49,9 @@ describe('bodies that are an attack', () => {
       const before = await residentMebibytes(node);
       const connection = openRaw(t, node).send(start);
       for (let i = 0; i < 60; i += 1) connection.send(bytes);
-      // The end of the body: the answer shows that all of it was read.
+      // End the body. The response proves that all of it was read.
       assert.match(await connection.send('0\r\n\r\n').until('/problems/'), /^HTTP\/1.1 400 /);
-      // 600 kB as pieces of one byte were 190 MiB.
+      // Keeping every one-byte chunk as a buffer would take 190 MiB.
       const grown = (await peakMebibytes(node)) - before;
       assert(grown < 64, `600 kB, byte by byte, cost ${grown} MiB`);
     }
@@ -65,7 +70,8 @@ describe('bodies that are an attack', () => {
       await waitFor('the end', () => connection.isClosed || connection.received !== '');
     }
     assert.match(toMaster.received, /^HTTP\/1.1 413 /);
-    // A secondary closes the connection with its answer, which the network may then lose to a sender.
+    // A secondary closes the connection after responding, so a client that is still sending may
+    // miss the response.
     if (toSecondary.received !== '') assert.match(toSecondary.received, /^HTTP\/1.1 413 /);
     else assert(toSecondary.isClosed);
     for (const node of [master, secondary]) assert((await peakMebibytes(node)) < 500);
@@ -115,7 +121,7 @@ describe('bodies that are an attack', () => {
       const took = (await cpuSeconds(master)) + (await cpuSeconds(secondary)) - before;
       assert(took < CPU_SECONDS_MAX, `${took} s of work for a body that is refused`);
     }
-    // A small body is parsed, however deep it is, and is refused because it is no message.
+    // A small body is parsed at any depth, and rejected because it is not a message.
     const small = '{"message":'.repeat(5000) + '1'.padEnd(5001, '}');
     const json = { method: 'POST', headers: { 'content-type': 'application/json' }, body: small };
     assert.equal((await request(`${master.url}/messages`, json)).status, 400);
@@ -135,16 +141,16 @@ describe('frames that are an attack', () => {
   it('are bounded together when many begin at once', { skip }, async (t) => {
     const { master, secondary } = await start(t);
     const before = await residentMebibytes(secondary);
-    // One buffer for all: 20 strings would have to be encoded first, which takes a busy machine too long.
+    // One shared buffer: encoding 20 strings would take too long on a busy machine.
     const half = Buffer.alloc(30 * MIB, 'x');
     const partial = Array.from({ length: 20 }, () =>
       openRaw(t, secondary).send(framesHead('Content-Length: 62914560')).send(half),
     );
-    // A client that still sends may see a reset before the answer.
+    // A client that is still sending may see a reset before the response.
     const refused = () => partial.filter(({ isClosed }) => isClosed);
     await waitFor('most of them to be refused', () => refused().length >= 16);
     for (const { received } of refused()) assert.match(received, /^$|^HTTP\/1.1 503 .*overloaded/s);
-    // What was refused is garbage that may not be collected yet. Bun buffers more before it applies backpressure.
+    // Rejected data may not be collected yet. Bun buffers more before it applies backpressure.
     const allowed = before + (isBun ? 500 : 400);
     await waitFor(
       `600 MiB of unfinished frames to cost less than ${allowed - before} MiB`,
@@ -152,7 +158,7 @@ describe('frames that are an attack', () => {
         return (await residentMebibytes(secondary)) < allowed;
       },
     );
-    // Frames of the usual size are accepted meanwhile, and large ones when the others are gone.
+    // Normal frames are accepted meanwhile, and large ones once the partial frames are gone.
     assert.equal((await replicate(secondary, [frameOf(1, 'a')])).status, 200);
     for (const connection of partial) connection.destroy();
     const large = Buffer.from(JSON.stringify(frameOf(2, 'y'.repeat(40 * MIB))));
@@ -160,7 +166,7 @@ describe('frames that are an attack', () => {
     const sendLarge = () => openRaw(t, secondary).send(framesHead(framing)).send(large).closed();
     const end = performance.now() + DEADLINE_MS;
     let answer = await sendLarge();
-    // One at a time, for there is no room for two.
+    // One at a time, because two do not fit.
     while (!answer.startsWith('HTTP/1.1 200 ') && performance.now() < end) {
       answer = await sendLarge();
     }

@@ -12,7 +12,7 @@ import { peakMebibytes, residentMebibytes } from '../support/usage.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
 const skip = !existsSync('/proc');
-/** The contract's figure: 20 deaf readers of a large log may cost 64 MB. */
+/** 20 stalled readers of a large log may use 64 MB in total. */
 const DEAF_READERS_MEBIBYTES_MAX = 64e6 / 1024 / 1024;
 
 /** Checks that other clients are served meanwhile. */
@@ -33,7 +33,7 @@ describe('readers that do not read', () => {
     for (let i = 0; i < 3; i += 1) {
       assert.equal((await append(master, { messages: big, w: 1 })).status, 201);
     }
-    // Read once before, because the cost of any read is not part of the figure.
+    // Warm up first: the one-time cost of reading is not part of the limit.
     assert.equal((await messages(master)).length, 45);
     const before = await residentMebibytes(master);
     const forms = ['application/json', 'application/x-ndjson', 'text/event-stream'];
@@ -51,7 +51,7 @@ describe('readers that do not read', () => {
     }
     t.diagnostic(`20 readers of 45 MB that do not read: ${grown.toFixed(1)} MiB`);
     assert(grown < DEAF_READERS_MEBIBYTES_MAX, `they cost ${grown} MiB`);
-    // One of them reads at last, and gets the whole log as it was at its request.
+    // One reader resumes, and gets the whole log as of its request.
     const [reader] = readers as [RawConnection];
     reader.resume();
     await waitFor('the whole log', () => reader.received.length > 45_000_000);
@@ -82,7 +82,8 @@ describe('readers that do not read', () => {
     await readUntil(30_000);
     for (let i = 0; i < 20; i += 1) await appendMeanwhile(master);
     let grown = 0;
-    // Garbage of the growth is collected at some time; what is kept for readers that do not read would stay.
+    // Garbage from the appends is collected eventually; buffers kept for stalled readers would not
+    // be.
     await waitFor('20 tails that do not read 30 MB to cost less than 64 MB', async () => {
       await appendMeanwhile(master);
       // The log itself has grown by 30 MB.
@@ -108,7 +109,7 @@ describe('readers that do not read', () => {
       );
       for (let i = 0; i < 5; i += 1) await appendMeanwhile(master);
       const grown = (await residentMebibytes(master)) - before;
-      // One such connection was 1,300 MiB.
+      // Without backpressure, one such connection takes 1,300 MiB.
       assert(grown < 200, `5000 answers that nobody reads cost ${grown} MiB`);
       for (const connection of deaf) connection.destroy();
     }
@@ -181,7 +182,7 @@ describe('connections by the thousand', () => {
       MAX_WAITING: 100_000,
     });
     await appended(master, { message: 'a', w: 1 });
-    // A request that waits also delays the answers to those behind it.
+    // A waiting request also delays the responses to the requests behind it.
     const floods = Array.from({ length: 30 }, () =>
       openRaw(t, master).send(get('/messages/1?w=2').repeat(2000)),
     );
@@ -247,7 +248,7 @@ describe('requests that are not quite HTTP', () => {
     }
     await startSecond();
     assert.match(await waiting.closed(), /^HTTP\/1.1 201 /);
-    // Each piece of garbage used to add a listener, until node warned of a leak.
+    // A listener per piece of garbage would make Node print a leak warning.
     assert.equal(master.stderr, '');
   });
 });

@@ -1,4 +1,4 @@
-/** Tokens and messages never appear in logs, in `/health` or in answers, whatever fails. */
+/** Tokens and messages never appear in logs, in `/health` or in error responses, whatever fails. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { append, appended, messages, replicate, request } from '../support/client.ts';
@@ -19,7 +19,7 @@ const TOKENS = { CLUSTER_TOKEN, API_TOKEN, LOG_LEVEL: 'debug' };
 const client = { authorization: `Bearer ${API_TOKEN}` };
 const peer = { authorization: `Bearer ${CLUSTER_TOKEN}` };
 
-/** Checks that neither the logs nor stderr of these nodes have a token or a message. */
+/** Checks that no token or message appears in the logs or stderr of these nodes. */
 function assertSilent(...nodes: NodeProcess[]): void {
   for (const node of nodes) {
     const said = `${JSON.stringify(node.log)}${node.stderr}`;
@@ -51,7 +51,7 @@ describe('secrets', () => {
         assert(!JSON.stringify(answer.body).includes('the-token-of'));
       }
     }
-    // A client's token does not open endpoints of the cluster, nor the cluster's those of clients.
+    // The client token is not valid on cluster routes, nor the cluster token on client routes.
     assert.equal((await request(`${s1.url}/heartbeat`, { headers: client })).status, 401);
     assert.equal((await request(`${master.url}/messages`, { headers: peer })).status, 401);
     const frame = { logId: 'L', epoch: 1, from: 1, messages: [SECRET] };
@@ -105,7 +105,7 @@ describe('secrets', () => {
   });
 
   it('have nothing to do with an address that is not of this machine: exit code 78', async () => {
-    // An address for documentation (RFC 5737), which no machine has.
+    // A documentation address (RFC 5737), which no machine has.
     const node = new NodeProcess('secondary', { HOST: '203.0.113.1', PORT: 0 });
     assert.equal(await node.exited(), 78);
     assert.match(node.stderr, /^configuration: HOST must be an address of this machine/);

@@ -1,4 +1,4 @@
-/** Epochs in real nodes: very many, the last one, and one beyond it. */
+/** Epochs on real nodes: very many of them, and the maximum epoch. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { append, health, messages, replicate, request } from '../support/client.ts';
@@ -18,7 +18,8 @@ describe('a log of 20,000 epochs', () => {
     const empty = await startSecondary(t, { NODE_ID: 's2' });
     const ports = [onDisk.port, empty.port];
     const expected = Array.from({ length: epochs }, (_, i) => String(i + 1));
-    // First it goes on with its own log; then it has none, and adopts that of a secondary.
+    // The first master recovers from its own disk; the second has none and adopts a secondary's
+    // log.
     for (const own of [{ DATA_DIR: cluster.directory('master') }, {}]) {
       const master = await startRecovered(t, ports, { ...FAST, ...own });
       const answer = await append(master, { message: 'more', w: 'all' });

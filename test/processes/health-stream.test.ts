@@ -1,4 +1,4 @@
-/** The health of a node as events, and faults passed on by the master, as the page uses them. */
+/** The `/health` event stream and the master's fault forwarding, as the web UI uses them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type At, appended, is, put, request } from '../support/client.ts';
@@ -13,7 +13,7 @@ import {
 import { freePort } from '../support/port.ts';
 import { waitFor } from '../support/wait.ts';
 
-// biome-ignore lint/suspicious/noExplicitAny: tests look into bodies of every shape
+// biome-ignore lint/suspicious/noExplicitAny: tests inspect bodies of any shape
 const snapshots = (reader: EventReader): any[] => reader.events.map(({ data }) => JSON.parse(data));
 
 describe('GET /health as events', () => {
@@ -53,7 +53,7 @@ describe('/secondaries/{id}/faults on the master', () => {
     assert.deepEqual((await request(url)).body, NONE);
     const direct = async (node: At) => (await request(`${node.url}/faults`)).body;
     const set = { ...NONE, delayMs: 70, errorRate: 0.25 };
-    // `reorder` is named only while it is on, for older nodes do not know it.
+    // `reorder` is included only while it is on, because older nodes do not know the field.
     const steps = [
       [{}, NONE],
       [{ reorder: true }, { ...NONE, reorder: true }],

@@ -6,7 +6,7 @@ import { FakeSecondary } from '../support/fake-secondary.ts';
 import { FAST, startCluster, startRecovered, startSecondary } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
 
-/** Waits until the master says this of its secondaries. */
+/** Waits until the master reports these statuses for its secondaries. */
 const untilStatuses = (master: At, statuses: string) =>
   waitFor(statuses, async () => {
     const { secondaries } = await health(master);
@@ -15,7 +15,7 @@ const untilStatuses = (master: At, statuses: string) =>
 
 describe('heartbeats and quorum, on real processes', () => {
   it('goes Healthy, Suspected, Unhealthy, Healthy; read-only in between, and reads go on', async (t) => {
-    // A node that is only slow is not suspected.
+    // A long timeout, so that a node that is merely slow is not suspected.
     const { master, s1, s2 } = await startCluster(t, {
       master: { HEARTBEAT_TIMEOUT_MS: 1500, UNHEALTHY_AFTER_MISSES: 2 },
     });
@@ -82,7 +82,7 @@ describe('heartbeats and quorum, on real processes', () => {
     const failures = async () => (await health(master)).secondaries[0].failures;
     await waitFor('a row of failures', async () => (await failures()) >= 8);
     const intervals = (performance.now() - begin) / FAST.HEARTBEAT_INTERVAL_MS;
-    // One heartbeat in each interval, and one more after the first failure in a row.
+    // One heartbeat per interval, plus one after the first of the consecutive failures.
     assert(fake.heartbeats - asked <= intervals + 3, `${fake.heartbeats - asked} heartbeats`);
   });
 

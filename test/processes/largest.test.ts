@@ -1,4 +1,7 @@
-/** The largest possible append, in real nodes with disks: it reaches every node, also after a restart. */
+/**
+ * The largest possible append, on real nodes with disks: it reaches every node and survives a
+ * restart.
+ */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -10,7 +13,7 @@ import {
 import { health } from '../support/client.ts';
 import { allShow, DiskCluster, kill } from '../support/disk-cluster.ts';
 
-/** A digest of the log as JSON, without a string of all of it. */
+/** The SHA-256 of the log as JSON, computed without buffering it. */
 async function sumOf(node: { readonly url: string }): Promise<string> {
   const response = await fetch(`${node.url}/messages`);
   const hash = createHash('sha256');
@@ -39,7 +42,7 @@ describe('a batch of 10,000 messages and 63 MB, under a key of 255 double quotes
     const expected = createHash('sha256').update(`${list}\n`).digest('hex');
     assert.deepEqual([await sumOf(master), await sumOf(s1)], [expected, expected]);
     await kill(master, s1);
-    // A master that lost its disk fetches all from the secondary, and sends it to another one.
+    // A master that lost its disk fetches the log from one secondary and replicates it to another.
     const again = await cluster.secondary('s1');
     const s2 = await cluster.secondary('s2');
     const next = await cluster.master({ DATA_DIR: cluster.directory('another') });

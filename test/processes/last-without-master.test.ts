@@ -36,7 +36,7 @@ describe('last=N with a fixed master', () => {
     await waitFor('a complete cluster', () => isWhole(master));
     await append(master, { messages: LOG, w: 3 });
     await Promise.all([master, s1, s2].map((node) => node.stop('SIGKILL')));
-    // At another port, where the master does not find it.
+    // On another port, where the master cannot find it.
     const secondary = await startSecondary(t, { NODE_ID: 's1', ...second });
     const recovering = await startMaster(t, ports, first);
     await Promise.all([secondary, recovering].map((node) => assertServesNewest(t, node)));

@@ -139,7 +139,7 @@ describe('stopping', () => {
       assert.equal((await append(master, { message, w: 1 })).status, 201);
     }
     assert.equal(await master.stop('SIGTERM'), 0);
-    // What it has sent may still be delayed.
+    // The secondaries may still be delaying the frames.
     await allHave(secondaries, texts);
   });
 

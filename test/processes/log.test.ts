@@ -1,4 +1,4 @@
-/** What the logs of nodes tell of a message; and a node whose log is not read goes on. */
+/** Node logs: the lines that trace a message, and a node whose stdout is not read. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
@@ -13,7 +13,7 @@ import {
 import { openRaw } from '../support/raw.ts';
 import { waitFor } from '../support/wait.ts';
 
-/** The bytes that pipes and streams buffer; the node itself keeps the rest. */
+/** The bytes that pipes and streams buffer; the node buffers the rest itself. */
 const ON_THE_WAY_BYTES = 1024 * 1024;
 const REQUESTS = 10_000;
 
@@ -36,24 +36,27 @@ describe('a log that nobody reads', () => {
     const bytes = lines.reduce((sum, line) => sum + JSON.stringify(line).length + 1, 0);
     assert(bytes > LOG_UNREAD_BYTES_MAX / 2, `${bytes}`);
     assert(bytes < LOG_UNREAD_BYTES_MAX + ON_THE_WAY_BYTES, `${bytes}`);
-    // The log goes on behind the gap.
+    // Logging continues after the gap.
     await request(`${node.url}/nothing`);
     await waitFor('the next line', () => node.events('request-refused').length > lines.length);
   });
 });
 
-/** No heartbeat tells before an ack what that says, and none is missed on a busy machine: both would be lines. */
+/**
+ * Rare heartbeats with a long timeout. One that overtook an ack, or was missed, would add log
+ * lines.
+ */
 const DEBUG = { LOG_LEVEL: 'debug', HEARTBEAT_INTERVAL_MS: 60_000, HEARTBEAT_TIMEOUT_MS: 60_000 };
-/** Fields that differ with each run, or repeat what the seq says. */
+/** Fields that differ between runs or repeat the seq. */
 const LEFT_OUT = ['time', 'level', 'node', 'event', 'seq', 'from', 'to', 'count', 'requestId'];
 
-/** An event and its fields. */
+/** Formats an event and its fields. */
 function short(line: LogLine): string {
   const fields = Object.entries(line).filter(([name]) => !LEFT_OUT.includes(name));
   return [line.event, ...fields.map(([name, value]) => `${name}=${value}`)].join(' ');
 }
 
-/** What the log of a node tells of one message; of a master's only what concerns this secondary, or all. */
+/** A node's log lines about one message, without those that concern other secondaries. */
 function told(node: NodeProcess, seq: number, secondary = ''): string[] {
   const isOfIt = (line: LogLine) => line.seq === seq && (line.secondary ?? secondary) === secondary;
   return node.log
@@ -62,7 +65,10 @@ function told(node: NodeProcess, seq: number, secondary = ''): string[] {
     .map((line) => line.replace(/reason=.* failures/, 'reason=... failures'));
 }
 
-/** The lines of a log that docs/how-a-message-travels.md shows under this command: node, event and names of fields. */
+/**
+ * The log lines that docs/how-a-message-travels.md shows under this command, reduced to node, event
+ * and field names.
+ */
 function shownUnder(command: string): string[] {
   const page = readFileSync(
     new URL('../../docs/how-a-message-travels.md', import.meta.url),
@@ -76,12 +82,12 @@ function shownUnder(command: string): string[] {
   });
 }
 
-/** The same of a real log. */
+/** Reduces a real log line in the same way. */
 function shapeOf({ time: _, level: __, node, event, ...fields }: LogLine): string {
   return [node, event, ...Object.keys(fields)].join(' ');
 }
 
-/** Waits until the log of the node tells this event of the message. */
+/** Waits until the node logs this event for the message. */
 function telling(node: NodeProcess, event: string, seq: number): Promise<LogLine> {
   const of = `${event} of ${seq}`;
   return waitFor(of, () => node.events(event).find((line) => line.seq === seq));
@@ -165,7 +171,7 @@ describe('the logs of three nodes, at level debug, tell of a message', () => {
         seenMsAgo = (await health(master)).secondaries[0].lastSeenMsAgo;
         return seenMsAgo < before;
       });
-    // The last lines of the start may still be on their way here.
+    // The last startup lines may still be in the pipe.
     for (let i = 0; i < 3; i += 1) await heartbeat();
     const before = lines();
     for (let i = 0; i < 5; i += 1) await heartbeat();

@@ -1,4 +1,6 @@
-/** `MAX_LOG_BYTES` bounds memory: entries of every shape take as much as is counted for them. */
+/**
+ * `MAX_LOG_BYTES` bounds memory: entries of every shape use about as much as is counted for them.
+ */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -14,7 +16,7 @@ import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 const FILLER = fileURLToPath(new URL('../support/fill-replica.ts', import.meta.url));
 const MEBIBYTE = 2 ** 20;
 const COUNTED_MEBIBYTES = 64;
-/** What docs/configuration.md says. */
+/** The factor that docs/configuration.md states. */
 const FACTOR = 1.6;
 const skip = isBun || !existsSync('/proc');
 
@@ -34,7 +36,7 @@ describe('MAX_LOG_BYTES', () => {
       const counts = [...shape, COUNTED_MEBIBYTES * MEBIBYTE].map(String);
       const options = ['--expose-gc', ...filler, ...counts];
       const { stdout } = await promisify(execFile)(command, options, {
-        // Coverage takes memory of its own.
+        // Coverage would add to the memory use.
         env: { PATH: process.env.PATH, NODE_V8_COVERAGE: '' },
       });
       const { counted, grown } = JSON.parse(stdout);
@@ -57,7 +59,7 @@ describe('MAX_LOG_BYTES', () => {
     assert.equal(full.body.used, length * 7);
     const counted = ((length - begun) * 7) / MEBIBYTE;
     const isWithin = async () => {
-      // A node with work to do collects its garbage.
+      // Keep the node busy, so that it collects garbage.
       assert.equal((await append(master, batch)).status, 507);
       return (await residentMebibytes(master)) - before < FACTOR * counted;
     };

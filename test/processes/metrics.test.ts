@@ -1,4 +1,4 @@
-/** GET /metrics of real nodes: its values, and whether Prometheus' own checker accepts it. */
+/** GET /metrics on real nodes: its values, and whether promtool accepts it. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
@@ -11,7 +11,7 @@ import { startElected } from './elections-support.ts';
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 const skip = hasPromtool ? false : 'promtool is not installed';
 
-/** The names of all metrics that these nodes have, in order. */
+/** The sorted names of all metrics that these nodes export. */
 async function namesAt(...nodes: At[]): Promise<string[]> {
   const pages = await Promise.all(nodes.map(textOf));
   const names = pages.flatMap((page) =>
@@ -20,7 +20,7 @@ async function namesAt(...nodes: At[]): Promise<string[]> {
   return [...new Set(names as string[])].sort();
 }
 
-/** The page, as Prometheus asks for it. */
+/** Scrapes `/metrics` with Prometheus's Accept header. */
 async function textOf(node: At): Promise<string> {
   const accept = 'application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5';
   const answer = await request(`${node.url}/metrics`, { headers: { accept } });
@@ -29,7 +29,7 @@ async function textOf(node: At): Promise<string> {
   return answer.body;
 }
 
-/** The value of one series, by its name and labels as they are written. */
+/** The value of one series, given by its name and labels as exported. */
 async function seriesOf(node: At, series: string): Promise<number> {
   const line = (await textOf(node)).split('\n').find((each) => each.startsWith(`${series} `));
   assert(line !== undefined, `there is no ${series}`);
@@ -55,7 +55,7 @@ describe('GET /metrics', () => {
     await s2.stop('SIGKILL');
     const unhealthy = 'secondary_status{secondary="s2",status="Unhealthy"}';
     await waitFor('the status', async () => (await of(unhealthy)) === 1);
-    // It had all when it was heard; whether it has that now, nobody knows.
+    // s2 was in sync at its last heartbeat, but its current lag is unknown.
     assert(!(await textOf(master)).includes(entries));
     const atFirst = await of(seconds);
     assert(atFirst > 0);
@@ -126,7 +126,7 @@ describe('GET /metrics', () => {
     assert.equal(await seriesOf(old, `${handovers}{result="${outcome}"}`), 1);
     if (status === 200) assert(((await seriesOf(target, won)) as number) > wonBefore);
 
-    // Alone, a member knows of no master, and counts for how long.
+    // A lone member has no master and counts the time without one.
     const without = 'replicated_log_without_master_seconds_total';
     await Promise.all([old.kill(), target.kill()]);
     await waitFor('a member that knows of no master', async () => {

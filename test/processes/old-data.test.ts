@@ -1,4 +1,4 @@
-/** What any earlier release has stored is served by this one, byte for byte, with its keys and epochs. */
+/** Data written by any earlier release is served byte for byte, with its keys and epochs. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { append, appended, request, setFaults } from '../support/client.ts';
@@ -15,7 +15,7 @@ const APPENDS: readonly (readonly [texts: string[], key?: string])[] = [
   [Array.from({ length: 2000 }, (_, index) => `${index} ä`), 'large batch'],
 ];
 
-/** All entries of a node, and which log they are of. */
+/** A node's entries and log id. */
 async function servedBy(node: NodeProcess): Promise<{ logId: string; entries: string }> {
   const entries = await request(`${node.url}/messages`, {
     headers: { accept: 'application/x-ndjson' },
@@ -44,7 +44,8 @@ describe('data of earlier releases', { skip: missing }, () => {
       const oldSecondary = release.exempt(await cluster.secondary('s1', under));
       const first = await oldMaster('master');
       for (const [texts, key] of APPENDS) await appendTo(first, texts, key);
-      // What the first master has alone is cut off when it comes back after another one.
+      // This entry exists only on the first master, which truncates it when it returns after
+      // another master.
       await setFaults(oldSecondary, { errorRate: 1 });
       await appended(first, { message: 'alone', w: 1 });
       await kill(first);

@@ -1,4 +1,7 @@
-/** Two clusters that a mistake leads to each other: the other one goes on as if nothing was, and both say so. */
+/**
+ * A misconfiguration points one cluster at another: the other cluster is unaffected, and both
+ * report it.
+ */
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { describe, it } from 'node:test';
@@ -15,7 +18,9 @@ import {
 import { urlAt } from '../support/transport.ts';
 import { waitFor } from '../support/wait.ts';
 
-/** The cluster takes appends as before, on every node, with the same master. */
+/**
+ * Checks that the cluster still replicates appends to every node, with the same master and members.
+ */
 async function isUntouched(members: Members, master: Member, texts: readonly string[]) {
   const before = await request(`${master.url}/members`);
   assert.equal((await append(master, { message: 'next', w: 'all' })).status, 201);

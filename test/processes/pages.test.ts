@@ -1,4 +1,7 @@
-/** The pages of members may go on at other members; see test/lib/api/cluster-pages.test.ts. */
+/**
+ * CORS: the web UI of a member may fail over to other members. See
+ * test/lib/api/cluster-pages.test.ts.
+ */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { messages } from '../support/client.ts';
@@ -12,7 +15,7 @@ it('the page of a member may append and hand over at another one, and no other p
     const at = `${node.url}/messages`;
     assert.equal((await sendFrom(c.url, at, message('of c')))?.status, 201);
     const read = await sendFrom(c.url, at, { headers: { accept: 'application/json' } });
-    // A member passes some reads on, and the master answers that for another client.
+    // A member forwards some reads, and the master's response is made for a different client.
     assert.equal(read?.headers.vary, 'Accept, Origin');
     const held = await sendFrom(c.url, `${at}/1?w=all`);
     assert.equal(held?.status, 200);
@@ -21,7 +24,7 @@ it('the page of a member may append and hand over at another one, and no other p
   const strangers = [
     ['http://elsewhere.example', {}],
     [`http://127.0.0.1:${c.port + 100}`, {}],
-    // Its own name leads to the node, at the ports of two.
+    // DNS rebinding: a foreign host name that resolves to the nodes, on the ports of two members.
     [`http://rebound.example:${c.port}`, { host: `rebound.example:${port}` }],
   ] as const;
   for (const [origin, headers] of strangers) {

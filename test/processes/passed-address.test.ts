@@ -1,6 +1,6 @@
 /**
- * An address passes to another node while somebody connects to it, as when containers restart and get each other's
- * addresses: whoever connected then must not go on asking the wrong node for as long as that connection stands.
+ * An address is reassigned to another node while a peer connects to it, as when restarted
+ * containers swap addresses. The peer must not keep using that connection to the wrong node.
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
@@ -10,17 +10,17 @@ import { append, health } from '../support/client.ts';
 import { type Member, startMembers } from '../support/members.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
-/** So long an append may wait for all nodes; else it is answered 202. */
+/** How long an append may wait for all nodes before it returns 202. */
 const BOUND = { prefer: 'wait=20' };
 
-/** A proxy that leads to this port; closed after the test. */
+/** A proxy to this port, closed after the test. */
 async function address(t: TestContext, port: number): Promise<FaultyProxy> {
   const proxy = await new FaultyProxy(port).listen();
   t.after(() => proxy.close());
   return proxy;
 }
 
-/** What the master says of one secondary. */
+/** The master's health entry for one secondary. */
 async function secondary(master: { readonly url: string }, id: string) {
   const { secondaries } = await health(master);
   return secondaries.find((one: { id: string }) => one.id === id);

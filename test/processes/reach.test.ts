@@ -1,4 +1,4 @@
-/** Masters that send heartbeats as ever, and cannot be called by the other members where the list names them. */
+/** Nodes that still send requests but cannot be reached at their address in the member list. */
 import assert from 'node:assert/strict';
 import { copyFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
@@ -10,7 +10,7 @@ import { isBun } from '../support/runtime.ts';
 import { isTls } from '../support/transport.ts';
 import { waitFor } from '../support/wait.ts';
 
-/** An append that has to get to the master. */
+/** Whether an append at this node reaches the master. */
 const isTaken = async (node: { readonly url: string }) =>
   (await append(node, { message: 'x' }, { prefer: 'wait=1' })).status === 201;
 
@@ -22,7 +22,8 @@ describe('a master whose PORT is another one than MEMBERS says', () => {
     const port = await freePorts(1);
     await Promise.all([other.kill(), last.kill()]);
     await master.restart({ PORT: port });
-    // The others do not find it, so one of them cannot win; and it needs only one of them.
+    // The others cannot reach it, so one alone cannot win an election, while it needs only one
+    // vote.
     await other.start();
     const url = `${new URL(master.url).protocol}//127.0.0.1:${port}`;
     await waitFor('an append at the other member', () => isTaken(other));
@@ -57,7 +58,7 @@ describe('a master whose certificate has expired', () => {
   }, async (t) => {
     const authority = new Authority(t);
     const pair = authority.issue();
-    // a speaks https, b and c do not, so that the test can ask them.
+    // Only a uses https, so that the test can still query b and c.
     const urlOf = (port: number, id: string) => `http${id === 'a' ? 's' : ''}://127.0.0.1:${port}`;
     const trust = { NODE_EXTRA_CA_CERTS: authority.file };
     const [a, b, c] = (await newMembers(t, ['a', 'b', 'c'], trust, urlOf)) as [

@@ -1,4 +1,4 @@
-/** Reads of what is committed, many who follow a log, and the end of all that is followed. */
+/** Majority reads, many concurrent tails, and closing tails on shutdown. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { appended, put, request } from '../support/client.ts';

@@ -102,7 +102,7 @@ describe('a secondary that hangs when its log is fetched', () => {
     await fake.listen(t);
     const environment = { ...FAST, RECOVERY_TIMEOUT_MS: 200, LOG_LEVEL: 'debug' };
     const master = await startMaster(t, [fake.port], environment);
-    // On a slow machine the first poll may be over before it is answered.
+    // On a slow machine the first poll may time out before the fake responds.
     await waitFor('the fetch to be given up', () =>
       master.events('recovery-unfinished').find(({ reason }) => reason === 'nothing came in time'),
     );
@@ -174,7 +174,7 @@ describe('a master that starts with no memory waits for those who remember', () 
     const master = await startMaster(t, [s1.port, s2.port], { ...FAST, RECOVERY_TIMEOUT_MS: 200 });
     const told = await waitFor('it to say why', async () => {
       const now = await health(master);
-      // While the machine is busy s2 may be late as well.
+      // On a busy machine s2 may be late as well.
       return /^s1 does not answer/.test(now.reason) && now;
     });
     assert.equal(told.status, 'recovering');

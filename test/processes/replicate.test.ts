@@ -7,7 +7,7 @@ import { stoppedAtOnce } from '../support/log-times.ts';
 import { openRaw } from '../support/raw.ts';
 import { waitFor } from '../support/wait.ts';
 
-/** Begins a stream with these pieces, and waits for the ack of the first message. */
+/** Opens a replication stream with one frame and these chunks, and waits for the first ack. */
 async function openStream(t: TestContext, node: { readonly port: number }, ...pieces: string[]) {
   const head = 'POST /replicate HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-ndjson\r\n';
   const all = [`${JSON.stringify(frameOf(1, 'a'))}\n`, ...pieces];

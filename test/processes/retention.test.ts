@@ -1,4 +1,4 @@
-/** Logs of real nodes that are trimmed: what readers, clients and nodes that come late are told. */
+/** Trimming on real nodes: the responses to reads and appends, and nodes that join late. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
@@ -23,7 +23,7 @@ function trim(node: At, before: number) {
   return request(`${node.url}/messages?before=${before}`, { method: 'DELETE' });
 }
 
-/** Waits until the log of each of these nodes begins there. */
+/** Waits until the log of each node starts at this seq. */
 async function allBeginAt(nodes: readonly At[], start: number) {
   for (const node of nodes) {
     await untilHealth(node, { start });
@@ -136,7 +136,7 @@ describe('RETAIN_MESSAGES', () => {
     const [restarted] = again.events('log-restarted');
     assert.deepEqual([restarted?.level, restarted?.start], ['warn', 38]);
 
-    // All of them, and their keys, are there after the next start.
+    // The retained messages and their keys survive a restart.
     await kill(master, s1, again);
     const [r1, r2] = [await cluster.secondary('s1'), await cluster.secondary('s2')];
     const next = await cluster.master();

@@ -1,4 +1,7 @@
-/** One node after the other is replaced, as soon as `/readyz` of the last one says so: by Kubernetes, or a loop in a shell. */
+/**
+ * Rolling restarts, as by Kubernetes or a shell loop: each node is replaced as soon as `/readyz` of
+ * the previous one succeeds.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { appended, health, messages, request, setFaults } from '../support/client.ts';
@@ -13,7 +16,10 @@ import {
 import { startMembers } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
 
-/** Null if the node is ready, else why it is not. The first request may meet a connection of the run before. */
+/**
+ * Why the node is not ready, or null if it is. The first request may hit a connection to the
+ * previous incarnation.
+ */
 async function lackOf({ url }: { url: string }): Promise<string | null> {
   const answer = await request(`${url}/readyz`).catch(() => null);
   return answer?.status === 200 ? null : answer?.body.detail;

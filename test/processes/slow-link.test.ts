@@ -1,4 +1,7 @@
-/** A secondary behind a slow link: a large frame takes longer than `REPLICATION_TIMEOUT_MS`, and arrives. */
+/**
+ * A secondary behind a slow link: a large frame takes longer than `REPLICATION_TIMEOUT_MS` but
+ * still arrives.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FaultyProxy } from '../chaos/proxy.ts';
@@ -14,7 +17,7 @@ describe('a secondary behind 200 kB/s', () => {
     const slow = await startSecondary(t, { NODE_ID: 's1' });
     const quick = await startSecondary(t, { NODE_ID: 's2' });
     const proxy = await new FaultyProxy(slow.port).listen();
-    // Heartbeats must pass as well, so they are rare and have a long time-out.
+    // Heartbeats share the slow link, so they are rare and have a long timeout.
     const times = { HEARTBEAT_INTERVAL_MS: 300, HEARTBEAT_TIMEOUT_MS: 5000 };
     const master = await startRecovered(t, [proxy.port, quick.port], {
       ...FAST,

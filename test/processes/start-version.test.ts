@@ -1,4 +1,7 @@
-/** An older Node is told so by every way in, before it meets anything that it cannot read. */
+/**
+ * Every entry point rejects an old Node version before it loads code that this version cannot
+ * parse.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +13,7 @@ import { isBun, programOf } from '../support/runtime.ts';
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const sourceOf = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 
-/** Makes a Node say that it is another one. */
+/** Makes Node report an old version. */
 const OLD = "Object.defineProperty(process.versions,'node',{value:'18.20.8'})";
 
 describe('a Node that is too old', () => {

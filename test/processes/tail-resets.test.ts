@@ -1,4 +1,7 @@
-/** Tails of real nodes whose log is cut or replaced: each follower gets a reset, and ends with the present log. */
+/**
+ * Tails on real nodes whose log is truncated or replaced: each gets a reset and ends with the
+ * current log.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { appended, health, put, replicate } from '../support/client.ts';
@@ -20,7 +23,7 @@ describe('a tail that comes back', () => {
     const again = [master, ...secondaries].map((node, i) => follow(t, node, tails[i]?.lastId));
     const { logId } = await health(next);
     const told = [{ from: 1, logId, reason: 'other-log' }];
-    // Until a secondary has entries of a log it may still change to another one.
+    // Until a secondary has entries of a log, it may still switch to another log.
     await waitFor('a reset', () => again[0]?.resets.length === 1);
     const texts = ['new-1', 'new-2', 'new-3', 'new-4', 'new-5', 'new-6', 'new-7'];
     for (const message of texts) await appended(next, { message, w: 'all' });
@@ -55,11 +58,12 @@ describe('a tail whose entries are cut off', () => {
     const s2 = await startSecondary(t, { NODE_ID: 's2' });
     const frame = { logId: 'L', epoch: 1, from: 1 };
     await replicate(s1, [{ ...frame, messages: ['A', 'B'] }]);
-    // What an earlier master, cut off from the others, wrote to only one of them.
+    // An earlier, partitioned master replicated these entries to s2 only.
     await replicate(s2, [{ ...frame, messages: ['A', 'B', 'C', 'D', 'E'] }]);
     const live = await follow(t, s2).until(5);
     s2.pause();
-    // It goes on with who answers in this time, which must be s1 also on a busy machine.
+    // The master recovers from the nodes that respond in this time, which must include s1 on a busy
+    // machine.
     const settings = { ...FAST, RECOVERY_TIMEOUT_MS: 3000, QUORUM_APPEND: false };
     const master = await startRecovered(t, [s1.port, s2.port], settings);
     const again = [master, s1].map((node) => follow(t, node, live.lastId));

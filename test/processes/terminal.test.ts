@@ -1,4 +1,4 @@
-/** Nodes as people start them: on a terminal, which they can pause, interrupt and close. */
+/** Nodes run interactively, on a terminal that can be paused, interrupted and closed. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -17,12 +17,12 @@ const [CTRL_C, CTRL_S, CTRL_Q] = ['\x03', '\x13', '\x11'];
 
 type Environment = Readonly<Record<string, string | number>>;
 
-/** A node on a terminal of its own. */
+/** A node on its own pseudo-terminal. */
 class TerminalNode {
   readonly run: CommandRun;
   readonly url: string;
 
-  /** @param before what the shell of the terminal does first, up to the command of the node */
+  /** @param before shell text that precedes the node's command */
   constructor(t: TestContext, port: number, environment: Environment, before = 'exec') {
     const { command, env } = programOf('master');
     const settings = { PORT: port, ...TRANSPORT, ...environment };
@@ -34,12 +34,12 @@ class TerminalNode {
     this.url = urlAt(port);
   }
 
-  /** Types on its keyboard. */
+  /** Sends keystrokes to the terminal. */
   type(keys: string): void {
     this.run.child.stdin?.write(keys);
   }
 
-  /** Resolves when it takes appends. */
+  /** Resolves once the node accepts appends. */
   async ready(): Promise<this> {
     await waitFor('the node to start', () => {
       assert(this.run.child.exitCode === null, this.run.output);
@@ -53,12 +53,12 @@ async function start(t: TestContext, environment: Environment = {}) {
   return new TerminalNode(t, await freePort(), environment).ready();
 }
 
-/** A node whose clients wait with `w: 2` for another one that is never there. */
+/** A master whose only secondary never starts, so that `w: 2` appends wait. */
 async function startLonely(t: TestContext) {
   return start(t, { SECONDARIES: `s1=${urlAt(await freePort())}`, QUORUM_APPEND: 'false' });
 }
 
-/** The answer to an append that waits until the node stops, or the error in its place. */
+/** The response to an append that is waiting when the node stops, or the connection error. */
 async function answerAtStop(node: TerminalNode, stop: () => Promise<unknown>) {
   const answer = append(node, { message: 'm', w: 2 }).catch((error: Error) => error);
   await waitFor('it to wait', async () => (await health(node)).waiting === 1);
@@ -90,7 +90,7 @@ describe('a node on a terminal', () => {
     const node = await start(t, { LOG_LEVEL: 'debug' });
     node.type(CTRL_S);
     const count = 100;
-    // The first ones may still come through.
+    // The first lines may still get through.
     for (let seq = 1; seq <= count; seq += 1) {
       assert.equal((await append(node, { message: 'm', w: 1 })).status, 201);
     }
@@ -135,7 +135,7 @@ describe('a node on a terminal', () => {
       const node = await start(t, { DATA_DIR, ...environment });
       assert.equal(locksIn(DATA_DIR).length, 1);
       node.run.child.kill('SIGKILL');
-      // One that is killed leaves its lock behind.
+      // A killed node would leave its lock file behind.
       await waitFor('it to leave its directory', () => locksIn(DATA_DIR).length === 0);
     }
   });

@@ -1,4 +1,6 @@
-/** Nodes that speak https: whom they trust, how certificates are renewed, and what else may call their ports. */
+/**
+ * Nodes with TLS: certificate verification, certificate reload, and non-TLS traffic on their ports.
+ */
 import assert from 'node:assert/strict';
 import { copyFileSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -16,7 +18,7 @@ const speaking = ({ certFile, keyFile }: Pair) => ({
   TLS_KEY_FILE: keyFile,
 });
 
-/** A connection over TLS that trusts this authority. */
+/** Opens a TLS connection that trusts this CA. */
 function open(t: TestContext, port: number, authority: Authority) {
   const ca = readFileSync(authority.file);
   return openRaw(t, connectTls({ port, host: '127.0.0.1', ca }));
@@ -131,7 +133,7 @@ describe('a node with TLS_CERT_FILE', () => {
     const ended = openRaw(t, connect({ ...to, allowHalfOpen: true }));
     ended.socket.end();
     const all = [plain, ...others, old, silent, ended];
-    // Who says nothing is given as long as for the headers of a request.
+    // An idle connection gets the same timeout as request headers.
     await waitFor('all of them to be closed', () => all.every(({ isClosed }) => isClosed));
     if (!isBun) {
       assert.match(plain.received, /^HTTP\/1.1 400 .*this port speaks TLS: call it as https:\/\//s);

@@ -1,4 +1,4 @@
-/** Request ids and traces, which join an answer with the logs of several nodes. */
+/** Request ids and traces, which correlate a response with the logs of several nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { append, appended, request } from '../support/client.ts';
@@ -33,7 +33,7 @@ describe('traces', () => {
   it('lead from the append to the logs of the master and the secondaries', async (t) => {
     const { master, secondaries } = await startCluster(t);
     await appended(master, { message: 'plain' });
-    // What nobody records, or is no trace, makes no line at level info.
+    // An unsampled or invalid traceparent logs nothing at level info.
     for (const header of [traceparent('00'), 'nonsense']) {
       await appended(master, { message: 'a' }, { traceparent: header });
     }

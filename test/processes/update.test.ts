@@ -1,6 +1,6 @@
 /**
- * A cluster of the last release is updated node by node while clients append and follow; then it can get
- * other members. Until it does, it can go back.
+ * Rolling upgrade from an earlier release while clients append and tail. Afterwards the membership
+ * can change; until it does, the cluster can be downgraded.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -40,7 +40,7 @@ class Load {
     }
   }
 
-  /** Waits until so many more messages are acknowledged. */
+  /** Waits until 30 more messages are acknowledged. */
   async goesOn(): Promise<void> {
     const enough = this.acked.length + 30;
     await waitFor('appends to go on', () => this.acked.length >= enough);
@@ -52,7 +52,9 @@ class Load {
   }
 }
 
-/** Everything that was acknowledged is on each of these nodes once, in order; and the tail had the same. */
+/**
+ * Checks that each node has every acknowledged message once and in order, and that the tail agrees.
+ */
 async function checkAll(load: Load, nodes: readonly At[]): Promise<void> {
   const { acked, tail } = load;
   assert.ifError(tail.error);
@@ -63,14 +65,14 @@ async function checkAll(load: Load, nodes: readonly At[]): Promise<void> {
       const texts = await messages(node);
       return texts.length >= acked.length && texts;
     });
-    // The last batch may be there though nobody was told.
+    // The last batch may be in the log without having been acknowledged.
     assert.deepEqual(shown.slice(0, acked.length), acked);
     assert.equal(new Set(shown).size, shown.length);
     assert.deepEqual(followed, shown.slice(0, followed.length));
   }
 }
 
-/** Who updates one node after the other goes on when it is ready, whatever release its master and the others are of. */
+/** A rolling upgrade proceeds when a node is ready, whichever releases the other nodes run. */
 const ready = ({ url }: At) =>
   waitFor(`${url} to be ready`, async () => (await request(`${url}/readyz`)).status === 200);
 
@@ -81,7 +83,7 @@ async function update(member: Member): Promise<void> {
   await ready(member);
 }
 
-/** Does with a log what docs/operations.md says before a node of the last release opens it. */
+/** Converts a data directory for the earlier release, with the command from docs/operations.md. */
 function takeBack(directory: string): void {
   const [command = ''] = /sed -i .*/.exec(readFileSync('docs/operations.md', 'utf8')) ?? [];
   assert(command.includes('data/s1'));
@@ -144,7 +146,7 @@ describe('an update from the last release', { skip: missing }, () => {
   });
 
   it('of all members, before which the list stays, and after which it can change', async (t) => {
-    // Nobody but who is told to takes over.
+    // Leadership changes only on request.
     const calm = { ELECTION_TIMEOUT_MS: 15_000 };
     const release = await OldRelease.of(t, RELEASED);
     const members = await startMembers(t, 3, calm, undefined, release);
@@ -181,7 +183,7 @@ describe('an update from the last release', { skip: missing }, () => {
 
     await update(last);
     await members.whole();
-    // On a busy machine too few may answer in time.
+    // On a busy machine too few members may respond in time.
     await waitFor('d to be a member', async () => (await change('PUT', 'd')) === 200);
     await waitFor('one to be removed', async () => (await change('DELETE', last.id)) === 200);
     await load.goesOn();
@@ -189,7 +191,7 @@ describe('an update from the last release', { skip: missing }, () => {
     await wiped.kill();
     await load.goesOn();
     await checkAll(load, [master, reader]);
-    // Told to stop it would wait for a successor.
+    // On SIGTERM it would wait for a successor.
     await master.kill();
   });
 

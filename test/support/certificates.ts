@@ -1,4 +1,7 @@
-/** Certificates for tests, made by `openssl` when they are needed: no private key is in the repository. */
+/**
+ * Test certificates, generated on demand with `openssl`, so that the repository contains no private
+ * key.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,26 +13,26 @@ export interface Pair {
   readonly keyFile: string;
 }
 
-/** An authority that signs certificates, in a folder of its own. */
+/** A certificate authority in a temporary folder. */
 export class Authority {
   readonly folder = mkdtempSync(`${tmpdir()}/certificates-`);
-  /** Its own certificate: who trusts this file trusts all that it signs. */
+  /** The CA certificate. */
   readonly file = `${this.folder}/authority.pem`;
   readonly #keyFile = `${this.folder}/authority.key`;
 
-  /** Its folder is removed after the test. */
+  /** The folder is removed after the test. */
   constructor(t: { after(remove: () => void): void }) {
     t.after(() => rmSync(this.folder, { recursive: true }));
     const subject = ['-subj', '/CN=authority of a test', '-days', '2'];
     const files = ['-keyout', this.#keyFile, '-out', this.file];
-    // Python trusts no authority that does not say so.
+    // Python does not trust a CA without this key usage.
     openssl('req', '-x509', ...KEY, ...files, ...subject, '-addext', 'keyUsage=keyCertSign');
   }
 
   /**
-   * Signs a certificate, and stores it as `<name>.pem` and `<name>.key`.
-   * @param names for whom it is, such as `DNS:a.test,IP:127.0.0.1`
-   * @param days how long it is valid; 0 for one that expires at once
+   * Issues a certificate and stores it as `<name>.pem` and `<name>.key`.
+   * @param names the subject alternative names, such as `DNS:a.test,IP:127.0.0.1`
+   * @param days the validity period; 0 for a certificate that expires immediately
    */
   issue(name = 'node', names = 'DNS:localhost,IP:127.0.0.1', days = 2): Pair {
     const path = `${this.folder}/${name}`;

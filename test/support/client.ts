@@ -1,4 +1,7 @@
-/** A small HTTP client for tests: returns status, headers and parsed body. Answers of real nodes are checked against openapi.yaml. */
+/**
+ * A small HTTP client for tests that returns status, headers and parsed body. Responses from real
+ * nodes are validated against openapi.yaml.
+ */
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
@@ -11,7 +14,7 @@ export type At = { readonly url: string };
 export interface Answer {
   readonly status: number;
   readonly headers: Headers;
-  // biome-ignore lint/suspicious/noExplicitAny: tests look into bodies of every shape
+  // biome-ignore lint/suspicious/noExplicitAny: tests inspect bodies of any shape
   readonly body: any;
 }
 
@@ -35,7 +38,9 @@ export async function request(url: string, options: RequestOptions = {}): Promis
   return { status, headers, body };
 }
 
-/** Checks the status of an answer and its problem, as in `503 no-master` or `200 ok`; resolves with its body. */
+/**
+ * Asserts the status and problem type, such as `503 no-master` or `200 ok`. Resolves with the body.
+ */
 export async function is(
   expected: string,
   answer: Answer | Promise<Answer>,
@@ -45,7 +50,7 @@ export async function is(
   return body;
 }
 
-/** Sends a body as JSON by this method. */
+/** Returns a function that sends a JSON body with this method. */
 function sending(method: string) {
   return (url: string, body: object, headers: Record<string, string> = {}, signal?: AbortSignal) =>
     request(url, {
@@ -65,8 +70,8 @@ export function append(master: At, body: object, headers = {}, signal?: AbortSig
 }
 
 /**
- * Appends what the test goes on with. A busy machine misses heartbeats, and then the master takes nothing for a moment: it
- * is asked again, as clients do.
+ * Appends as test setup and throws on failure. Retries on `read-only`, as clients do, because a
+ * busy machine misses heartbeats and makes the master read-only for a moment.
  */
 export async function appended(...args: Parameters<typeof append>): Promise<void> {
   const deadline = performance.now() + DEADLINE_MS;
@@ -79,24 +84,24 @@ export async function appended(...args: Parameters<typeof append>): Promise<void
   }
 }
 
-/** Changes the faults of a secondary that permits it. */
+/** Sets the injected faults of a secondary that has `FAULT_INJECTION` on. */
 export async function setFaults(node: At, faults: object): Promise<void> {
   const { status } = await put(`${node.url}/faults`, faults);
   if (status !== 200) throw new Error(`the faults were answered with ${status}`);
 }
 
-/** The messages a node shows. */
+/** The messages that a node returns. */
 export async function messages(node: At): Promise<string[]> {
   return (await request(`${node.url}/messages`)).body;
 }
 
 /** The body of a node's `/health`. */
-// biome-ignore lint/suspicious/noExplicitAny: tests look into bodies of every shape
+// biome-ignore lint/suspicious/noExplicitAny: tests inspect bodies of any shape
 export async function health(node: At): Promise<any> {
   return (await request(`${node.url}/health`)).body;
 }
 
-/** Waits until the health of a node has these fields. */
+/** Waits until a node's `/health` has these field values. */
 export async function untilHealth(node: At, fields: object): Promise<void> {
   await waitFor(`${node.url} to say ${JSON.stringify(fields)}`, async () => {
     const now = await health(node);
@@ -104,7 +109,7 @@ export async function untilHealth(node: At, fields: object): Promise<void> {
   });
 }
 
-/** Waits until each node shows so many messages, which must be these. */
+/** Waits until each node has as many messages as `texts`, then asserts that they are equal. */
 export async function allHave(nodes: readonly At[], texts: readonly string[]): Promise<void> {
   for (const node of nodes) {
     await untilHealth(node, { length: texts.length });
@@ -112,7 +117,7 @@ export async function allHave(nodes: readonly At[], texts: readonly string[]): P
   }
 }
 
-/** A frame of log L with these messages, from this seq on. */
+/** A frame of log L with these messages, starting at seq `from`. */
 export const frameOf = (from: number, ...messages: string[]) => ({
   logId: 'L',
   epoch: 1,
@@ -134,7 +139,7 @@ export function replicate(
   });
 }
 
-/** The acks in the answer of `/replicate`. */
+/** The acks in a response from `/replicate`. */
 export function acks(answer: Answer): { length: number; [field: string]: unknown }[] {
   return answer.body
     .trim()

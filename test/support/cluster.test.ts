@@ -1,4 +1,4 @@
-/** Nodes that a test leaves behind do not keep its file from ending. */
+/** Nodes that a test leaves running do not keep its process alive. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ it('a file ends whose test left a node running', (t) => {
   const { error, status, stdout } = spawnSync(
     process.execPath,
     ['--import', import.meta.resolve('tsx'), '--test', `${folder}/failing.test.ts`],
-    // It is loaded in another way, so its coverage cannot be merged with that of the rest.
+    // The child uses a different loader, so its coverage cannot be merged with the rest.
     { env: { ...env, NODE_V8_COVERAGE: '' }, encoding: 'utf8', timeout: 2 * DEADLINE_MS },
   );
   assert.equal(error, undefined);

@@ -1,4 +1,4 @@
-/** Clusters of processes, for what only a process can do; see `local.ts` for all else. */
+/** Clusters of child processes, for tests that need real processes. Other tests use `local.ts`. */
 import { NodeProcess } from './node-process.ts';
 import { Starters } from './starters.ts';
 

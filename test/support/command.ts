@@ -1,14 +1,14 @@
-/** Programs as their users run them: the command `replicated-log`, and the examples. */
+/** Runs programs as their users do: the `replicated-log` command and the examples. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { TestContext } from 'node:test';
 import { inherited, programOf } from './runtime.ts';
 
-/** How long a program may run, in ms; it outlives several waits of its test. */
+/** Timeout of a program in ms, long enough to outlive several waits in its test. */
 const RUN_MS_MAX = 120_000;
 
-/** How a run ended. */
+/** The result of a finished program. */
 export interface Ended {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
@@ -16,7 +16,7 @@ export interface Ended {
   readonly errors: string;
 }
 
-/** A program that runs; killed after the test at the latest. */
+/** A running program, killed after the test at the latest. */
 export class CommandRun {
   output = '';
   errors = '';
@@ -27,7 +27,7 @@ export class CommandRun {
   constructor(t: TestContext, line: readonly string[], env: NodeJS.ProcessEnv) {
     const [program, ...args] = line as [string, ...string[]];
     this.child = spawn(program, args, { env: { ...inherited(), ...env }, timeout: RUN_MS_MAX });
-    this.child.stdin?.on('error', () => {}); // It may end before it has read all.
+    this.child.stdin?.on('error', () => {}); // It may exit before it has read all input.
     this.child.stdout?.on('data', (chunk) => {
       this.output += chunk;
     });
@@ -40,7 +40,7 @@ export class CommandRun {
     t.after(() => this.child.kill('SIGKILL'));
   }
 
-  /** Resolves with its output when it has ended with 0. */
+  /** Asserts exit code 0 and resolves with stdout. */
   async succeeded(): Promise<string> {
     const { code, signal, output, errors } = await this.ended;
     assert.equal(code ?? signal, 0, errors);
@@ -48,7 +48,7 @@ export class CommandRun {
   }
 }
 
-/** Runs the command on these nodes, with all of its input. */
+/** Runs the command against these nodes, with `input` as its stdin. */
 export function runCommand(
   t: TestContext,
   nodes: readonly { readonly url: string }[],

@@ -1,7 +1,8 @@
 /**
- * Compiles for `npm test`: node 20 cannot read TypeScript, and a loader that does takes most of the time of a short life.
- * Every source becomes a file of its own, for coverage is of the sources. What tests start a thousand times, a node or
- * the command, is also one file with all that it imports, which starts several times as fast.
+ * Compiles the sources for `npm test`: Node 20 cannot run TypeScript, and a loader would dominate
+ * the run time of short-lived processes. Each source is compiled to its own file, because coverage
+ * is per source. The nodes and the command, which tests start about a thousand times, are also
+ * bundled, since a bundle starts several times as fast.
  */
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, extname, join, resolve } from 'node:path';
@@ -17,7 +18,10 @@ function sourcesIn(folder) {
   return names.filter(isSource).map((name) => join(folder, name));
 }
 
-/** Lets a compiled file import the others that are compiled, and the rest from where it is. */
+/**
+ * Rewrites imports: TypeScript sources to their compiled files, other files to their original
+ * paths.
+ */
 const eachByItself = {
   name: 'each-by-itself',
   setup({ onResolve }) {

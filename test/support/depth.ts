@@ -1,2 +1,2 @@
-/** How much is tried of what has no natural end: little in `make test`, all in `make test-all`. */
+/** Whether open-ended tests run in full (`make test-all`) or only a sample (`make test`). */
 export const isInDepth = process.env.TEST_ALL === '1';

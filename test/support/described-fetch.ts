@@ -1,7 +1,9 @@
-/** A `fetch` for programs that call nodes by themselves, such as the client: checks answers of real nodes. */
+/** A validating `fetch` for code that sends its own requests to nodes, such as the client. */
 import { answersOf, eventsOf, realPorts } from './described.ts';
 
-/** A `fetch` that checks each answer of a real node against the description while its body is read. */
+/**
+ * Wraps `fetch` to validate each response of a real node against openapi.yaml as its body is read.
+ */
 export function describedFetch(ask: typeof fetch): typeof fetch {
   return async (input, init) => {
     const { port, pathname, search } = new URL(String(input));
@@ -25,7 +27,9 @@ export function describedFetch(ask: typeof fetch): typeof fetch {
 
 type Passing = TransformStream<Uint8Array, Uint8Array>;
 
-/** Passes bytes on, and checks the whole text at its end; not one that breaks off. */
+/**
+ * Passes bytes through and validates the whole body at its end. An aborted body is not validated.
+ */
 function whole(hold: (text: string) => void): Passing {
   const decoder = new TextDecoder();
   let text = '';
@@ -38,7 +42,7 @@ function whole(hold: (text: string) => void): Passing {
   });
 }
 
-/** Passes bytes on, and checks each event before its end is passed on. */
+/** Passes bytes through and validates each event before its last byte is delivered. */
 function eachBlock(hold: (block: string) => void): Passing {
   const decoder = new TextDecoder();
   let rest = '';

@@ -1,7 +1,7 @@
 /**
- * Checks every answer of a real node that a test gets against `openapi.yaml`. The processes of real nodes are
- * registered here; fakes may answer as they like. A test that expects its requests to fail does not
- * hide a violation: its process fails at the end.
+ * Validates every response that a test gets from a real node against `openapi.yaml`. Real nodes
+ * register their ports here; fakes are not validated. A violation also fails the process at exit,
+ * so that a test that expects its requests to fail cannot hide it.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Pointer } from '../openapi/document.ts';
@@ -24,13 +24,15 @@ process.on('exit', () => {
   process.exitCode = 1;
 });
 
-/** A check of whole answers from this port, if a real node listens there now. */
+/** A validator for complete responses from this port; a no-op unless a real node listens there. */
 export function answersOf(port: number): (answered: Answered, body: string) => void {
   if (!realPorts.has(port)) return () => {};
   return (answered, body) => noting(() => checkResponse(answered, body));
 }
 
-/** The same for the head of an answer of events; returns a check of each event. */
+/**
+ * Like `responseValidator`, for an event stream: validates the head and returns an event validator.
+ */
 export function eventsOf(port: number): (answered: Answered) => (block: string) => void {
   if (!realPorts.has(port)) return () => () => {};
   return (answered) => {
@@ -48,7 +50,7 @@ function noting<Value>(check: () => Value): Value {
   }
 }
 
-/** The headers of an answer, one value for each name. */
+/** The headers of a response, with repeated values joined. */
 export function headersOf({ headersDistinct }: IncomingMessage): [name: string, value: string][] {
   return Object.entries(headersDistinct).map(([name, values = []]) => [name, values.join(', ')]);
 }

@@ -11,9 +11,9 @@ import { freePort } from './port.ts';
 import { urlAt } from './transport.ts';
 import { waitFor } from './wait.ts';
 
-/** Starts a node whose files may not grow beyond some hundred kilobytes. */
+/** A wrapper command that limits a node's files to a few hundred kilobytes. */
 export const SMALL_DISK = ['sh', '-c', 'ulimit -f 512; exec "$@"', 'sh'] as const;
-/** Turns off what writes other files, for which there is no room either. */
+/** Turns off coverage and the loader cache, whose files would exceed the limit too. */
 const QUIET = { NODE_V8_COVERAGE: '', TSX_DISABLE_CACHE: 1 };
 
 export class DiskCluster {
@@ -34,23 +34,23 @@ export class DiskCluster {
     return join(this.path, id);
   }
 
-  /** The names of the files in a node's directory, without those that every one has. */
+  /** The file names in a node's directory, except the lock, owner and reserve files. */
   files(id: string): string[] {
     const names = fs.readdirSync(this.directory(id)).sort();
     return names.filter((name) => !/^(lock-|owner-|reserve$)/.test(name));
   }
 
-  /** A file in a node's directory; without a name the one to which its log grows. */
+  /** The path of a file in a node's directory; by default, of the active log segment. */
   file(id: string, name = this.logFiles(id).at(-1) ?? ''): string {
     return join(this.directory(id), name);
   }
 
-  /** The names of the files of a node's log, in their order. */
+  /** The names of a node's log segments, in order. */
   logFiles(id: string): string[] {
     return this.files(id).filter((name) => /^log.*\.ndjson(\.unsynced)?$/.test(name));
   }
 
-  /** Starts a secondary, at the same address every time; it may still end before it listens. */
+  /** Spawns a secondary, always on the same port. It may still exit before it listens. */
   async spawnSecondary(id: string, under: readonly string[] = []): Promise<NodeProcess> {
     const port = this.#ports.get(id) ?? (await freePort());
     this.#ports.set(id, port);
@@ -61,14 +61,14 @@ export class DiskCluster {
     return (await this.spawnSecondary(id, under)).listening();
   }
 
-  /** Starts a master for all secondaries that were started. */
+  /** Spawns a master for all secondaries started so far. */
   spawnMaster(environment: Environment = {}, under: readonly string[] = []): NodeProcess {
     const list = [...this.#ports].map(([id, port]) => `${id}=${urlAt(port)}`);
     const all = { PORT: 0, SECONDARIES: list.join(','), ...FAST, ...environment };
     return this.#spawn('master', 'master', all, under);
   }
 
-  /** The same, when it has recovered. */
+  /** Starts a master and waits until it has recovered. */
   async master(environment: Environment = {}, under: readonly string[] = []): Promise<NodeProcess> {
     const node = await this.spawnMaster(environment, under).listening();
     await waitFor('the master to recover', () => node.events('recovered')[0]);
@@ -88,13 +88,13 @@ export class DiskCluster {
   }
 }
 
-/** Kills nodes with SIGKILL, all in the same moment. */
+/** Kills these nodes at the same time with SIGKILL. */
 export async function kill(...nodes: NodeProcess[]): Promise<void> {
   for (const node of nodes) node.signal('SIGKILL');
   await Promise.all(nodes.map((node) => node.exited()));
 }
 
-/** Waits until each of these nodes shows this many messages. */
+/** Waits until each node has this many messages. */
 export async function allShow(nodes: readonly At[], length: number): Promise<void> {
   for (const node of nodes) await untilHealth(node, { length });
 }

@@ -1,4 +1,6 @@
-/** Lets a run of tests end as one: who stops it leaves none of the processes behind that its tests have started. */
+/**
+ * Ties all processes of a test run together, so that stopping the run leaves none of them behind.
+ */
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 
@@ -8,13 +10,13 @@ function endGroup(leader) {
   try {
     process.kill(-leader, 'SIGKILL');
   } catch {
-    // Nobody is left in it.
+    // The group is already empty.
   }
 }
 
 /**
- * Goes on in a process group of its own, which is killed when the process that was called ends, however that comes. Returns
- * in the new process only.
+ * Re-executes this program in its own process group, which is killed when the original process
+ * exits for any reason. Returns only in the new process.
  */
 export async function endTogether() {
   if (process.env[IS_INSIDE] !== undefined) {
@@ -25,7 +27,7 @@ export async function endTogether() {
   }
   const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
     env: { ...process.env, [IS_INSIDE]: '1' },
-    // It reads nothing: the end of its input is the end of this process.
+    // Nothing is written to the pipe: the child sees it close when this process exits.
     stdio: ['pipe', 'inherit', 'inherit'],
     detached: true,
   });

@@ -1,4 +1,4 @@
-/** Who stops a run of tests leaves nothing behind, however hard it is stopped. */
+/** Stopping a test run leaves no process behind, even with SIGKILL. */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';

@@ -1,4 +1,7 @@
-/** A reader of `text/event-stream`, as a browser's `EventSource` is one: it records, and can reconnect. */
+/**
+ * A `text/event-stream` client, like a browser's `EventSource`, that records events and the id to
+ * resume from.
+ */
 import http from 'node:http';
 import https from 'node:https';
 import type { TestContext } from 'node:test';
@@ -8,7 +11,7 @@ import { waitFor } from './wait.ts';
 
 export interface ServerEvent {
   readonly id: string;
-  /** Its type; default `message`. */
+  /** The event type; default `message`. */
   readonly type: string;
   readonly data: string;
 }
@@ -26,7 +29,7 @@ export class EventReader {
   status = 0;
   headers: Record<string, unknown> = {};
   isClosed = false;
-  /** The `Last-Event-ID` of the next connection; empty while no id has come. */
+  /** The `Last-Event-ID` for the next connection; empty until an id has arrived. */
   lastId = '';
   #rest = '';
   #failure: unknown = null;
@@ -67,12 +70,12 @@ export class EventReader {
     this.#request.end();
   }
 
-  /** The messages it has seen, in order. */
+  /** The received messages, in order. */
   get messages(): string[] {
     return this.#ofType('message').map(({ data }) => JSON.parse(data).message);
   }
 
-  /** The seqs that the ids of messages begin with, in order. */
+  /** The seqs from the ids of the message events, in order. */
   get seqs(): number[] {
     return this.#ofType('message').map(({ id }) => Number.parseInt(id, 10));
   }
@@ -82,7 +85,7 @@ export class EventReader {
     return this.#ofType('reset').map(({ data }) => JSON.parse(data));
   }
 
-  /** The log by its events: all entries, without those that a reset took back. */
+  /** The log reconstructed from the events, with resets applied. */
   get log(): string[] {
     const log: string[] = [];
     for (const { type, id, data } of this.events) {
@@ -97,7 +100,7 @@ export class EventReader {
     return this;
   }
 
-  /** Waits until this is the log by its events. */
+  /** Waits until the reconstructed log equals `log`. */
   async untilLog(log: readonly string[]): Promise<this> {
     const isThere = () => this.log.length === log.length && this.log.every((m, i) => m === log[i]);
     await waitFor(`the log ${log}`, () => this.#sound() && isThere());
@@ -117,7 +120,7 @@ export class EventReader {
     return this.events.filter(({ type }) => type === wanted);
   }
 
-  /** A failure ends the reading and every wait. */
+  /** Runs a validation. A failure closes the stream and fails every wait. */
   #guarded<Value>(check: () => Value): Value | undefined {
     try {
       return check();
@@ -150,14 +153,14 @@ export class EventReader {
   }
 }
 
-/** Reads the events at a URL until the test is over. */
+/** Reads the event stream at a URL until the test ends. */
 export function watch(t: TestContext, url: string, headers = {}): EventReader {
   const reader = new EventReader(url, headers);
   t.after(() => reader.close());
   return reader;
 }
 
-/** The same for the log of a node; `after` is the id of the last event that was seen. */
+/** Tails a node's log until the test ends. `after` is the `Last-Event-ID`. */
 export function follow(t: TestContext, { url }: At, after = '', query = ''): EventReader {
   return watch(t, `${url}/messages${query}`, { 'last-event-id': after });
 }

@@ -1,4 +1,4 @@
-/** A fake secondary that lies, hangs or breaks as a test requires. */
+/** A fake secondary that returns wrong data, hangs or fails as a test requires. */
 import { once } from 'node:events';
 import {
   createServer,
@@ -13,7 +13,7 @@ import { createInterface } from 'node:readline';
 import type { TestContext } from 'node:test';
 import { isTls, ownCertificate } from './transport.ts';
 
-/** One frame as it arrived. */
+/** A received frame. */
 export interface SeenFrame {
   readonly logId: string;
   readonly epoch: number;
@@ -25,13 +25,13 @@ export interface SeenFrame {
 }
 
 export interface Behaviour {
-  /** Answers `GET /heartbeat`; the headers may carry a prepare. */
+  /** Handles `GET /heartbeat`. The headers may carry a prepare. */
   heartbeat(res: ServerResponse, fake: FakeSecondary, headers: IncomingHttpHeaders): void;
-  /** Answers `GET /replicate?from=N`. */
+  /** Handles `GET /replicate?from=N`. */
   fetch(res: ServerResponse, from: number): void;
-  /** Answers one frame of `POST /replicate`. */
+  /** Handles one frame of `POST /replicate`. */
   frame(frame: SeenFrame, res: ServerResponse, fake: FakeSecondary): void;
-  /** What it does when the master has ended the stream. */
+  /** Called when the master has ended the stream. */
   end(res: ServerResponse): void;
 }
 
@@ -39,10 +39,10 @@ export class FakeSecondary {
   readonly frames: SeenFrame[] = [];
   heartbeats = 0;
   streams = 0;
-  /** Streams that the master has ended, and those whose connection is closed. */
+  /** The number of streams that the master has ended; `closed` counts those that have closed. */
   ended = 0;
   closed = 0;
-  /** The state that its answers report. */
+  /** The state that its responses report. */
   length = 0;
   bootId = 'incarnation-1';
   logId: string | null = null;
@@ -61,7 +61,7 @@ export class FakeSecondary {
     return this;
   }
 
-  /** Listens; returns a function that closes it again. */
+  /** Starts listening. Returns a function that closes the server. */
   async open(): Promise<() => void> {
     this.#server.listen(0, '127.0.0.1');
     await once(this.#server, 'listening');
@@ -75,13 +75,13 @@ export class FakeSecondary {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** An honest answer to a heartbeat. */
+  /** A correct heartbeat response. */
   statement(): object {
     const { bootId, logId, epoch, length } = this;
     return { nodeId: 'fake', bootId, logId, epoch, length };
   }
 
-  /** Writes an ack; `changes` are its false members. */
+  /** Writes an ack. `changes` overrides fields with wrong values. */
   ack(res: ServerResponse, frame: SeenFrame, changes: object = {}): void {
     const { logId, epoch } = frame;
     this.logId = logId;
@@ -118,7 +118,7 @@ export class FakeSecondary {
   }
 }
 
-/** A correct secondary that does not know prepares, and has no log to export. */
+/** A correct secondary that ignores prepares and has no log to export. */
 export const HONEST: Behaviour = {
   heartbeat: (res, fake) => res.end(JSON.stringify(fake.statement())),
   fetch: (res) => res.writeHead(404).end(),

@@ -1,6 +1,7 @@
 /**
- * Fills a replica with entries of one shape. Prints the bytes that it counts for them, and how much its resident
- * memory grew. It is a process of its own, so that its heap has nothing else. Requires `--expose-gc`.
+ * Fills a replica with entries of one shape, then prints the bytes that it counts for them and the
+ * growth of resident memory. It runs as a separate process to have a clean heap. Requires
+ * `--expose-gc`.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { packMessages } from '../../src/lib/core/log/messages.ts';
@@ -12,11 +13,14 @@ const [messageLength, perAppend, keyLength, countedBytes] = process.argv.slice(2
   number,
   number,
 ];
-/** Less is no news. */
+/** Smaller changes are noise. */
 const NOTABLE_BYTES = 500_000;
 const ballot = { epoch: 1, writer: 'w' };
 
-/** The resident memory once collecting garbage gives nothing back any more; on a busy machine that takes a while. */
+/**
+ * Resident memory once garbage collection frees nothing more, which takes a while on a busy
+ * machine.
+ */
 async function resting(): Promise<number> {
   let least = Number.POSITIVE_INFINITY;
   for (let rounds = 0, last = 0; rounds - last < 10 && rounds < 200; rounds += 1) {
@@ -39,7 +43,7 @@ function fill(replica: Replica, bytesMax: number): void {
   }
 }
 
-// What code and heap take without entries.
+// Warm up, so that the baseline includes compiled code and the heap itself.
 fill(new Replica(), countedBytes / 8);
 const before = await resting();
 const replica = new Replica();

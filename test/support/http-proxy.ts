@@ -1,16 +1,18 @@
-/** An HTTP proxy or balancer before nodes, closed after the test. */
+/** An HTTP proxy or load balancer in front of nodes, closed after the test. */
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { TestContext } from 'node:test';
 import { listen } from '../lib/http/listen.ts';
 
 interface ProxyOptions {
-  /** Called once the node has answered; false if the proxy has answered otherwise itself. */
+  /**
+   * Called when the node has responded. Returns false if it has sent a different response itself.
+   */
   readonly passes?: (res: ServerResponse, index: number) => boolean;
-  /** Whether it holds a body back until it has the whole. */
+  /** Whether the proxy buffers the whole request body before forwarding it. */
   readonly holds?: boolean;
 }
 
-/** The URL that a request goes on to; null if it is answered already. */
+/** Returns the URL to forward a request to, or null if it has already responded. */
 type Onward = (path: string, res: ServerResponse) => string | null;
 
 export async function startProxy(

@@ -1,6 +1,6 @@
 /**
- * A node in the process of the test: the same code and the same sockets as a process of its own, which takes a hundred
- * times as long to start. Without signals, a directory or a terminal: for those see `NodeProcess`.
+ * An in-process node. It uses the same code and sockets as a child process, which takes a hundred
+ * times as long to start. Tests of signals, data directories or terminals need `NodeProcess`.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -16,7 +16,10 @@ import { realPorts } from './described.ts';
 import type { Environment, LogLine, RunningNode } from './node-process.ts';
 import { urlAt } from './transport.ts';
 
-/** What node reads a socket by; the server takes it over, so that `pause` of the socket would have no effect. */
+/**
+ * The libuv handle of a socket. The HTTP server reads from it directly, so `socket.pause()` has no
+ * effect.
+ */
 function handleOf(socket: Socket): { readStop(): void; readStart(): void } | null {
   return (socket as unknown as { _handle: ReturnType<typeof handleOf> })._handle;
 }
@@ -74,7 +77,9 @@ export class LocalNode implements RunningNode {
     return this;
   }
 
-  /** Only a secondary can hang here: all that it does begins with what it reads. */
+  /**
+   * Only a secondary can be paused in-process, because all its work is triggered by incoming data.
+   */
   pause(): void {
     assert.equal(this.#driver.core.activeMaster, null, 'a master that hangs must be a process');
     this.#isPaused = true;
@@ -86,7 +91,7 @@ export class LocalNode implements RunningNode {
     for (const socket of this.#sockets) handleOf(socket)?.readStart();
   }
 
-  /** Ends it like a crash: its connections break, and nothing is left of it. */
+  /** Stops the node like a crash: its connections break and its state is lost. */
   async stop(): Promise<void> {
     if (!this.#server.server.listening) return;
     realPorts.delete(this.#port);

@@ -1,6 +1,6 @@
 /**
- * Clusters in the process of the test, for what nodes answer. A node with a directory is a process all the same, and so is
- * one that joins others, and all where `RUNTIME` or `TEST_TLS` says what they are.
+ * In-process clusters, for tests of HTTP behaviour. A node still runs as a child process if it has
+ * `DATA_DIR` or `JOIN`, or if `RUNTIME` or `TEST_TLS` is set.
  */
 import { LocalNode } from './local-node.ts';
 import { NodeProcess, type RunningNode } from './node-process.ts';

@@ -1,4 +1,6 @@
-/** A directory whose log was written under as many epochs as it has entries, as if masters came and went. */
+/**
+ * Builds a data directory with one epoch per entry, as if each had been written by a new master.
+ */
 import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { packMessages } from '../../src/lib/core/log/messages.ts';
@@ -7,7 +9,7 @@ import { RecordBuffer } from '../../src/lib/storage/record-buffer.ts';
 
 const PIECE_BYTES = 4 * 1024 * 1024;
 
-/** Makes the directory of a node that holds log L: the entry at seq n, `n`, of epoch n, writer `w<n>`. */
+/** Writes log L, in which the entry at seq n has the text `n`, epoch n and a writer of its own. */
 export function makeManyEpochs(directory: string, epochs: number): void {
   mkdirSync(directory, { recursive: true });
   const fd = openSync(join(directory, 'log-000001-from-1.ndjson'), 'w');
@@ -25,7 +27,7 @@ export function makeManyEpochs(directory: string, epochs: number): void {
   closeSync(fd);
 }
 
-/** As long as the names that masters draw. */
+/** A writer id of the same length as those that masters generate. */
 function writerOf(epoch: number): string {
   return `master-${epoch.toString(16).padStart(16, '0')}`;
 }

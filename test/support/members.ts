@@ -10,15 +10,15 @@ import { freePorts } from './port.ts';
 import { urlAt } from './transport.ts';
 import { DEADLINE_MS, waitFor } from './wait.ts';
 
-/** Elections are quick, and yet a machine that is busy for some hundred ms causes none. */
+/** Fast elections, with a timeout that tolerates stalls of a few hundred ms on a busy machine. */
 export const ELECTION = { ...FAST, ELECTION_TIMEOUT_MS: 1000 };
 
-/** A member, over all its runs. */
+/** A member, across all its incarnations. */
 export class Member {
   readonly id: string;
   readonly port: number;
   readonly directory: string;
-  /** What starts its next runs; see `OldRelease`. */
+  /** The release that its next incarnations run; null for the current code. */
   release: OldRelease | null = null;
   readonly #environment: Environment;
   readonly #runs: NodeProcess[] = [];
@@ -35,22 +35,22 @@ export class Member {
     return urlAt(this.port);
   }
 
-  /** Its present run, or the last one. */
+  /** The current or last incarnation. */
   get process(): NodeProcess {
     return this.#runs.at(-1) as NodeProcess;
   }
 
-  /** All its runs, the present one last. */
+  /** All incarnations, the current one last. */
   get runs(): readonly NodeProcess[] {
     return this.#runs;
   }
 
-  /** Whether it runs, and is not paused. */
+  /** Whether it is running and not paused. */
   get isAwake(): boolean {
     return this.process.isRunning && !this.#isPaused;
   }
 
-  /** Starts it, at the same address and with the same directory every time. */
+  /** Starts the member, always with the same port and directory. */
   async start(environment: Environment = {}): Promise<this> {
     this.#isPaused = false;
     const under = this.release?.under('master');
@@ -61,29 +61,31 @@ export class Member {
     return this;
   }
 
-  /** Ends it without notice, as the loss of its machine does. */
+  /** Kills the member, as if its machine had failed. */
   async kill(): Promise<void> {
     await this.process.stop('SIGKILL');
   }
 
-  /** Lets it end in order: a master hands over first. Resolves with the exit code. */
+  /**
+   * Stops the member gracefully; a master transfers leadership first. Resolves with the exit code.
+   */
   async stop(): Promise<number | null> {
     this.#isPaused = false;
     return this.process.stop();
   }
 
-  /** Kills it if it runs, and starts it again. */
+  /** Kills the member if it is running, and starts it again. */
   async restart(environment: Environment = {}): Promise<this> {
     if (this.process.isRunning) await this.kill();
     return this.start(environment);
   }
 
-  /** Its disk is lost; it must not run. */
+  /** Deletes the data directory. The member must be down. */
   wipe(): void {
     fs.rmSync(this.directory, { recursive: true });
   }
 
-  /** Makes it hang: its connections stay open, and nothing is answered. */
+  /** Suspends the process: its connections stay open, but it does not respond. */
   pause(): void {
     this.#isPaused = true;
     this.process.signal('SIGSTOP');
@@ -108,7 +110,7 @@ export class Members {
     return this.list.map(({ url }) => url);
   }
 
-  /** Those that run, and are not paused. */
+  /** The members that are running and not paused. */
   get awake(): Member[] {
     return this.list.filter(({ isAwake }) => isAwake);
   }
@@ -122,7 +124,10 @@ export class Members {
     return this.list.filter((member) => member !== than);
   }
 
-  /** Waits until one member is the master, takes appends, and is followed by all that are awake; returns it. */
+  /**
+   * Waits until exactly one member is a writable master and all awake members follow it; returns
+   * it.
+   */
   master(): Promise<Member> {
     return waitFor('a master that all follow', async () => {
       const views = await this.#healths();
@@ -134,7 +139,9 @@ export class Members {
     });
   }
 
-  /** Waits until all members are complete and Healthy, so that any one may be lost; returns the master. */
+  /**
+   * Waits until all members are complete and Healthy, so that any one may fail; returns the master.
+   */
   async whole(): Promise<Member> {
     return waitFor('all members to be complete', async () => {
       const views = await this.#healths();
@@ -147,12 +154,12 @@ export class Members {
     });
   }
 
-  /** Asks the master to hand over, to the best member if none is named; resolves with its answer. */
+  /** Sends `POST /handover` to the master. Without `to`, the master picks the target. */
   handOver(from: Member, to?: Member): Promise<Answer> {
     return post(`${from.url}/handover`, to === undefined ? {} : { to: to.id }, this.#headers);
   }
 
-  /** Hands over, and again if that does not come about in time; returns the master before. */
+  /** Transfers leadership, retrying until it succeeds; returns the previous master. */
   async changeMaster(to?: Member): Promise<Member> {
     const end = performance.now() + DEADLINE_MS;
     for (;;) {
@@ -163,8 +170,8 @@ export class Members {
     }
   }
 
-  /** What `/health` says of those that are awake and answer. */
-  // biome-ignore lint/suspicious/noExplicitAny: tests look into bodies of every shape
+  /** The `/health` bodies of the members that are awake and respond. */
+  // biome-ignore lint/suspicious/noExplicitAny: tests inspect bodies of any shape
   async #healths(): Promise<any[]> {
     const asked = await Promise.allSettled(this.awake.map((member) => health(member)));
     return asked.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
@@ -172,10 +179,10 @@ export class Members {
 }
 
 /**
- * Members at free ports, not started. They are stopped and their directories removed after the test, which fails if a
- * defect is in their logs.
+ * Creates members on free ports without starting them. After the test they are stopped and their
+ * directories removed; the test fails if they logged a defect.
  *
- * @param urlOf gives the URL in `MEMBERS` of the member that listens at this port
+ * @param urlOf returns the URL in `MEMBERS` for the member that listens on this port
  */
 export async function newMembers(
   t: TestContext,
@@ -198,8 +205,8 @@ export async function newMembers(
 /**
  * Starts members a, b, c and so on, and waits until all are complete.
  *
- * @param release of which they are at first, if not of this one
- * @param lead gives the port at which the others find the member that listens at this port; by default the same
+ * @param advertisedPort maps a member's listening port to the port that its peers use
+ * @param release the release that they run initially; null for the current code
  */
 export async function startMembers(
   t: TestContext,

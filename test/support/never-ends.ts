@@ -1,4 +1,7 @@
-/** A file of tests for `end-together.test.ts`: starts a node, writes its number into the file `PID_FILE`, and does not end. */
+/**
+ * A fixture for `end-together.test.ts`: starts a node, writes its pid to `PID_FILE`, and never
+ * finishes.
+ */
 import { writeFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { startSecondary } from './cluster.ts';

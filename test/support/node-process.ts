@@ -1,4 +1,4 @@
-/** A node as a process of its own, on loopback, with its log as parsed lines. */
+/** A node as a child process on loopback, with its log parsed into lines. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,23 +22,23 @@ export interface LogLine {
   readonly [field: string]: unknown;
 }
 
-/** What tests need of a node, wherever it runs. */
+/** The interface shared by in-process nodes and child processes. */
 export interface RunningNode {
   readonly url: string;
   readonly port: number;
   readonly log: readonly LogLine[];
-  /** The lines of its log with this event. */
+  /** The log lines with this event name. */
   events(event: string): LogLine[];
   /** Resolves when the node listens. */
   listening(): Promise<this>;
-  /** Lets it hang: its connections stay open, and nothing is answered until it wakes. */
+  /** Suspends the node: its connections stay open, but it does not respond until `resume`. */
   pause(): void;
   wake(): void;
-  /** Ends it. */
+  /** Stops the node. */
   stop(signal?: NodeJS.Signals): Promise<unknown>;
 }
 
-/** Stops these nodes at once, and checks that no defect is in their logs. */
+/** Stops these nodes concurrently and asserts that none logged a defect. */
 export async function stopAll(nodes: readonly RunningNode[]): Promise<void> {
   await Promise.all(nodes.map((node) => node.stop()));
   for (const node of nodes) {
@@ -46,16 +46,16 @@ export async function stopAll(nodes: readonly RunningNode[]): Promise<void> {
   }
 }
 
-/** Nodes that still run; they end with the test process at the latest. */
+/** Running nodes. They are killed when the test process exits, at the latest. */
 const running = new Set<ChildProcess>();
 function killRunning(): void {
   for (const child of running) child.kill('SIGKILL');
 }
 process.on('exit', killRunning);
-// A test that fails early leaves nodes behind, for which its process would wait.
+// A test that fails early leaves nodes running, which would keep its process alive.
 atEnd(killRunning);
 
-/** A node as a process. */
+/** A node as a child process. */
 export class NodeProcess implements RunningNode {
   readonly log: LogLine[] = [];
   stderr = '';
@@ -64,7 +64,7 @@ export class NodeProcess implements RunningNode {
   readonly #exit: Promise<number | null>;
   #port = 0;
 
-  /** @param under a command that starts the node, such as one that limits its resources */
+  /** @param wrapper a command prefix, such as one that limits the node's resources */
   constructor(
     entry: 'master' | 'secondary',
     environment: Environment,
@@ -74,9 +74,10 @@ export class NodeProcess implements RunningNode {
     const [command, ...args] = [...under, ...program.command] as [string, ...string[]];
     const env = Object.fromEntries(Object.entries(environment).map(([k, v]) => [k, String(v)]));
     this.#child = spawn(command, args, {
-      // Bun reads `.env` in its working directory; that of `make up` is not for these nodes.
+      // Bun loads `.env` from its working directory, and the file from `make up` must not apply
+      // here.
       cwd: process.env.RUNTIME === undefined ? ROOT : tmpdir(),
-      // No variable of the environment of the tests reaches a node.
+      // The node does not inherit the test's environment.
       env: { ...program.env, ...TRANSPORT, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
@@ -99,7 +100,7 @@ export class NodeProcess implements RunningNode {
     return this.#port;
   }
 
-  /** Whether it has not ended yet. */
+  /** False once the process has exited. */
   get isRunning(): boolean {
     return running.has(this.#child);
   }
@@ -112,7 +113,7 @@ export class NodeProcess implements RunningNode {
     return this.#child.pid as number;
   }
 
-  /** Stops reading its log. */
+  /** Stops reading the node's stdout. */
   pauseLog(): void {
     this.#lines.pause();
   }
@@ -125,7 +126,7 @@ export class NodeProcess implements RunningNode {
     return this.log.filter((line) => line.event === event);
   }
 
-  /** Fails if it ends instead. */
+  /** Resolves when the node listens; rejects if it exits first. */
   async listening(): Promise<this> {
     const ended = this.#exit.then((code) => {
       throw new Error(`the node ended with ${code}: ${this.stderr}`);
@@ -151,21 +152,21 @@ export class NodeProcess implements RunningNode {
     this.signal('SIGCONT');
   }
 
-  /** The exit code, when it has ended; null if a signal ended it. */
+  /** Resolves with the exit code, or null if a signal killed the process. */
   exited(): Promise<number | null> {
     return this.#exit;
   }
 
-  /** Sends the signal and waits for the end. */
+  /** Sends the signal and waits for the exit. */
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
     this.signal(signal);
-    // A node that a failed test left stopped could not end.
+    // A node that a failed test left suspended could not handle the signal.
     this.wake();
     return this.#exit;
   }
 }
 
-/** A line of a log; SIGKILL may have cut the last one. */
+/** Parses a log line. SIGKILL may have truncated the last one. */
 function parsed(line: string): LogLine {
   try {
     return JSON.parse(line);

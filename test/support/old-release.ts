@@ -1,4 +1,4 @@
-/** Nodes of earlier releases, whose sources are in the history of this repository. */
+/** Runs nodes of earlier releases, built from this repository's history. */
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import type { TestContext } from 'node:test';
@@ -7,13 +7,16 @@ import { newDirectory } from './directory.ts';
 import { NodeProcess } from './node-process.ts';
 import { Starters } from './starters.ts';
 
-/** What counts as released, the oldest first: a new release is one more here. `test/promises/` plays each against today's product. */
+/**
+ * The commits that count as releases, oldest first; add each new release here. `test/promises/`
+ * checks the current code against each.
+ */
 export const RELEASES = ['70c6cdc', '80aa89c', '6d1e352'] as const;
 
-/** What every later release works together with, and whose data it opens. */
+/** The oldest release that all later ones interoperate with and whose data they open. */
 export const [RELEASED] = RELEASES;
 
-/** Which releases wrote each format of the log on disk, and what was new in it. */
+/** A commit that wrote each on-disk format, and what was new in that format. */
 export const FORMATS: readonly (readonly [commit: string, format: string])[] = [
   ['ffd9321', 'replicated-log/1'],
   ['c83d3bf', 'replicated-log/1, with records of completeness'],
@@ -22,7 +25,7 @@ export const FORMATS: readonly (readonly [commit: string, format: string])[] = [
   ['628d6e2', 'replicated-log/2, with times of messages'],
 ];
 
-/** Why releases cannot be tried here; false if they can. */
+/** The reason to skip tests of earlier releases, or false if their commits are available. */
 export const missing = reasonOf(RELEASED);
 
 function reasonOf(commit: string): string | false {
@@ -34,7 +37,7 @@ function reasonOf(commit: string): string | false {
   }
 }
 
-/** A file of a release. */
+/** The content of a file in a release. */
 export function releasedText(commit: string, path: string): string {
   return execFileSync('git', ['show', `${commit}:${path}`], {
     encoding: 'utf8',
@@ -42,14 +45,14 @@ export function releasedText(commit: string, path: string): string {
   });
 }
 
-/** The files of a release whose names end so. */
+/** The paths in a release that end with this suffix. */
 export function releasedPaths(commit: string, end: string): string[] {
   const args = ['ls-tree', '-r', '--name-only', '--full-tree', commit];
   const paths = execFileSync('git', args, { encoding: 'utf8' }).split('\n');
   return paths.filter((path) => path.endsWith(end));
 }
 
-/** A folder with these files and folders of a release; removed after the test. */
+/** Extracts these paths of a release into a folder that is removed after the test. */
 export function releasedFolder(t: TestContext, commit: string, ...paths: string[]): string {
   const folder = newDirectory(t);
   const archive = execFileSync('git', ['archive', commit, ...paths], { maxBuffer: 2 ** 28 });
@@ -59,7 +62,7 @@ export function releasedFolder(t: TestContext, commit: string, ...paths: string[
 
 const { compileWhole } = await import(new URL('whole.mjs', import.meta.url).href);
 
-/** A node whose answers are not those that openapi.yaml describes today. */
+/** A node whose responses are not validated against the current openapi.yaml. */
 class OldNode extends NodeProcess {
   override async listening(): Promise<this> {
     await super.listening();
@@ -68,7 +71,9 @@ class OldNode extends NodeProcess {
   }
 }
 
-/** What to start a node under, so that it is one of that release; see `NodeProcess`. Removed after the test. */
+/**
+ * A build of an earlier release, removed after the test. `wrapperFor` makes a `NodeProcess` run it.
+ */
 export class OldRelease {
   readonly #path: string;
 
@@ -78,7 +83,7 @@ export class OldRelease {
 
   static async of(t: TestContext, commit: string): Promise<OldRelease> {
     const path = releasedFolder(t, commit, 'package.json', 'src');
-    // The oldest had no command.
+    // The oldest commits have no CLI.
     const programs = ['master', 'secondary', 'cli'].filter((name) =>
       existsSync(`${path}/src/${name}.ts`),
     );
@@ -87,24 +92,24 @@ export class OldRelease {
   }
 
   under(entry: 'master' | 'secondary'): readonly string[] {
-    // The command of today's node, which follows, is not run; and nobody asks how much of the old one is covered.
+    // The wrapper ignores the current node's command that follows it, and turns coverage off.
     const program = `exec "${process.execPath}" "${this.program(entry)}"`;
     return ['sh', '-c', `unset NODE_V8_COVERAGE; ${program}`];
   }
 
-  /** What node runs: a node, or the command. */
+  /** The path of the bundle for a node or the command. */
   program(entry: 'master' | 'secondary' | 'cli'): string {
     return `${this.#path}/whole/${entry}.js`;
   }
 
-  /** What starts clusters of it, in memory. */
+  /** Starts in-memory clusters of this release. */
   get starters(): Starters<NodeProcess> {
     return new Starters((entry, environment) => {
       return new OldNode(entry, environment, this.under(entry));
     });
   }
 
-  /** Its answers are not those that openapi.yaml describes today. */
+  /** Exempts a node from validation against the current openapi.yaml. */
   exempt<Node extends { readonly port: number }>(node: Node): Node {
     realPorts.delete(node.port);
     return node;

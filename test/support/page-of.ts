@@ -1,4 +1,4 @@
-/** A web page of some origin, and what its browser lets it do at a node. */
+/** Simulates a browser's cross-origin requests to a node, including CORS checks. */
 import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
@@ -10,7 +10,7 @@ interface Sent {
   readonly body?: string;
 }
 
-/** Sends a request with just these headers, also those that `fetch` keeps to itself. */
+/** Sends a request with exactly these headers, including those that `fetch` forbids. */
 export async function send(url: string, { method = 'GET', headers = {}, body }: Sent) {
   const { port, pathname, search, protocol } = new URL(url);
   const { request } = protocol === 'https:' ? https : http;
@@ -24,8 +24,8 @@ export async function send(url: string, { method = 'GET', headers = {}, body }: 
 }
 
 /**
- * Sends JSON, or a GET without a body, as `fetch` of a page of this origin does. Null if the browser does not send it, or
- * hides the answer from the page.
+ * Sends JSON, or a GET without a body, as `fetch` would from this origin. Returns null if the
+ * browser would block the request or hide the response.
  */
 export async function sendFrom(origin: string, url: string, options: Sent = {}) {
   const { method = 'GET', body } = options;

@@ -1,2 +1,5 @@
-/** On a terminal the runner of node has its processes print in colours. What tests start is compared, so it prints plain text. */
+/**
+ * On a terminal, Node's test runner forces colours on child processes. Tests compare their output,
+ * so turn that off.
+ */
 delete process.env.FORCE_COLOR;

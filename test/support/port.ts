@@ -1,27 +1,28 @@
 /**
- * Ports for nodes whose address is known before they listen, or stays the same over their restarts. No other process
- * of the tests is given them, and the system does not give them to connections, which would take them while a node is down.
+ * Allocates ports for nodes whose address must be known before they listen, or survive a restart.
+ * No other test process gets the same ports, and they are outside the ephemeral range, so an
+ * outgoing connection cannot take one while its node is down.
  */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
-/** Below 32768, where Linux begins with the ports that it gives. */
+/** The range ends below 32768, where Linux's ephemeral ports start. */
 const FIRST = 11_000;
 const BLOCK_SIZE = 50;
 const BLOCKS = 400;
 
-/** The ports that one process gives: in blocks, of which it owns those at whose first port it listens. */
+/** One process's allocator. It reserves a block of ports by listening on the block's first port. */
 export class Ports {
   #next = 0;
   #end = 0;
   #taking: Promise<void> | undefined;
 
-  /** The first of so many free ports in a row, fewer than 50. None of them is given again. */
+  /** Returns the first of `count` (fewer than 50) consecutive free ports. They are never reused. */
   async take(count: number): Promise<number> {
     for (;;) {
       const first = this.#next;
       if (first + count > this.#end) {
-        // Calls at the same time wait for the same block.
+        // Concurrent calls wait for the same block.
         this.#taking ??= this.#takeBlock();
         await this.#taking;
         continue;
@@ -49,12 +50,12 @@ export class Ports {
 
 const ports = new Ports();
 
-/** A free port that nobody else is given. */
+/** A free port that no other test gets. */
 export function freePort(): Promise<number> {
   return ports.take(1);
 }
 
-/** The first of so many such ports in a row, fewer than 50. */
+/** The first of `count` (fewer than 50) consecutive free ports that no other test gets. */
 export function freePorts(count: number): Promise<number> {
   return ports.take(count);
 }
@@ -65,7 +66,7 @@ async function isFree(port: number): Promise<boolean> {
   return server !== null;
 }
 
-/** Null if the port is taken. */
+/** Listens on the port; null if it is in use. */
 async function listenAt(port: number): Promise<Server | null> {
   const server = createServer().listen(port, '127.0.0.1');
   return once(server, 'listening').then(

@@ -1,4 +1,4 @@
-/** A connection, for bytes that no HTTP client would send; over TLS if the nodes speak https. */
+/** A raw connection, for bytes that no HTTP client would send. It uses TLS if the nodes do. */
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { connect, Socket } from 'node:net';
@@ -27,7 +27,7 @@ export class RawConnection {
     });
   }
 
-  /** Its own port, once it is connected. */
+  /** The local port, once connected. */
   get localPort(): number {
     return this.socket.localPort as number;
   }
@@ -37,7 +37,7 @@ export class RawConnection {
     return this;
   }
 
-  /** Sends, and resolves when the system has taken it or the connection is gone. */
+  /** Sends bytes and resolves when the OS has accepted them or the connection has closed. */
   sendAll(bytes: string | Uint8Array): Promise<void> {
     return new Promise((resolve) => {
       this.socket.once('close', resolve);
@@ -59,12 +59,15 @@ export class RawConnection {
     return this;
   }
 
-  /** Waits until what was received has this text. Who pauses then gets nothing more. */
+  /**
+   * Waits until the received data contains this text. A `pause` right after it takes effect before
+   * more data arrives.
+   */
   until(text: string): Promise<string> {
     return this.#when(`'${text}' on a connection`, () => this.received.includes(text));
   }
 
-  /** Waits until the other side has closed; returns all it sent. */
+  /** Waits until the peer has closed the connection; returns all received data. */
   closed(): Promise<string> {
     return this.#when('the connection to be closed', () => this.isClosed);
   }
@@ -81,7 +84,7 @@ export class RawConnection {
   }
 }
 
-/** A connection to a node, or by a socket of the test's own; closed after the test. */
+/** Connects to a node, or wraps an existing socket. Closed after the test. */
 export function openRaw(t: TestContext, to: { url: string } | { port: number } | Socket) {
   const connection = new RawConnection(to instanceof Socket ? to : socketTo(to));
   t.after(() => connection.destroy());

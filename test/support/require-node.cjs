@@ -1,4 +1,7 @@
-/** What is too old a Node is told so by every script, unless somebody has copied the tests without `deploy/`. */
+/**
+ * Makes every npm script reject an old Node version, unless the tests were copied without
+ * `deploy/`.
+ */
 try {
   require('../../deploy/require-node.cjs');
 } catch {}

@@ -4,10 +4,10 @@ import { fileURLToPath } from 'node:url';
 import './plain-output.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** Where `compile.mjs` puts every source, and in `whole` some with all that they import. */
+/** The output of `compile.mjs`: one file per source, and bundles in `whole/`. */
 const COMPILED = join(ROOT, 'node_modules/.cache/compiled');
 
-/** What runs a source: `RUNTIME`, or this node with the loaders of this process (`--import tsx`, or nothing). */
+/** The command that runs a source: `RUNTIME`, or this Node with this process's loaders, if any. */
 export const RUNTIME: readonly string[] = process.env.RUNTIME?.trim().split(/\s+/) ?? [
   process.execPath,
   ...importsOf(process.execArgv),
@@ -15,11 +15,11 @@ export const RUNTIME: readonly string[] = process.env.RUNTIME?.trim().split(/\s+
 
 export const isBun = process.env.RUNTIME?.includes('bun') ?? false;
 
-/** Whether this process was compiled, as all tests are in `npm test`, so that what it starts is as well. */
+/** Whether this process runs compiled code, as under `npm test`. Its children then do too. */
 const isCompiled =
   process.env.RUNTIME === undefined && (process.argv[1]?.startsWith(COMPILED) ?? false);
 
-/** The loaders among the options of a node, without those of the test runner. */
+/** Extracts the `--import` loaders from Node's options, dropping those of the test runner. */
 function importsOf(options: readonly string[]): string[] {
   return options.flatMap((option, index) => {
     if (option.startsWith('--import=')) return [option];
@@ -28,39 +28,40 @@ function importsOf(options: readonly string[]): string[] {
 }
 
 /**
- * What `npm test` says to processes that soon end, for those that they start. `fetch` reads answers by WebAssembly, and to
- * optimize that takes 0.1 s of CPU time, which pays only after thousands of answers.
+ * V8 flags that `npm test` sets for short-lived processes, passed on to their children. `fetch`
+ * parses responses in WebAssembly, and optimizing that costs 0.1 s of CPU time, which pays off only
+ * after thousands of responses.
  */
 const SHORT_LIFE = process.execArgv.filter((one) => one.startsWith('--wasm-tiering-budget='));
 
-/** The command that runs a source, given by its path. */
+/** The command that runs the source file at this path. */
 export function commandOf(source: string): string[] {
   if (!isCompiled) return [...RUNTIME, source];
   const compiled = join(COMPILED, relative(ROOT, source).replace(/\.ts$/, '.js'));
   return [process.execPath, ...SHORT_LIFE, compiled];
 }
 
-/** How to start a program: a command with arguments, and variables of its environment. */
+/** A command line and its environment. */
 export interface Program {
   readonly command: readonly string[];
   readonly env: NodeJS.ProcessEnv;
 }
 
 /**
- * Of which programs a test file measures the coverage: two masters, a secondary and some commands. Loading and writing it
- * takes most of the time of a short life.
+ * How many processes of each program are run with coverage per test file. Loading and writing
+ * coverage dominates the run time of a short-lived process.
  */
 const MEASURED = { master: 4, secondary: 2, cli: 40 };
 let unmeasured = { ...MEASURED };
 
-/** A process that runs several files of tests calls it before each. */
+/** Resets the coverage budget. A process that runs several test files calls this before each. */
 export function beginFile(): void {
   unmeasured = { ...MEASURED };
 }
 
 /**
- * What starts a node or the command. In `npm test` that is the one file that `compile.mjs` has made of it, except for
- * those whose coverage is measured: coverage is of the sources.
+ * The command that starts a node or the CLI. Under `npm test` it runs the bundle from
+ * `compile.mjs`, except for processes with coverage, which is measured per source file.
  */
 export function programOf(entry: 'master' | 'secondary' | 'cli'): Program {
   const env = inherited();
@@ -74,7 +75,7 @@ export function programOf(entry: 'master' | 'secondary' | 'cli'): Program {
   };
 }
 
-/** The variables that a program inherits: its path, and those for coverage and a quick start. */
+/** The variables that a child inherits: `PATH`, and those for coverage and the compile cache. */
 export function inherited(): NodeJS.ProcessEnv {
   const { PATH, NODE_V8_COVERAGE, NODE_COMPILE_CACHE } = process.env;
   return { PATH, NODE_V8_COVERAGE, NODE_COMPILE_CACHE };

@@ -1,4 +1,4 @@
-/** The commands of `make` refuse a setting that makes no sense, in one line, and do nothing. */
+/** The `make` commands reject an invalid setting with one line on stderr and do nothing else. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { commandOf, inherited } from './runtime.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-/** What a command prints on stderr when it fails with 2. */
+/** Asserts that a command exits with 2, and returns its stderr. */
 async function refusalOf(settings: Record<string, string>, line: string[]): Promise<string> {
   const [command, ...args] = line as [string, ...string[]];
   const env = { ...inherited(), ...settings };

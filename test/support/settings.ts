@@ -1,22 +1,18 @@
 /**
- * The settings of the commands of `make`, from environment variables. A value that makes no sense ends the process
- * with one line that names it; an empty one is none.
+ * Reads the settings of the `make` commands from environment variables. An invalid value exits the
+ * process with a one-line error; an empty value counts as unset.
  */
 
-/**
- * A whole number.
- * @param otherwise its value when the variable is not set
- * @param least the smallest one that makes sense
- */
+/** Reads an integer of at least `min`. */
 export function integerIn(name: string, otherwise: number, least = 1): number {
   const text = process.env[name] || String(otherwise);
   const value = Number(text);
-  // `Number` also reads '0x10', '1e3' and ' 7 '.
+  // `Number` alone would also accept '0x10', '1e3' and ' 7 '.
   if (/^\d+$/.test(text) && value >= least && Number.isSafeInteger(value)) return value;
   return stop(`${name} must be a whole number from ${least}; got '${text}'`);
 }
 
-/** One of a few words. */
+/** Reads one of a fixed set of values. */
 export function choiceIn<Choice extends string>(
   name: string,
   choices: readonly Choice[],
@@ -27,12 +23,12 @@ export function choiceIn<Choice extends string>(
   return choice ?? stop(`${name} must be ${choices.join(' or ')}; got '${text}'`);
 }
 
-/** Whether the variable is 1; it may also be 0. */
+/** Reads a flag, which must be 0 or 1. */
 export function isOn(name: string): boolean {
   return choiceIn(name, ['0', '1'], '0') === '1';
 }
 
-/** Ends the process: the command was called in a wrong way. */
+/** Exits with a usage error (code 2). */
 export function stop(problem: string): never {
   console.error(problem);
   process.exit(2);

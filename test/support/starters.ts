@@ -5,13 +5,13 @@ import { freePort } from './port.ts';
 import { urlAt } from './transport.ts';
 import { waitFor } from './wait.ts';
 
-/** Short intervals of heartbeats, so that tests are fast. */
+/** Short heartbeat intervals, to keep tests fast. */
 export const FAST = { HEARTBEAT_INTERVAL_MS: 100, HEARTBEAT_TIMEOUT_MS: 500 };
 
 export interface Cluster<Node> {
   readonly master: Node;
   readonly secondaries: Node[];
-  /** The first two of them, as far as there are so many. */
+  /** The first two secondaries, if they exist. */
   readonly s1: Node;
   readonly s2: Node;
 }
@@ -19,25 +19,25 @@ export interface Cluster<Node> {
 export interface Degraded<Node> {
   readonly master: Node;
   readonly s1: Node;
-  /** Starts s2, for which clients with w=3 wait. */
+  /** Starts s2, which w=3 appends are waiting for. */
   readonly startSecond: () => Promise<Node>;
 }
 
-/** Whether all nodes are Healthy and complete, so that the master may be lost. */
+/** Whether all nodes are Healthy and complete, so that the master may fail without data loss. */
 export async function isWhole(master: At): Promise<boolean> {
   const { status, secondaries } = await health(master);
   return status === 'ok' && secondaries.every(({ complete }: { complete: boolean }) => complete);
 }
 
-/** Waits until all nodes show what the first one shows. */
+/** Waits until all nodes have the same messages as the first. */
 export async function agree(first: At, ...others: At[]): Promise<void> {
   await allHave(others, await messages(first));
 }
 
-/** The nodes of each test. */
+/** The nodes that each test has started. */
 const started = new WeakMap<TestContext, RunningNode[]>();
 
-/** Stops all nodes of a test when it is over. */
+/** Registers a node to be stopped with the others when its test ends. */
 function stopAfter(t: TestContext, node: RunningNode): void {
   const nodes = started.get(t) ?? [];
   if (nodes.length === 0) t.after(() => stopAll(nodes));
@@ -45,7 +45,10 @@ function stopAfter(t: TestContext, node: RunningNode): void {
   nodes.push(node);
 }
 
-/** What starts nodes, and clusters of them; they are stopped after their test, or by the caller where that is null. */
+/**
+ * Starts nodes and clusters. They are stopped after their test; if `t` is null, the caller stops
+ * them.
+ */
 export class Starters<Node extends RunningNode> {
   readonly #create: (entry: 'master' | 'secondary', environment: Environment) => Node;
 
@@ -67,7 +70,7 @@ export class Starters<Node extends RunningNode> {
     return this.#start(t, 'master', { SECONDARIES: list.join(','), ...environment });
   };
 
-  /** The same, when it has recovered: it takes appends as far as its quorum goes. */
+  /** Starts a master and waits until it has recovered. Appends still need a quorum. */
   readonly startRecovered = async (
     t: TestContext | null,
     ports: number[],
@@ -95,7 +98,7 @@ export class Starters<Node extends RunningNode> {
     return { master, secondaries, s1, s2 };
   };
 
-  /** A master with s1 up and s2 not there yet: a quorum, but not all. */
+  /** A master with s1 up and s2 not started yet: a quorum, but not all nodes. */
   readonly startDegraded = async (
     t: TestContext,
     environment: Environment = {},

@@ -1,7 +1,8 @@
 /**
- * Whether the nodes of a test speak http or https. `TEST_TLS` names a folder with tls.crt for loopback, tls.key and
- * ca.crt: then all nodes of the process speak https, so that any test of real nodes can run over TLS. The test must trust
- * ca.crt from the start (`NODE_EXTRA_CA_CERTS`); docs/testing.md has the commands.
+ * Selects http or https for test nodes. If `TEST_TLS` names a folder with tls.crt (for loopback),
+ * tls.key and ca.crt, all nodes use https, so any test of real nodes can run over TLS. The test
+ * process must trust ca.crt from its start (`NODE_EXTRA_CA_CERTS`); docs/testing.md has the
+ * commands.
  */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -9,7 +10,7 @@ import { resolve } from 'node:path';
 const { TEST_TLS } = process.env;
 const folder = TEST_TLS === undefined ? undefined : resolve(TEST_TLS);
 
-/** What makes a node speak https, and trust others that do; nothing for http. */
+/** The settings that make a node serve https and trust its peers; empty for http. */
 export const TRANSPORT: Readonly<Record<string, string>> =
   folder === undefined
     ? {}
@@ -21,7 +22,7 @@ export const TRANSPORT: Readonly<Record<string, string>> =
 
 export const isTls = folder !== undefined;
 
-/** The certificate for servers in the process of the test itself. */
+/** The certificate for in-process servers. */
 export function ownCertificate(): { cert: Buffer; key: Buffer } {
   return { cert: readFileSync(`${folder}/tls.crt`), key: readFileSync(`${folder}/tls.key`) };
 }

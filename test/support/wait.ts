@@ -1,15 +1,21 @@
-/** Tests wait for a condition with a deadline, never for a time. */
+/** Tests poll for a condition with a deadline; they never sleep for a fixed time. */
 
-/** How long a test waits for a condition, in ms; generous, because machines are slow at times. */
+/** The default deadline in ms. It is generous because machines can be slow. */
 export const DEADLINE_MS = 60_000;
-/** Each look at a node takes CPU time that other tests need: so a wait that has been long can be a little longer. */
+/**
+ * The poll interval as a fraction of the time waited so far, since polling takes CPU from other
+ * tests.
+ */
 const POLL_SHARE = 0.2;
 const POLL_MS_MIN = 5;
 const POLL_MS_MAX = 250;
-/** A probe that hangs is given up and tried again: node 20's `fetch` can lose a reset connection. */
+/** A probe that hangs is abandoned and retried: Node 20's `fetch` can miss a connection reset. */
 const PROBE_MS_MAX = 10_000;
 
-/** Polls until `probe` gives something other than undefined, null or false; an error names `what`. */
+/**
+ * Polls until `probe` returns something other than undefined, null or false. `what` labels the
+ * timeout error.
+ */
 export async function waitFor<Value>(
   what: string,
   probe: () => Value | Promise<Value>,

@@ -1,9 +1,11 @@
-/** Makes one file of a program with all that it imports, which starts several times as fast. */
+/** Bundles a program into one file, which starts several times as fast. */
 import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 
-/** Lets a program look for its files beside its source, although it runs from elsewhere. */
+/**
+ * Pins `import.meta.url` to the source file, so that a bundle finds the files next to its sources.
+ */
 export const besideSources = {
   name: 'beside-sources',
   setup({ onLoad }) {
@@ -23,7 +25,10 @@ export const options = {
   logLevel: 'warning',
 };
 
-/** @param names of programs in the folder `src`, without `.ts` */
+/**
+ * Bundles programs into `outdir`.
+ * @param names the entry points in `src`, without `.ts`
+ */
 export function compileWhole(src, names, outdir) {
   const entryPoints = names.map((name) => `${src}/${name}.ts`);
   return build({ ...options, entryPoints, outdir, plugins: [besideSources] });
