@@ -112,7 +112,7 @@ async function selfCheck(cluster: Cluster): Promise<void> {
 
   const fourth = await master.append('Msg4', { w: 1 });
   assert.equal(fourth.status, 'acknowledged');
-  assert.equal(isThirdAnswered, false, 'Msg3 was answered although S2 is down');
+  assert.equal(isThirdAnswered, false, 'Msg3 returned although S2 is down');
   step('(Msg4, w=1) ok, and Msg3 still waits');
 
   const s2 = await start(cluster, 's2');
@@ -131,7 +131,7 @@ const where = choiceIn('WHERE', ['docker', 'local'], dockerIfThere());
 const cluster = where === 'docker' ? dockerCluster() : await localCluster();
 console.log(`The self-check, on ${cluster.kind}`);
 const timer = setTimeout(() => {
-  tooLong.abort(new Error(`it took longer than ${CHECK_MS_MAX} ms`));
+  tooLong.abort(new Error(`timed out after ${CHECK_MS_MAX} ms`));
 }, CHECK_MS_MAX);
 try {
   await selfCheck(cluster);

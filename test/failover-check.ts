@@ -10,5 +10,5 @@
 import { check, dockerIfThere } from './failover/check.ts';
 import { playFailover } from './failover/story.ts';
 
-const title = 'Three nodes, a, b and c, keep one log and elect their master';
+const title = 'Three nodes, a, b and c, replicate one log and elect their master';
 await check(title, dockerIfThere(), playFailover);

@@ -9,4 +9,4 @@
 import { check } from './failover/check.ts';
 import { playMembership } from './failover/membership.ts';
 
-await check('Three nodes, a, b and c, get other members', 'local', playMembership);
+await check('Membership changes in a cluster of three nodes, a, b and c', 'local', playMembership);

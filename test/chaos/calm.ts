@@ -22,7 +22,7 @@ async function within(
   last: () => unknown,
 ): Promise<void> {
   await waitFor(name, isThere).catch(() => {
-    throw new Broken(name, `within ${DEADLINE_MS} ms of calm: ${JSON.stringify(last())}`);
+    throw new Broken(name, `after ${DEADLINE_MS} ms without faults: ${JSON.stringify(last())}`);
   });
 }
 

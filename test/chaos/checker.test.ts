@@ -234,81 +234,85 @@ const lost = (s: Story) => s.append('a', 1).append('x', 2, ALONE).recovery().app
 const abc = (s: Story) => s.append(['a', 'b', 'c'], 1);
 
 const BAD: Stories = {
-  'lost write: of what a majority held': (s) => s.append('a', 1, TWO).recovery().final(),
-  'lost write: another message is there': (s) =>
+  'lost write: an entry that a majority stored is missing': (s) =>
+    s.append('a', 1, TWO).recovery().final(),
+  'lost write: another message has its seq': (s) =>
     s.append('a', 1, TWO).recovery().append('b', 1).final('b'),
-  'lost write: the trimmed message was another one for those who were shown it': (s) =>
+  'lost write: readers saw another message at the trimmed seq': (s) =>
     s.once('x').append('a', 1).append('b', 2).committed('s1', 'x').trim(2).final(TRIMMED, 'b'),
-  'changed seq: a message is elsewhere': (s) => s.append('a', 2).final('a'),
+  'changed seq: a message is not at its acknowledged seq': (s) => s.append('a', 2).final('a'),
   'changed seq: two receipts differ': (s) =>
     s.sent('a').append('x', 1).answer('a', 1).answer('a', 2).final('x', 'a'),
-  'duplicate: a text is there twice': (s) => s.append('a', 1).final('a', 'a'),
-  'phantom: nobody sent a text': (s) => s.append('a', 1).final('a', 'b'),
-  'phantom: a text was refused': (s) => s.once('a', 'refused').final('a'),
-  'broken batch: half of it is there': (s) => s.once(['a', 'b']).final('a'),
-  'reorder: what was sent later is before what was answered': (s) =>
+  'duplicate: a message is in the log twice': (s) => s.append('a', 1).final('a', 'a'),
+  'phantom: a message was never sent': (s) => s.append('a', 1).final('a', 'b'),
+  'phantom: a message was rejected': (s) => s.once('a', 'refused').final('a'),
+  'broken batch: half of the batch is in the log': (s) => s.once(['a', 'b']).final('a'),
+  'reorder: a later append precedes an acknowledged one': (s) =>
     s.append('a', 2).append('b', 1).final('b', 'a'),
-  'reorder: what was sent later is before what was taken': (s) =>
+  'reorder: a later append precedes one that a bulk request had already appended': (s) =>
     s
       .sent('a')
       .sent('b', { firstSentAt: 25 })
       .answer('a', 2, ALL, { takenAt: 22 })
       .answer('b', 1)
       .final('b', 'a'),
-  'unanswered append: a writer waits in the end': (s) => s.sent('a').final('a'),
-  'no convergence: a node lacks something': (s) => s.append('a', 1).final('a').finalOf('s2'),
-  'no convergence: a node has another text': (s) => s.append('a', 1).final('a').finalOf('s2', 'b'),
-  'bad receipt: a node is named twice': (s) =>
+  'unanswered append: an append is still pending at the end': (s) => s.sent('a').final('a'),
+  'no convergence: a node is missing an entry': (s) => s.append('a', 1).final('a').finalOf('s2'),
+  'no convergence: a node has a different message': (s) =>
+    s.append('a', 1).final('a').finalOf('s2', 'b'),
+  'bad receipt: a node is listed twice': (s) =>
     s.append('a', 1, [...TWO, 's1'], { pending: [] }).final('a'),
-  'bad receipt: fewer nodes than asked for': (s) =>
+  'bad receipt: fewer acks than w requires': (s) =>
     s.sent('a', { w: 'majority' }).answer('a', 1, ALONE).final('a'),
-  'bad receipt: a node is not of the cluster': (s) =>
+  'bad receipt: a listed node is not in the cluster': (s) =>
     s.append('a', 1, ALL, { pending: ['s9'] }).final('a'),
-  'bad receipt: another count than was sent': (s) =>
+  'bad receipt: count differs from the batch size': (s) =>
     s.append(['a', 'b'], 1, ALL, { count: 1 }).final('a', 'b'),
-  'two masters: two nodes append by turns in one epoch': (s) =>
+  'two masters: two nodes alternate as master in one epoch': (s) =>
     s.append('a', 1).append('b', 2, ALL, { node: 's2' }).append('c', 3).final('a', 'b', 'c'),
-  'changed text: a tail is not told of what was lost': (s) =>
+  'changed text: a tail gets no reset for a lost entry': (s) =>
     lost(s).append('c', 3).final('a', 'b', 'c').tail([1, 'a'], [2, 'x'], [3, 'c']),
-  'committed entry changed: the log has another text': (s) =>
+  'committed entry changed: the final log has a different message': (s) =>
     s.once('b').append('a', 1).committed('s1', 'b').final('a'),
-  'stale read: without what was acknowledged before': (s) =>
+  'stale read: it misses an earlier acknowledged append': (s) =>
     s.append('a', 1).linearizable(MASTER).final('a'),
-  'stale read: less than the read before': (s) =>
+  'stale read: it returns less than the previous read': (s) =>
     s.sent('a').linearizable('s1', 'a').linearizable('s2').answer('a', 1).final('a'),
-  'early read: shown before it was sent': (s) => s.committed('s1', 'a').append('a', 1).final('a'),
-  'kept entry left out: by a list': (s) =>
+  'early read: it returns a message before that was sent': (s) =>
+    s.committed('s1', 'a').append('a', 1).final('a'),
+  'kept entry left out: a list omits a retained entry': (s) =>
     abc(s).trim(2).read('s1', [TRIMMED, TRIMMED, 'c']).final('a', 'b', 'c'),
-  'kept entry left out: by a tail': (s) =>
+  'kept entry left out: a tail omits a retained entry': (s) =>
     abc(s).tail({ reset: 2, reason: 'trimmed' }, [2, 'b'], [3, 'c']).final('a', 'b', 'c'),
-  'tail left behind: it was not told all': (s) => abc(s).tail([1, 'a']).final('a', 'b', 'c'),
-  'broken tail: it leaves out a seq': (s) => abc(s).tail([1, 'a'], [3, 'c']),
-  'broken tail: it begins too late': (s) => abc(s).tail([2, 'b'], [3, 'c']),
-  'broken tail: it is told a seq twice': (s) => abc(s).tail([1, 'a'], [1, 'a']),
-  'broken tail: a reset takes nothing back': (s) => lost(s).tail([1, 'a'], { reset: 2 }),
-  'broken tail: a reset to no seq': (s) => lost(s).tail([1, 'a'], { reset: 0 }),
-  'broken tail: it goes on elsewhere than its reset says': (s) =>
+  'tail left behind: it did not receive all entries': (s) =>
+    abc(s).tail([1, 'a']).final('a', 'b', 'c'),
+  'broken tail: it skips a seq': (s) => abc(s).tail([1, 'a'], [3, 'c']),
+  'broken tail: it starts too late': (s) => abc(s).tail([2, 'b'], [3, 'c']),
+  'broken tail: it receives a seq twice': (s) => abc(s).tail([1, 'a'], [1, 'a']),
+  'broken tail: a reset invalidates nothing': (s) => lost(s).tail([1, 'a'], { reset: 2 }),
+  'broken tail: a reset to seq 0': (s) => lost(s).tail([1, 'a'], { reset: 0 }),
+  'broken tail: it does not resume at the seq of its reset': (s) =>
     lost(s).tail([1, 'a'], [2, 'x'], { reset: 1 }, [2, 'b']),
-  'phantom: a tail is told what nobody sent': (s) =>
+  'phantom: a tail receives a message that was never sent': (s) =>
     s.append('a', 1).recovery().tail([1, 'a'], [2, 'x'], { reset: 2 }).final('a'),
-  'phantom: a tail is told what was refused': (s) =>
+  'phantom: a tail receives a rejected message': (s) =>
     s
       .append('a', 1)
       .once('x', 'refused')
       .recovery()
       .tail([1, 'a'], [2, 'x'], { reset: 2 })
       .final('a'),
-  'needless reset: of what is committed, while the promise holds': (s) =>
+  'needless reset: of committed entries, within the fault model': (s) =>
     lost(s).committedTail([1, 'a'], [2, 'x'], { reset: 2 }, [2, 'b']),
-  'needless reset: the same, where the promise was not kept long before': (s) =>
+  'needless reset: of committed entries, long after a breach of the fault model': (s) =>
     abc(s.void().agreement()).recovery().committedTail([1, 'a'], [2, 'b'], { reset: 2 }, [2, 'b']),
-  'defect: the run itself has recorded it': (s) => s.recorded('defect'),
-  'no agreement: a run that broke off has no final logs': (s) =>
+  'defect: recorded during the run': (s) => s.recorded('defect'),
+  'no agreement: an aborted run has no final logs': (s) =>
     s.append('a', 1).recorded('no agreement'),
 };
-judge('finds with a fixed master', inMemory, BAD);
-judge('finds with a fixed master that has a disk', onDisk, {
-  'lost write: whatever was killed': (s) =>
+judge('reports, with a fixed master', inMemory, BAD);
+judge('reports, with a fixed master on disk', onDisk, {
+  'lost write: regardless of which nodes were killed': (s) =>
     s.append('a', 1, ALONE).kill('s1').kill('s2').recovery().final(),
   'needless reset: to another log': (s) =>
     s
@@ -317,16 +321,16 @@ judge('finds with a fixed master that has a disk', onDisk, {
       .tail([1, 'a'], { reset: 1, reason: 'other-log' }, [1, 'a'])
       .final('a'),
 });
-judge('finds with members', ofMembers, BAD);
-judge('counts the members of the moment, and finds with others', ofMembers, {
-  'lost write: of what a majority of fewer members held': (s) =>
+judge('reports, with elections', ofMembers, BAD);
+judge('reports, across membership changes', ofMembers, {
+  'lost write: a majority of a smaller membership stored it': (s) =>
     s.members(MASTER).append('a', 1, ALONE, { pending: [] }).recovery().final(),
-  'bad receipt: it names members that are not there yet': (s) =>
+  'bad receipt: it lists a member that was added later': (s) =>
     s
       .append('a', 1, ALL, { pending: ['s3'] })
       .members(...ALL, 's3')
       .final('a'),
-  'bad receipt: a majority of more members is more nodes': (s) =>
+  'bad receipt: a larger membership needs a larger majority': (s) =>
     s
       .members(...ALL, 's3')
       .sent('a', { w: 'majority' })
@@ -334,43 +338,43 @@ judge('counts the members of the moment, and finds with others', ofMembers, {
       .final('a'),
 });
 
-judge('finds what only a fixed master promises', inMemory, {
-  'held up: a repeat waits for others of its group': (s) =>
+judge('reports, for guarantees that only a fixed master gives', inMemory, {
+  'held up: a retry waits for other appends of its bulk request': (s) =>
     s.append('a', 1).repeat('a', 3000).final('a'),
-  'untrue receipt: a named node does not show the message': (s) =>
+  'untrue receipt: a node listed in acked does not return the message': (s) =>
     s.append('a', 1, TWO).read('s1', []).final('a'),
-  'non-monotone read: a node shows less than before': (s) =>
+  'non-monotone read: a node returns less than before': (s) =>
     s.read('s1', ['a', 'b']).read('s1', ['a']),
-  'changed text: in an incarnation of a node': (s) => s.read('s1', ['a']).read('s1', ['b']),
+  'changed text: within one incarnation of a node': (s) => s.read('s1', ['a']).read('s1', ['b']),
   'changed text: nodes differ in one epoch': (s) => s.read('s1', ['a']).read('s2', ['b']),
   'needless reset: before any master recovered': (s) =>
     s.append(['a', 'b'], 1).tail([1, 'a'], [2, 'b'], { reset: 2 }, [2, 'b']),
-  'lost write: nobody had a reason to lose it': (s) => s.append('a', 1, ALONE).final(),
-  'lost write: before a seq that a later receipt says is held': (s) =>
+  'lost write: no node failed': (s) => s.append('a', 1, ALONE).final(),
+  'lost write: it precedes a seq that a majority acknowledged': (s) =>
     s.append('a', 1, ALONE).append('b', 2, TWO).recovery().final(),
-  'lost write: its node died before it held the message': (s) =>
+  'lost write: its node was killed before it stored the message': (s) =>
     s.kill('s1').append('a', 1, TWO).recovery().final(),
-  'lost write: its node died while the client waited, and all agreed since': (s) =>
+  'lost write: its node was killed while the client waited, and the cluster converged since': (s) =>
     s.sent('a').kill('s1').agreement().answer('a', 1, TWO).recovery().final(),
-  'lost write: its node was out of reach when no master recovered': (s) =>
+  'lost write: its node was unreachable, but not during a recovery': (s) =>
     s.append('a', 1, TWO).outage('s1').recovery().final(),
-  'lost write: a later master showed it': (s) =>
+  'lost write: a later master returned it': (s) =>
     s.append('a', 1, ALONE).recovery().read(MASTER, ['a']).final(),
-  'lost write: one of its nodes had no reason': (s) =>
+  'lost write: one of its nodes did not fail': (s) =>
     s.append('a', 1).kill('s1').recovery().final(),
 });
 
-judge('excuses no loss of what a majority held', inMemory, {
-  'lost write: its node was out of reach of the recovery': (s) =>
+judge('reports any loss of an entry that a majority stored', inMemory, {
+  'lost write: its node was unreachable during the recovery': (s) =>
     s.append('a', 1, TWO).recovery('s1').final(),
-  'lost write: nodes died one after the other': (s) =>
+  'lost write: nodes were killed one after the other': (s) =>
     s.append('a', 1, TWO).kill('s1').recovery().final(),
-  'lost write: too many had lost their memory before, and all agreed since': (s) =>
+  'lost write: the fault model was breached earlier, and the cluster converged since': (s) =>
     s.void().agreement().append('a', 1, TWO).kill('s1').recovery().final(),
 });
 
 const GOOD: Stories = {
-  'in a good history': (s) =>
+  'for a valid history': (s) =>
     s
       .append('a', 1)
       .read('s1', ['a'])
@@ -389,22 +393,24 @@ const GOOD: Stories = {
       .answer('b', 2)
       .answer('c', 3)
       .final('a', 'b', 'c'),
-  'in appends without an answer, there or not': (s) => s.once('a').once('b').final('b'),
-  'in an epoch of another log': (s) => s.read('s1', ['a'], { logId: 'one' }).read('s2', ['b']),
-  'in what a tail was told, though a new epoch cut off its end': (s) =>
+  'for appends without a response, whether or not they are in the log': (s) =>
+    s.once('a').once('b').final('b'),
+  'for the same epoch in a different log': (s) =>
+    s.read('s1', ['a'], { logId: 'one' }).read('s2', ['b']),
+  'for a tail whose last entry a new epoch truncated': (s) =>
     lost(s).final('a', 'b').tail([1, 'a'], [2, 'x'], { reset: 2 }, [2, 'b']),
-  'in a list that a new epoch cut off': (s) =>
+  'for a list that a new epoch truncated': (s) =>
     s.read('s1', ['x', 'y']).recovery().append('a', 1).read('s1', ['a']).final('a'),
-  'in answers that overtake each other': (s) =>
+  'for responses that overtake each other': (s) =>
     s.read('s1', ['a']).read('s1', [], { sentAt: s.now - 15 }),
-  'in a node that was killed since it was named': (s) =>
+  'for a node that was killed after it acknowledged': (s) =>
     s.append('a', 1, TWO).kill('s1').read('s1', [], { incarnation: 2 }).final('a'),
-  'in a linearizable read that overlaps an append': (s) =>
+  'for a linearizable read that overlaps an append': (s) =>
     s
       .append('a', 1)
       .read(MASTER, [], { concern: 'linearizable', sentAt: s.now - 5 })
       .final('a'),
-  'in what was trimmed, as far as nobody was shown another text': (s) =>
+  'for trimmed entries, unless a reader saw a different message': (s) =>
     s
       .append('a', 1)
       .append('b', 2)
@@ -413,45 +419,46 @@ const GOOD: Stories = {
       .tail({ reset: 2, reason: 'trimmed' }, [2, 'b'])
       .final(TRIMMED, 'b'),
 };
-judge('finds nothing', inMemory, GOOD, []);
-judge('finds nothing with members', ofMembers, GOOD, []);
+judge('reports nothing', inMemory, GOOD, []);
+judge('reports nothing, with elections', ofMembers, GOOD, []);
 
 judge(
-  'forgives members',
+  'allows, with elections',
   ofMembers,
   {
-    'the loss of what less than a majority held': (s) => lost(s).final('a', 'b'),
-    'the loss of what half of four members held': (s) =>
+    'the loss of an entry that less than a majority stored': (s) => lost(s).final('a', 'b'),
+    'the loss of an entry that two of four members stored': (s) =>
       s
         .members(...ALL, 's3')
         .append('a', 1, TWO, FOUR)
         .recovery()
         .final(),
-    'two masters of one epoch, of which a majority follows one after the other': (s) =>
+    'two masters in one epoch that have a majority one after the other': (s) =>
       s
         .append('a', 1)
         .append('x', 2, ALONE)
         .append('b', 2, ALL, { node: 's2' })
         .append('y', 3, ALONE)
         .final('a', 'b'),
-    'a new master that repeats an answer of the one before': (s) =>
+    'a new master that returns 200 for an append of the previous master': (s) =>
       s.append('a', 1).append('b', 2, ALL, { node: 's2', status: 200 }).final('a', 'b'),
   },
   [],
 );
 
 judge(
-  'forgives a fixed master',
+  'allows, with a fixed master',
   inMemory,
   {
-    'a late answer to a repeat when a node that held it has ended': (s) =>
+    'a late response to a retry if a node that stored the entry was killed': (s) =>
       s.append('a', 1).kill('s1').repeat('a', 3000).final('a'),
-    'the loss of what it alone had when it died': (s) => s.append('a', 1, ALONE).recovery().final(),
-    'the loss of what too many could not remember': (s) =>
+    'the loss of an entry that only the killed master stored': (s) =>
+      s.append('a', 1, ALONE).recovery().final(),
+    'the loss of an entry after too many nodes lost their memory': (s) =>
       s.agreement().append('a', 1, TWO).kill('s1').void().recovery().final(),
-    'the loss of what only nodes held that were out of reach': (s) =>
+    'the loss of an entry that only unreachable nodes stored, outside the fault model': (s) =>
       s.append('a', 1, TWO).void().recovery('s1').final(),
-    'a reset of what was committed, when the promise was not kept': (s) =>
+    'a reset of committed entries outside the fault model': (s) =>
       s
         .agreement()
         .append('a', 1)
@@ -463,15 +470,15 @@ judge(
 );
 
 describe('the coverage of a run', () => {
-  it('says what had to survive, and what was lost as allowed', () => {
+  it('counts the appends that had to survive and the allowed losses', () => {
     const { history } = lost(inMemory()).final('a', 'b');
     const covered = { acknowledged: 3, strict: 2, strictAcrossMasters: 1, lostAsAllowed: 1 };
     assert.deepEqual(coverage(history), covered);
   });
 });
 
-describe('answeredUpTo', () => {
-  it('ends before what an append that is still repeated may have written', () => {
+describe('acknowledgedUpTo', () => {
+  it('stops before any entry that a pending append may have written', () => {
     const story = ofMembers().append('a', 1).append('b', 2);
     assert.equal(answeredUpTo(story.history), 2);
     assert.equal(answeredUpTo(story.sent('c').append('d', 4).history), 2);

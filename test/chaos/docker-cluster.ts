@@ -54,14 +54,14 @@ export class DockerCluster extends Cluster {
 
   async end(node: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     if (!(await inspect(node, 'State.Running'))) {
-      this.endedBadly(node, `ended by itself with ${await inspect(node, 'State.ExitCode')}`);
+      this.endedBadly(node, `exited on its own with ${await inspect(node, 'State.ExitCode')}`);
     } else if (signal === 'SIGKILL') {
       await bring(node, 'Running', false, 'kill');
       await docker('wait', containerOf(node));
     } else {
       await bring(node, 'Running', false, 'stop', '--time', '15');
       const code = await inspect(node, 'State.ExitCode');
-      if (code !== 0) this.endedBadly(node, `was stopped, and ended with ${code}`);
+      if (code !== 0) this.endedBadly(node, `exited with ${code} after SIGTERM`);
     }
   }
 

@@ -9,13 +9,13 @@ function stubborn(failures: number) {
   return { command, calls };
 }
 
-describe('commands to a container engine', () => {
+describe('container engine commands', () => {
   mock.method(console, 'error', () => {});
 
   const table: [what: string, failures: number, effectAt: number, calls: number][] = [
-    ['are given once if they succeed', 0, 0, 1],
-    ['are given again when they were refused', 2, 0, 3],
-    ['are not given again when they had their effect though they failed', 10, 2, 2],
+    ['run once if they succeed', 0, 0, 1],
+    ['are retried after a failure', 2, 0, 3],
+    ['are not retried if they took effect despite failing', 10, 2, 2],
   ];
   for (const [what, failures, effectAt, expected] of table) {
     it(what, async () => {
@@ -25,7 +25,7 @@ describe('commands to a container engine', () => {
     });
   }
 
-  it('reject with the last complaint when they never have an effect', async () => {
+  it('reject with the last error if they never take effect', async () => {
     const { command, calls } = stubborn(1000);
     const error = await insist(command, async () => false, 150).catch((thrown) => thrown);
     assert.deepEqual([error.message, calls() > 1], [`refused ${calls()} times`, true]);

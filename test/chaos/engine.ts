@@ -42,7 +42,9 @@ export async function insist(
     } catch (error) {
       if (await hasEffect()) return;
       if (performance.now() > end) throw error;
-      console.error(`the engine refused, and is asked again: ${(error as Error).message.trim()}`);
+      console.error(
+        `container engine command failed, retrying: ${(error as Error).message.trim()}`,
+      );
     }
     await sleep(PAUSE_MS);
   }

@@ -29,7 +29,7 @@ async function nodeThatMisses(
 const NONE = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 
 describe('injected faults', () => {
-  it('end on a node that could not be reached when they were to end', async (t) => {
+  it('are cleared even if the node is unreachable at first', async (t) => {
     const isMissed = (request: number) => (request > 1 && request < 5 ? 'lost' : null);
     const { taken, begin } = await nodeThatMisses(t, isMissed);
     const end = await begin();
@@ -38,7 +38,7 @@ describe('injected faults', () => {
     assert.deepEqual(taken[1], NONE);
   });
 
-  it('do not stay where they were taken and no answer came', async (t) => {
+  it('are cleared if the node applied them but the response was lost', async (t) => {
     const { taken, begin } = await nodeThatMisses(t, (request) =>
       request === 1 ? 'unanswered' : null,
     );

@@ -212,7 +212,7 @@ async function seeFenced({ cluster, run }: Hands, url: string, master: string): 
     if (last?.role === 'master' && last.status === 'read-only') {
       if (last.secondaries.every(({ status }) => status === 'Unhealthy')) return;
     }
-    const detail = `a replaced master goes on after ${FENCE_MS} ms: ${JSON.stringify(last)}`;
+    const detail = `a replaced master is not fenced after ${FENCE_MS} ms: ${JSON.stringify(last)}`;
     run.history.findings.push({ name: 'not fenced', detail });
   });
 }
@@ -258,7 +258,7 @@ async function breakLinks(
 
 async function loseNames(hands: Hands, nodes: Nodes): Promise<End> {
   const calls = hands.cluster.links.filter(({ from }) => nodes.includes(from));
-  const found = calls.map(({ to }) => hands.outage(to, 'without a name'));
+  const found = calls.map(({ to }) => hands.outage(to, 'DNS failure'));
   for (const node of nodes) local(hands).machines.fail(node, 'nameless');
   return async () => {
     for (const node of nodes) local(hands).machines.mend(node, 'nameless');
@@ -285,7 +285,7 @@ async function inject(
       () => false,
     );
   const end = () =>
-    waitFor(`${node} to inject nothing any more`, () => put(NONE), INJECTION_END_MS);
+    waitFor(`${node} to clear its injected faults`, () => put(NONE), INJECTION_END_MS);
   if (await put(INJECTED[variant]?.(dice) ?? NONE)) return end;
   // The node may have applied the request even though the response was lost.
   await end();

@@ -24,20 +24,20 @@ async function ask(t: TestContext, answer: (res: ServerResponse) => void) {
 const line = (at: number, count: number, seq: number) =>
   `${JSON.stringify({ at, count, status: 201, body: { seq } })}\n`;
 
-describe('appends of a group', () => {
-  it('are told each what its line says', async (t) => {
+describe('coalesced appends', () => {
+  it('each get their seq from the response line', async (t) => {
     const answer = (res: ServerResponse) => res.end(line(0, 2, 7));
     assert.deepEqual(await ask(t, answer), { seqs: [7, 8], findings: [] });
   });
 
-  it('know what was told before the answer broke off; the others stay open', async (t) => {
+  it('keep results received before the response was aborted, and fail otherwise', async (t) => {
     const answer = (res: ServerResponse) => {
       res.write(`${line(1, 1, 8)}{"at":0`, () => setImmediate(() => res.destroy()));
     };
     assert.deepEqual(await ask(t, answer), { seqs: [null, 8], findings: [] });
   });
 
-  it('find an answer that leaves one out, or changes their order', async (t) => {
+  it('record a finding if the response omits or reorders an append', async (t) => {
     const answers = { 'wrong answer': line(0, 1, 7), reorder: line(0, 1, 8) + line(1, 1, 7) };
     for (const [name, answer] of Object.entries(answers)) {
       const { findings } = await ask(t, (res) => res.end(answer));

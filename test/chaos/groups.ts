@@ -92,9 +92,14 @@ export class Groups {
     }
     const inOrder = [...seqs].sort(([a], [b]) => a - b).map(([, seq]) => seq);
     const isInOrder = inOrder.every((seq, index) => seq > (inOrder[index - 1] ?? 0));
-    if (!isInOrder) this.#found('reorder', `a group of new appends got the seqs ${inOrder}`);
+    if (!isInOrder)
+      this.#found('reorder', `new appends of one bulk request got the seqs ${inOrder}`);
     const isWhole = rest === '' && told.sort((a, b) => a - b).join() === [...group.keys()].join();
-    if (!isWhole) this.#found('wrong answer', `to ${group.length} appends: ${told}, and '${rest}'`);
+    if (!isWhole)
+      this.#found(
+        'wrong answer',
+        `results for ${group.length} appends: ${told}, followed by '${rest}'`,
+      );
   }
 
   #found(name: string, detail: string): void {

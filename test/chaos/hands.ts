@@ -28,7 +28,7 @@ export class Hands {
     const { run, cluster } = this;
     if (run.history.master !== null) return run.history.master;
     const masters = cluster.nodes.map(async (node) => {
-      if ((await healthOf(cluster.url(node)))?.role !== 'master') throw new Error('another role');
+      if ((await healthOf(cluster.url(node)))?.role !== 'master') throw new Error('not the master');
       return node;
     });
     return Promise.any(masters).catch(() => null);

@@ -42,7 +42,10 @@ export async function ask<Result>(
   const req = request(url, { method, agent, headers: { ...about, ...headers } });
   // An error after the headers have arrived also surfaces on the response stream.
   req.on('error', () => {});
-  const timer = setTimeout(() => req.destroy(new Error(`no answer in ${timeoutMs} ms`)), timeoutMs);
+  const timer = setTimeout(
+    () => req.destroy(new Error(`timed out after ${timeoutMs} ms`)),
+    timeoutMs,
+  );
   try {
     req.end(body === undefined ? undefined : bytes);
     const [response] = (await once(req, 'response')) as [IncomingMessage];

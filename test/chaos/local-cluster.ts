@@ -59,7 +59,7 @@ export class LocalCluster extends Cluster {
     });
     this.#runs.set(node, [...(this.#runs.get(node) ?? []), run]);
     run.exited().then((code) => {
-      const how = `ended by itself with ${code}: ${run.stderr.slice(-2000)}`;
+      const how = `exited on its own with ${code}: ${run.stderr.slice(-2000)}`;
       if (!this.#ended.has(run)) this.endedBadly(node, how);
     });
     await run.listening();
@@ -74,7 +74,7 @@ export class LocalCluster extends Cluster {
     if (signal === 'SIGKILL') for (const proxy of this.#proxiesTo(node)) proxy.refuse();
     const code = await ending;
     if (signal === 'SIGTERM' && isServing && code !== 0) {
-      this.endedBadly(node, `was stopped, and ended with ${code}`);
+      this.endedBadly(node, `exited with ${code} after SIGTERM`);
     }
   }
 
@@ -102,7 +102,7 @@ export class LocalCluster extends Cluster {
       return false;
     }
     const code = await run.exited();
-    if (code !== EXIT_IO) this.endedBadly(node, `ended with ${code} after a failed sync`);
+    if (code !== EXIT_IO) this.endedBadly(node, `exited with ${code} after a failed sync`);
     return true;
   }
 

@@ -17,7 +17,7 @@ export function disagreements(final: History['final'], log: readonly string[]): 
     if (at < 0 && texts.length === log.length) return [];
     const where =
       at < 0 ? '' : `; at seq ${at + 1} it has ${brief(texts[at])}, not ${brief(log[at])}`;
-    const detail = `${node} shows ${texts.length} messages of ${log.length}${where}`;
+    const detail = `${node} has ${texts.length} of ${log.length} messages${where}`;
     return [{ name: 'no convergence', detail }];
   });
 }
@@ -47,7 +47,7 @@ export function phantoms({ appends, tails }: History, log: readonly string[]): F
   ];
   return shown.flatMap(({ text, seq, where }) => {
     if (isRefused.get(text) === false) return [];
-    const what = isRefused.has(text) ? 'was refused' : 'nobody sent';
+    const what = isRefused.has(text) ? 'was rejected' : 'was never sent';
     return [
       { name: 'phantom', detail: `${where} has ${brief(text)} at seq ${seq}, which ${what}` },
     ];
@@ -65,10 +65,10 @@ export function badReceipts({ lists }: History, append: Append): Finding[] {
       return from <= at && isAlike && members.every((member) => named.includes(member));
     });
     const problems: string[] = [];
-    if (new Set(named).size !== named.length) problems.push('names a node twice');
-    if (!isList) problems.push('does not name the members of any time');
+    if (new Set(named).size !== named.length) problems.push('lists a node twice');
+    if (!isList) problems.push('matches no member list');
     if (status !== 202 && status < 300 && acked.length < required) {
-      problems.push(`names ${acked.length} nodes for w=${append.w}`);
+      problems.push(`has ${acked.length} acks for w=${append.w}`);
     }
     if (count !== append.texts.length) problems.push(`counts ${count} messages`);
     return problems.map((problem) => ({
@@ -97,7 +97,7 @@ export function twoMasters({ appends }: History, promises: Promises): Finding[] 
     const isBack = masters.has(master) && before?.node !== node;
     masters.add(master);
     if (!isBack) return [];
-    const detail = `${before?.node} and ${node} append by turns in epoch ${epoch} (${brief(text)})`;
+    const detail = `${before?.node} and ${node} alternate as master in epoch ${epoch} (${brief(text)})`;
     return [{ name: 'two masters', detail }];
   });
 }
@@ -118,8 +118,10 @@ export function lossesAndChanges(
     if (there === text || there === TRIMMED) return [];
     const name = seqOf.has(text) ? 'changed seq' : 'lost write';
     const when = `in epoch ${epoch} of incarnation ${incarnation} at ${Math.round(at)} ms`;
-    const now = `it is at ${seqOf.get(text) ?? 'no seq'}, and ${brief(there)} is there`;
-    return [{ name, detail: `${brief(text)}, held at seq ${seq} by ${acked} ${when}: ${now}` }];
+    const now = `it is at ${seqOf.get(text) ?? 'no seq'}, and the acknowledged seq has ${brief(there)}`;
+    return [
+      { name, detail: `${brief(text)}, acknowledged at seq ${seq} by ${acked} ${when}: ${now}` },
+    ];
   });
 }
 

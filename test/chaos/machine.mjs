@@ -19,7 +19,7 @@ const [full, sync, unwritten, nameless] = ['full', 'sync', 'unwritten', 'nameles
 );
 
 function systemError(code, syscall) {
-  return Object.assign(new Error(`${code}: played, ${syscall}`), { code, syscall });
+  return Object.assign(new Error(`${code}: simulated, ${syscall}`), { code, syscall });
 }
 
 // --- full disk ---

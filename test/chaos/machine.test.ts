@@ -24,8 +24,8 @@ async function play(
   return { directory, printed: (await run(process.execPath, args)).stdout.trim().split('\n') };
 }
 
-describe('a machine that fails', () => {
-  it('has room for some bytes, and again for those of a file that goes', async (t) => {
+describe('simulated OS failures', () => {
+  it('return ENOSPC once the free bytes are used, until a file is deleted', async (t) => {
     const { printed } = await play(
       t,
       { full: '3' },
@@ -38,7 +38,7 @@ describe('a machine that fails', () => {
     assert.deepEqual(printed, ['3 ENOSPC', '3']);
   });
 
-  it('fails to sync once, and says what has not reached the disk', async (t) => {
+  it('fail one sync with EIO and record the synced size', async (t) => {
     const { printed, directory } = await play(
       t,
       {},
@@ -54,7 +54,7 @@ describe('a machine that fails', () => {
     assert.deepEqual([path, size], [join(directory, 'file'), 11]);
   });
 
-  it('leads what is fetched at one port to another, and leaves other ports alone', async (t) => {
+  it('redirect one port and leave other ports alone', async (t) => {
     const ports: string[] = [];
     for (const name of ['member', 'other', 'proxy']) {
       ports.push(new URL(await serve(t, (_, res) => res.end(name))).port);
@@ -67,7 +67,7 @@ describe('a machine that fails', () => {
     assert.deepEqual(printed, ['proxy', 'other']);
   });
 
-  it('finds nobody while no name server answers', async (t) => {
+  it('fail connections with EAI_AGAIN while DNS is down', async (t) => {
     const { printed } = await play(
       t,
       { nameless: '' },

@@ -45,7 +45,8 @@ export class Nemesis {
     const isWanted = ({ name }: { name: string }) =>
       wanted.length === 0 || wanted.some((start) => name.startsWith(start));
     this.#choices = choicesFor(this.#hands).filter(isWanted);
-    if (this.#choices.length === 0) stop(`no fault here has a name that begins with ${wanted}`);
+    if (this.#choices.length === 0)
+      stop(`no fault for this cluster has a name that starts with ${wanted}`);
     this.calm = new Calm(this.#hands, (what) => this.#count(what));
   }
 

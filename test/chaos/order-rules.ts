@@ -52,7 +52,7 @@ export function reorders(history: History, seqOf: ReadonlyMap<string, number>): 
     const answer = receipts.find((one) => one.seq === seq && one.epoch === last?.epoch);
     if (answer === undefined) return [];
     const { takenAt = answer.at } = answer;
-    return [{ seq: answer.seq, at: takenAt, what: `${brief(texts[0])} was answered` }];
+    return [{ seq: answer.seq, at: takenAt, what: `${brief(texts[0])} got its seq` }];
   });
   return contradictions('reorder', answers, sendsIn(history, seqOf));
 }
@@ -73,7 +73,9 @@ export function heldUp({ knowns, kills, outages, recoveries, master }: History):
       [...kills, ...recoveries].some(({ from, to }) => from <= at && to >= since) ||
       stops.some(({ from, to }) => from <= at && to >= sentAt);
     if (isExcused || at - sentAt <= HELD_UP_MS) return [];
-    return [{ name: 'held up', detail: `${what} was told after ${Math.round(at - sentAt)} ms` }];
+    return [
+      { name: 'held up', detail: `the response to ${what} took ${Math.round(at - sentAt)} ms` },
+    ];
   });
 }
 
@@ -83,7 +85,13 @@ export function shrunkReads(promises: Promises): Finding[] {
     .readsByEpoch()
     .map(({ node, incarnation, epoch, concern, sentAt, at, length }) => {
       const scope = `${node} ${incarnation} ${epoch} ${concern === 'local'}`;
-      return { scope, sentAt, at, seq: length, what: `${node} showed its end (epoch ${epoch})` };
+      return {
+        scope,
+        sentAt,
+        at,
+        seq: length,
+        what: `${node} reported its length (epoch ${epoch})`,
+      };
     });
   const claims = points.map((point) => ({ ...point, at: point.sentAt }));
   return contradictions('non-monotone read', points, claims);
@@ -101,7 +109,7 @@ export function untrueReceipts({ appends, kills }: History, promises: Promises):
         scope: `${node} ${epoch} ${endsOf(node, ({ to }) => to <= firstSentAt)}`,
         seq: seq + count - 1,
         at,
-        what: `a receipt named ${node}`,
+        what: `a receipt listed ${node}`,
       })),
     ),
   );
@@ -112,7 +120,7 @@ export function untrueReceipts({ appends, kills }: History, promises: Promises):
       scope: `${node} ${epoch} ${endsOf(node, ({ from }) => from <= at)}`,
       seq: length,
       at: sentAt,
-      what: `${node} was asked for its end`,
+      what: `a read of ${node} started`,
     }));
   return contradictions('untrue receipt', named, shown);
 }
@@ -120,7 +128,7 @@ export function untrueReceipts({ appends, kills }: History, promises: Promises):
 const endOf = ({ node, at, length }: Read): Point => ({
   at,
   seq: length,
-  what: `${node} showed its end`,
+  what: `${node} reported its length`,
 });
 
 /**

@@ -39,7 +39,7 @@ async function disturbed(t: TestContext, fault: LinkFault, strength: Partial<Str
 }
 
 describe('the faulty proxy', () => {
-  it('passes everything in order while nothing is wrong, ends included', async (t) => {
+  it('forwards all bytes and the FIN in order without a fault', async (t) => {
     const { proxy, seen } = await echo(t);
     const client = openRaw(t, proxy);
     const text = '0123456789'.repeat(100_000);
@@ -47,32 +47,32 @@ describe('the faulty proxy', () => {
     assert.deepEqual([await client.closed(), seen()], [text, text]);
   });
 
-  it('delays', async (t) => {
+  it('delays both directions', async (t) => {
     const { client } = await disturbed(t, 'delay', { delayMs: 50 });
     const sentAt = performance.now();
     assert.equal(await client.send('late').until('late'), 'before.late');
-    assert(performance.now() - sentAt > 95, 'both ways take their time');
+    assert(performance.now() - sentAt > 95, 'the round trip is delayed twice');
   });
 
   for (const fault of ['cut', 'reset'] as const) {
-    it(`ends connections, and new ones at once: ${fault}`, async (t) => {
+    it(`closes existing and new connections: ${fault}`, async (t) => {
       const { proxy, client } = await disturbed(t, fault);
       const another = openRaw(t, proxy);
-      await waitFor('both to end', () => client.isClosed && another.isClosed);
+      await waitFor('both connections to close', () => client.isClosed && another.isClosed);
       assert.equal(client.error, fault === 'reset' ? 'ECONNRESET' : undefined);
     });
   }
 
-  it('closes a connection that is just being ended, where it should be reset', async (t) => {
+  it('closes a half-closed connection instead of resetting it', async (t) => {
     const client = openRaw(t, (await echo(t)).proxy);
     await once(client.socket, 'connect');
     client.socket.end();
     await Promise.resolve();
     reset(client.socket);
-    await waitFor('it to close', () => client.isClosed);
+    await waitFor('the connection to close', () => client.isClosed);
   });
 
-  it('accepts and swallows: half-open', async (t) => {
+  it('accepts connections and drops their data: half-open', async (t) => {
     const { proxy, seen, client } = await disturbed(t, 'half-open');
     const another = openRaw(t, proxy);
     await once(another.socket, 'connect');
@@ -80,27 +80,27 @@ describe('the faulty proxy', () => {
     another.socket.write('lost');
     await waitFor('the second connection', () => proxy.connections === 2);
     proxy.heal();
-    await waitFor('both to end', () => client.isClosed && another.isClosed);
+    await waitFor('both connections to close', () => client.isClosed && another.isClosed);
     assert.equal(seen(), 'before.');
     assert.equal(another.received, '');
   });
 
-  it('passes one direction only', async (t) => {
+  it('forwards one direction only', async (t) => {
     const there = await disturbed(t, 'one-way-there');
     there.client.socket.write('heard');
-    await waitFor('it to arrive', () => there.seen() === 'before.heard');
+    await waitFor('the data to arrive', () => there.seen() === 'before.heard');
     there.proxy.heal();
-    await waitFor('the end', () => there.client.isClosed);
-    assert.equal(there.client.received, 'before.', 'the answer is lost');
+    await waitFor('the connection to close', () => there.client.isClosed);
+    assert.equal(there.client.received, 'before.', 'the response is dropped');
 
     const back = await disturbed(t, 'one-way-back');
     back.client.socket.write('unheard');
     back.proxy.heal();
-    await waitFor('the end', () => back.client.isClosed);
+    await waitFor('the connection to close', () => back.client.isClosed);
     assert.equal(back.seen(), 'before.');
   });
 
-  it('drips, and loses nothing', async (t) => {
+  it('trickles data without losing any', async (t) => {
     const { client } = await disturbed(t, 'drip', { dripBytes: 2 });
     let drops = 0;
     client.socket.on('data', () => {
@@ -108,22 +108,22 @@ describe('the faulty proxy', () => {
     });
     const text = '0123456789'.repeat(10);
     client.socket.write(text);
-    await waitFor('all of it', () => client.received === `before.${text}`);
+    await waitFor('all data', () => client.received === `before.${text}`);
     // Some of the 50 chunks may be coalesced.
-    assert(drops > 5, `all came in ${drops} pieces`);
+    assert(drops > 5, `the data arrived in only ${drops} chunks`);
   });
 
-  it('puts garbage that is no UTF-8 between the bytes, or in their place', async (t) => {
+  it('inserts or substitutes bytes that are invalid UTF-8', async (t) => {
     const { proxy, client } = await disturbed(t, 'garbage', { garbageRate: 1 });
     const chunks: Buffer[] = [];
     client.socket.on('data', (chunk: Buffer) => chunks.push(chunk)).write('0123456789');
     await waitFor('garbage', () => Buffer.concat(chunks).includes(0xff));
     assert.throws(() => new TextDecoder('utf-8', { fatal: true }).decode(Buffer.concat(chunks)));
     proxy.heal();
-    await waitFor('the end', () => client.isClosed);
+    await waitFor('the connection to close', () => client.isClosed);
   });
 
-  it('is as before when healed', async (t) => {
+  it('forwards new connections unchanged after heal', async (t) => {
     const { proxy } = await disturbed(t, 'garbage', { garbageRate: 1 });
     proxy.heal();
     assert.equal(await openRaw(t, proxy).send('clean').until('clean'), 'clean');

@@ -52,7 +52,7 @@ export function changedCommits(promises: Promises, log: readonly string[]): Find
     const index = differsAt(texts, log, from);
     if (index < 0) return [];
     const seq = from + index;
-    const detail = `${node} showed ${brief(texts[index])} at seq ${seq} (${concern}), the log has ${brief(log[seq - 1])}`;
+    const detail = `${node} returned ${brief(texts[index])} at seq ${seq} (${concern}), the log has ${brief(log[seq - 1])}`;
     return [{ name: 'committed entry changed', detail }];
   });
 }
@@ -72,7 +72,7 @@ export function untrueTrims({ reads, tails, trims, isRetained }: History): Findi
   return left.flatMap(({ who, at, seq }) => {
     const mayGo = trims.some(({ sentAt, before }) => sentAt <= at && seq < before);
     if (seq === 0 || mayGo || isRetained) return [];
-    const detail = `${who} leaves out seq ${seq} as trimmed, which nobody has let go`;
+    const detail = `${who} omits seq ${seq} as trimmed, but no client trimmed it`;
     return [{ name: 'kept entry left out', detail }];
   });
 }
@@ -127,10 +127,10 @@ export function untrueTails({ tails }: History, log: readonly string[]): Finding
     const at = differsAt(told, log);
     if (at < 0 && told.length === log.length) return [];
     if (at < 0) {
-      const detail = `${reader} was told ${told.length} messages of ${log.length}`;
+      const detail = `${reader} received ${told.length} of ${log.length} messages`;
       return [{ name: 'tail left behind', detail }];
     }
-    const detail = `${reader} was told ${brief(told[at])} at seq ${at + 1}, and the log has ${brief(log[at])}`;
-    return [{ name: 'changed text', detail: `${detail}; no reset took it back` }];
+    const detail = `${reader} received ${brief(told[at])} at seq ${at + 1}, but the log has ${brief(log[at])}`;
+    return [{ name: 'changed text', detail: `${detail}; no reset invalidated it` }];
   });
 }

@@ -29,7 +29,7 @@ export function progress(history: History, counts: ReadonlyMap<string, number>):
   const faults = [...counts.values()].reduce((sum, count) => sum + count, 0);
   console.log(
     `${String(seconds).padStart(4)} s  ${mode.padEnd(6)}  ${acknowledged} appends acknowledged by ` +
-      `${epochsIn(history).size} masters in a row, ${reads.length} reads, ${faults} faults`,
+      `${epochsIn(history).size} successive masters, ${reads.length} reads, ${faults} faults`,
   );
 }
 
@@ -61,21 +61,21 @@ function figuresOf({ history, answers, counts, ...outcome }: Outcome): [string, 
     [...numbers].sort().map(([name, count]): [string, number] => [`${what}: ${name}`, count]);
   return [
     ['appends acknowledged', acknowledged],
-    ['  that travelled with others', history.appends.filter(hasTravelled).length],
-    ['  that must survive by the promise', strict],
-    ['  that did so across masters', strictAcrossMasters],
-    ['  lost as the promise allows', lostAsAllowed],
+    ['  sent in bulk requests', history.appends.filter(hasTravelled).length],
+    ['  required to survive', strict],
+    ['  required to survive a new master', strictAcrossMasters],
+    ['  lost as the guarantees allow', lostAsAllowed],
     ['messages in the log', finalLog(history).length],
     ['masters that acknowledged them', epochsIn(history).size],
     ['pages read', reads.length],
     ['  of them linearizable', reads.filter(({ concern }) => concern === 'linearizable').length],
-    ['events told to tails', told.length],
+    ['events received by tails', told.length],
     ['  of them resets', told.filter(({ reset }) => reset !== undefined).length],
-    ['times that old messages went', trims.filter(({ isDone }) => isDone).length],
-    ['times of calm in which all agreed', agreements.length],
-    ['longest until all agreed, ms', outcome.calmMs],
-    ['longest pause of the machine, ms', outcome.pauseMs],
-    ...counted('answers to appends', answers),
+    ['completed trims', trims.filter(({ isDone }) => isDone).length],
+    ['convergences', agreements.length],
+    ['longest convergence, ms', outcome.calmMs],
+    ['longest event loop delay, ms', outcome.pauseMs],
+    ...counted('append responses', answers),
     ...counted('fault', counts),
   ];
 }
@@ -96,5 +96,7 @@ export function report({ history, findings, logs }: Outcome): void {
   const final = Object.fromEntries(history.final);
   writeFileSync(file, JSON.stringify({ ...history, final }, null, 1));
   writeFileSync(join(directory, `${history.mode}.log`), logs);
-  console.error(`\nThe history is in ${file}, the ends of the nodes' logs beside it.`);
+  console.error(
+    `\nThe history is in ${file}; the nodes' last log lines are in the same directory.`,
+  );
 }

@@ -49,7 +49,7 @@ async function connect(run: ClientRun, node: string, tail: Following, forMs: num
   const after = await call(url, { method: 'HEAD' }).catch(() => null);
   reader.close();
   if (reader.status !== 200) {
-    const detail = `${tail.reader}: HTTP ${reader.status}, with which a browser never comes back`;
+    const detail = `${tail.reader}: HTTP ${reader.status}, after which a browser does not reconnect`;
     if (reader.status !== 0) history.findings.push({ name: 'refused tail', detail });
     return;
   }

@@ -49,8 +49,8 @@ async function appendTooMuch(run: ClientRun, w: WriteConcern, dice: Dice): Promi
   const sentAt = now();
   const one = { key: 'too-large', texts: ['x'.repeat(MAX_MESSAGE_BYTES + 1)], w };
   const { status } = await run.groups.append(one, dice).catch(() => ({ status: 0 }));
-  history.knowns.push({ what: 'a refusal', since: sentAt, sentAt, at: now() });
-  const detail = `HTTP ${status} for too large a message`;
+  history.knowns.push({ what: 'a rejected append', since: sentAt, sentAt, at: now() });
+  const detail = `HTTP ${status} for an oversized message`;
   if (isDone(status) || status === 202) history.findings.push({ name: 'wrong answer', detail });
 }
 
@@ -86,7 +86,7 @@ async function tryUntilAcknowledged(run: ClientRun, append: Append, dice: Dice):
       return;
     }
     if (isImpossible(status)) {
-      const detail = `HTTP ${status} for a good append: ${JSON.stringify(answer?.body)}`;
+      const detail = `HTTP ${status} for a valid append: ${JSON.stringify(answer?.body)}`;
       run.history.findings.push({ name: 'wrong answer', detail });
     }
     await sleep(dice.integer(10, 200));
@@ -125,7 +125,7 @@ async function attempt(run: ClientRun, append: Append, dice: Dice): Promise<Answ
     run.countAnswer('none');
     return null; // No response: the append may or may not be in the log.
   } finally {
-    const known = { what: `the repeat of ${brief(append.texts[0])}`, sentAt, at: run.now() };
+    const known = { what: `the retry of ${brief(append.texts[0])}`, sentAt, at: run.now() };
     if (acknowledged) run.history.knowns.push({ ...known, since: acknowledged.at });
   }
 }

@@ -45,18 +45,18 @@ export async function check(
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.once(signal, () => process.exit(130));
   setTimeout(() => {
-    console.error(`not ok: it took longer than ${CHECK_MS_MAX} ms`);
+    console.error(`not ok: timed out after ${CHECK_MS_MAX} ms`);
     process.exit(1);
   }, CHECK_MS_MAX).unref();
 
   console.log(`${title} (WHERE=${where}).
-A client appends one message after the other, and waits until most members have it on disk. Each
-step tells what happens, who is the master then, and how long the client had to wait. A busy
-machine may take twice as long as the bound.
+A client appends one message at a time and waits until a majority has it on disk. Each step
+reports what happens, which node is then the master, and how long writes were unavailable. A busy
+machine is allowed twice the stated bound.
 `);
   try {
     await play(new Stage(cluster));
-    assert.deepEqual(cluster.findings(), [], 'a node has failed');
+    assert.deepEqual(cluster.findings(), [], 'a node logged a defect or exited unexpectedly');
     console.log('\npassed: nothing that the client was told is lost');
     process.exit(0);
   } catch (error) {

@@ -73,7 +73,7 @@ export class Stage {
   /** Stops the master, waits for a new one, and restarts the old one. */
   async restartMaster(signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL', boundMs = KILL_MS): Promise<void> {
     const lost = await this.loseMaster((id) => this.cluster.end(id, signal), boundMs);
-    this.say(`${lost} is started again`);
+    this.say(`${lost} is restarted`);
     await this.comeBack(lost, () => this.cluster.start(lost));
   }
 
@@ -85,23 +85,25 @@ export class Stage {
     this.#away.delete(id);
     await this.whole();
     await this.writer.acknowledgedIn(epoch);
-    assert.deepEqual(await this.agreed(0), this.master, `${id} came back, and the master changed`);
+    assert.deepEqual(await this.agreed(0), this.master, `the master changed when ${id} rejoined`);
     const { longestMs } = this.writer;
     this.#ordinaryMs = Math.max(this.#ordinaryMs, longestMs);
     this.tell(
-      `${id} fetches what it missed and follows ${this.master.id}, which stays the master; ` +
+      `${id} catches up and follows ${this.master.id}, which remains the master; ` +
         `the longest append took ${longestMs} ms`,
     );
   }
 
   /** Checks that every member has every acknowledged append exactly once and in order. */
   async compare(): Promise<void> {
-    this.say('The client stops, and what it was told is compared with the logs of all members');
+    this.say(
+      'The client stops, and its acknowledged appends are compared with the logs of all members',
+    );
     await this.writer.stop();
     const { acknowledged } = this.writer;
     const logs = await Promise.all(this.members.map((id) => this.logOf(id)));
     const [first = []] = logs;
-    assert.equal(new Set(first).size, first.length, 'a message is there twice');
+    assert.equal(new Set(first).size, first.length, 'a message is in the log twice');
     for (const [at, log] of logs.entries()) {
       assert.deepEqual(log, first, `the logs of ${this.members[0]} and ${this.members[at]} differ`);
     }
@@ -110,7 +112,7 @@ export class Stage {
       assert.equal(
         first[seq - 1],
         message,
-        `${message} was acknowledged at seq ${seq}, and is lost`,
+        `${message} was acknowledged at seq ${seq} but is lost`,
       );
       assert(seq > last, `${message} is before a message that was acknowledged earlier`);
       last = seq;
@@ -162,7 +164,7 @@ export class Stage {
       DEADLINE_MS,
     );
     const said = `${answer?.status} ${JSON.stringify(answer?.body)}`;
-    assert(answer && statuses.includes(answer.status), `${method} ${path} was answered ${said}`);
+    assert(answer && statuses.includes(answer.status), `${method} ${path} returned ${said}`);
     return answer;
   }
 
@@ -199,7 +201,7 @@ export class Stage {
     const allowedMs = PATIENCE * boundMs + this.#ordinaryMs;
     assert(
       longestMs <= allowedMs,
-      `appends failed for ${longestMs} ms; the bound is ${boundMs} ms, and this machine is given ${allowedMs} ms`,
+      `writes were unavailable for ${longestMs} ms; the bound is ${boundMs} ms, or ${allowedMs} ms with the allowance for a busy machine`,
     );
   }
 

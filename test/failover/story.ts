@@ -19,16 +19,18 @@ export async function playFailover(stage: Stage): Promise<void> {
   await stage.restartMaster();
 
   stage.say(
-    `The master, ${stage.master.id}, hangs: its connections stay open, and nothing is answered`,
+    `The master, ${stage.master.id}, hangs: its connections stay open, but it does not respond`,
   );
   const hung = await stage.loseMaster((id) => cluster.freeze(id), HANG_MS);
-  stage.say(`${hung} wakes up, and still takes itself for the master`);
+  stage.say(`${hung} resumes, unaware that it is no longer the master`);
   await stage.comeBack(hung, () => cluster.thaw(hung));
 
   await cutOff(stage);
   await handOver(stage);
 
-  stage.say(`The master, ${stage.master.id}, is told to stop (SIGTERM), and hands over first`);
+  stage.say(
+    `The master, ${stage.master.id}, receives SIGTERM and transfers leadership before it exits`,
+  );
   await stage.restartMaster('SIGTERM', HANDOVER_MS);
 
   await loseDisk(stage);
@@ -39,35 +41,35 @@ export async function playFailover(stage: Stage): Promise<void> {
 /** Partitions the master from all other members, in both directions. */
 async function cutOff(stage: Stage): Promise<void> {
   const { cluster, master } = stage;
-  stage.say(`The master, ${master.id}, is cut off from the others`);
+  stage.say(`The master, ${master.id}, is partitioned from the other members`);
   const links = cluster.links.filter(({ from, to }) => from === master.id || to === master.id);
   const fault = cluster.linkFaults.includes('half-open') ? 'half-open' : 'cut';
   await stage.loseMaster(() => cluster.disturb(links, fault, new Dice(1)), HANG_MS);
-  stage.say(`${master.id} is connected again`);
+  stage.say(`${master.id} is reconnected`);
   await stage.comeBack(master.id, () => cluster.heal(links));
 }
 
 async function handOver(stage: Stage): Promise<void> {
   const to = stage.follower;
-  stage.say(`The master, ${stage.master.id}, is asked to hand over to ${to} (POST /handover)`);
+  stage.say(`The master, ${stage.master.id}, transfers leadership to ${to} (POST /handover)`);
   stage.writer.measure();
   await stage.operate('POST', '/handover', [200], { to });
   await stage.nextMaster();
-  assert.equal(stage.master.id, to, `the handover to ${to} made another the master`);
+  assert.equal(stage.master.id, to, `the handover to ${to} made a different member the master`);
   stage.tellPause(HANDOVER_MS);
   await stage.whole();
 }
 
 async function loseDisk(stage: Stage): Promise<void> {
   const { cluster, writer, follower: wiped } = stage;
-  stage.say(`${wiped} is killed, loses its disk, and is started with an empty one`);
+  stage.say(`${wiped} is killed and restarted with an empty disk`);
   writer.measure();
   await cluster.end(wiped, 'SIGKILL');
   await cluster.wipe(wiped);
   await cluster.start(wiped);
   await stage.whole();
   stage.tell(
-    `${wiped} has the whole log again, and ${stage.master.id} lets it count; ` +
+    `${wiped} has the whole log again, and ${stage.master.id} restores its vote; ` +
       `the longest append took ${writer.longestMs} ms`,
   );
   stage.say(
@@ -78,13 +80,13 @@ async function loseDisk(stage: Stage): Promise<void> {
 
 async function restartAll(stage: Stage): Promise<void> {
   const { cluster, writer } = stage;
-  stage.say('All three are stopped, and started again');
+  stage.say('All three nodes are stopped and restarted');
   writer.measure();
   await Promise.all(stage.members.map((id) => cluster.end(id, 'SIGTERM')));
   await Promise.all(stage.members.map((id) => cluster.start(id)));
   await stage.nextMaster();
   stage.tell(
-    `they elect ${stage.who()}; the client waited ${writer.longestMs} ms, from the first stop on`,
+    `they elect ${stage.who()}; the client waited ${writer.longestMs} ms, counted from the first stop`,
   );
   await stage.whole();
 }

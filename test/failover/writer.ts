@@ -56,7 +56,7 @@ export class Writer {
   /** Waits for a new acknowledgement from this epoch or a later one. */
   async acknowledgedIn(epoch: number): Promise<void> {
     const count = this.acknowledged.length;
-    await waitFor(`an append that is acknowledged in epoch ${epoch}`, () => {
+    await waitFor(`an append to be acknowledged in epoch ${epoch}`, () => {
       if (this.#error !== null) throw this.#error;
       return this.acknowledged.length > count && (this.acknowledged.at(-1)?.epoch ?? 0) >= epoch;
     });

@@ -10,7 +10,7 @@ import { waitFor } from '../support/wait.ts';
 import { startElected } from './elections-support.ts';
 
 describe('a member that is not the master', () => {
-  it('appends, waits and trims as the master does', async (t) => {
+  it('forwards appends, waits for w and trims to the master', async (t) => {
     const [, , b, c] = await startElected(t);
     const first = await append(b, { messages: ['a', 'b'], w: 'all' });
     assert.deepEqual([first.status, first.body.seq, first.body.count], [201, 1, 2]);
@@ -33,7 +33,7 @@ describe('a member that is not the master', () => {
     assert.deepEqual([trimmed.status, trimmed.body], [200, { start: 3 }]);
   });
 
-  it('decides nothing by its own log if it was the master, was paused and was replaced', async (t) => {
+  it('does not use its stale log after it was paused as master and replaced', async (t) => {
     const [members, old] = await startElected(t);
     await appended(old, { message: 'a' }, { 'idempotency-key': 'a' });
     old.pause();
@@ -56,7 +56,7 @@ describe('a member that is not the master', () => {
     assert.deepEqual([awaiting.status, awaiting.body.message], [200, 'c']);
   });
 
-  it('appends each message once while the master is killed', async (t) => {
+  it('appends each message exactly once while the master is killed', async (t) => {
     const [, master, ...others] = await startElected(t);
     const client = clientOf(others);
     let sent = 0;
@@ -77,20 +77,20 @@ describe('a member that is not the master', () => {
     await Promise.all(writers);
     await allShow(others, 200);
     const shown = await messages(others[0]);
-    assert.equal(new Set(shown).size, 200, 'nothing is lost or there twice');
+    assert.equal(new Set(shown).size, 200, 'no message is lost or duplicated');
   });
 
-  it('says where nobody knows whether it was appended, and under which key to repeat it', async (t) => {
+  it('returns 504 maybe-appended with a key to retry when the outcome is unknown', async (t) => {
     const members = await startMembers(t);
     const master = await members.whole();
     const [b, c] = members.others(master) as [Member, Member];
     await c.kill();
     const lost = append(b, { message: 'once', w: 'all' });
-    await waitFor('it to be there', async () => (await messages(b)).length === 1);
+    await waitFor('the entry to be replicated', async () => (await messages(b)).length === 1);
     await master.kill();
     const body = await is('504 maybe-appended', lost);
     const { status: unsent } = await append(b, { message: 'never' }, { prefer: 'wait=0' });
-    assert.equal(unsent, 503, 'what was not passed on was not appended');
+    assert.equal(unsent, 503, 'an append that was not forwarded is not appended');
     await Promise.all([master.start(), c.start()]);
     const key = { 'idempotency-key': body.key };
     const again = await append(c, { message: 'once', w: 'all' }, key);

@@ -6,7 +6,7 @@ import { startCluster } from '../support/local.ts';
 const JSON_TYPE = { 'content-type': 'application/json' };
 
 describe('the client API of a master', () => {
-  it('refuses bad requests with the problem that names them, and appends nothing', async (t) => {
+  it('rejects invalid requests with the matching problem type and appends nothing', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1, master: { MAX_MESSAGE_BYTES: 1000 } });
     await appended(master, { message: 'é'.repeat(500) });
     const post = (body: string, headers = {}) => ({
@@ -56,7 +56,7 @@ describe('the client API of a master', () => {
     assert.equal((await health(master)).length, 1);
   });
 
-  it('appends once for an idempotency key, quoted or not', async (t) => {
+  it('deduplicates appends by idempotency key, quoted or not', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const key = (value: string) => ({ 'idempotency-key': value });
     const first = await append(master, { message: 'a' }, key('k 1'));
@@ -75,7 +75,7 @@ describe('the client API of a master', () => {
     assert.deepEqual(await messages(master), ['a', 'x', 'y', 'a']);
   });
 
-  it('tells by HEAD how long the log is as JSON', async (t) => {
+  it('returns the Content-Length of the JSON log for HEAD', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1 });
     const texts = Array.from({ length: 30 }, (_, i) => `${i} ${'é"\\\n'.repeat(2500)}`);
     await appended(master, { messages: texts });
@@ -88,7 +88,7 @@ describe('the client API of a master', () => {
     }
   });
 
-  it('answers 507 when the log is full, which counts empty entries and keys too', async (t) => {
+  it('returns 507 when the log is full, counting empty entries and keys', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1, master: { MAX_LOG_BYTES: 70 } });
     await is('507 log-full', append(master, { messages: Array(100).fill('') }));
     assert.equal((await append(master, { messages: Array(4).fill('') })).status, 201);
@@ -101,7 +101,7 @@ describe('the client API of a master', () => {
     assert.deepEqual(await messages(s1), Array(5).fill(''));
   });
 
-  it('wants the token of clients when there is one, but not from probes', async (t) => {
+  it('returns 401 without API_TOKEN, except for health probes', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1, master: { API_TOKEN: 'sesame' } });
     const headers = { authorization: 'bearer sesame' };
     for (const path of ['/messages', '/metrics']) {

@@ -38,7 +38,7 @@ const told = (lines: Awaited<ReturnType<typeof linesOf>>) =>
   lines.map(({ at, count, status, body }) => [at, count, status, body.type ?? body.seq]);
 
 describe('POST /appends', () => {
-  it('gives those in a row one receipt, and each its own refusal', async (t) => {
+  it('returns one receipt for consecutive appends and a separate line for each rejection', async (t) => {
     const { master } = await startCluster(t, { master: { MAX_MESSAGE_BYTES: 10 } });
     const first = await linesOf(master, { messages: ['a', 'b', 'c'], keys: ['1', '2', '3'], w: 3 });
     assert.deepEqual(told(first), [[0, 3, 201, 1]]);
@@ -58,7 +58,7 @@ describe('POST /appends', () => {
     assert.deepEqual(await messages(master), ['a', 'b', 'c', 'd', 'e', 'f']);
   });
 
-  it('tells what is settled while others wait, and that all have their places', async (t) => {
+  it('streams finished results while other appends wait, after all have their seq', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1 });
     await appended(master, { message: 'a', w: 2 }, { 'idempotency-key': 'a' });
     await setFaults(s1, { errorRate: 1 });
@@ -76,14 +76,14 @@ describe('POST /appends', () => {
     assert.equal((await linesOf(master, bounded, { prefer: 'wait=0' }))[0]?.status, 202);
   });
 
-  it('refuses none that it appends, however many wait', async (t) => {
+  it('never returns 503 for an entry that it appended, even at MAX_WAITING', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1, master: { MAX_WAITING: 1 } });
     await appended(master, { message: 'a' }, { 'idempotency-key': 'a' });
     await setFaults(s1, { errorRate: 1 });
     const all = (texts: string[]) => linesOf(master, { messages: texts, keys: texts });
     // The duplicate splits the request into two runs, and only one of them may wait.
     const first = all(['b', 'a', 'c']);
-    await waitFor('one to wait', async () => (await health(master)).waiting === 1);
+    await waitFor('one append to wait', async () => (await health(master)).waiting === 1);
     const statuses = (lines: { status: number }[]) => lines.map(({ status }) => status);
     assert.deepEqual(statuses(await all(['d', 'a', 'b'])), [503, 200, 503]);
     await setFaults(s1, { errorRate: 0 });
@@ -99,7 +99,7 @@ describe('POST /appends', () => {
     assert.match(body, /^replicated_log_append_duration_seconds_count\{w="2"\} 5$/m);
   });
 
-  it('takes the messages for one append if they have one key', async (t) => {
+  it('treats messages with a single key as one batch', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     for (const status of [201, 200]) {
       const lines = await linesOf(master, { messages: ['a', 'b'], key: 'k' });
@@ -109,7 +109,7 @@ describe('POST /appends', () => {
     assert.equal(alone.status, 200);
   });
 
-  it('refuses a request that is none, and appends nothing', async (t) => {
+  it('returns 400 for a malformed request and appends nothing', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const refusals = [
       ['bad-idempotency-key', [{}, { keys: [] }, { keys: [1] }, { keys: ['1'], key: '1' }]],
@@ -140,8 +140,8 @@ function watchCalls(t: TestContext, hold = (_path: string): unknown => null): st
   return paths;
 }
 
-describe('append() at the same time', () => {
-  it('shares requests, and the log has the messages in the order of the calls', async (t) => {
+describe('concurrent append() calls', () => {
+  it('are coalesced, and reach the log in call order', async (t) => {
     const { master } = await startCluster(t);
     const client = clientOf([master]);
     const calls = watchCalls(t);
@@ -162,7 +162,7 @@ describe('append() at the same time', () => {
   });
 
   for (const rounds of [1, 50])
-    it(`lets each have its own key, refusal, wait and signal, after ${rounds} in a row`, async (t) => {
+    it(`keep their own key, rejection, wait and signal, after ${rounds} sequential appends`, async (t) => {
       const { master, s1 } = await startCluster(t, { count: 1 });
       const client = clientOf([master]);
       await setFaults(s1, { errorRate: 1 });
@@ -195,18 +195,18 @@ describe('append() at the same time', () => {
     });
 });
 
-describe('append() without waiting for the one before', () => {
-  it('does not overtake one that was sent alone', async (t) => {
+describe('pipelined append() calls', () => {
+  it('do not overtake an append that was sent in its own request', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const client = clientOf([master]);
     let isHeld = false;
     watchCalls(t, (path) => {
       if (path !== '/messages' || isHeld) return null;
       isHeld = true;
-      return waitFor('the second', async () => (await messages(master)).includes('b'));
+      return waitFor('the second append', async () => (await messages(master)).includes('b'));
     });
     const first = client.append('a');
-    await waitFor('the first to be on its way', () => isHeld);
+    await waitFor('the first append to be in flight', () => isHeld);
     const receipts = await Promise.all([first, client.append('b')]);
     assert.deepEqual(
       [receipts.map(({ seq }) => seq), await messages(master)],
@@ -217,7 +217,7 @@ describe('append() without waiting for the one before', () => {
     );
   });
 
-  it('keeps the order of batches, large messages and refused ones, also when it is busy', async (t) => {
+  it('keep their order under load, with batches, large messages and rejected appends', async (t) => {
     const members = await startMembers(t);
     const client = clientOf(members.list);
     await client.append('used', { key: 'used' });
@@ -239,7 +239,7 @@ describe('append() without waiting for the one before', () => {
     assert.deepEqual((await client.read({ afterMyWrites: true })).messages, expected);
   });
 
-  it('is not sent again once it is cancelled, and has said that it may have been sent', async (t) => {
+  it('are not resent after cancellation, and call onSent if they may have been sent', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const client = clientOf([master]);
     const end = new AbortController();
@@ -257,7 +257,7 @@ describe('append() without waiting for the one before', () => {
     assert.deepEqual([await cancelled, await messages(master)], [true, ['b']]);
   });
 
-  it('says once who does not answer, and not that it may have been sent', async () => {
+  it('report an unreachable node once and do not call onSent', async () => {
     const onRetry = ({ error }: { error: Error }) => {
       throw error;
     };
@@ -267,7 +267,7 @@ describe('append() without waiting for the one before', () => {
     await Promise.all(appends.map((one) => assert.rejects(one, /Error: no answer from \S+ fetch/)));
   });
 
-  it('lets its program end when all are cancelled', async (t) => {
+  it('let the process exit when all are cancelled', async (t) => {
     const nodes = JSON.stringify([`${await freePort()}`]);
     const program = `
       const { ReplicatedLogClient } = await import('${new URL('../../src/client.ts', import.meta.url)}');
@@ -279,8 +279,8 @@ describe('append() without waiting for the one before', () => {
   });
 });
 
-describe('append() that the master refuses', () => {
-  it('does not keep later ones from sharing requests', async (t) => {
+describe('append() that the master rejects', () => {
+  it('does not stop later appends from being coalesced', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const client = clientOf([master]);
     const refused = await Promise.allSettled(
@@ -295,8 +295,8 @@ describe('append() that the master refuses', () => {
   });
 });
 
-describe('members that pass appends on', () => {
-  it('are told of all appends at once that they have asked a node that is not the master', async (t) => {
+describe('members that forward appends', () => {
+  it('get one 421 for the whole bulk request from a node that is not the master', async (t) => {
     const [, master, other] = await startElected(t);
     await appended(master, { message: 'a', w: 'all' }, { 'idempotency-key': 'a' });
     // The member knows the first key, but must not handle the appends separately.
@@ -328,7 +328,7 @@ describe('members that pass appends on', () => {
     assert.deepEqual([status, body.w], [201, 1]);
   });
 
-  it('pass those of the same moment on together, and answer each client', async (t) => {
+  it('coalesce concurrent appends and respond to each client', async (t) => {
     const [, master, other] = await startElected(t);
     const keyed = (i: number) => ({ 'idempotency-key': `key ${i}` });
     const appends = Array.from({ length: 100 }, (_, i) =>

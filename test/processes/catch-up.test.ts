@@ -4,8 +4,8 @@ import { append, messages } from '../support/client.ts';
 import { agree, startCluster } from '../support/local.ts';
 import { range } from '../support/range.ts';
 
-describe('a secondary gets everything', () => {
-  it('when its acks are lost or it fails at random, and shows each message once', async (t) => {
+describe('a secondary catches up', () => {
+  it('without duplicates when its acks are lost or it fails at random', async (t) => {
     const { master, secondaries } = await startCluster(t, {
       secondary: { FAULT_ERROR_RATE: 0.3, FAULT_ERROR_AFTER_APPLY_RATE: 0.3, FAULT_SEED: 7 },
     });
@@ -17,7 +17,7 @@ describe('a secondary gets everything', () => {
     assert.deepEqual(await messages(master), texts);
   });
 
-  it('when its delay is longer than the replication time-out', async (t) => {
+  it('when its delay exceeds the replication timeout', async (t) => {
     const { master, secondaries } = await startCluster(t, {
       master: { REPLICATION_TIMEOUT_MS: 100 },
       secondary: { FAULT_DELAY_MS: 500 },

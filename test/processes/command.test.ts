@@ -36,7 +36,7 @@ function inShell(t: TestContext, variables: NodeJS.ProcessEnv, line: string) {
 const CLUSTER_TOKEN = 'the-token-of-members';
 
 describe('the command', () => {
-  it('works on a cluster that is whole', async (suite) => {
+  it('works on a healthy cluster', async (suite) => {
     const { master, secondaries } = await startCluster(suite);
     const run = (args: readonly string[], input?: string | Buffer) =>
       runCommand(suite, [master, ...secondaries], args, input);
@@ -44,15 +44,15 @@ describe('the command', () => {
     const shell = (line: string) =>
       inShell(suite, { REPLICATED_LOG_NODES: master.url, FILE: file }, line);
 
-    await suite.test('appends, reads and follows', async () => {
+    await suite.test('appends, reads and tails', async () => {
       assert.equal(await run(['append', 'Hello']).succeeded(), 'seq 1 on master, s1, s2\n');
       const tail = run(['tail', '--json']);
-      await waitFor('what is there', () => tail.output.includes('Hello'));
+      await waitFor('the existing messages', () => tail.output.includes('Hello'));
       const text = 'from stdin\n\nwithout an end';
       assert.equal(await run(['append'], text).succeeded(), '3 messages, up to seq 4\n');
       const all = ['Hello', 'from stdin', '', 'without an end'];
       assert.equal(await run(['read']).succeeded(), `${all.join('\n')}\n`);
-      await waitFor('what came', () => tail.output.split('\n').length === 5);
+      await waitFor('the new messages', () => tail.output.split('\n').length === 5);
       assert.deepEqual(
         valuesIn(tail.output).map(({ seq, message }) => [seq, message]),
         all.map((message, index) => [index + 1, message]),
@@ -61,7 +61,7 @@ describe('the command', () => {
       assert.equal((await tail.ended).signal, 'SIGINT');
     });
 
-    await suite.test('appends once with the same key', async () => {
+    await suite.test('deduplicates appends with the same --key', async () => {
       const lines = Array.from({ length: 1500 }, (_, index) => `line ${index}`);
       const append = ['append', '--key', 'once', '--w', 'majority', '--json'];
       const receipts = valuesIn(await run(append, lines.join('\n')).succeeded());
@@ -78,7 +78,7 @@ describe('the command', () => {
       assert.deepEqual((await messages(master)).slice(4), lines);
     });
 
-    await suite.test('takes a file as a whole, or nothing of it', async () => {
+    await suite.test('appends all lines of a file, or none if one is invalid', async () => {
       const first = (await messages(master)).length;
       const many = Array.from({ length: 1200 }, (_, index) => `line ${index}`);
 
@@ -100,7 +100,7 @@ describe('the command', () => {
       assert.equal((await messages(master)).at(-1), '-');
     });
 
-    await suite.test('tells by its exit code why it fails', async () => {
+    await suite.test('reports each failure with its exit code and message', async () => {
       const failures: [line: string, code: number, said: string][] = [
         [
           'append --key once other',
@@ -146,7 +146,7 @@ describe('the command', () => {
       await Promise.all(checks);
     });
 
-    await suite.test('is a good neighbour in a pipe', async () => {
+    await suite.test('handles closed pipes, full devices and terminals', async () => {
       const first = (await messages(master)).length + 1;
       const text = `\u001b[31mred\n${'some text\n'.repeat(50_000)}`;
       await run(['append', '--w', '1'], text).succeeded();
@@ -166,18 +166,22 @@ describe('the command', () => {
       assert.deepEqual([watch.output, watch.errors], ['NODE', '141\n']);
       assert.deepEqual([full.code, full.errors.includes('ENOSPC')], [74, true]);
       assert.deepEqual([closed.code, closed.output], [0, '0 messages\n']);
-      assert.equal(terminal.output, '\\u001b[31mred\r\n', 'a message cannot write to the terminal');
+      assert.equal(
+        terminal.output,
+        '\\u001b[31mred\r\n',
+        'escape sequences in a message do not reach the terminal',
+      );
     });
   });
 
-  it('works on a cluster where a node is away', async (suite) => {
+  it('works on a cluster with one node down', async (suite) => {
     const { master, s1, startSecond } = await startDegraded(suite);
     const nowhere = { url: `http://127.0.0.1:${await freePort()}` };
 
-    await suite.test('tells how all nodes are', async () => {
+    await suite.test('reports the health of all nodes', async () => {
       const nodes = [master, s1, nowhere];
       // A busy machine misses heartbeats, which makes the master read-only for a moment.
-      const view = await waitFor('a cluster that takes appends', async () => {
+      const view = await waitFor('the cluster to be writable', async () => {
         const { code, output } = await runCommand(suite, nodes, ['health', '--json']).ended;
         return code === 0 && JSON.parse(output);
       });
@@ -195,7 +199,7 @@ describe('the command', () => {
       assert.match(output, /^NODE +ROLE .*\n- +- +no answer .*\nno-master: no appends/);
     });
 
-    await suite.test('reads its settings as files and people write them', async () => {
+    await suite.test('accepts quotes, spaces, paths and CR in REPLICATED_LOG_NODES', async () => {
       const REPLICATED_LOG_NODES = `"${master.url}/messages, 127.0.0.1:${s1.port}/"\r`;
       const run = runWith(suite, { REPLICATED_LOG_NODES }, 'health', '--json');
       // It does not matter here whether the nodes respond in time.
@@ -204,7 +208,7 @@ describe('the command', () => {
       assert.deepEqual(urls.slice(0, 2), [master.url, s1.url]);
     });
 
-    await suite.test('ends by itself without a cluster, and knows what is stored', async () => {
+    await suite.test('exits with 69 without a cluster and reports what was stored', async () => {
       const { code, errors } = await runCommand(suite, [nowhere], ['append', 'x']).ended;
       assert.equal(code, 69);
       assert.match(errors, /^.*no answer from .*ECONNREFUSED\n.*: nothing was appended\n$/);
@@ -217,13 +221,13 @@ describe('the command', () => {
       );
     });
 
-    await suite.test('waits for all nodes, unless it may not or is interrupted', async () => {
+    await suite.test('waits for all nodes unless --wait expires or it is interrupted', async () => {
       const append = (...args: string[]) => runCommand(suite, [master, s1], ['append', ...args]);
       const [waiting, interrupted] = [append('a'), append('b')];
       const { code, output } = await append('c', '--wait', '0').ended;
       assert.equal(code, 75);
       assert.match(output, /^seq \d on master.*; not yet on .*s2\n$/);
-      await waitFor('all three', async () => (await messages(master)).length === 3);
+      await waitFor('all three appends', async () => (await messages(master)).length === 3);
       interrupted.child.kill('SIGINT');
       const { signal, errors } = await interrupted.ended;
       assert.equal(signal, 'SIGINT');
@@ -232,13 +236,15 @@ describe('the command', () => {
       const pending = await lines.ended;
       assert.equal(pending.code, 75);
       assert.match(pending.output, /^1500 messages, up to seq 1503; not yet on s2\n$/);
-      await waitFor('a word for whom it waits', () => waiting.errors.includes(': not yet s2\n'));
+      await waitFor('the notice that names the pending node', () =>
+        waiting.errors.includes(': not yet s2\n'),
+      );
       await startSecond();
       assert.match(await waiting.succeeded(), /^seq \d on master, s1, s2\n$/);
     });
   });
 
-  it('says when another log takes the place of what it has printed', async (t) => {
+  it('reports a reset when another log replaces the printed messages', async (t) => {
     const PORT = await freePort();
     const start = () => startMaster(t, [], { PORT });
     const first = await start();
@@ -247,19 +253,21 @@ describe('the command', () => {
       runCommand(t, [first], ['tail', '--json']),
     ];
     await runCommand(t, [first], ['append', 'old']).succeeded();
-    await waitFor('what is there', () =>
+    await waitFor('the existing messages', () =>
       [tail, json].every(({ output }) => output.includes('old')),
     );
     await first.stop('SIGKILL');
     await runCommand(t, [await start()], ['append', 'new']).succeeded();
-    await waitFor('what came', () => [tail, json].every(({ output }) => output.includes('new')));
+    await waitFor('the new messages', () =>
+      [tail, json].every(({ output }) => output.includes('new')),
+    );
     assert.equal(tail.output, 'old\nnew\n');
     assert.match(tail.errors, /seq 1 on were replaced: this is another log\n/);
     const [, { reset }, { seq }] = valuesIn(json.output);
     assert.deepEqual([reset.from, reset.reason, seq], [1, 'other-log', 1]);
   });
 
-  it('prints the newest messages of the cluster also at a node that does not have them yet', async (t) => {
+  it('prints the newest messages of the cluster even at a lagging node', async (t) => {
     const node = await serveSecondary(t);
     const epochs = [{ epoch: 1, writer: '', firstSeq: 1 }];
     node.feed(1, 1, ['a'], { epochs, committed: 3 });
@@ -271,20 +279,20 @@ describe('the command', () => {
     node.feed(1, 2, ['b', 'c']);
     assert.equal(await read.succeeded(), 'b\nc\n');
     node.feed(1, 4, ['d']);
-    await waitFor('what comes', () => tail.output.includes('d'));
+    await waitFor('the next message', () => tail.output.includes('d'));
     assert.equal(tail.output, 'c\nd\n');
   });
 
-  it('begins a tail where a trimmed log begins, of which nothing was printed', async (t) => {
+  it('starts a tail at the first entry of a trimmed log, without a reset', async (t) => {
     const master = await startMaster(t, []);
     await runCommand(t, [master], ['append', 'a', 'b', 'c']).succeeded();
     await request(`${master.url}/messages?before=3`, { method: 'DELETE' });
     const tail = runCommand(t, [master], ['tail', '--json']);
-    await waitFor('what is there', () => tail.output.endsWith('\n'));
+    await waitFor('the existing messages', () => tail.output.endsWith('\n'));
     assert.equal(valuesIn(tail.output)[0].seq, 3);
   });
 
-  it('hands over, where the members elect their master', async (t) => {
+  it('transfers leadership in a cluster with elections', async (t) => {
     const members = await startCalmMembers(t, { CLUSTER_TOKEN });
     const old = await members.whole();
     const [, target] = members.others(old) as [Member, Member];
@@ -301,15 +309,15 @@ describe('the command', () => {
     assert.notEqual(master, target.id);
   });
 
-  it('says that it waits for a master that hangs during a handover', async (t) => {
+  it('reports that it is waiting when the master hangs during a handover', async (t) => {
     const url = await serve(t, () => {});
     const run = runCommand(t, [{ url }], ['handover']);
-    await waitFor('a word', () =>
+    await waitFor('the notice', () =>
       run.errors.includes(`still waiting for the master among ${url}\n`),
     );
   });
 
-  it('tells and changes who the members are', async (t) => {
+  it('lists, adds and removes members', async (t) => {
     // Keep the same master, however busy the machine is.
     const shared = { CLUSTER_TOKEN, ELECTION_TIMEOUT_MS: 30_000 };
     const members = await startCalmMembers(t, shared);
@@ -322,7 +330,7 @@ describe('the command', () => {
       JSON.parse(output)
         .nodes.map(({ node, role }: { node: string; role: string }) => `${node} ${role}`)
         .sort();
-    await waitFor('the reader to join', async () => {
+    await waitFor('the read replica to join', async () => {
       return rolesIn(await run('--json').succeeded()).includes('d reader');
     });
     const master = await members.whole();
@@ -339,7 +347,7 @@ describe('the command', () => {
     assert.deepEqual(why, ['1: 404 no-such-reader', '1: 409 is-master']);
   });
 
-  it('explains itself', async (t) => {
+  it('prints help and version', async (t) => {
     const [help, none, master, byFile, version] = await Promise.all([
       runCommand(t, [], ['--help']).succeeded(),
       runCommand(t, [], []).ended,
@@ -350,7 +358,7 @@ describe('the command', () => {
     assert.match(help, /^ {2}append +append messages/m);
     assert.deepEqual([none.code, none.output, none.errors.includes(help.trim())], [64, '', true]);
     assert.match(master, /^ {2}HOST +the address/m);
-    assert.equal(byFile, master, 'as earlier versions of the image were started');
+    assert.equal(byFile, master, 'earlier versions of the image were started with the file name');
     assert.match(version, /^\d+\.\d+\.\d+\n$/);
   });
 });

@@ -10,8 +10,8 @@ import { startElected } from './elections-support.ts';
 const UNMET = '/problems/precondition-failed';
 const PAST = 'Thu, 01 Jan 1970 00:00:00 GMT';
 
-describe('a condition', () => {
-  it('of an append holds for the log that was read, in whatever form', async (t) => {
+describe('a precondition', () => {
+  it('on an append accepts the ETag of any representation of the log', async (t) => {
     const master = await startMaster(t, []);
     const url = `${master.url}/messages`;
     const ways = [
@@ -39,7 +39,7 @@ describe('a condition', () => {
     assert.deepEqual(trim.body, { start: 2 });
   });
 
-  it('of a read is about what is read', async (t) => {
+  it('on a read is evaluated against the ETag of that resource', async (t) => {
     const { url } = await startMaster(t, []);
     for (const path of ['/messages', '/openapi.json', '/']) {
       const etag = (await request(url + path)).headers.get('etag') ?? '';
@@ -97,7 +97,7 @@ describe('a condition', () => {
     await is('409 fixed-members', request(`${master.url}/members/x`, { method: 'PUT', headers }));
   });
 
-  it('that cannot be evaluated is refused', async (t) => {
+  it('that is not met returns 412 on every write route', async (t) => {
     const { url } = await startMaster(t, []);
     const secondary = await startSecondary(t, { FAULT_INJECTION: 'true' });
     const conditions = [{ 'if-match': '"x"' }, { 'if-none-match': '*' }];

@@ -20,16 +20,16 @@ function timerOf(localPort: number, remotePort: number): { kind: number; leftMs:
   return null;
 }
 
-describe('a connection without a request', () => {
-  it('stays open as long as is set, for load balancers that keep theirs', async (t) => {
+describe('an idle connection', () => {
+  it('advertises KEEP_ALIVE_TIMEOUT_MS, for load balancers that reuse connections', async (t) => {
     const node = await startMaster(t, [], { KEEP_ALIVE_TIMEOUT_MS: 600_000 });
     const { headers } = await fetch(`${node.url}/livez`);
     assert.equal(headers.get('keep-alive'), 'timeout=600');
   });
 });
 
-describe('connections that do not behave', () => {
-  it('are answered, whatever they send', async (t) => {
+describe('misbehaving connections', () => {
+  it('get an HTTP response for any malformed request', async (t) => {
     const { master } = await startDegraded(t);
     const cases: [string, RegExp][] = [
       ['garbage\r\n\r\n', /^HTTP\/1.1 400 .*application\/problem\+json/s],
@@ -49,33 +49,33 @@ describe('connections that do not behave', () => {
     }
   });
 
-  it('are asked whether they are still there', {
+  it('are probed with TCP keep-alive while they wait', {
     skip: isBun || process.platform !== 'linux',
   }, async (t) => {
     const { master } = await startDegraded(t);
     const connection = openRaw(t, master).send(rawAppend({ message: 'a', w: 3 }));
-    await waitFor('it to wait', async () => (await health(master)).waiting === 1);
-    const timer = await waitFor('all to be acknowledged', () => {
+    await waitFor('the append to wait', async () => (await health(master)).waiting === 1);
+    const timer = await waitFor('TCP to acknowledge all sent data', () => {
       const told = timerOf(master.port, connection.localPort);
       return told?.kind === 1 ? null : told;
     });
-    assert.equal(timer.kind, 2, 'by TCP keep-alive');
+    assert.equal(timer.kind, 2, 'the keep-alive timer is running');
     // Ten probes, one second apart.
     assert(timer.leftMs <= TCP_KEEP_ALIVE_MS && TCP_KEEP_ALIVE_MS + 10_000 < 180_000);
   });
 
-  it('stop waiting when they are gone, each once, also behind an earlier request', async (t) => {
+  it('release each of their waiters exactly once on close, including pipelined requests', async (t) => {
     const { master } = await startDegraded(t);
     const connection = openRaw(t, master).send(rawAppend({ message: 'a', w: 1 }));
     await connection.until('"pending"');
     for (const message of ['b', 'c']) connection.send(rawAppend({ message, w: 3 }));
     const other = openRaw(t, master).send(rawAppend({ message: 'd', w: 3 }));
-    await waitFor('three to wait', async () => (await health(master)).waiting === 3);
+    await waitFor('three appends to wait', async () => (await health(master)).waiting === 3);
     connection.destroy();
-    await waitFor('two to stop', async () => (await health(master)).waiting < 2);
-    assert.equal((await health(master)).waiting, 1, 'the other one still waits');
+    await waitFor('two waiters to be released', async () => (await health(master)).waiting < 2);
+    assert.equal((await health(master)).waiting, 1, 'the other connection still waits');
     other.destroy();
-    await waitFor('nobody to wait', async () => (await health(master)).waiting === 0);
-    assert.equal((await health(master)).length, 4, 'what they sent stays');
+    await waitFor('all waiters to be released', async () => (await health(master)).waiting === 0);
+    assert.equal((await health(master)).length, 4, 'their messages stay in the log');
   });
 });

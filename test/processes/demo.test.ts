@@ -14,7 +14,10 @@ async function startDemo(t: TestContext, variables = {}, ...args: string[]) {
   const { command, env } = programOf('cli');
   const line = [...command, 'demo', '--port', String(port), ...args];
   const demo = new CommandRun(t, line, { ...env, ...variables });
-  await waitFor('it to be ready', () => demo.output.endsWith('\n') || demo.child.exitCode !== null);
+  await waitFor(
+    'the demo to be ready',
+    () => demo.output.endsWith('\n') || demo.child.exitCode !== null,
+  );
   return { demo, port, master: { url: `http://127.0.0.1:${port}` } };
 }
 
@@ -25,25 +28,25 @@ const isAway = (url: string) =>
   );
 
 describe('the demo', () => {
-  it('shows the way of a message through all nodes', async (t) => {
+  it('prints the log lines of all nodes for an append', async (t) => {
     const { demo, master } = await startDemo(t, { LOG_FORMAT: 'pretty', NO_COLOR: '1' });
     await runCommand(t, [master], ['append', 'Hello']).succeeded();
     const columns = /^\d\d:\d\d:\d\d\.\d{3} debug (master|s1 {4}|s2 {4}) {2}\S/gm;
     const nodes = () => new Set([...demo.errors.matchAll(columns)].map(([, node]) => node));
-    await waitFor('the lines of all nodes', () => nodes().size === 3);
+    await waitFor('log lines from all nodes', () => nodes().size === 3);
   });
 
-  it('says why its nodes cannot start', async (t) => {
+  it('exits with 78 and the reason when its nodes cannot start', async (t) => {
     const { demo } = await startDemo(t, { API_TOKEN: 'a b' });
     const { code, errors } = await demo.ended;
     assert.equal(code, 78);
     assert.match(errors, /API_TOKEN must be.*has ended \(78\), so the nodes cannot start/s);
   });
 
-  it('starts nodes, and one again that ends, and stops them in order', async (t) => {
+  it('starts the nodes, restarts one that dies, and stops them on SIGINT', async (t) => {
     const { demo, port, master } = await startDemo(t);
     assert(demo.output.includes(`--nodes ${port},${port + 1},${port + 2}\n`), demo.output);
-    assert(!demo.errors.includes('listening'), 'the start of nodes is no news');
+    assert(!demo.errors.includes('listening'), 'node startup is not printed');
 
     const taken = await runCommand(t, [], ['demo', '--port', String(port)]).ended;
     assert.deepEqual([taken.code, /EADDRINUSE.*--port/.test(taken.errors)], [69, true]);
@@ -51,8 +54,8 @@ describe('the demo', () => {
     const children = execFileSync('ps', ['-o', 'pid=,args=', '--ppid', `${demo.child.pid}`]);
     const [, pid] = /(\d+) .* secondary$/m.exec(String(children)) ?? assert.fail();
     process.kill(Number(pid), 'SIGKILL');
-    await waitFor('it to be told', () => demo.errors.includes('it starts again'));
-    await waitFor('all to be well again', async () => {
+    await waitFor('the restart notice', () => demo.errors.includes('it starts again'));
+    await waitFor('the cluster to be healthy again', async () => {
       const { status, secondaries } = await health(master);
       return (
         status === 'ok' && secondaries.every((one: { failures: number }) => one.failures === 0)
@@ -64,11 +67,11 @@ describe('the demo', () => {
     assert(await isAway(master.url));
   });
 
-  it('takes its nodes along when it is killed', async (t) => {
+  it('stops its nodes when it is killed', async (t) => {
     const { demo, master } = await startDemo(t, {}, '--json');
     const { page, nodes } = JSON.parse(demo.output);
     assert.deepEqual([page, nodes.length], [master.url, 3]);
     demo.child.kill('SIGKILL');
-    for (const url of nodes) await waitFor(`${url} to end`, () => isAway(url));
+    for (const url of nodes) await waitFor(`${url} to exit`, () => isAway(url));
   });
 });

@@ -14,7 +14,7 @@ const CONNECTIONS = 4;
 /** The maximum random delay between a round's last awaited ack and the kill, in ms. */
 const MORE_MS_MAX = 60;
 
-it('a master that is killed at any instant has every append it acknowledged', async (t) => {
+it('a master that is killed at a random time keeps every acknowledged append', async (t) => {
   const cluster = new DiskCluster(t);
   const acked = new Map<string, number>();
   let sent = 0;
@@ -39,8 +39,8 @@ it('a master that is killed at any instant has every append it acknowledged', as
   }
   const master = await cluster.master();
   const shown = await messages(master);
-  t.diagnostic(`${acked.size} of ${sent} acknowledged, ${shown.length} there`);
+  t.diagnostic(`${acked.size} of ${sent} acknowledged, ${shown.length} in the log`);
   for (const [text, seq] of acked) assert.equal(shown[seq - 1], text, `seq ${seq}`);
-  assert.equal(new Set(shown).size, shown.length, 'nothing is there twice');
+  assert.equal(new Set(shown).size, shown.length, 'no message is duplicated');
   assert(shown.length <= sent);
 });

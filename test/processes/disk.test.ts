@@ -10,11 +10,11 @@ const batched = { 'idempotency-key': '"batch"' };
 
 describe('nodes with DATA_DIR', () => {
   for (const FSYNC of ['always', 'never'] as const) {
-    it(`have all that was acknowledged after SIGKILL of all, FSYNC=${FSYNC}`, async (t) => {
+    it(`keep every acknowledged append after SIGKILL of all nodes, FSYNC=${FSYNC}`, async (t) => {
       const cluster = new DiskCluster(t, { FSYNC });
       const first = [await cluster.secondary('s1'), await cluster.secondary('s2')];
       const old = await cluster.master();
-      await waitFor('all to be up', async () => (await health(old)).status === 'ok');
+      await waitFor('all nodes to be up', async () => (await health(old)).status === 'ok');
       assert.equal((await append(old, { message: 'a', w: 3 }, keyed)).status, 201);
       const batch = { messages: ['b', 'c', 'd'] };
       assert.equal((await append(old, { ...batch, w: 2 }, batched)).status, 201);
@@ -45,7 +45,7 @@ describe('nodes with DATA_DIR', () => {
     });
   }
 
-  it('need nobody: a master alone has it all, under the next epoch', async (t) => {
+  it('recover a lone master from its own disk, in the next epoch', async (t) => {
     const cluster = new DiskCluster(t);
     let epoch = 0;
     for (const round of [1, 2, 3]) {
@@ -60,7 +60,7 @@ describe('nodes with DATA_DIR', () => {
     assert.deepEqual(await messages(await cluster.master()), ['m1', 'm2', 'm3']);
   });
 
-  it('keep what they cut off in a side file, and say so', async (t) => {
+  it('save truncated entries in a side file and log the truncation', async (t) => {
     const cluster = new DiskCluster(t);
     const alone = await cluster.master();
     await appended(alone, { messages: ['a', 'x'] });
@@ -103,8 +103,8 @@ describe('nodes with DATA_DIR', () => {
   });
 });
 
-describe('a directory at the start', () => {
-  it('loses a tail that a crash tore, with a line in the log', async (t) => {
+describe('a data directory at startup', () => {
+  it('has its torn tail dropped, with a warning', async (t) => {
     const cluster = new DiskCluster(t);
     const old = await cluster.master();
     await appended(old, { messages: ['a', 'b'] });
@@ -121,7 +121,7 @@ describe('a directory at the start', () => {
     assert.deepEqual(await messages(next), ['a', 'b', 'c']);
   });
 
-  it('with a damaged record stops it: 65, and a secondary is refilled when it is away', async (t) => {
+  it('with a corrupt record causes exit code 65; a secondary catches up once the file is moved', async (t) => {
     const cluster = new DiskCluster(t);
     const s1 = await cluster.secondary('s1');
     const master = await cluster.master();
@@ -132,7 +132,7 @@ describe('a directory at the start', () => {
     fs.writeFileSync(path, damaged);
     const broken = await cluster.spawnSecondary('s1');
     assert.equal(await broken.exited(), 65);
-    assert.deepEqual(broken.events('listening'), [], 'nothing of it is ever served');
+    assert.deepEqual(broken.events('listening'), [], 'the corrupt log is never served');
     assert.match(
       broken.stderr,
       /log-\S+\.ndjson: damaged at line \d+, byte \d+, where seq 2 should/,
@@ -142,7 +142,7 @@ describe('a directory at the start', () => {
       /Move this directory's files log\* away .* a secondary gets everything from its master/,
     );
     assert.equal(broken.stderr.trim().split('\n').length, 1);
-    assert.equal(fs.readFileSync(path, 'utf8'), damaged, 'it is left as it is');
+    assert.equal(fs.readFileSync(path, 'utf8'), damaged, 'the file is not modified');
 
     fs.renameSync(path, `${path}.damaged`);
     const refilled = await cluster.secondary('s1');
@@ -151,7 +151,7 @@ describe('a directory at the start', () => {
     assert.equal((await append(master, { message: 'd', w: 2 })).status, 201);
   });
 
-  it('that another process uses is refused with 75, and does that one no harm', async (t) => {
+  it('that another process uses causes exit code 75 and does not disturb that process', async (t) => {
     const cluster = new DiskCluster(t);
     const master = await cluster.master();
     await appended(master, { message: 'a' });
@@ -164,37 +164,37 @@ describe('a directory at the start', () => {
   });
 });
 
-describe('a directory that is taken away from a running node', () => {
-  it('ends it with 74 before anything more is acknowledged', async (t) => {
+describe('a data directory that is removed under a running node', () => {
+  it('causes exit code 74 before any further acknowledgement', async (t) => {
     const cluster = new DiskCluster(t, { FSYNC: 'always' });
     const s1 = await cluster.secondary('s1');
     const master = await cluster.master();
     assert.equal((await append(master, { message: 'a', w: 2 })).status, 201);
     fs.rmSync(cluster.directory('s1'), { recursive: true });
     const waiting = append(master, { message: 'b', w: 2 });
-    const told = await waitFor('s1 to notice', () => s1.events('disk-failed')[0]);
+    const told = await waitFor('s1 to log disk-failed', () => s1.events('disk-failed')[0]);
     assert.equal(await s1.exited(), 74);
     assert.match(told.reason as string, /s1\/log-\S+: was removed or moved away \(ENOENT\)/);
     // It acknowledges again once the master has replicated the log to it.
     const refilled = await cluster.secondary('s1');
     assert.deepEqual((await waiting).body.acked, ['master', 's1']);
     assert.deepEqual(await messages(refilled), ['a', 'b']);
-    await waitFor('all to be up', async () => (await health(master)).status === 'ok');
+    await waitFor('all nodes to be up', async () => (await health(master)).status === 'ok');
 
     fs.renameSync(cluster.directory('master'), cluster.directory('moved'));
-    await assert.rejects(append(master, { message: 'c', w: 2 }), 'there is no answer');
+    await assert.rejects(append(master, { message: 'c', w: 2 }), 'there is no response');
     assert.equal(await master.exited(), 74);
     assert.match(master.events('disk-failed')[0]?.reason as string, /master\/log-\S+: was removed/);
     fs.renameSync(cluster.directory('moved'), cluster.directory('master'));
     const texts = await messages(await cluster.master());
-    assert.deepEqual(texts.slice(0, 2), ['a', 'b'], 'what was acknowledged is there');
+    assert.deepEqual(texts.slice(0, 2), ['a', 'b'], 'acknowledged messages survive');
   });
 });
 
 describe('a full disk', { skip: process.platform === 'win32' }, () => {
   const large = 'x'.repeat(20_000);
 
-  it('of a master refuses appends with 507, loses nothing, and goes on when there is room', async (t) => {
+  it('on the master returns 507, loses nothing, and accepts appends once there is space', async (t) => {
     const cluster = new DiskCluster(t);
     const small = await cluster.master({}, SMALL_DISK);
     let [acked, refused] = [0, await append(small, { message: 'first' }, keyed)];
@@ -204,7 +204,7 @@ describe('a full disk', { skip: process.platform === 'win32' }, () => {
       refused = await append(small, { message: large }, headers);
     }
     assert.deepEqual([refused.status, refused.body.type], [507, '/problems/log-full']);
-    assert(acked > 5, `${acked} were taken`);
+    assert(acked > 5, `only ${acked} appends were accepted`);
     for (const body of [{ message: large }, { messages: [large, 'y'], w: 1 }]) {
       assert.equal((await append(small, body)).status, 507);
     }
@@ -216,35 +216,39 @@ describe('a full disk', { skip: process.platform === 'win32' }, () => {
     await kill(small);
 
     const master = await cluster.master();
-    assert.deepEqual(master.events('torn-tail-dropped'), [], 'no part of it was left behind');
+    assert.deepEqual(master.events('torn-tail-dropped'), [], 'no partial record was left behind');
     assert.equal((await messages(master)).length, acked);
     const headers = { 'idempotency-key': `"large-${acked}"` };
     const taken = await append(master, { message: large }, headers);
-    assert.deepEqual([taken.status, taken.body.seq], [201, acked + 1], 'the key is not used up');
+    assert.deepEqual(
+      [taken.status, taken.body.seq],
+      [201, acked + 1],
+      'the rejected append did not consume its key',
+    );
   });
 
-  it('of a secondary is waited for; the others go on, and it catches up when there is room', async (t) => {
+  it('on a secondary blocks only appends that need it, and it catches up once there is space', async (t) => {
     const cluster = new DiskCluster(t);
     const small = await cluster.secondary('s1', SMALL_DISK);
     const s2 = await cluster.secondary('s2');
     const master = await cluster.master({ BACKOFF_MAX_MS: 200 });
-    await waitFor('all to be up', async () => (await health(master)).status === 'ok');
+    await waitFor('all nodes to be up', async () => (await health(master)).status === 'ok');
     assert.equal((await append(master, { message: 'first', w: 3 })).status, 201);
     const count = 40;
     for (let i = 0; i < count; i += 1) {
       assert.equal((await append(master, { message: large, w: 2 })).status, 201);
     }
-    const told = await waitFor('s1 to refuse', async () => {
+    const told = await waitFor('s1 to reject frames', async () => {
       const [first] = (await health(master)).secondaries;
       return /log-full/.test(first.lastError) && first.status === 'Healthy' && first;
     });
     assert(told.length < count, `${told.length}`);
     const shown = await messages(small);
-    assert(shown.length > 0 && shown.length < count, 'reads go on');
+    assert(shown.length > 0 && shown.length < count, 'reads still work');
     const { status, body } = await append(master, { message: 'y', w: 3 }, { prefer: 'wait=0' });
     assert.deepEqual([status, body.pending.includes('s1')], [202, true]);
     const waiting = append(master, { message: 'last', w: 3 });
-    await waitFor('it to wait', async () => (await health(master)).waiting === 1);
+    await waitFor('the append to wait', async () => (await health(master)).waiting === 1);
     await kill(small);
     const s1 = await cluster.secondary('s1');
     assert.deepEqual((await waiting).body.acked, ['master', 's1', 's2']);

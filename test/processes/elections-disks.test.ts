@@ -29,7 +29,7 @@ function recover({ url }: Member, body: object) {
 }
 
 describe('a member whose disk was wiped', () => {
-  it('is refilled and read, counts for no w until it is admitted, and counts then', async (t) => {
+  it('catches up and serves reads, but counts for w only once it is readmitted', async (t) => {
     // No election must occur in this test, however long a member is paused.
     const [members, master, wiped, other] = await startElected(t, { ELECTION_TIMEOUT_MS: 15_000 });
     assert.equal((await append(master, { messages: ['one', 'two'], w: 3 })).status, 201);
@@ -46,15 +46,19 @@ describe('a member whose disk was wiped', () => {
     await allShow([wiped], 3);
     assert(
       now.body.pending.includes(wiped.id),
-      'it shows the entry, and may have forgotten a promise',
+      'it has the entry but does not count, since it may have forgotten a vote',
     );
     const waiting = append(master, { message: 'four', w: 3 });
     other.wake();
-    assert.equal((await waiting).status, 201, 'all three count');
+    assert.equal((await waiting).status, 201, 'all three members count');
     await members.whole();
     const lists = master.process.events('members').map((event) => `${event.members}`);
     const seatOf = (list = '') => list.split(', ').find((one) => one.startsWith(`${wiped.id}=`));
-    assert.match(seatOf(lists.at(-2)) ?? '', /vacant/, 'two majorities of three may share no disk');
+    assert.match(
+      seatOf(lists.at(-2)) ?? '',
+      /vacant/,
+      'the slot is vacated first, or two majorities might share no disk',
+    );
     assert.notEqual(seatOf(lists.at(-1)), seatOf(lists.at(-3)));
 
     other.pause();
@@ -64,7 +68,7 @@ describe('a member whose disk was wiped', () => {
 });
 
 describe('a member that was removed', () => {
-  it('comes back as a reader, though its disk was wiped and MEMBERS still names it', async (t) => {
+  it('rejoins as a read replica, even with a wiped disk and its name still in MEMBERS', async (t) => {
     const [members, master, , removed] = await startElected(t);
     await appended(master, { message: 'one', w: 3 });
     await removed.kill();
@@ -83,7 +87,7 @@ describe('a member that was removed', () => {
 });
 
 describe('POST /recovery', () => {
-  it('takes over a log of which no member knows that it is complete', {
+  it('recovers a log that no member knows to be complete', {
     skip: missing,
   }, async (t) => {
     const cluster = new DiskCluster(t);
@@ -103,7 +107,7 @@ describe('POST /recovery', () => {
     }
     await Promise.all(members.list.map((member) => member.start()));
     const [asked] = members.list as [Member];
-    await waitFor('the reason to be told', async () => {
+    await waitFor('/health to report the reason', async () => {
       return (await health(asked)).reason?.includes('may lack acknowledged messages');
     });
     assert.equal((await recover(asked, { acceptLoss: true })).status, 200);
@@ -112,7 +116,7 @@ describe('POST /recovery', () => {
     await allHave(members.list, ['one', 'two', 'three']);
   });
 
-  it('takes over with who answers, when two disks of three are lost', async (t) => {
+  it('elects a master from the responding members when two of three disks are lost', async (t) => {
     const [members, master] = await startElected(t, { CLUSTER_TOKEN: TOKEN });
     await appended(master, { message: 'one', w: 3 });
     await is('503 not-recovered', recover(master, { acceptLoss: true }));
@@ -127,14 +131,14 @@ describe('POST /recovery', () => {
       const { role, reason = '' } = await health(kept);
       return role !== 'master' && /1 of 2 required complete members have answered/.test(reason);
     };
-    await waitFor('the one that has the log to say whom it needs', isBlocked);
+    await waitFor('the member with the log to report which members it needs', isBlocked);
     assert.equal((await append(kept, { message: 'x' })).status, 503);
 
     const { status, body } = await recover(kept, { acceptLoss: true });
     assert.deepEqual([status, body.master], [200, kept.id]);
     const [line] = kept.process.events('loss-accepted');
     assert.equal(line?.level, 'error');
-    assert.equal(await members.whole(), kept, 'the others are refilled and admitted');
+    assert.equal(await members.whole(), kept, 'the other members catch up and are readmitted');
     assert.deepEqual(kept.process.events('stepped-down'), []);
     await Promise.all(lost.map((member) => setFaults(member, { delayMs: 0 })));
     const after = await append(kept, { message: 'two', w: 3 });
@@ -143,15 +147,15 @@ describe('POST /recovery', () => {
       assert.deepEqual(await messages(member), ['one', 'two'], member.id);
     }
     await kept.kill();
-    assert.notEqual(await members.master(), kept, 'any one may be lost again');
+    assert.notEqual(await members.master(), kept, 'the cluster tolerates a failure again');
   });
 });
 
-describe('another list of members', () => {
+describe('MEMBERS', () => {
   const listOf = (members: readonly Member[]) =>
     members.map(({ id, url }) => `${id}=${url}`).join(',');
 
-  it('than the one beside the log says only where members are reached', async (t) => {
+  it('only supplies addresses when it differs from the stored member list', async (t) => {
     const members = await startCalmMembers(t);
     const [a, b] = members.list as [Member, Member, Member];
     await appended(await members.whole(), { message: 'one', w: 3 });

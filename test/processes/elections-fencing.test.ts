@@ -34,8 +34,8 @@ async function waiting(master: Member, w: number) {
   return { answer };
 }
 
-describe('a master that hangs and wakes', () => {
-  it('answers 503 fenced; the new master has the entry, and finds it by its key', async (t) => {
+describe('a master that hangs and resumes', () => {
+  it('returns 503 fenced; the new master has the entry and deduplicates the retry', async (t) => {
     const [members, old, b, c] = await started(t);
     // c applies no frame until it has voted for another master, by which time the frames are stale.
     await setFaults(c, { delayMs: 60_000 });
@@ -56,7 +56,7 @@ describe('a master that hangs and wakes', () => {
     for (const member of members.list) assert.equal((await health(member)).discarded, 0);
   });
 
-  it('answers 503 fenced; the new master lacks the entry, and appends it once', async (t) => {
+  it('returns 503 fenced; the new master does not have the entry and appends it once', async (t) => {
     const [members, old, b, c] = await started(t);
     await Promise.all([b, c].map((member) => setFaults(member, { delayMs: 60_000 })));
     const { answer } = await waiting(old, 2);

@@ -15,7 +15,7 @@ const TOKEN = 'the-token-of-members';
 const UNHURRIED = { ELECTION_TIMEOUT_MS: 15_000, HEARTBEAT_TIMEOUT_MS: 5000 };
 
 describe('POST /handover', () => {
-  it('makes the member that it names the master, and loses nothing', async (t) => {
+  it('makes the requested member the master and loses nothing', async (t) => {
     const [members, old, , target] = await startElected(t, { ...UNHURRIED, CLUSTER_TOKEN: TOKEN });
     const before = await Promise.all(
       Array.from({ length: 20 }, (_, at) => append(old, { message: `m${at}` })),
@@ -26,7 +26,7 @@ describe('POST /handover', () => {
     await waitFor('the handover to begin', () => old.process.events('handing-over')[0]);
     const late = await append(old, { message: 'late' });
     t.diagnostic(`handed over in ${Math.round(performance.now() - beganAt)} ms`);
-    assert.deepEqual([late.status, late.body.seq], [201, 21], 'the next master has made it');
+    assert.deepEqual([late.status, late.body.seq], [201, 21], 'the new master appended it');
     const { status, body } = await handover;
     assert.deepEqual([status, body.master], [200, target.id]);
     assert(body.epoch > 1);
@@ -50,19 +50,19 @@ describe('POST /handover', () => {
     }
   });
 
-  it('is noticed by readers as soon as the stream of the old master ends', async (t) => {
+  it('is noticed by read replicas as soon as the old master closes its stream', async (t) => {
     const [members, old] = await startElected(t, UNHURRIED);
     // By timeout alone, the replica would look for a new master only after this test has ended.
     const patient = { ELECTION_TIMEOUT_MS: 10 * DEADLINE_MS };
     const reader = await startSecondary(t, { ...patient, NODE_ID: 'r', JOIN: old.url });
-    await waitFor('the reader to have the log', async () => (await health(reader)).logId);
+    await waitFor('the read replica to have the log', async () => (await health(reader)).logId);
     assert.equal((await members.handOver(old)).status, 200);
     const { status, body } = await append(reader, { message: 'one' });
     assert.deepEqual([status, body.epoch > 1], [201, true]);
     await allShow([...members.list, reader], 1);
   });
 
-  it('fails when the member that it names hangs; appends wait meanwhile, and are made', async (t) => {
+  it('returns 503 if the target hangs; appends wait meanwhile and then succeed', async (t) => {
     const [members, master, target] = await startElected(t);
     target.pause();
     let overAt = Number.POSITIVE_INFINITY;
@@ -74,10 +74,14 @@ describe('POST /handover', () => {
     const answeredAt = performance.now();
     const { status, body } = await handover;
     // The responses use separate connections, so either may arrive first. An append takes a few ms.
-    assert(answeredAt > overAt - 500, 'the append was answered before the handover was over');
+    assert(answeredAt > overAt - 500, 'the append returned before the handover had ended');
     assert.deepEqual([status, body.type], [503, '/problems/handover-failed']);
     assert.match(body.detail, new RegExp(`^${target.id} `));
-    assert.deepEqual([answer.status, answer.body.epoch], [201, 1], 'the old master goes on');
+    assert.deepEqual(
+      [answer.status, answer.body.epoch],
+      [201, 1],
+      'the old master remains the master',
+    );
     // On resuming, the member may receive the old offer. It checks with the master first, which
     // stays.
     target.wake();
@@ -87,8 +91,8 @@ describe('POST /handover', () => {
   });
 });
 
-describe('a master that is told to stop', () => {
-  it('hands over first, and ends with 0', async (t) => {
+describe('a master that receives SIGTERM', () => {
+  it('transfers leadership and exits with 0', async (t) => {
     const [members, old] = await startElected(t, UNHURRIED);
     await appended(old, { message: 'one' });
     assert.equal(await old.stop(), 0);
@@ -100,7 +104,7 @@ describe('a master that is told to stop', () => {
     assert.equal(await members.whole(), next);
   });
 
-  it('first answers who has asked it to hand over', async (t) => {
+  it('responds to a pending POST /handover before it exits', async (t) => {
     const [members, old, target] = await startElected(t);
     target.pause();
     const handover = members.handOver(old, target);
@@ -110,7 +114,7 @@ describe('a master that is told to stop', () => {
     assert.equal(await stopped, 0);
   });
 
-  it('ends with 0 though nobody can take over', async (t) => {
+  it('exits with 0 even if no member can take over', async (t) => {
     const [members, old] = await startElected(t);
     await Promise.all(members.others(old).map((other) => other.kill()));
     assert.equal(await old.stop(), 0);

@@ -14,7 +14,7 @@ function read({ url }: Member, headers: Record<string, string> = {}) {
 }
 
 describe('a linearizable read', () => {
-  it('shows on every member what was acknowledged before it', async (t) => {
+  it('returns every earlier acknowledged append, on every member', async (t) => {
     const members = await startCalmMembers(t);
     let master = await members.whole();
     const written: string[] = [];
@@ -34,7 +34,7 @@ describe('a linearizable read', () => {
     }
   });
 
-  it('gives up in time while the master hangs; the next master confirms it', async (t) => {
+  it('returns 503 in time while the master hangs, and succeeds under the next master', async (t) => {
     // Long enough to send the reads while the other members still follow the paused master.
     const [members, master] = await startElected(t, { ELECTION_TIMEOUT_MS: 6000 });
     await appended(master, { message: 'one', w: 3 });
@@ -58,12 +58,16 @@ describe('a linearizable read', () => {
     else assert.deepEqual([woken.status, woken.body.type], [503, '/problems/not-linearizable']);
   });
 
-  it('is not answered by a master whom nobody answers', async (t) => {
+  it('returns 503 at a master that cannot reach a majority', async (t) => {
     const [members, master] = await startElected(t, { ELECTION_TIMEOUT_MS: 6000 });
     await appended(master, { message: 'one', w: 3 });
     for (const other of members.others(master)) other.pause();
     await is('503 not-linearizable', read(master, { prefer: 'wait=1' }));
-    assert.deepEqual((await request(`${master.url}/messages`)).body, ['one'], 'a local read is');
+    assert.deepEqual(
+      (await request(`${master.url}/messages`)).body,
+      ['one'],
+      'a local read still works',
+    );
     for (const other of members.others(master)) other.wake();
     await members.whole();
     assert.deepEqual((await read(master)).body, ['one']);

@@ -11,7 +11,7 @@ import { startCalmMembers, startElected } from './elections-support.ts';
 const AT_ONCE = { prefer: 'wait=0' };
 
 describe('the first start of members', () => {
-  it('begins a log when all have answered, and not before', async (t) => {
+  it('creates a log only once all members have responded', async (t) => {
     const members = await startCalmMembers(t);
     const { list } = members;
     await Promise.all(list.map((member) => member.kill()));
@@ -24,14 +24,14 @@ describe('the first start of members', () => {
       assert.equal(refused.headers.get('retry-after'), '1');
       return /a log is begun when all members answer; c has not/.test(refused.body.detail);
     };
-    await waitFor('a to say whom it waits for', isSaid);
+    await waitFor('a to report which member it is waiting for', isSaid);
     const before = await health(a);
     assert.deepEqual([before.logId, before.master, before.length], [null, null, 0]);
     assert.equal((await request(`${b.url}/readyz`)).status, 503);
 
     await c.start();
     const master = await members.whole();
-    assert.equal(master, a, 'one member alone begins a log');
+    assert.equal(master, a, 'only the first member may create the log');
     for (const member of list) {
       const { role, nodeId, master: known, members: all, epoch, length } = await health(member);
       assert.equal(role, member === a ? 'master' : 'secondary');
@@ -49,7 +49,7 @@ describe('the first start of members', () => {
 });
 
 describe('a master that is killed', () => {
-  it('is replaced, and follows when it comes back', async (t) => {
+  it('is replaced, and rejoins as a secondary', async (t) => {
     const [members, old] = await startElected(t);
     const first = await append(old, { message: 'one' });
     assert.deepEqual([first.status, first.body.w, first.body.epoch], [201, 2, 1]);
@@ -63,16 +63,16 @@ describe('a master that is killed', () => {
     assert.deepEqual([second.status, second.body.seq], [201, 2]);
     assert(second.body.epoch > 1);
     const { members: all } = await health(next);
-    assert.equal(all.length, 3, 'a lost member is still one');
+    assert.equal(all.length, 3, 'a dead member stays in the member list');
 
     await old.start();
-    assert.equal(await members.whole(), next, 'who comes back disturbs nobody');
+    assert.equal(await members.whole(), next, 'a rejoining member causes no election');
     const { role, epoch } = await health(old);
     assert.deepEqual([role, epoch], ['secondary', second.body.epoch]);
     await allHave(members.list, ['one', 'two']);
   });
 
-  it('leaves a member alone that knows of no master, and takes no appends', async (t) => {
+  it('leaves a lone member that returns 503 no-master for appends and still serves reads', async (t) => {
     const [members, old, other, alone] = await startElected(t);
     await appended(old, { message: 'one' });
     await allShow([alone], 1);
@@ -85,7 +85,9 @@ describe('a master that is killed', () => {
     assert.equal((await request(`${alone.url}/readyz?role=master`)).status, 503);
     assert.deepEqual(await messages(alone), ['one'], 'it serves reads');
     const reason = /1 of 2 required complete members have answered; not/;
-    await waitFor('a reason', async () => reason.test((await health(alone)).reason));
+    await waitFor('/health to report the reason', async () =>
+      reason.test((await health(alone)).reason),
+    );
 
     await old.start();
     const master = await members.master();

@@ -37,8 +37,8 @@ async function servesOthers(master: NodeProcess, secondary: NodeProcess): Promis
   assert.equal((await request(`${secondary.url}/messages`, { signal })).status, 200);
 }
 
-describe('bodies that are an attack', () => {
-  it('cost what they weigh, also byte by byte', { skip }, async (t) => {
+describe('hostile request bodies', () => {
+  it('use less than 64 MiB for 600 kB in one-byte chunks', { skip }, async (t) => {
     const { master, secondary } = await start(t);
     const bytes = '1\r\nx\r\n'.repeat(10_000);
     const targets = [
@@ -58,7 +58,7 @@ describe('bodies that are an attack', () => {
     await servesOthers(master, secondary);
   });
 
-  it('end at their limit when they have no end of their own', { skip }, async (t) => {
+  it('return 413 at the size limit if they never end', { skip }, async (t) => {
     const { master, secondary } = await start(t);
     const piece = `${MIB.toString(16)}\r\n${'x'.repeat(MIB)}\r\n`;
     const toMaster = openRaw(t, master).send(appendHead(CHUNKED));
@@ -67,7 +67,10 @@ describe('bodies that are an attack', () => {
       for (let i = 0; i < 80 && connection.received === '' && !connection.isClosed; i += 1) {
         await connection.sendAll(piece);
       }
-      await waitFor('the end', () => connection.isClosed || connection.received !== '');
+      await waitFor(
+        'a response or a close',
+        () => connection.isClosed || connection.received !== '',
+      );
     }
     assert.match(toMaster.received, /^HTTP\/1.1 413 /);
     // A secondary closes the connection after responding, so a client that is still sending may
@@ -78,7 +81,7 @@ describe('bodies that are an attack', () => {
     await servesOthers(master, secondary);
   });
 
-  it('are refused for a length that cannot be, or two', async (t) => {
+  it('are rejected for an invalid or ambiguous length', async (t) => {
     const { master, secondary } = await start(t);
     const framings: [string, number][] = [
       ['Content-Length: 9007199254740991', 413],
@@ -104,7 +107,7 @@ describe('bodies that are an attack', () => {
     assert.equal((await health(master)).length, 0);
   });
 
-  it('are refused before they are parsed if they are all brackets', { skip }, async (t) => {
+  it('return 400 without being parsed if they have too many JSON values', { skip }, async (t) => {
     const { master, secondary } = await start(t);
     const half = 8 * MIB - 10;
     const bodies = [
@@ -119,7 +122,7 @@ describe('bodies that are an attack', () => {
       assert.equal((await request(`${master.url}/messages`, json)).status, 400);
       assert.equal((await replicate(secondary, [body])).status, 400);
       const took = (await cpuSeconds(master)) + (await cpuSeconds(secondary)) - before;
-      assert(took < CPU_SECONDS_MAX, `${took} s of work for a body that is refused`);
+      assert(took < CPU_SECONDS_MAX, `${took} s of CPU time for a rejected body`);
     }
     // A small body is parsed at any depth, and rejected because it is not a message.
     const small = '{"message":'.repeat(5000) + '1'.padEnd(5001, '}');
@@ -137,8 +140,8 @@ describe('bodies that are an attack', () => {
   });
 });
 
-describe('frames that are an attack', () => {
-  it('are bounded together when many begin at once', { skip }, async (t) => {
+describe('hostile frames', () => {
+  it('share one memory limit when many arrive at once', { skip }, async (t) => {
     const { master, secondary } = await start(t);
     const before = await residentMebibytes(secondary);
     // One shared buffer: encoding 20 strings would take too long on a busy machine.
@@ -148,7 +151,7 @@ describe('frames that are an attack', () => {
     );
     // A client that is still sending may see a reset before the response.
     const refused = () => partial.filter(({ isClosed }) => isClosed);
-    await waitFor('most of them to be refused', () => refused().length >= 16);
+    await waitFor('most frames to be rejected', () => refused().length >= 16);
     for (const { received } of refused()) assert.match(received, /^$|^HTTP\/1.1 503 .*overloaded/s);
     // Rejected data may not be collected yet. Bun buffers more before it applies backpressure.
     const allowed = before + (isBun ? 500 : 400);
@@ -175,7 +178,7 @@ describe('frames that are an attack', () => {
     await servesOthers(master, secondary);
   });
 
-  it('of a log with any name leave the node readable', async (t) => {
+  it('with any log id leave the node readable', async (t) => {
     const names = ['漢字\n"', '\u0000', '"', '💥'.repeat(100)];
     for (const logId of names) {
       const secondary = await startSecondary(t);

@@ -26,8 +26,8 @@ const get = (path: string, accept = '*/*') =>
   `GET ${path} HTTP/1.1\r\nHost: x\r\nAccept: ${accept}\r\n\r\n`;
 const countOf = (text: string, part: string) => text.split(part).length - 1;
 
-describe('readers that do not read', () => {
-  it('cost less than 64 MB when 20 of them ask for 45 MB, in every form', { skip }, async (t) => {
+describe('stalled readers', () => {
+  it('use less than 64 MB when 20 of them request 45 MB, in every format', { skip }, async (t) => {
     const master = await startMaster(t, []);
     const big = Array<string>(15).fill('x'.repeat(1_000_000));
     for (let i = 0; i < 3; i += 1) {
@@ -49,7 +49,7 @@ describe('readers that do not read', () => {
       await appendMeanwhile(master);
       grown = Math.max(grown, (await residentMebibytes(master)) - before);
     }
-    t.diagnostic(`20 readers of 45 MB that do not read: ${grown.toFixed(1)} MiB`);
+    t.diagnostic(`20 stalled readers of 45 MB: ${grown.toFixed(1)} MiB`);
     assert(grown < DEAF_READERS_MEBIBYTES_MAX, `they cost ${grown} MiB`);
     // One reader resumes, and gets the whole log as of its request.
     const [reader] = readers as [RawConnection];
@@ -58,7 +58,7 @@ describe('readers that do not read', () => {
     assert.equal(master.stderr, '');
   });
 
-  it('cost no more when they follow a log that grows', { skip }, async (t) => {
+  it('use less than 64 MB when 20 of them tail a growing log', { skip }, async (t) => {
     const master = await startMaster(t, []);
     // Small entries are copied for each reader; large ones would be views of the log.
     const batch = { messages: Array<string>(7500).fill('x'.repeat(2000)), w: 1 };
@@ -84,21 +84,23 @@ describe('readers that do not read', () => {
     let grown = 0;
     // Garbage from the appends is collected eventually; buffers kept for stalled readers would not
     // be.
-    await waitFor('20 tails that do not read 30 MB to cost less than 64 MB', async () => {
+    await waitFor('20 stalled tails of 30 MB to use less than 64 MB', async () => {
       await appendMeanwhile(master);
       // The log itself has grown by 30 MB.
       grown = (await residentMebibytes(master)) - before - 30e6 / 1024 / 1024;
       return grown < DEAF_READERS_MEBIBYTES_MAX;
-    }).finally(() => t.diagnostic(`20 tails that do not read 30 MB: ${grown.toFixed(1)} MiB`));
+    }).finally(() => t.diagnostic(`20 stalled tails of 30 MB: ${grown.toFixed(1)} MiB`));
     const [reader] = deaf as [RawConnection];
     reader.resume();
     const last = `id: ${(await health(master)).length}-`;
     const isAll = () => reader.received.includes(last, reader.received.length - 5000);
-    await waitFor('all of it, for one of them that reads after all', isAll);
+    await waitFor('the resumed tail to receive every entry', isAll);
     assert.equal(master.stderr, '');
   });
 
-  it('cost no more when each asks for an entry a thousand times at once', { skip }, async (t) => {
+  it('use less than 200 MiB when each pipelines 1,000 requests for an entry', {
+    skip,
+  }, async (t) => {
     const master = await startMaster(t, []);
     await appended(master, { messages: ['x'.repeat(1_000_000), 'y'.repeat(50_000)], w: 1 });
     assert.equal((await request(`${master.url}/messages/1`)).status, 200);
@@ -110,18 +112,20 @@ describe('readers that do not read', () => {
       for (let i = 0; i < 5; i += 1) await appendMeanwhile(master);
       const grown = (await residentMebibytes(master)) - before;
       // Without backpressure, one such connection takes 1,300 MiB.
-      assert(grown < 200, `5000 answers that nobody reads cost ${grown} MiB`);
+      assert(grown < 200, `5000 unread responses cost ${grown} MiB`);
       for (const connection of deaf) connection.destroy();
     }
     const reader = openRaw(t, master).send(get('/messages/2').repeat(100));
     const whole = () => countOf(reader.received, '"acked":["master"]') === 100;
-    await waitFor('all answers of one who reads', whole);
+    await waitFor('all responses on a connection that reads', whole);
     assert.equal(master.stderr, '');
   });
 });
 
-describe('connections by the thousand', () => {
-  it('may be idle, two thousand of them, while others are served', { skip }, async (t) => {
+describe('thousands of connections', () => {
+  it('use less than 100 MiB when 2,000 are idle, while other clients are served', {
+    skip,
+  }, async (t) => {
     const master = await startMaster(t, []);
     const before = await residentMebibytes(master);
     const idle: RawConnection[] = [];
@@ -132,7 +136,7 @@ describe('connections by the thousand', () => {
       if (i % 200 === 0) await appendMeanwhile(master);
     }
     await waitFor(
-      'the answers',
+      'the responses',
       () => idle.filter(({ received }) => received !== '').length >= 500,
     );
     await appendMeanwhile(master);
@@ -142,7 +146,7 @@ describe('connections by the thousand', () => {
     assert.equal(master.stderr, '');
   });
 
-  it('are ended with 408 when their headers trickle in', { timeout: 60_000 }, async (t) => {
+  it('are closed with 408 when their headers trickle in', { timeout: 60_000 }, async (t) => {
     const master = await startMaster(t, []);
     const slow = Array.from({ length: 100 }, () =>
       openRaw(t, master).send('POST /messages HTTP/1.1\r\nHost: x\r\n'),
@@ -152,28 +156,32 @@ describe('connections by the thousand', () => {
     }, 300);
     t.after(() => clearInterval(trickle));
     const answered = () => slow.filter(({ received }) => received !== '');
-    await waitFor('all of them to be answered', () => answered().length === slow.length, 40_000);
+    await waitFor(
+      'a response on every connection',
+      () => answered().length === slow.length,
+      40_000,
+    );
     await appendMeanwhile(master);
     for (const { received } of slow) assert.match(received, /^HTTP\/1.1 408 .*request-timeout/s);
-    await waitFor('all to be closed', () => slow.every(({ isClosed }) => isClosed));
+    await waitFor('all connections to close', () => slow.every(({ isClosed }) => isClosed));
     assert.equal((await health(master)).length, 1);
   });
 
-  it('may flood it with requests, and all are answered', { skip }, async (t) => {
+  it('get a response to each of 22,000 pipelined requests', { skip }, async (t) => {
     const master = await startMaster(t, []);
     const floods = Array.from({ length: 10 }, () => openRaw(t, master));
     for (const flood of floods) flood.send(get('/livez').repeat(2000));
     await appendMeanwhile(master);
     const appends = openRaw(t, master).send(rawAppend({ message: 'a' }).repeat(2000));
     const answers = (flood: RawConnection) => countOf(flood.received, 'HTTP/1.1 200');
-    await waitFor('all of them', () => floods.every((flood) => answers(flood) === 2000));
+    await waitFor('all responses', () => floods.every((flood) => answers(flood) === 2000));
     await waitFor('all appends', () => countOf(appends.received, 'HTTP/1.1 201') === 2000);
     assert.equal((await health(master)).length, 2001);
     assert((await peakMebibytes(master)) < 400);
     assert.equal(master.stderr, '');
   });
 
-  it('may not have more requests open than there may be, but one each always', {
+  it('are capped at 32,768 pipelined requests, plus one per connection', {
     skip,
   }, async (t) => {
     const master = await startMaster(t, [], {
@@ -186,25 +194,25 @@ describe('connections by the thousand', () => {
     const floods = Array.from({ length: 30 }, () =>
       openRaw(t, master).send(get('/messages/1?w=2').repeat(2000)),
     );
-    await waitFor('some to be cut off', () => floods.some(({ isClosed }) => isClosed));
+    await waitFor('some connections to be closed', () => floods.some(({ isClosed }) => isClosed));
     const { waiting } = await health(master);
-    assert(waiting <= 32_768 + floods.length, `${waiting} wait`);
+    assert(waiting <= 32_768 + floods.length, `${waiting} requests are waiting`);
     await appendMeanwhile(master);
     for (const flood of floods) flood.destroy();
-    await waitFor('nobody to wait', async () => (await health(master)).waiting === 0);
+    await waitFor('all waiters to be released', async () => (await health(master)).waiting === 0);
     assert((await peakMebibytes(master)) < 700);
     assert.equal(master.stderr, '');
   });
 });
 
-describe('clients that wait', () => {
-  it('are 10,000 at once; one more is refused before anything is appended', {
+describe('waiting clients', () => {
+  it('are limited to 10,000; the next gets 503 and nothing is appended', {
     timeout: 90_000,
   }, async (t) => {
     const { master, startSecond } = await startDegraded(t);
     const clients = Array.from({ length: 100 }, () => openRaw(t, master));
     for (const client of clients) client.send(rawAppend({ message: 'a', w: 3 }).repeat(100));
-    await waitFor('all to wait', async () => (await health(master)).waiting === 10_000);
+    await waitFor('all appends to wait', async () => (await health(master)).waiting === 10_000);
     const surplus = await append(master, { message: 'b', w: 3 });
     assert.equal(surplus.status, 503);
     assert.equal(surplus.body.type, '/problems/overloaded');
@@ -217,16 +225,20 @@ describe('clients that wait', () => {
     assert.equal(noWait.status, 202);
     await startSecond();
     const answers = (client: RawConnection) => countOf(client.received, 'HTTP/1.1 201');
-    await waitFor('every answer', () => clients.every((client) => answers(client) === 100), 60_000);
+    await waitFor(
+      'every response',
+      () => clients.every((client) => answers(client) === 100),
+      60_000,
+    );
     const seqs = clients.flatMap(({ received }) => received.match(/"seq":\d+/g) ?? []);
     assert.equal(new Set(seqs).size, 10_000);
     assert.equal(master.stderr, '');
   });
 });
 
-describe('requests that are not quite HTTP', () => {
-  it('lose no header, however many there are', {
-    skip: isBun && 'Bun refuses so many',
+describe('unusual HTTP requests', () => {
+  it('keep all of 1,500 headers, and get 431 beyond the size limit', {
+    skip: isBun && 'Bun rejects this many headers',
   }, async (t) => {
     const master = await startMaster(t, []);
     const bytes = rawAppend({ message: 'a' });
@@ -238,10 +250,10 @@ describe('requests that are not quite HTTP', () => {
     assert.equal((await health(master)).length, 1);
   });
 
-  it('add up to nothing behind one that waits', async (t) => {
+  it('leak no listeners when garbage follows a waiting request', async (t) => {
     const { master, startSecond } = await startDegraded(t);
     const waiting = openRaw(t, master).send(rawAppend({ message: 'b', w: 3 }));
-    await waitFor('it to wait', async () => (await health(master)).waiting === 1);
+    await waitFor('the append to wait', async () => (await health(master)).waiting === 1);
     for (let i = 0; i < 50; i += 1) {
       await waiting.sendAll('garbage\r\n\r\n');
       await health(master);

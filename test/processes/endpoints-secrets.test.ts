@@ -31,7 +31,7 @@ function assertSilent(...nodes: NodeProcess[]): void {
 }
 
 describe('secrets', () => {
-  it('are not in the logs of a cluster at level debug, also after failures', async (t) => {
+  it('are not logged at level debug, even after failures', async (t) => {
     const { master, secondaries, s1 } = await startCluster(t, {
       master: TOKENS,
       secondary: TOKENS,
@@ -71,7 +71,7 @@ describe('secrets', () => {
     assertSilent(master, ...secondaries);
   });
 
-  it('are not told by a master whose peer tells what it was sent', async (t) => {
+  it('are not leaked by a master whose peer echoes the request', async (t) => {
     const echo = (authorization: string | undefined, text: string) =>
       JSON.stringify({
         type: `/problems/${authorization}`,
@@ -92,7 +92,7 @@ describe('secrets', () => {
     assertSilent(master);
   });
 
-  it('are not repeated to a master whose frames arrive broken', async (t) => {
+  it('are not echoed in the response to a malformed frame', async (t) => {
     const node = await startSecondary(t, { LOG_LEVEL: 'debug' });
     const line = JSON.stringify({ logId: 'L', epoch: 1, from: 1, messages: [SECRET] });
     for (const broken of [line.slice(0, -5), line.replace('"what', 'what'), `${line}${SECRET}`]) {
@@ -104,7 +104,7 @@ describe('secrets', () => {
     assertSilent(node);
   });
 
-  it('have nothing to do with an address that is not of this machine: exit code 78', async () => {
+  it('are not involved when HOST is not a local address: exit code 78', async () => {
     // A documentation address (RFC 5737), which no machine has.
     const node = new NodeProcess('secondary', { HOST: '203.0.113.1', PORT: 0 });
     assert.equal(await node.exited(), 78);

@@ -9,7 +9,7 @@ import { makeManyEpochs } from '../support/many-epochs.ts';
 const LAST = 2 ** 48;
 
 describe('a log of 20,000 epochs', () => {
-  it('is replicated, recovered from disk and from a secondary, and goes on', async (t) => {
+  it('is replicated, recovered from disk and from a secondary, and accepts appends', async (t) => {
     const epochs = 20_000;
     const cluster = new DiskCluster(t, FAST);
     makeManyEpochs(cluster.directory('master'), epochs);
@@ -35,8 +35,8 @@ describe('a log of 20,000 epochs', () => {
   });
 });
 
-describe('the last epoch', () => {
-  it('leaves one for the next master, and for the one after that', async (t) => {
+describe('the maximum epoch', () => {
+  it('is reused by each following master, which still accepts appends', async (t) => {
     const node = await startSecondary(t);
     await replicate(node, [{ logId: 'L', epoch: LAST, from: 1, messages: ['0'] }]);
     const headers = { 'log-id': 'L', 'log-epoch': String(LAST), 'log-writer': 'zz' };

@@ -17,29 +17,29 @@ import { waitFor } from '../support/wait.ts';
 const snapshots = (reader: EventReader): any[] => reader.events.map(({ data }) => JSON.parse(data));
 
 describe('GET /health as events', () => {
-  it('tells at once how things are, and every change', async (t) => {
+  it('sends the current state immediately, and then every change', async (t) => {
     const { master, s1, s2 } = await startCluster(t);
     const watched = await watch(t, `${master.url}/health`).until(1);
     const last = () => snapshots(watched).at(-1);
-    await waitFor('the state', () => last().status === 'ok');
+    await waitFor('status ok', () => last().status === 'ok');
     await appended(master, { message: 'a' });
     await waitFor('the append', () => last().length === 1 && last().secondaries[1].length === 1);
     assert.deepEqual([last().secondaries[0].sent, last().secondaries[0].held], [1, 0]);
     await s2.stop('SIGKILL');
-    await waitFor('the loss', () => last().status === 'degraded');
-    await waitFor('a plan', () => last().secondaries[1].status === 'Unhealthy');
+    await waitFor('status degraded', () => last().status === 'degraded');
+    await waitFor('s2 to be Unhealthy', () => last().secondaries[1].status === 'Unhealthy');
     const own = await watch(t, `${s1.url}/health`).until(1);
     assert.equal(snapshots(own)[0].length, 1);
   });
 
-  it('tells that a heartbeat is late, though that counts for nothing yet', async (t) => {
+  it('reports a late heartbeat before the status changes', async (t) => {
     const misses = { SUSPECTED_AFTER_MISSES: 1000, UNHEALTHY_AFTER_MISSES: 1000 };
     const own = { HEARTBEAT_TIMEOUT_MS: 200, ...misses };
     const { master, s1 } = await startCluster(t, { count: 1, master: own });
     const watched = await watch(t, `${master.url}/health`).until(1);
     const last = () => snapshots(watched).at(-1).secondaries[0];
     s1.pause();
-    await waitFor('it to be late', () => last().lastSeenMsAgo > 700);
+    await waitFor('the heartbeat to be late', () => last().lastSeenMsAgo > 700);
     assert.equal(last().status, 'Healthy');
   });
 });
@@ -47,7 +47,7 @@ describe('GET /health as events', () => {
 describe('/secondaries/{id}/faults on the master', () => {
   const NONE = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 
-  it('passes on what is asked and answered', async (t) => {
+  it('forwards the request to the secondary and returns its response', async (t) => {
     const { master, s1, s2 } = await startCluster(t, { master: { FAULT_INJECTION: true } });
     const url = `${master.url}/secondaries/s2/faults`;
     assert.deepEqual((await request(url)).body, NONE);
@@ -76,7 +76,7 @@ describe('/secondaries/{id}/faults on the master', () => {
     assert.deepEqual([posted.status, posted.headers.get('allow')], [405, 'GET, HEAD, PUT']);
   });
 
-  it('says why there is nothing to pass on', async (t) => {
+  it('returns 404 if the secondary has no fault injection, and 503 if it is down', async (t) => {
     const plain = await startSecondary(t, { NODE_ID: 's1' });
     const master = await startRecovered(t, [plain.port, await freePort()], {
       ...FAST,
@@ -87,7 +87,7 @@ describe('/secondaries/{id}/faults on the master', () => {
     await is('503 no-answer', put(`${master.url}/secondaries/s2/faults`, { delayMs: 1 }));
   });
 
-  it('wants the token of clients, and sends it on', async (t) => {
+  it('requires API_TOKEN and forwards it', async (t) => {
     const secret = { API_TOKEN: 'sesame', FAULT_INJECTION: true };
     const s = await startSecondary(t, secret);
     const master = await startMaster(t, [s.port], { ...FAST, ...secret });

@@ -14,7 +14,7 @@ const untilStatuses = (master: At, statuses: string) =>
   });
 
 describe('heartbeats and quorum, on real processes', () => {
-  it('goes Healthy, Suspected, Unhealthy, Healthy; read-only in between, and reads go on', async (t) => {
+  it('goes Healthy, Suspected, Unhealthy, Healthy; is read-only without a quorum, and serves reads', async (t) => {
     // A long timeout, so that a node that is merely slow is not suspected.
     const { master, s1, s2 } = await startCluster(t, {
       master: { HEARTBEAT_TIMEOUT_MS: 1500, UNHEALTHY_AFTER_MISSES: 2 },
@@ -30,7 +30,10 @@ describe('heartbeats and quorum, on real processes', () => {
     assert.equal((await health(master)).status, 'degraded');
     assert.equal((await append(master, { message: 'b', w: 2 })).status, 201);
     s1.pause();
-    await waitFor('it to be read-only', async () => (await health(master)).status === 'read-only');
+    await waitFor(
+      'the master to be read-only',
+      async () => (await health(master)).status === 'read-only',
+    );
     const refused = await append(master, { message: 'refused', w: 1 });
     assert.equal(refused.status, 503);
     assert.deepEqual(refused.body.missing, ['s1', 's2']);
@@ -47,15 +50,18 @@ describe('heartbeats and quorum, on real processes', () => {
     assert.deepEqual(story, ['Healthy', 'Suspected', 'Unhealthy', 'Healthy']);
   });
 
-  it('does not take its own pause for the death of its peers', async (t) => {
+  it('does not suspect its peers after its own pause', async (t) => {
     // Long enough for a busy machine, so that every miss is due to the pause.
     const { master } = await processes.startCluster(t, { master: { HEARTBEAT_TIMEOUT_MS: 2000 } });
     const begin = performance.now();
     master.pause();
-    await waitFor('a pause longer than all misses', () => performance.now() - begin > 3000);
+    await waitFor(
+      'a pause longer than the heartbeat timeout',
+      () => performance.now() - begin > 3000,
+    );
     master.wake();
     for (let i = 0; i < 20; i += 1) await appended(master, { message: `m${i}` });
-    await waitFor('both to be heard again', async () => {
+    await waitFor('heartbeat responses from both secondaries', async () => {
       const { secondaries } = await health(master);
       return secondaries.every((one: { lastSeenMsAgo: number }) => one.lastSeenMsAgo < 1000);
     });
@@ -63,7 +69,7 @@ describe('heartbeats and quorum, on real processes', () => {
     assert.deepEqual(told, ['Healthy', 'Healthy']);
   });
 
-  it('does not ask a node ever faster whose incarnation keeps changing', async (t) => {
+  it('does not speed up heartbeats to a node whose incarnation keeps changing', async (t) => {
     let incarnations = 0;
     const fake = new FakeSecondary({
       heartbeat: (res) => {
@@ -80,13 +86,13 @@ describe('heartbeats and quorum, on real processes', () => {
     const begin = performance.now();
     const asked = fake.heartbeats;
     const failures = async () => (await health(master)).secondaries[0].failures;
-    await waitFor('a row of failures', async () => (await failures()) >= 8);
+    await waitFor('eight consecutive failures', async () => (await failures()) >= 8);
     const intervals = (performance.now() - begin) / FAST.HEARTBEAT_INTERVAL_MS;
     // One heartbeat per interval, plus one after the first of the consecutive failures.
     assert(fake.heartbeats - asked <= intervals + 3, `${fake.heartbeats - asked} heartbeats`);
   });
 
-  it('stops for good where a newer master is told of, though nobody says by which epoch', async (t) => {
+  it('is fenced by a stale-epoch response that has no epoch', async (t) => {
     const problem = '{"type":"/problems/stale-epoch","detail":"a newer one"}';
     const fake = new FakeSecondary({ frame: (_, res) => res.writeHead(409).end(problem) });
     const master = await startRecovered(t, [(await fake.listen(t)).port], FAST);

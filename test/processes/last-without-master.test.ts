@@ -45,7 +45,7 @@ describe('last=N with a fixed master', () => {
     assert.match(next.lastId, /^3-/);
   });
 
-  it('is served by a lagging secondary once its master is silent', async (t) => {
+  it('is served by a lagging secondary once its master is unresponsive', async (t) => {
     const node = await serveSecondary(t);
     node.feed(1, 1, LOG, { epochs: [{ epoch: 1, writer: '', firstSeq: 1 }], committed: 3 });
     node.feed(1, 4, [], { committed: 5 });

@@ -14,8 +14,8 @@ import { openRaw, rawAppend } from '../support/raw.ts';
 import { isBun, programOf } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
 
-describe('starting', () => {
-  it('stops with 78 and a line for every problem of the configuration', async () => {
+describe('startup', () => {
+  it('exits with 78 and prints one line per configuration error', async () => {
     const cases: ['master' | 'secondary', Environment, string[]][] = [
       [
         'master',
@@ -39,7 +39,7 @@ describe('starting', () => {
     }
   });
 
-  it('lists its settings, also for a reader who has soon read enough', async (t) => {
+  it('lists its settings with --help, even into a closed pipe', async (t) => {
     const { command, env } = programOf('master');
     const help = (rest: string) =>
       new CommandRun(
@@ -57,24 +57,24 @@ describe('starting', () => {
     assert.match(full.errors, /ENOSPC.*\n70\n$/);
   });
 
-  it('says in one line that it listens, whatever the level of the log', async (t) => {
+  it('logs one listening line at any log level', async (t) => {
     const node = await startSecondary(t, { LOG_LEVEL: 'error' });
     assert.equal(node.log.length, 1);
   });
 
-  it('stops with 1 when the port is taken', async (t) => {
+  it('exits with 1 if the port is in use', async (t) => {
     const node = await startSecondary(t);
     const second = new NodeProcess('secondary', { PORT: node.port });
     assert.equal(await second.exited(), 1);
     assert.equal(second.events('listen-failed').length, 1);
   });
 
-  it('ends with an error when something fails that nobody has thought of', {
-    skip: isBun && 'it has no NODE_OPTIONS',
+  it('exits with 70 on an unexpected exception', {
+    skip: isBun && 'Bun has no NODE_OPTIONS',
   }, async () => {
     const breaking = {
-      'the first line of the log': 'Date.prototype.toISOString',
-      'the moment when it listens': "process.getBuiltinModule('net').Server.prototype.address",
+      'on the first log line': 'Date.prototype.toISOString',
+      'when it starts listening': "process.getBuiltinModule('net').Server.prototype.address",
     };
     for (const [when, what] of Object.entries(breaking)) {
       const code = `${what}=()=>{throw new Error('broken')}`;
@@ -86,7 +86,7 @@ describe('starting', () => {
     }
   });
 
-  it('warns of an address that others reach when there is no cluster token', async (t) => {
+  it('warns if it listens on all interfaces without CLUSTER_TOKEN', async (t) => {
     const open = await startSecondary(t, { HOST: '0.0.0.0' });
     const closed = await startSecondary(t, {
       HOST: '0.0.0.0',
@@ -97,14 +97,14 @@ describe('starting', () => {
   });
 });
 
-describe('stopping', () => {
-  it('answers every waiting client: 201 if the acks come in time', async (t) => {
+describe('shutdown', () => {
+  it('returns 201 to waiting clients if the acks arrive in time', async (t) => {
     const { master, s2 } = await startCluster(t);
     s2.signal('SIGSTOP');
     const waiting = append(master, { message: 'm', w: 3 });
-    await waitFor('it to wait', async () => (await health(master)).waiting === 1);
+    await waitFor('the append to wait', async () => (await health(master)).waiting === 1);
     master.signal('SIGTERM');
-    await waitFor('it to stop', () => master.events('stopping').length === 1);
+    await waitFor('the shutdown to begin', () => master.events('stopping').length === 1);
     const refused = await append(master, { message: 'late', w: 1 });
     s2.signal('SIGCONT');
     await is('503 shutting-down', refused);
@@ -113,11 +113,11 @@ describe('stopping', () => {
     assert.deepEqual(await messages(s2), ['m']);
   });
 
-  it('answers 503 with the receipt if they do not, to all who wait on one connection', async (t) => {
+  it('otherwise returns 503 with the receipt, for every pipelined request', async (t) => {
     const { master } = await startDegraded(t);
     const appends = ['a', 'b', 'c'].map((message) => rawAppend({ message, w: 3 }));
     const connection = openRaw(t, master).send(appends.join(''));
-    await waitFor('them to wait', async () => (await health(master)).waiting === 3);
+    await waitFor('all three appends to wait', async () => (await health(master)).waiting === 3);
     master.signal('SIGINT');
     const answers = await connection.closed();
     assert.equal(answers.match(/^HTTP\/1.1 503 /gm)?.length, 3);
@@ -128,11 +128,15 @@ describe('stopping', () => {
     for (const receipt of receipts) {
       assert.match(receipt, /"acked":\["master","s1"\],"pending":\["s2"\]/);
     }
-    assert.equal(answers.match(/^Connection: close/gm)?.length, 1, 'the last one ends it');
+    assert.equal(
+      answers.match(/^Connection: close/gm)?.length,
+      1,
+      'only the last response closes the connection',
+    );
     assert.equal(await master.exited(), 0);
   });
 
-  it('replicates before it stops what nobody waited for', async (t) => {
+  it('replicates w=1 appends before the master exits', async (t) => {
     const { master, secondaries } = await startCluster(t, { secondary: { FAULT_DELAY_MS: 100 } });
     const texts = Array.from({ length: 20 }, (_, i) => `m${i}`);
     for (const message of texts) {
@@ -143,7 +147,7 @@ describe('stopping', () => {
     await allHave(secondaries, texts);
   });
 
-  it('does not wait for connections on which nothing is asked', async (t) => {
+  it('does not wait for idle connections', async (t) => {
     const { master } = await startCluster(t);
     const idle = openRaw(t, master).send('G');
     await health(master);

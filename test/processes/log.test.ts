@@ -17,8 +17,8 @@ import { waitFor } from '../support/wait.ts';
 const ON_THE_WAY_BYTES = 1024 * 1024;
 const REQUESTS = 10_000;
 
-describe('a log that nobody reads', () => {
-  it('stops nobody, loses lines beyond a bound, and says how many', async (t) => {
+describe('a node whose log output is not read', () => {
+  it('keeps serving, drops lines beyond a limit, and logs how many', async (t) => {
     const node = await startSecondary(t, { LOG_LEVEL: 'debug' });
     const connection = openRaw(t, node);
     node.pauseLog();
@@ -26,11 +26,14 @@ describe('a log that nobody reads', () => {
     const answers = () => connection.received.split('HTTP/1.1 404').length - 1;
     for (let asked = REQUESTS; asked <= 3 * REQUESTS; asked += REQUESTS) {
       connection.send(refused.repeat(REQUESTS));
-      await waitFor(`${asked} answers`, () => answers() === asked);
+      await waitFor(`${asked} responses`, () => answers() === asked);
     }
     assert.equal((await request(`${node.url}/livez`)).status, 200);
     node.resumeLog();
-    const told = await waitFor('the gap to be told', () => node.events('log-lines-dropped')[0]);
+    const told = await waitFor(
+      'log-lines-dropped to be logged',
+      () => node.events('log-lines-dropped')[0],
+    );
     const lines = node.events('request-refused');
     assert.equal(lines.length + (told.lines as number), 3 * REQUESTS);
     const bytes = lines.reduce((sum, line) => sum + JSON.stringify(line).length + 1, 0);
@@ -93,8 +96,8 @@ function telling(node: NodeProcess, event: string, seq: number): Promise<LogLine
   return waitFor(of, () => node.events(event).find((line) => line.seq === seq));
 }
 
-describe('the logs of three nodes, at level debug, tell of a message', () => {
-  it('its way to each secondary and back', async (t) => {
+describe('the debug logs of three nodes show', () => {
+  it('the path of a message to each secondary and back', async (t) => {
     const { master, secondaries } = await startCluster(t, { master: DEBUG, secondary: DEBUG });
     await appended(master, { message: 'a', w: 3 });
     await telling(master, 'answered', 1);
@@ -102,7 +105,7 @@ describe('the logs of three nodes, at level debug, tell of a message', () => {
     for (const node of secondaries) await telling(node, 'frame-applied', 1);
     const lines = [master, ...secondaries].flatMap(({ log }) => log.filter(({ seq }) => seq === 1));
     const onPage = shownUnder('make logs | grep -w seq=7');
-    assert.deepEqual(lines.map(shapeOf).sort(), onPage.sort(), 'as docs/ shows it');
+    assert.deepEqual(lines.map(shapeOf).sort(), onPage.sort(), 'the log matches the docs');
     for (const [index, node] of secondaries.entries()) {
       const id = `s${index + 1}`;
       assert.deepEqual(told(master, 1, id), [
@@ -116,7 +119,7 @@ describe('the logs of three nodes, at level debug, tell of a message', () => {
     }
   });
 
-  it('that it failed, when it is tried again, and who has it meanwhile', async (t) => {
+  it('a failed replication, its retry, and which nodes have acknowledged meanwhile', async (t) => {
     const { master, s2 } = await startCluster(t, { master: DEBUG, secondary: DEBUG });
     await setFaults(s2, { errorRate: 1 });
     await appended(master, { message: 'a', w: 3 }, { prefer: 'wait=0' });
@@ -139,7 +142,7 @@ describe('the logs of three nodes, at level debug, tell of a message', () => {
     assert.deepEqual(told(s2, 1).slice(-2), ['frame', 'frame-applied length=1']);
   });
 
-  it('that it waits for the one before it, which came later', async (t) => {
+  it('that a message is held back until its predecessor arrives', async (t) => {
     const secondary = { ...DEBUG, FAULT_REORDER: true };
     const { master, secondaries } = await startCluster(t, { master: DEBUG, secondary });
     await appended(master, { message: 'a', w: 1 });
@@ -156,10 +159,10 @@ describe('the logs of three nodes, at level debug, tell of a message', () => {
     }
     const onPage = shownUnder("make logs | grep -w -e seq=8 -e seq=9 | grep ' s2 '");
     const lines = (secondaries[1] as NodeProcess).log.filter(({ seq }) => seq !== undefined);
-    assert.deepEqual(lines.map(shapeOf), onPage, 'as docs/ shows it');
+    assert.deepEqual(lines.map(shapeOf), onPage, 'the log matches the docs');
   });
 
-  it('and nothing while there is none, however often they hear each other', async (t) => {
+  it('nothing for heartbeats while there are no appends', async (t) => {
     const often = { ...DEBUG, HEARTBEAT_INTERVAL_MS: 100 };
     const { master, secondaries } = await startCluster(t, { master: often, secondary: DEBUG });
     const nodes = [master, ...secondaries];

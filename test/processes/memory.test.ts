@@ -25,13 +25,13 @@ describe('MAX_LOG_BYTES', () => {
     ['empty messages', 0, 1, 0],
     ['empty messages in batches', 0, 1000, 0],
     ['empty messages with keys', 0, 1, 20],
-    ['messages of 100 with keys', 100, 1, 20],
+    ['100-byte messages with keys', 100, 1, 20],
     ['short messages with the longest keys', 1, 1, 255],
     ['batches with keys', 20, 100, 20],
     ['messages that fill half a segment', 600_000, 1, 0],
   ];
   for (const [what, ...shape] of shapes) {
-    it(`counts what is resident: ${what}`, { skip, timeout: 4 * DEADLINE_MS }, async () => {
+    it(`tracks resident memory: ${what}`, { skip, timeout: 4 * DEADLINE_MS }, async () => {
       const [command = '', ...filler] = commandOf(FILLER);
       const counts = [...shape, COUNTED_MEBIBYTES * MEBIBYTE].map(String);
       const options = ['--expose-gc', ...filler, ...counts];
@@ -45,7 +45,7 @@ describe('MAX_LOG_BYTES', () => {
     });
   }
 
-  it('bounds the memory of a node, also where all messages are empty', { skip }, async (t) => {
+  it('bounds the memory of a node, even if all messages are empty', { skip }, async (t) => {
     const master = await startMaster(t, [], { MAX_LOG_BYTES: COUNTED_MEBIBYTES * MEBIBYTE });
     const batch = { messages: new Array<string>(10_000).fill(''), w: 1 };
     for (let i = 0; i < 50; i += 1) assert.equal((await append(master, batch)).status, 201);
@@ -63,6 +63,6 @@ describe('MAX_LOG_BYTES', () => {
       assert.equal((await append(master, batch)).status, 507);
       return (await residentMebibytes(master)) - before < FACTOR * counted;
     };
-    await waitFor(`it to take at most ${FACTOR} times ${counted} MiB`, isWithin);
+    await waitFor(`memory use to fall below ${FACTOR} times ${counted} MiB`, isWithin);
   });
 });

@@ -37,7 +37,7 @@ async function seriesOf(node: At, series: string): Promise<number> {
 }
 
 describe('GET /metrics', () => {
-  it('counts appends, repeats, who waits, and how far behind a secondary is', async (t) => {
+  it('reports appends, duplicates, waiting clients and secondary lag', async (t) => {
     const { master, s2 } = await startCluster(t);
     const of = (series: string) => seriesOf(master, `replicated_log_${series}`);
     await appended(master, { messages: ['a', 'b'], w: 1 });
@@ -54,7 +54,7 @@ describe('GET /metrics', () => {
 
     await s2.stop('SIGKILL');
     const unhealthy = 'secondary_status{secondary="s2",status="Unhealthy"}';
-    await waitFor('the status', async () => (await of(unhealthy)) === 1);
+    await waitFor('s2 to be Unhealthy', async () => (await of(unhealthy)) === 1);
     // s2 was in sync at its last heartbeat, but its current lag is unknown.
     assert(!(await textOf(master)).includes(entries));
     const atFirst = await of(seconds);
@@ -63,8 +63,8 @@ describe('GET /metrics', () => {
 
     const leaving = new AbortController();
     const waiting = append(master, { message: 'd', w: 3 }, {}, leaving.signal).catch(() => {});
-    await waitFor('it to wait', async () => (await of('waiting_clients')) === 1);
-    await waitFor('time to go by', async () => (await of('oldest_wait_seconds')) > 0.1);
+    await waitFor('the append to wait', async () => (await of('waiting_clients')) === 1);
+    await waitFor('the oldest wait to grow', async () => (await of('oldest_wait_seconds')) > 0.1);
     assert.equal(await of(entries), 1);
     const failed = 'replication_attempts_total{secondary="s2",result="failed"}';
     await waitFor('a failed attempt', async () => (await of(failed)) > 0);
@@ -76,7 +76,7 @@ describe('GET /metrics', () => {
     await waiting;
   });
 
-  it('gives the lag of a secondary as the age of the first message that it lacks', async (t) => {
+  it('reports the lag of a secondary as the age of its first missing message', async (t) => {
     const { master, secondaries } = await startCluster(t, { count: 1 });
     await put(`${secondaries[0]?.url}/faults`, { delayMs: 60_000 });
     const lag = () => seriesOf(master, 'replicated_log_secondary_lag_seconds{secondary="s1"}');
@@ -88,7 +88,7 @@ describe('GET /metrics', () => {
     assert(seconds > 0.1 && seconds <= (Date.now() - before) / 1000, `${seconds}`);
   });
 
-  it('counts what a secondary gets', async (t) => {
+  it('counts the frames and entries that a secondary receives', async (t) => {
     const s = await startSecondary(t);
     for (const frame of [frameOf(1, 'a', 'b'), frameOf(2, 'b', 'c'), frameOf(9, 'z')]) {
       await replicate(s, [{ ...frame, epoch: 2 }]);
@@ -102,12 +102,12 @@ describe('GET /metrics', () => {
     assert.equal(await seriesOf(s, 'replicated_log_frames_total{result="refused"}'), 1);
   });
 
-  it('has every metric', async (t) => {
+  it('exports every known metric', async (t) => {
     const { master, secondaries } = await startCluster(t, { count: 1 });
     assert.deepEqual(await namesAt(master, ...secondaries), METRIC_NAMES.all.toSorted());
   });
 
-  it('tells of a member what it is, whom it follows, and how often it was elected', async (t) => {
+  it('reports the role of a member, whether it knows a master, and its elections', async (t) => {
     const [members, old, target, other] = await startElected(t);
     const all = [...METRIC_NAMES.all, ...METRIC_NAMES.ofMembers].sort();
     assert.deepEqual(await namesAt(...members.list), all);
@@ -129,14 +129,17 @@ describe('GET /metrics', () => {
     // A lone member has no master and counts the time without one.
     const without = 'replicated_log_without_master_seconds_total';
     await Promise.all([old.kill(), target.kill()]);
-    await waitFor('a member that knows of no master', async () => {
+    await waitFor('the member to lose its master', async () => {
       return (await seriesOf(other, 'replicated_log_master_known')) === 0;
     });
     const before = await seriesOf(other, without);
-    await waitFor('time to be counted', async () => (await seriesOf(other, without)) > before);
+    await waitFor(
+      'the time without a master to grow',
+      async () => (await seriesOf(other, without)) > before,
+    );
   });
 
-  it('is taken by promtool without a remark', { skip }, async (t) => {
+  it('passes promtool without warnings', { skip }, async (t) => {
     const { master, secondaries } = await startCluster(t, { count: 1 });
     await appended(master, { message: 'a' });
     for (const node of [master, ...secondaries]) {

@@ -24,9 +24,9 @@ async function servedBy(node: NodeProcess): Promise<{ logId: string; entries: st
   return { logId: body.logId, entries: entries.body };
 }
 
-describe('data of earlier releases', { skip: missing }, () => {
+describe('data from earlier releases', { skip: missing }, () => {
   for (const [commit, format] of FORMATS) {
-    it(`is whole: ${format}`, async (t) => {
+    it(`is served unchanged: ${format}`, async (t) => {
       const cluster = new DiskCluster(t, { FAULT_INJECTION: true });
       const release = await OldRelease.of(t, commit);
       const keyed: { texts: string[]; key: string; seq: number }[] = [];
@@ -74,7 +74,7 @@ describe('data of earlier releases', { skip: missing }, () => {
         }
         const { body } = await append(master, { message: `${start} start`, w: 2 });
         await allShow([master, secondary], body.seq);
-        await waitFor('all to be well', async () => {
+        await waitFor('the cluster to be healthy', async () => {
           return (await request(`${master.url}/health`)).body.status === 'ok';
         });
         await kill(master, secondary);

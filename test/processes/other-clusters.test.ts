@@ -41,7 +41,7 @@ describe('a new cluster with one wrong address in MEMBERS', () => {
     ['a b c', 'b'],
     ['x y z', 'c'],
   ] as const) {
-    it(`of ${ids}, which is that of a member ${name}: leaves it alone, and says so`, async (t) => {
+    it(`of ${ids} that points to member ${name} of another cluster: reports it and changes nothing`, async (t) => {
       const members = await startMembers(t);
       const master = await members.whole();
       await append(master, { message: 'kept', w: 'all' });
@@ -49,12 +49,18 @@ describe('a new cluster with one wrong address in MEMBERS', () => {
       const urlOf = (port: number, id: string) => (ids.endsWith(id) ? strange.url : urlAt(port));
       const [a, b] = (await newMembers(t, ids.split(' '), {}, urlOf)) as [Member, Member];
       await Promise.all([a.start(), b.start()]);
-      const { reason } = await waitFor('the first to say why it begins no log', async () => {
-        const seen = await health(a);
-        return /other-cluster/.test(seen.reason) && seen;
-      });
+      const { reason } = await waitFor(
+        'the first member to report why it creates no log',
+        async () => {
+          const seen = await health(a);
+          return /other-cluster/.test(seen.reason) && seen;
+        },
+      );
       assert.match(reason, /in this cluster a runs at|MEMBERS are not those of this cluster/);
-      await waitFor('the other to be refused', () => b.process.events('not-joined').length > 0);
+      await waitFor(
+        'the second member to be rejected',
+        () => b.process.events('not-joined').length > 0,
+      );
       assert.ok(told(strange).length > 0);
       const refused = await append(a, { message: 'strange' }, { prefer: 'wait=0' });
       assert.equal(refused.status, 503);
@@ -65,7 +71,7 @@ describe('a new cluster with one wrong address in MEMBERS', () => {
 });
 
 describe('a test cluster on copies of a disk', () => {
-  it('leaves a member alone that the copied list names, and is a cluster of its own', async (t) => {
+  it('forms its own cluster and does not disturb a member in the copied list', async (t) => {
     const members = await startMembers(t);
     const master = await members.whole();
     const [source, removed] = members.others(master) as [Member, Member];
@@ -88,18 +94,18 @@ describe('a test cluster on copies of a disk', () => {
     assert.equal((await append(master, { message: 'kept', w: 'all' })).status, 201);
 
     await Promise.all(copies.map((copy) => copy.start()));
-    await waitFor('the copies to have a master of their own', async () => {
+    await waitFor('the copies to elect their own master', async () => {
       const views = await Promise.all(copies.map((copy) => health(copy)));
       return views.some(({ role }) => role === 'master');
     });
-    await waitFor('d to tell of it', () => d.events('other-cluster').length > 0);
+    await waitFor('d to log other-cluster', () => d.events('other-cluster').length > 0);
     assert.equal((await append(master, { message: 'next', w: 'all' })).status, 201);
     for (const node of [master, source, d]) {
       assert.deepEqual(await messages(node), ['kept', 'next']);
       assert.equal((await health(node)).master.id, master.id);
     }
     for (const copy of copies) {
-      await waitFor(`${copy.id} to take appends`, async () => {
+      await waitFor(`${copy.id} to accept appends`, async () => {
         return (
           (await append(copy, { message: 'tried', w: 1 }, { prefer: 'wait=1' })).status === 201
         );

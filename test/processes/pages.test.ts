@@ -8,7 +8,7 @@ import { messages } from '../support/client.ts';
 import { sendFrom } from '../support/page-of.ts';
 import { startElected } from './elections-support.ts';
 
-it('the page of a member may append and hand over at another one, and no other page may', async (t) => {
+it('a member accepts appends and handovers from the origins of other members only', async (t) => {
   const [, master, b, c] = await startElected(t);
   const message = (text: string) => ({ method: 'POST', body: JSON.stringify({ message: text }) });
   for (const node of [master, b]) {

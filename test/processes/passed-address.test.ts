@@ -26,9 +26,9 @@ async function secondary(master: { readonly url: string }, id: string) {
   return secondaries.find((one: { id: string }) => one.id === id);
 }
 
-describe('an address that passes to another node and back', () => {
+describe('an address that is reassigned to another node and back', () => {
   for (const to of ['another member', 'the master itself']) {
-    it(`by way of ${to}: the master finds the member again`, async (t) => {
+    it(`via ${to}: the master finds the member again`, async (t) => {
       const addresses = new Map<number, FaultyProxy>();
       const members = await startMembers(t, 3, { ELECTION_TIMEOUT_MS: 3000 }, async (port) => {
         const proxy = await address(t, port);
@@ -41,7 +41,7 @@ describe('an address that passes to another node and back', () => {
       const link = addresses.get(lost.port) as FaultyProxy;
       await lost.kill();
       link.leadTo(taker.port);
-      await waitFor('the wrong node to answer', async () => {
+      await waitFor('the wrong node to respond', async () => {
         const { lastError } = await secondary(master, lost.id);
         return /^(a node named . answers at the address of|it is the same node as)/.test(lastError);
       });
@@ -52,7 +52,7 @@ describe('an address that passes to another node and back', () => {
     });
   }
 
-  it('by way of another member: a client finds the master', async (t) => {
+  it('via another member: a client finds the master', async (t) => {
     const members = await startMembers(t, 3, { ELECTION_TIMEOUT_MS: 3000 });
     const master = await members.whole();
     const links = await Promise.all(members.list.map(({ port }) => address(t, port)));

@@ -14,8 +14,8 @@ import { waitFor } from '../support/wait.ts';
 const isTaken = async (node: { readonly url: string }) =>
   (await append(node, { message: 'x' }, { prefer: 'wait=1' })).status === 201;
 
-describe('a master whose PORT is another one than MEMBERS says', () => {
-  it('is found where it calls from, and all learn its address', async (t) => {
+describe('a master whose PORT differs from MEMBERS', () => {
+  it('is found at the address that it calls from, and all members learn that address', async (t) => {
     const members = await startMembers(t);
     const master = await members.whole();
     const [other, last] = members.others(master) as [typeof master, typeof master];
@@ -29,7 +29,7 @@ describe('a master whose PORT is another one than MEMBERS says', () => {
     await waitFor('an append at the other member', () => isTaken(other));
     assert.equal((await health(other)).master.id, master.id);
     await last.start();
-    await waitFor('all to know its address', async () => {
+    await waitFor('all members to learn its address', async () => {
       const lists = await Promise.all([other, last].map((one) => request(`${one.url}/members`)));
       return lists.every(({ body }) => {
         return body.members.some((one: { url: string }) => one.url === url);
@@ -39,21 +39,21 @@ describe('a master whose PORT is another one than MEMBERS says', () => {
   });
 });
 
-describe('a member whose PORT is another one than MEMBERS says', () => {
-  it('announces itself, and the master finds it there', async (t) => {
+describe('a member whose PORT differs from MEMBERS', () => {
+  it('announces its address, and the master reaches it there', async (t) => {
     const members = await startMembers(t);
     const master = await members.whole();
     const [other] = members.others(master) as [typeof master];
     const port = await freePorts(1);
     await other.restart({ PORT: port });
     const url = `${new URL(master.url).protocol}//127.0.0.1:${port}`;
-    await waitFor('it to take appends', () => isTaken({ url }));
+    await waitFor('the member to accept appends', () => isTaken({ url }));
     assert.equal((await health({ url })).master.id, master.id);
   });
 });
 
 describe('a master whose certificate has expired', () => {
-  it('is replaced, though its old connections live, and the others say why', {
+  it('is replaced although its old connections stay open, and the other members log why', {
     skip: (isBun || isTls) && 'Bun cannot change the certificate of a server',
   }, async (t) => {
     const authority = new Authority(t);

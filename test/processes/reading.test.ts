@@ -10,7 +10,7 @@ import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 
 describe('readConcern=majority', () => {
-  it('shows on every node only what a majority holds, where that is asked for', async (t) => {
+  it('returns only entries that a majority stores, on every node', async (t) => {
     const { master, secondaries, s1 } = await startCluster(t);
     const nodes = [master, ...secondaries];
     const query = 'readConcern=majority';
@@ -38,8 +38,8 @@ describe('readConcern=majority', () => {
   });
 });
 
-describe('a node that is followed', () => {
-  it('ends every tail, and the events of its health, when it stops', async (t) => {
+describe('a node with tails', () => {
+  it('closes every tail and health stream on shutdown', async (t) => {
     const { master, secondaries } = await processes.startCluster(t, { count: 1 });
     const nodes = [master, ...secondaries];
     const tails = nodes.map((node) => follow(t, node));
@@ -47,14 +47,14 @@ describe('a node that is followed', () => {
     await appended(master, { message: 'a' });
     for (const tail of [...tails, watched]) await tail.until(1);
     assert.deepEqual(await Promise.all(nodes.map((node) => node.stop())), [0, 0]);
-    assert(nodes.every(stoppedAtOnce), 'no tail holds up a stop');
+    assert(nodes.every(stoppedAtOnce), 'no tail delays the shutdown');
     for (const tail of [...tails, watched]) await tail.closed();
   });
 
-  it('keeps 200 tails up with a log that grows fast', async (t) => {
+  it('keeps 200 tails in sync with a fast-growing log', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const tails = range(1, 200).map(() => follow(t, master));
-    await waitFor('all to listen', () => tails.every(({ status }) => status === 200));
+    await waitFor('all tails to connect', () => tails.every(({ status }) => status === 200));
     const texts = range(1, 500).map((i) => `m${i}`);
     for (const _ of range(1, 4)) await appended(master, { messages: texts, w: 1 });
     for (const tail of tails) assert.deepEqual((await tail.until(2000)).seqs, range(1, 2000));

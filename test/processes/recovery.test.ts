@@ -27,8 +27,8 @@ import { between } from '../support/log-times.ts';
 import { freePort } from '../support/port.ts';
 import { waitFor } from '../support/wait.ts';
 
-describe('the next master', () => {
-  it('has every message, on another port, under the next epoch; keys still append once', async (t) => {
+describe('a restarted master', () => {
+  it('recovers every message and idempotency key, on another port, in the next epoch', async (t) => {
     const token = { CLUSTER_TOKEN: 'the-token-of-the-nodes' };
     const { master, secondaries, s1 } = await startCluster(t, { master: token, secondary: token });
     const keyed = { 'idempotency-key': '"one"' };
@@ -66,7 +66,7 @@ describe('the next master', () => {
 });
 
 describe('a master without a quorum', () => {
-  it('stays recovering, takes nothing, and goes on when one secondary comes', async (t) => {
+  it('stays recovering, rejects appends with 503, and recovers once one secondary is up', async (t) => {
     const port = await freePort();
     const master = await startMaster(t, [port, await freePort()], FAST);
     await waitFor('a poll to fail', () => master.events('recovery-unfinished')[0]);
@@ -80,7 +80,7 @@ describe('a master without a quorum', () => {
     assert.equal((await request(`${master.url}/messages/1?w=1`)).status, 404);
     await startSecondary(t, { NODE_ID: 's1', PORT: port });
     await waitFor(
-      'it to be ready',
+      'the master to be ready',
       async () => (await request(`${master.url}/readyz`)).status === 200,
     );
     assert.equal((await append(master, { message: 'first', w: 2 })).body.seq, 1);
@@ -96,14 +96,14 @@ describe('a master without a quorum', () => {
 });
 
 describe('a secondary that hangs when its log is fetched', () => {
-  it('delays the start by the time-out of the recovery, and is asked again', async (t) => {
+  it('delays the recovery by RECOVERY_TIMEOUT_MS and is then retried', async (t) => {
     const fake = new FakeSecondary({ fetch: () => {} });
     Object.assign(fake, { logId: 'L', epoch: 3, length: 1 });
     await fake.listen(t);
     const environment = { ...FAST, RECOVERY_TIMEOUT_MS: 200, LOG_LEVEL: 'debug' };
     const master = await startMaster(t, [fake.port], environment);
     // On a slow machine the first poll may time out before the fake responds.
-    await waitFor('the fetch to be given up', () =>
+    await waitFor('the fetch to time out', () =>
       master.events('recovery-unfinished').find(({ reason }) => reason === 'nothing came in time'),
     );
     fake.behaviour = {
@@ -112,8 +112,8 @@ describe('a secondary that hangs when its log is fetched', () => {
         res.end('{"logId":"L","epoch":3,"from":1,"messages":["a"],"epochs":[[3,1]]}\n');
       },
     };
-    const { epoch } = await waitFor('it to recover', () => master.events('recovered')[0]);
-    assert((epoch as number) > 4, 'every attempt prepares an epoch of its own');
+    const { epoch } = await waitFor('the master to recover', () => master.events('recovered')[0]);
+    assert((epoch as number) > 4, 'every attempt prepares a new epoch');
     assert.deepEqual(await messages(master), ['a']);
     assert.equal((await append(master, { message: 'b', w: 2 })).body.epoch, epoch);
     assert.deepEqual(fake.frames[0]?.epochs, [
@@ -124,7 +124,7 @@ describe('a secondary that hangs when its log is fetched', () => {
 });
 
 describe('an old master that is still alive', () => {
-  it('is fenced: it stops for good, says so, and lets its waiters go', async (t) => {
+  it('is fenced permanently, reports it, and returns 503 to waiting clients', async (t) => {
     const { master: old, s1, s2 } = await startCluster(t);
     assert.equal((await append(old, { message: 'a' })).status, 201);
     await setFaults(s2, { errorRate: 1 });
@@ -161,8 +161,8 @@ describe('an old master that is still alive', () => {
   });
 });
 
-describe('a master that starts with no memory waits for those who remember', () => {
-  it('while the only other holder of an acknowledged entry is paused', async (t) => {
+describe('a restarted master whose recovery needs a paused secondary', () => {
+  it('waits while the only other copy of an acknowledged entry is unreachable', async (t) => {
     const { master: old, s1, s2 } = await startCluster(t);
     await appended(old, { message: 'a' });
     await setFaults(s2, { errorRate: 1 });
@@ -172,7 +172,7 @@ describe('a master that starts with no memory waits for those who remember', () 
     s1.pause();
     await setFaults(s2, { errorRate: 0 });
     const master = await startMaster(t, [s1.port, s2.port], { ...FAST, RECOVERY_TIMEOUT_MS: 200 });
-    const told = await waitFor('it to say why', async () => {
+    const told = await waitFor('/health to report the reason', async () => {
       const now = await health(master);
       // On a busy machine s2 may be late as well.
       return /^s1 does not answer/.test(now.reason) && now;
@@ -188,13 +188,13 @@ describe('a master that starts with no memory waits for those who remember', () 
     const refused = await is('503 recovering', append(master, { message: 'early', w: 1 }));
     assert.match(refused.detail, /s1 .*not answer/);
     s1.wake();
-    await waitFor('it to recover', () => master.events('recovered')[0]);
+    await waitFor('the master to recover', () => master.events('recovered')[0]);
     assert.deepEqual(await messages(master), ['a', 'b']);
-    assert.equal((await health(master)).epoch, 2, 'no epoch is used up by waiting');
+    assert.equal((await health(master)).epoch, 2, 'waiting does not consume an epoch');
     await agree(master, s1, s2);
   });
 
-  it('and with a disk need not wait: what it has itself counts', async (t) => {
+  it('does not wait if it has a disk, because its own log counts', async (t) => {
     const directory = newDirectory(t);
     const disk = { DATA_DIR: directory };
     const { master: old, s1, s2 } = await startCluster(t, { master: disk });
@@ -213,7 +213,7 @@ describe('a master that starts with no memory waits for those who remember', () 
 });
 
 describe('a secondary that lost its memory', () => {
-  it('is complete again when it has all that there was when it was met', async (t) => {
+  it('is complete again once it has every entry that existed when it rejoined', async (t) => {
     const { master, s1, s2 } = await startCluster(t);
     await appended(master, { messages: ['a', 'b', 'c'] });
     await s1.stop('SIGKILL');
@@ -223,17 +223,17 @@ describe('a secondary that lost its memory', () => {
       FAULT_INJECTION: true,
       FAULT_ERROR_RATE: 1,
     });
-    await waitFor('it to be met', () => empty.events('joined-log')[0]);
+    await waitFor('the secondary to rejoin', () => empty.events('joined-log')[0]);
     assert.equal((await health(empty)).complete, false);
     await setFaults(empty, { errorRate: 0 });
-    await waitFor('it to have caught up', async () => (await health(empty)).complete);
+    await waitFor('the secondary to catch up', async () => (await health(empty)).complete);
     const [line] = empty.events('became-complete');
     assert.deepEqual([line?.completeFrom, (await health(empty)).length], [3, 3]);
-    await waitFor('its master to know', () => isWhole(master));
+    await waitFor('the master to see that it is complete', () => isWhole(master));
     await agree(master, empty, s2);
   });
 
-  it('refuses what is for the incarnation before, and obeys nobody who speaks to that', async (t) => {
+  it('rejects frames and ignores prepares that are addressed to another incarnation', async (t) => {
     const { master, s1 } = await startCluster(t);
     await appended(master, { message: 'a' });
     const { bootId, logId, epoch } = await health(s1);

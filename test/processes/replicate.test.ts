@@ -18,7 +18,7 @@ async function openStream(t: TestContext, node: { readonly port: number }, ...pi
 }
 
 describe('POST /replicate on a secondary', () => {
-  it('speaks the protocol to a single curl with one line', async (t) => {
+  it('acknowledges a single frame sent as a plain request, as by curl', async (t) => {
     const node = await startSecondary(t);
     const empty = await request(`${node.url}/heartbeat`);
     assert.equal(empty.body.logId, null);
@@ -41,7 +41,7 @@ describe('POST /replicate on a secondary', () => {
     assert.equal((await health(node)).held, 0);
   });
 
-  it('refuses what is no frame, and closes the connection', async (t) => {
+  it('returns 400 for a malformed frame and closes the connection', async (t) => {
     const node = await startSecondary(t);
     for (const [line, problem] of [
       ['{}', 'bad-request'],
@@ -54,7 +54,7 @@ describe('POST /replicate on a secondary', () => {
     }
   });
 
-  it('answers frames in order, also what it has, and ends at a refusal', async (t) => {
+  it('acknowledges frames in order, including duplicates, and stops at a rejected frame', async (t) => {
     const node = await startSecondary(t);
     const frames = [
       frameOf(1, 'a'),
@@ -70,7 +70,7 @@ describe('POST /replicate on a secondary', () => {
     assert.deepEqual(await messages(node), ['a', 'b', 'c', 'd']);
   });
 
-  it('answers the frames before a line that is none, also when they are delayed', async (t) => {
+  it('acknowledges the frames before a malformed line, even if they are delayed', async (t) => {
     const node = await startSecondary(t, { FAULT_INJECTION: true, FAULT_DELAY_MS: 200 });
     const answer = await replicate(node, [frameOf(1, 'a'), '{', frameOf(2, 'b')]);
     assert.equal(answer.status, 200);
@@ -81,7 +81,7 @@ describe('POST /replicate on a secondary', () => {
     assert.deepEqual(await messages(node), ['a']);
   });
 
-  it('fails at random, repeatably for a seed', async (t) => {
+  it('injects the same random failures for the same FAULT_SEED', async (t) => {
     const seeded = { FAULT_INJECTION: true, FAULT_ERROR_RATE: 0.5, FAULT_SEED: 42 };
     const statuses = async () => {
       const node = await startSecondary(t, seeded);
@@ -95,7 +95,7 @@ describe('POST /replicate on a secondary', () => {
     assert(story.includes(500) && story.includes(200), String(story));
   });
 
-  it('is ready once it has all that its master had committed when they met', async (t) => {
+  it('is ready once it has every entry that was committed at first contact', async (t) => {
     const node = await startSecondary(t);
     assert.equal((await request(`${node.url}/livez`)).status, 200);
     const ready = async () => {
@@ -110,20 +110,20 @@ describe('POST /replicate on a secondary', () => {
     assert.equal(await ready(), 'ready');
   });
 
-  it('forgets the torn last line of a stream that broke', async (t) => {
+  it('discards the torn last line of a broken stream', async (t) => {
     const node = await startSecondary(t);
     const connection = await openStream(t, node, JSON.stringify(frameOf(2, 'b')));
     connection.destroy();
-    await waitFor('it to settle', async () => (await health(node)).length === 1);
+    await waitFor('the length to settle', async () => (await health(node)).length === 1);
     await replicate(node, [frameOf(2, 'c')]);
     assert.deepEqual(await messages(node), ['a', 'c']);
   });
 
-  it('ends its streams at once when it stops', async (t) => {
+  it('closes its streams immediately on shutdown', async (t) => {
     const node = await processes.startSecondary(t);
     const connection = await openStream(t, node);
     assert.equal(await node.stop(), 0);
     await connection.closed();
-    assert(stoppedAtOnce(node), 'it does not wait for the master to go');
+    assert(stoppedAtOnce(node), 'it does not wait for the master to disconnect');
   });
 });

@@ -31,7 +31,7 @@ async function allBeginAt(nodes: readonly At[], start: number) {
 }
 
 describe('DELETE /messages?before=N', () => {
-  it('lets the messages before N go on all nodes, and tells readers so', async (t) => {
+  it('trims messages before N on all nodes, and returns 410 for reads of them', async (t) => {
     const { master, secondaries } = await startCluster(t);
     const nodes = [master, ...secondaries];
     assert.equal((await append(master, { messages: TEN, w: 'all' })).status, 201);
@@ -54,7 +54,7 @@ describe('DELETE /messages?before=N', () => {
     assert.equal((await append(master, { message: 'next', w: 'all' })).body.seq, 11);
   });
 
-  it('resets a tail that is behind, and begins a new one where the log does', async (t) => {
+  it('resets a lagging tail, and starts a new tail at the first retained entry', async (t) => {
     const { master, s1 } = await startCluster(t);
     await appended(master, { messages: TEN, w: 'all' });
     const early = follow(t, s1, '0', '?limit=2');
@@ -69,7 +69,7 @@ describe('DELETE /messages?before=N', () => {
     assert.deepEqual(fresh.resets, []);
   });
 
-  it('forgets keys with their messages, but knows a batch by its last ones', async (t) => {
+  it('drops keys with their messages, but deduplicates a partly trimmed batch', async (t) => {
     const { master } = await startCluster(t);
     const [one, batch] = [{ 'idempotency-key': 'one' }, { 'idempotency-key': 'batch' }];
     await appended(master, { message: 'one', w: 'all' }, one);
@@ -84,7 +84,7 @@ describe('DELETE /messages?before=N', () => {
 });
 
 describe('RETAIN_MESSAGES', () => {
-  it('tells appends of an earlier master that wait together that they are not kept', async (t) => {
+  it('returns 410 to a waiting bulk retry from an earlier epoch whose entries are trimmed', async (t) => {
     const cluster = new DiskCluster(t);
     const [s1, s2] = [await cluster.secondary('s1'), await cluster.secondary('s2')];
     const first = await cluster.master();
@@ -110,7 +110,7 @@ describe('RETAIN_MESSAGES', () => {
     await kill(s1, master);
   });
 
-  it('keeps so many on every node, and a node that comes late begins there', async (t) => {
+  it('retains that many messages on every node, and a late node starts at the first of them', async (t) => {
     const cluster = new DiskCluster(t);
     const s1 = await cluster.secondary('s1');
     const s2 = await cluster.secondary('s2');
@@ -118,7 +118,7 @@ describe('RETAIN_MESSAGES', () => {
     const headers = { 'idempotency-key': '"kept"' };
     await appended(master, { messages: TEN, w: 'all' });
     await kill(s2);
-    await waitFor('s2 to be missed', async () => {
+    await waitFor('s2 to be Unhealthy', async () => {
       return (await health(master)).secondaries[1].status === 'Unhealthy';
     });
     const held = append(master, { message: 'for all', w: 'all' });

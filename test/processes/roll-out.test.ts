@@ -26,10 +26,10 @@ async function lackOf({ url }: { url: string }): Promise<string | null> {
 }
 
 const untilReady = (node: { url: string }) =>
-  waitFor('it to be ready', async () => (await lackOf(node)) === null);
+  waitFor('the node to be ready', async () => (await lackOf(node)) === null);
 
-describe('a roll-out of nodes in memory', () => {
-  it('keeps what all had acknowledged, since a node is ready when it has that', async (t) => {
+describe('a rolling restart of in-memory nodes', () => {
+  it('keeps every w=all append, because a node is ready only once it has caught up', async (t) => {
     const { master, secondaries } = await startCluster(t);
     await appended(master, { messages: ['a', 'b', 'c'], w: 'all' });
     const replaced: RunningNode[] = [];
@@ -38,7 +38,7 @@ describe('a roll-out of nodes in memory', () => {
       const identity = { NODE_ID: `s${index + 1}`, PORT: node.port };
       const refusing = { FAULT_INJECTION: true, FAULT_ERROR_RATE: 1 };
       const next = await startSecondary(t, { ...identity, ...refusing });
-      await waitFor('it to hear how much there is', async () => {
+      await waitFor('the node to learn the length of the log', async () => {
         return (await lackOf(next)) === 'this node has 0 of 3 messages';
       });
       await setFaults(next, { errorRate: 0 });
@@ -54,8 +54,8 @@ describe('a roll-out of nodes in memory', () => {
   });
 });
 
-describe('a roll-out of members that lose their disks', () => {
-  it('leaves a cluster that has the log, and elects its master', async (t) => {
+describe('a rolling restart of members that lose their disks', () => {
+  it('keeps the log and the ability to elect a master', async (t) => {
     const members = await startMembers(t);
     await appended(await members.master(), { messages: ['a', 'b', 'c'], w: 'all' });
     for (const member of members.list) {
@@ -63,7 +63,11 @@ describe('a roll-out of members that lose their disks', () => {
       member.wipe();
       await member.start();
       await untilReady(member);
-      assert.equal((await health(member)).complete, true, 'it counts, so the next one may go');
+      assert.equal(
+        (await health(member)).complete,
+        true,
+        'it can vote again, so the next member may be replaced',
+      );
     }
     await (await members.master()).kill();
     assert.deepEqual(await messages(await members.master()), ['a', 'b', 'c']);

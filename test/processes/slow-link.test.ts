@@ -13,7 +13,7 @@ import { waitFor } from '../support/wait.ts';
 const KEY = { 'idempotency-key': 'one frame' };
 
 describe('a secondary behind 200 kB/s', () => {
-  it('gets a keyed batch of a megabyte whole, and the others do not wait for it', async (t) => {
+  it('receives a keyed batch of 1 MB intact, without delaying other appends', async (t) => {
     const slow = await startSecondary(t, { NODE_ID: 's1' });
     const quick = await startSecondary(t, { NODE_ID: 's2' });
     const proxy = await new FaultyProxy(slow.port).listen();
@@ -33,16 +33,16 @@ describe('a secondary behind 200 kB/s', () => {
     }
     assert(
       (await health(slow)).length < batch.length,
-      'all of this was before the slow one has it',
+      'the appends finished before the slow secondary had the batch',
     );
     await agree(master, slow);
     assert.equal((await health(slow)).length, 40);
-    assert.deepEqual(master.events('replication-failed'), [], 'at the first attempt');
+    assert.deepEqual(master.events('replication-failed'), [], 'the first attempt succeeded');
   });
 });
 
-describe('a secondary that takes nothing any more', () => {
-  it('is given up after REPLICATION_TIMEOUT_MS, though the system takes bytes for it', async (t) => {
+describe('a secondary that stops reading', () => {
+  it('times out after REPLICATION_TIMEOUT_MS, although its OS still accepts bytes', async (t) => {
     const s1 = await startSecondary(t, { NODE_ID: 's1' });
     const master = await startRecovered(t, [s1.port], { ...FAST, REPLICATION_TIMEOUT_MS: 700 });
     await appended(master, { message: 'a', w: 2 });
@@ -53,6 +53,6 @@ describe('a secondary that takes nothing any more', () => {
     const failed = await waitFor('a failure', () => master.events('replication-failed')[0]);
     assert.match(String(failed?.reason), /^no ack within/);
     s1.signal('SIGCONT');
-    await waitFor('it to have all', async () => (await health(s1)).length === 21);
+    await waitFor('s1 to catch up', async () => (await health(s1)).length === 21);
   });
 });

@@ -16,11 +16,11 @@ const sourceOf = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 /** Makes Node report an old version. */
 const OLD = "Object.defineProperty(process.versions,'node',{value:'18.20.8'})";
 
-describe('a Node that is too old', () => {
+describe('a Node version that is too old', () => {
   const needed = JSON.parse(sourceOf('package.json')).engines.node.replace('>=', '');
 
   for (const entry of ['master', 'secondary', 'cli'] as const) {
-    it(`is refused by src/${entry}.ts`, { skip: isBun && 'it is no Node' }, async (t) => {
+    it(`makes src/${entry}.ts exit with 78`, { skip: isBun && 'Bun is not Node' }, async (t) => {
       const { command, env } = programOf(entry);
       const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(OLD)}`;
       const run = new CommandRun(t, command, { ...env, NODE_OPTIONS });
@@ -30,7 +30,7 @@ describe('a Node that is too old', () => {
       assert(errors.startsWith(told) && errors.endsWith(')\n'), errors);
     });
 
-    it(`can read all that src/${entry}.ts loads before`, () => {
+    it(`is detected before src/${entry}.ts imports anything else`, () => {
       const files = [`src/${entry}.ts`, 'src/lib/runtime/node-version.ts'];
       const imports = files.flatMap((file) => [
         ...sourceOf(file).matchAll(/^import .* from (.*);/gm),

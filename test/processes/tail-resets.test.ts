@@ -9,8 +9,8 @@ import { follow } from '../support/events.ts';
 import { FAST, startCluster, startRecovered, startSecondary } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
 
-describe('a tail that comes back', () => {
-  it('to a cluster that has lost its memory is told so, at once, and gets the new log whole', async (t) => {
+describe('a tail that reconnects', () => {
+  it('to a cluster that lost its memory gets an immediate reset and then the whole new log', async (t) => {
     const { master, secondaries } = await startCluster(t);
     const old = ['old-1', 'old-2', 'old-3', 'old-4', 'old-5'];
     await appended(master, { messages: old });
@@ -34,7 +34,7 @@ describe('a tail that comes back', () => {
     }
   });
 
-  it('goes on at any node, also at one that has just come back empty', async (t) => {
+  it('resumes at any node, even one that has just restarted empty', async (t) => {
     const { master, s1, s2 } = await startCluster(t);
     await appended(master, { messages: ['a', 'b', 'c'] });
     const { lastId } = await follow(t, s1).untilLog(['a', 'b', 'c']);
@@ -52,8 +52,8 @@ describe('a tail that comes back', () => {
   });
 });
 
-describe('a tail whose entries are cut off', () => {
-  it('is told from where, by the node that had them and by another one', async (t) => {
+describe('a tail whose entries are truncated', () => {
+  it('gets a reset with the first truncated seq, from the node that had them and from others', async (t) => {
     const s1 = await startSecondary(t, { NODE_ID: 's1' });
     const s2 = await startSecondary(t, { NODE_ID: 's2' });
     const frame = { logId: 'L', epoch: 1, from: 1 };
@@ -73,7 +73,7 @@ describe('a tail whose entries are cut off', () => {
     const told = [{ from: 3, logId: 'L', reason: 'cut' }];
     for (const tail of [live, ...again]) {
       await tail.until(5);
-      await waitFor('the last', () => tail.messages.at(-1) === 'F');
+      await waitFor('the last message', () => tail.messages.at(-1) === 'F');
       assert.deepEqual([tail.resets, tail.messages.slice(-4)], [told, ['x', 'y', 'z', 'F']]);
     }
     assert.deepEqual(live.log, ['A', 'B', 'x', 'y', 'z', 'F']);

@@ -61,13 +61,13 @@ async function startLonely(t: TestContext) {
 /** The response to an append that is waiting when the node stops, or the connection error. */
 async function answerAtStop(node: TerminalNode, stop: () => Promise<unknown>) {
   const answer = append(node, { message: 'm', w: 2 }).catch((error: Error) => error);
-  await waitFor('it to wait', async () => (await health(node)).waiting === 1);
+  await waitFor('the append to wait', async () => (await health(node)).waiting === 1);
   await stop();
   return answer;
 }
 
 describe('a node on a terminal', () => {
-  it('starts with a new directory, and ends with 0 after Ctrl-C', async (t) => {
+  it('starts with a new directory and exits with 0 on Ctrl-C', async (t) => {
     const disks = new DiskCluster(t);
     const port = await freePort();
     for (const [id, environment] of Object.entries({
@@ -86,7 +86,7 @@ describe('a node on a terminal', () => {
     }
   });
 
-  it('goes on while the terminal is paused, and shows then what it has logged', async (t) => {
+  it('keeps serving while the terminal is paused, and prints the buffered lines afterwards', async (t) => {
     const node = await start(t, { LOG_LEVEL: 'debug' });
     node.type(CTRL_S);
     const count = 100;
@@ -107,7 +107,7 @@ describe('a node on a terminal', () => {
     assert.equal((await node.run.ended).code, 0);
   });
 
-  it('takes signals that come together for one, and those of a second press for another', async (t) => {
+  it('treats simultaneous signals as one, and exits with 1 on a second Ctrl-C', async (t) => {
     const node = await startLonely(t);
     const answer = await answerAtStop(node, async () => node.type(CTRL_C + CTRL_C));
     assert('status' in answer, `${answer}`);
@@ -117,7 +117,7 @@ describe('a node on a terminal', () => {
     const hurried = await startLonely(t);
     const { child, ended } = hurried.run;
     const lost = await answerAtStop(hurried, () =>
-      waitFor('it to end', () => {
+      waitFor('the node to exit', () => {
         if (child.exitCode === null) hurried.type(CTRL_C);
         return child.exitCode !== null;
       }),
@@ -126,7 +126,7 @@ describe('a node on a terminal', () => {
     assert.equal((await ended).code, 1);
   });
 
-  it('stops in order when the terminal is closed, with TLS and without', async (t) => {
+  it('shuts down gracefully when the terminal closes, with and without TLS', async (t) => {
     const disks = new DiskCluster(t);
     const { certFile, keyFile } = new Authority(t).issue();
     const tls = { TLS_CERT_FILE: certFile, TLS_KEY_FILE: keyFile };
@@ -136,20 +136,22 @@ describe('a node on a terminal', () => {
       assert.equal(locksIn(DATA_DIR).length, 1);
       node.run.child.kill('SIGKILL');
       // A killed node would leave its lock file behind.
-      await waitFor('it to leave its directory', () => locksIn(DATA_DIR).length === 0);
+      await waitFor('the node to remove its lock', () => locksIn(DATA_DIR).length === 0);
     }
   });
 
-  it('goes on without its terminal if nohup has started it', async (t) => {
+  it('survives the loss of its terminal under nohup', async (t) => {
     const [port, file] = [await freePort(), join(new DiskCluster(t).path, 'log')];
     const before = `exec 3>&1 >${file} 2>&1; echo pid $$. >&3; exec 3>&- nohup`;
     const node = new TerminalNode(t, port, {}, before);
     const [, pid] = await waitFor('its pid', () => /pid (\d+)\./.exec(node.run.output));
     t.after(() => process.kill(Number(pid), 'SIGKILL'));
-    await waitFor('it to take appends', () => readFileSync(file, 'utf8').includes('recovered'));
+    await waitFor('the node to accept appends', () =>
+      readFileSync(file, 'utf8').includes('recovered'),
+    );
     node.run.child.kill('SIGKILL');
     const terminal = () => execFileSync('ps', ['-o', 'tty=', '-p', `${pid}`], { encoding: 'utf8' });
-    await waitFor('the terminal to go', () => terminal().trim() === '?');
+    await waitFor('the terminal to close', () => terminal().trim() === '?');
     assert.equal((await append(node, { message: 'm' })).status, 201);
     assert.equal((await request(`${node.url}/livez`)).status, 200);
   });

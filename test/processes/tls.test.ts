@@ -27,13 +27,13 @@ function open(t: TestContext, port: number, authority: Authority) {
 const GET = 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n';
 
 describe('a node with TLS_CERT_FILE', () => {
-  it('takes appends, replicates them and shows them, all over TLS', async (t) => {
+  it('accepts, replicates and serves appends over TLS', async (t) => {
     const authority = new Authority(t);
     const tls = { ...speaking(authority.issue()), NODE_EXTRA_CA_CERTS: authority.file };
     const secondaries = await Promise.all([startSecondary(t, tls), startSecondary(t, tls)]);
     const list = secondaries.map(({ port }, index) => `s${index + 1}=https://127.0.0.1:${port}`);
     const master = await startMaster(t, [], { ...FAST, ...tls, SECONDARIES: list.join(',') });
-    await waitFor('the master to take appends', () => master.events('recovered')[0]);
+    await waitFor('the master to recover', () => master.events('recovered')[0]);
     const append = open(t, master.port, authority).send(rawAppend({ message: 'Hello', w: 3 }));
     await append.until('"acked":["master","s1","s2"]');
     for (const { port } of secondaries) {
@@ -42,7 +42,7 @@ describe('a node with TLS_CERT_FILE', () => {
     }
   });
 
-  it('is called by its name or address, and the certificate must be for it', async (t) => {
+  it('is reachable only with a trusted, valid certificate for its name or address', async (t) => {
     const [authority, stranger] = [new Authority(t), new Authority(t)];
     const start = async (id: string, environment = {}) =>
       (await startSecondary(t, { NODE_ID: id, ...environment })).port;
@@ -76,17 +76,19 @@ describe('a node with TLS_CERT_FILE', () => {
       plain: /seems not to speak TLS/,
       secure: isBun ? /./ : /^HTTP 400 bad-request: this port speaks TLS: call it as https:/,
     };
-    await waitFor('an error of each that cannot be called', async () => {
+    await waitFor('the expected error for each unreachable secondary', async () => {
       const { secondaries } = await health(master);
       return secondaries.every(({ id, lastError }: { id: string; lastError: string | null }) =>
         expected[id]?.test(String(lastError)),
       );
     }).catch(async () => assert.fail(JSON.stringify(await health(master), null, 1)));
     const reason = /do not answer; .* \(.*past: its certificate has expired/;
-    await waitFor('a reason', async () => reason.test((await health(master)).reason));
+    await waitFor('/health to report the reason', async () =>
+      reason.test((await health(master)).reason),
+    );
   });
 
-  it('uses a new certificate, on SIGHUP or by itself, and serves the old connections on', {
+  it('reloads its certificate on SIGHUP or on a file change, and keeps old connections open', {
     skip: isBun && 'Bun cannot change the certificate of a server',
   }, async (t) => {
     const authority = new Authority(t);
@@ -120,7 +122,7 @@ describe('a node with TLS_CERT_FILE', () => {
     assert.equal(node.events('certificate-refused').length, 1);
   });
 
-  it('serves on whatever else comes to its port', async (t) => {
+  it('closes non-TLS and idle connections and keeps serving', async (t) => {
     const authority = new Authority(t);
     const node = await startSecondary(t, { ...speaking(authority.issue()), LOG_LEVEL: 'debug' });
     const to = { port: node.port, host: '127.0.0.1' };
@@ -134,7 +136,7 @@ describe('a node with TLS_CERT_FILE', () => {
     ended.socket.end();
     const all = [plain, ...others, old, silent, ended];
     // An idle connection gets the same timeout as request headers.
-    await waitFor('all of them to be closed', () => all.every(({ isClosed }) => isClosed));
+    await waitFor('all connections to close', () => all.every(({ isClosed }) => isClosed));
     if (!isBun) {
       assert.match(plain.received, /^HTTP\/1.1 400 .*this port speaks TLS: call it as https:\/\//s);
       assert(node.events('handshake-failed').length >= all.length - 1);

@@ -10,7 +10,7 @@ const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736';
 const traceparent = (flags: string) => `00-${TRACE}-00f067aa0ba902b7-${flags}`;
 
 describe('request ids', () => {
-  it('are in every problem, and in the lines of the log', async (t) => {
+  it('appear in every problem response and in the log', async (t) => {
     const master = await startMaster(t, [], { LOG_LEVEL: 'debug' });
     const first = await request(`${master.url}/nothing`);
     const second = await append(master, { message: 1 });
@@ -19,7 +19,7 @@ describe('request ids', () => {
     }
     assert.notEqual(first.body.requestId, second.body.requestId);
     const refused = () => master.events('request-refused').map(({ requestId }) => requestId);
-    await waitFor('the lines', () => refused().length === 2);
+    await waitFor('the log lines', () => refused().length === 2);
     assert.deepEqual(refused(), [first.body.requestId, second.body.requestId]);
     const broken = openRaw(t, master).send('garbage\r\n\r\n');
     assert.match(await broken.closed(), /X-Request-Id: \S+\r\n.*"requestId":"/s);
@@ -30,7 +30,7 @@ describe('request ids', () => {
 });
 
 describe('traces', () => {
-  it('lead from the append to the logs of the master and the secondaries', async (t) => {
+  it('follow an append through the logs of the master and the secondaries', async (t) => {
     const { master, secondaries } = await startCluster(t);
     await appended(master, { message: 'plain' });
     // An unsampled or invalid traceparent logs nothing at level info.

@@ -43,7 +43,7 @@ class Load {
   /** Waits until 30 more messages are acknowledged. */
   async goesOn(): Promise<void> {
     const enough = this.acked.length + 30;
-    await waitFor('appends to go on', () => this.acked.length >= enough);
+    await waitFor('more appends to be acknowledged', () => this.acked.length >= enough);
   }
 
   async stop(): Promise<void> {
@@ -61,7 +61,7 @@ async function checkAll(load: Load, nodes: readonly At[]): Promise<void> {
   await load.stop();
   const followed = tail.entries.map(({ message }) => message);
   for (const node of nodes) {
-    const shown = await waitFor(`${node.url} to have it all`, async () => {
+    const shown = await waitFor(`${node.url} to catch up`, async () => {
       const texts = await messages(node);
       return texts.length >= acked.length && texts;
     });
@@ -90,8 +90,8 @@ function takeBack(directory: string): void {
   execFileSync('sh', ['-c', command.replace('data/s1', directory)]);
 }
 
-describe('an update from the last release', { skip: missing }, () => {
-  it('of members, one after the other, and of both releases when the master is killed', async (t) => {
+describe('a rolling upgrade from an earlier release', { skip: missing }, () => {
+  it('of members loses nothing, even if the master is killed while releases are mixed', async (t) => {
     const release = await OldRelease.of(t, RELEASED);
     const members = await startMembers(t, 3, {}, undefined, release);
     const load = new Load(t, members.urls);
@@ -112,7 +112,7 @@ describe('an update from the last release', { skip: missing }, () => {
     await checkAll(load, members.awake);
   });
 
-  it('of a master between its secondaries', async (t) => {
+  it('of a fixed master between its secondaries loses nothing', async (t) => {
     const cluster = new DiskCluster(t);
     const release = await OldRelease.of(t, RELEASED);
     const under = release.under('secondary');
@@ -139,13 +139,16 @@ describe('an update from the last release', { skip: missing }, () => {
       await load.goesOn();
       await step();
       await load.goesOn();
-      await waitFor('all to be well', async () => (await health(master)).status === 'ok');
+      await waitFor(
+        'the cluster to be healthy',
+        async () => (await health(master)).status === 'ok',
+      );
       for (const node of [s1, master, s2]) await ready(node);
     }
     await checkAll(load, [master, s1, s2]);
   });
 
-  it('of all members, before which the list stays, and after which it can change', async (t) => {
+  it('allows membership changes only once all members are upgraded', async (t) => {
     // Leadership changes only on request.
     const calm = { ELECTION_TIMEOUT_MS: 15_000 };
     const release = await OldRelease.of(t, RELEASED);
@@ -179,13 +182,16 @@ describe('an update from the last release', { skip: missing }, () => {
     await wiped.start();
     await hasLog(wiped);
     await load.goesOn();
-    assert.equal((await health(wiped)).complete, false, 'it has no seat');
+    assert.equal((await health(wiped)).complete, false, 'it has no voter slot');
 
     await update(last);
     await members.whole();
     // On a busy machine too few members may respond in time.
     await waitFor('d to be a member', async () => (await change('PUT', 'd')) === 200);
-    await waitFor('one to be removed', async () => (await change('DELETE', last.id)) === 200);
+    await waitFor(
+      'the member to be removed',
+      async () => (await change('DELETE', last.id)) === 200,
+    );
     await load.goesOn();
     await last.stop();
     await wiped.kill();
@@ -195,7 +201,7 @@ describe('an update from the last release', { skip: missing }, () => {
     await master.kill();
   });
 
-  it('and back: at once until something is appended, then without the times of messages', async (t) => {
+  it('can be reverted: directly before the first append, later by removing the message times', async (t) => {
     const release = await OldRelease.of(t, RELEASED);
     const cluster = new DiskCluster(t);
     const oldSecondary = () => cluster.spawnSecondary('s1', release.under('secondary'));
@@ -215,7 +221,7 @@ describe('an update from the last release', { skip: missing }, () => {
     assert.deepEqual(await messages(old), ['Hello', 'again']);
   });
 
-  it('and back, of members one after the other, while appends go on', async (t) => {
+  it('of members can be reverted one by one while appends continue', async (t) => {
     const release = await OldRelease.of(t, RELEASED);
     const members = await startMembers(t);
     const load = new Load(t, members.urls);

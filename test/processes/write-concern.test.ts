@@ -5,7 +5,7 @@ import { startCluster, startDegraded } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
 
 describe('write concern, on real processes', () => {
-  it('answers when w nodes hold the message, and says which', async (t) => {
+  it('returns 201 once w nodes store the message, and lists them', async (t) => {
     const { master, secondaries } = await startCluster(t);
     const one = await append(master, { message: 'a', w: 1 });
     assert.equal(one.status, 201);
@@ -30,7 +30,7 @@ describe('write concern, on real processes', () => {
     for (const node of [master, ...secondaries]) assert.deepEqual(await messages(node), expected);
   });
 
-  it('bounds the wait as the client prefers, and lets any client await it later', async (t) => {
+  it('returns 202 when Prefer: wait expires, and lets any client wait for w later', async (t) => {
     const { master, startSecond } = await startDegraded(t);
     const stored = await append(master, { message: 'm', w: 3 }, { prefer: 'wait=0' });
     assert.equal(stored.status, 202);
@@ -42,7 +42,7 @@ describe('write concern, on real processes', () => {
     const early = await request(`${master.url}/messages/1?w=3`, { headers: { prefer: 'wait=0' } });
     assert.equal(early.status, 202);
     const held = request(`${master.url}/messages/1?w=all`);
-    await waitFor('it to wait', async () => (await health(master)).waiting === 1);
+    await waitFor('the request to wait', async () => (await health(master)).waiting === 1);
     await startSecond();
     const { status, body } = await held;
     assert.equal(status, 200);

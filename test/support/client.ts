@@ -79,7 +79,7 @@ export async function appended(...args: Parameters<typeof append>): Promise<void
     const { status, body } = await append(...args);
     if (status < 300) return;
     const isForAMoment = body.type === '/problems/read-only' && performance.now() < deadline;
-    if (!isForAMoment) throw new Error(`an append got ${status}: ${JSON.stringify(body)}`);
+    if (!isForAMoment) throw new Error(`an append returned ${status}: ${JSON.stringify(body)}`);
     await setTimeout(100);
   }
 }
@@ -87,7 +87,7 @@ export async function appended(...args: Parameters<typeof append>): Promise<void
 /** Sets the injected faults of a secondary that has `FAULT_INJECTION` on. */
 export async function setFaults(node: At, faults: object): Promise<void> {
   const { status } = await put(`${node.url}/faults`, faults);
-  if (status !== 200) throw new Error(`the faults were answered with ${status}`);
+  if (status !== 200) throw new Error(`PUT /faults returned ${status}`);
 }
 
 /** The messages that a node returns. */
@@ -103,7 +103,7 @@ export async function health(node: At): Promise<any> {
 
 /** Waits until a node's `/health` has these field values. */
 export async function untilHealth(node: At, fields: object): Promise<void> {
-  await waitFor(`${node.url} to say ${JSON.stringify(fields)}`, async () => {
+  await waitFor(`${node.url} to report ${JSON.stringify(fields)}`, async () => {
     const now = await health(node);
     return isDeepStrictEqual({ ...now, ...fields }, now);
   });

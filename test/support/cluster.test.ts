@@ -15,7 +15,7 @@ const FAILING = `
   });
 `;
 
-it('a file ends whose test left a node running', (t) => {
+it('a test file exits even if a failed test left a node running', (t) => {
   const folder = newDirectory(t);
   writeFileSync(`${folder}/failing.test.ts`, FAILING);
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;

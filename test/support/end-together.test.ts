@@ -15,11 +15,11 @@ function isRunning(pid: number): boolean {
   }
 }
 
-describe('nodes of tests that are stopped', {
+describe('the nodes of a test run', {
   skip: existsSync(COMPILED) ? false : '`npm test` has not compiled the tests',
 }, () => {
   for (const signal of ['SIGINT', 'SIGKILL'] as const) {
-    it(`end with them, by ${signal}`, async (t) => {
+    it(`exit when the run receives ${signal}`, async (t) => {
       const folder = newDirectory(t);
       const PID_FILE = `${folder}/pid`;
       const { NODE_TEST_CONTEXT: _, ...env } = process.env;
@@ -31,7 +31,7 @@ describe('nodes of tests that are stopped', {
       const read = () => existsSync(PID_FILE) && Number(readFileSync(PID_FILE, 'utf8'));
       const node = await waitFor('a node to run', read);
       run.kill(signal);
-      await waitFor('it to end', () => !isRunning(node));
+      await waitFor('the node to exit', () => !isRunning(node));
     });
   }
 });

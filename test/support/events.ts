@@ -108,7 +108,7 @@ export class EventReader {
   }
 
   async closed(): Promise<this> {
-    await waitFor('the end of the events', () => this.#sound() && this.isClosed);
+    await waitFor('the event stream to end', () => this.#sound() && this.isClosed);
     return this;
   }
 

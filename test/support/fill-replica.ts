@@ -39,7 +39,7 @@ function fill(replica: Replica, bytesMax: number): void {
     const first = replica.log.length + 1;
     const key = String(append).padStart(keyLength, '-');
     const keys = keyLength === 0 ? [] : packed.ends.map((_, i) => [first + i, key] as const);
-    if (!replica.append(packed, ballot, keys)) throw new Error('there is no room');
+    if (!replica.append(packed, ballot, keys)) throw new Error('the replica is full');
   }
 }
 

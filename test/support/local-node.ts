@@ -81,7 +81,11 @@ export class LocalNode implements RunningNode {
    * Only a secondary can be paused in-process, because all its work is triggered by incoming data.
    */
   pause(): void {
-    assert.equal(this.#driver.core.activeMaster, null, 'a master that hangs must be a process');
+    assert.equal(
+      this.#driver.core.activeMaster,
+      null,
+      'only a master in a child process can be paused',
+    );
     this.#isPaused = true;
     for (const socket of this.#sockets) handleOf(socket)?.readStop();
   }

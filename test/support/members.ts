@@ -166,7 +166,7 @@ export class Members {
       const from = await this.whole();
       const { status, body } = await this.handOver(from, to);
       if (status === 200) return from;
-      if (performance.now() > end) throw new Error(`no handover: ${JSON.stringify(body)}`);
+      if (performance.now() > end) throw new Error(`the handover failed: ${JSON.stringify(body)}`);
     }
   }
 

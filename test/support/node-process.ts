@@ -129,7 +129,7 @@ export class NodeProcess implements RunningNode {
   /** Resolves when the node listens; rejects if it exits first. */
   async listening(): Promise<this> {
     const ended = this.#exit.then((code) => {
-      throw new Error(`the node ended with ${code}: ${this.stderr}`);
+      throw new Error(`the node exited with ${code}: ${this.stderr}`);
     });
     const line = await Promise.race([
       ended,

@@ -3,14 +3,14 @@ import { describe, it } from 'node:test';
 import { Ports } from './port.ts';
 import { range } from './range.ts';
 
-describe('ports of nodes', () => {
-  it('are never given twice, neither by one process nor by two, though nobody listens yet', async () => {
+describe('the port allocator', () => {
+  it('never returns a port twice, even across allocators and before it is bound', async () => {
     const processes = [new Ports(), new Ports()];
     const given = processes.map((ports) => Promise.all(range(1, 400).map(() => ports.take(1))));
     assert.equal(new Set((await Promise.all(given)).flat()).size, 800);
   });
 
-  it('can be had in a row', async () => {
+  it('returns ranges of consecutive ports that do not overlap', async () => {
     const ports = new Ports();
     const firsts = await Promise.all(range(1, 40).map(() => ports.take(7)));
     const all = firsts.flatMap((first) => range(first, first + 6));

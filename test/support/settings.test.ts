@@ -15,7 +15,7 @@ async function refusalOf(settings: Record<string, string>, line: string[]): Prom
   const env = { ...inherited(), ...settings };
   const running = promisify(execFile)(command, args, { cwd: ROOT, env });
   const failure = await running.then(
-    () => assert.fail('it did not fail'),
+    () => assert.fail('the command did not fail'),
     (error) => error as { code: number; stdout: string; stderr: string },
   );
   assert.deepEqual([failure.code, failure.stdout], [2, '']);
@@ -37,7 +37,7 @@ const REFUSED: [script: string, settings: Record<string, string>, refusal: strin
   ['bench/main.ts', { QUICK: 'true' }, "QUICK must be 0 or 1; got 'true'"],
 ];
 
-describe('a command refuses', () => {
+describe('a command exits with 2 for', () => {
   for (const [script, settings, refusal] of REFUSED) {
     it(`${script} with ${JSON.stringify(settings)}`, async () => {
       assert.equal(await refusalOf(settings, lineOf(script)), refusal);
