@@ -69,7 +69,7 @@ export class Calm {
   #answers(): Promise<void> {
     const { run } = this.#hands;
     const open = () => run.history.appends.filter(({ key, outcome }) => key && outcome === 'open');
-    return within('unanswered append', () => run.underWay === 0, open);
+    return within('unfinished append', () => run.underWay === 0, open);
   }
 
   /**

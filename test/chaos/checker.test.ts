@@ -256,7 +256,7 @@ const BAD: Stories = {
       .answer('a', 2, ALL, { takenAt: 22 })
       .answer('b', 1)
       .final('b', 'a'),
-  'unanswered append: an append is still pending at the end': (s) => s.sent('a').final('a'),
+  'unfinished append: an append is still pending at the end': (s) => s.sent('a').final('a'),
   'no convergence: a node is missing an entry': (s) => s.append('a', 1).final('a').finalOf('s2'),
   'no convergence: a node has a different message': (s) =>
     s.append('a', 1).final('a').finalOf('s2', 'b'),
@@ -280,9 +280,9 @@ const BAD: Stories = {
     s.sent('a').linearizable('s1', 'a').linearizable('s2').answer('a', 1).final('a'),
   'early read: it returns a message before that was sent': (s) =>
     s.committed('s1', 'a').append('a', 1).final('a'),
-  'kept entry left out: a list omits a retained entry': (s) =>
+  'retained entry omitted: a list omits a retained entry': (s) =>
     abc(s).trim(2).read('s1', [TRIMMED, TRIMMED, 'c']).final('a', 'b', 'c'),
-  'kept entry left out: a tail omits a retained entry': (s) =>
+  'retained entry omitted: a tail omits a retained entry': (s) =>
     abc(s).tail({ reset: 2, reason: 'trimmed' }, [2, 'b'], [3, 'c']).final('a', 'b', 'c'),
   'tail left behind: it did not receive all entries': (s) =>
     abc(s).tail([1, 'a']).final('a', 'b', 'c'),
@@ -339,9 +339,9 @@ judge('reports, across membership changes', ofMembers, {
 });
 
 judge('reports, for guarantees that only a fixed master gives', inMemory, {
-  'held up: a retry waits for other appends of its bulk request': (s) =>
+  'delayed response: a retry waits for other appends of its bulk request': (s) =>
     s.append('a', 1).repeat('a', 3000).final('a'),
-  'untrue receipt: a node listed in acked does not return the message': (s) =>
+  'false ack: a node listed in acked does not return the message': (s) =>
     s.append('a', 1, TWO).read('s1', []).final('a'),
   'non-monotone read: a node returns less than before': (s) =>
     s.read('s1', ['a', 'b']).read('s1', ['a']),

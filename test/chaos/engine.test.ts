@@ -4,7 +4,7 @@ import { insist } from './engine.ts';
 
 /** A command that fails the first `failures` times. */
 function stubborn(failures: number) {
-  const command = mock.fn(async () => assert(calls() >= failures, `refused ${calls() + 1} times`));
+  const command = mock.fn(async () => assert(calls() >= failures, `failed ${calls() + 1} times`));
   const calls = (): number => command.mock.callCount();
   return { command, calls };
 }
@@ -28,6 +28,6 @@ describe('container engine commands', () => {
   it('reject with the last error if they never take effect', async () => {
     const { command, calls } = stubborn(1000);
     const error = await insist(command, async () => false, 150).catch((thrown) => thrown);
-    assert.deepEqual([error.message, calls() > 1], [`refused ${calls()} times`, true]);
+    assert.deepEqual([error.message, calls() > 1], [`failed ${calls()} times`, true]);
   });
 });

@@ -38,7 +38,7 @@ describe('coalesced appends', () => {
   });
 
   it('record a finding if the response omits or reorders an append', async (t) => {
-    const answers = { 'wrong answer': line(0, 1, 7), reorder: line(0, 1, 8) + line(1, 1, 7) };
+    const answers = { 'bad response': line(0, 1, 7), reorder: line(0, 1, 8) + line(1, 1, 7) };
     for (const [name, answer] of Object.entries(answers)) {
       const { findings } = await ask(t, (res) => res.end(answer));
       // The response is checked only after it has ended.

@@ -24,7 +24,7 @@ type Member = Pick<Append, 'key' | 'texts' | 'w'>;
 /** An append that is queued or waiting for its result. */
 interface Waiting {
   readonly append: Member;
-  readonly resolve: (told: Told) => void;
+  readonly resolve: (result: Told) => void;
   readonly reject: (reason: unknown) => void;
 }
 
@@ -75,7 +75,7 @@ export class Groups {
   ): Promise<void> {
     const { headers } = response;
     const seqs = new Map<number, number>();
-    const told: number[] = [];
+    const reported: number[] = [];
     let rest = '';
     for await (const chunk of response.setEncoding('utf8')) {
       const lines = `${rest}${chunk}`.split('\n');
@@ -84,7 +84,7 @@ export class Groups {
         const { at, count, status, body } = JSON.parse(line);
         for (let index = at; index < at + count; index += 1) {
           const own = 'seq' in body ? { ...body, seq: body.seq + index - at } : body;
-          told.push(index);
+          reported.push(index);
           if (status < 300 && !body.duplicate) seqs.set(index, own.seq);
           group[index]?.resolve({ status, headers, body: own, ...by });
         }
@@ -94,11 +94,12 @@ export class Groups {
     const isInOrder = inOrder.every((seq, index) => seq > (inOrder[index - 1] ?? 0));
     if (!isInOrder)
       this.#found('reorder', `new appends of one bulk request got the seqs ${inOrder}`);
-    const isWhole = rest === '' && told.sort((a, b) => a - b).join() === [...group.keys()].join();
+    const isWhole =
+      rest === '' && reported.sort((a, b) => a - b).join() === [...group.keys()].join();
     if (!isWhole)
       this.#found(
-        'wrong answer',
-        `results for ${group.length} appends: ${told}, followed by '${rest}'`,
+        'bad response',
+        `results for ${group.length} appends: ${reported}, followed by '${rest}'`,
       );
   }
 

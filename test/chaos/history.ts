@@ -78,6 +78,7 @@ export interface Tail {
   readonly reader: string;
   /** Whether the tail receives committed entries only. */
   readonly isCommitted: boolean;
+  /** The received events, in order. */
   readonly told: Told[];
   /** The log reconstructed from the events, with resets applied. */
   readonly log: readonly string[];

@@ -143,7 +143,7 @@ export function unfinished({ appends }: History): Finding[] {
   return appends
     .filter(({ key, outcome }) => key !== null && outcome !== 'acknowledged')
     .map(({ texts, w }) => ({
-      name: 'unanswered append',
+      name: 'unfinished append',
       detail: `${brief(texts[0])}, w=${w}, was never acknowledged`,
     }));
 }

@@ -74,7 +74,10 @@ export function heldUp({ knowns, kills, outages, recoveries, master }: History):
       stops.some(({ from, to }) => from <= at && to >= sentAt);
     if (isExcused || at - sentAt <= HELD_UP_MS) return [];
     return [
-      { name: 'held up', detail: `the response to ${what} took ${Math.round(at - sentAt)} ms` },
+      {
+        name: 'delayed response',
+        detail: `the response to ${what} took ${Math.round(at - sentAt)} ms`,
+      },
     ];
   });
 }
@@ -122,7 +125,7 @@ export function untrueReceipts({ appends, kills }: History, promises: Promises):
       at: sentAt,
       what: `a read of ${node} started`,
     }));
-  return contradictions('untrue receipt', named, shown);
+  return contradictions('false ack', named, shown);
 }
 
 const endOf = ({ node, at, length }: Read): Point => ({

@@ -73,7 +73,7 @@ export function untrueTrims({ reads, tails, trims, isRetained }: History): Findi
     const mayGo = trims.some(({ sentAt, before }) => sentAt <= at && seq < before);
     if (seq === 0 || mayGo || isRetained) return [];
     const detail = `${who} omits seq ${seq} as trimmed, but no client trimmed it`;
-    return [{ name: 'kept entry left out', detail }];
+    return [{ name: 'retained entry omitted', detail }];
   });
 }
 

@@ -50,7 +50,7 @@ async function connect(run: ClientRun, node: string, tail: Following, forMs: num
   reader.close();
   if (reader.status !== 200) {
     const detail = `${tail.reader}: HTTP ${reader.status}, after which a browser does not reconnect`;
-    if (reader.status !== 0) history.findings.push({ name: 'refused tail', detail });
+    if (reader.status !== 0) history.findings.push({ name: 'failed tail', detail });
     return;
   }
   const next = tail.log.length;
@@ -84,7 +84,7 @@ export async function followAll(run: ClientRun, names: readonly string[]): Promi
       take(run, tail, entry.id, 'message', entry);
   } catch (error) {
     const detail = `${tail.reader} ended: ${error}`;
-    if (!run.isOver) run.history.findings.push({ name: 'refused tail', detail });
+    if (!run.isOver) run.history.findings.push({ name: 'failed tail', detail });
   }
   await watching;
 }

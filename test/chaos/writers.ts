@@ -51,7 +51,7 @@ async function appendTooMuch(run: ClientRun, w: WriteConcern, dice: Dice): Promi
   const { status } = await run.groups.append(one, dice).catch(() => ({ status: 0 }));
   history.knowns.push({ what: 'a rejected append', since: sentAt, sentAt, at: now() });
   const detail = `HTTP ${status} for an oversized message`;
-  if (isDone(status) || status === 202) history.findings.push({ name: 'wrong answer', detail });
+  if (isDone(status) || status === 202) history.findings.push({ name: 'bad response', detail });
 }
 
 function drawW({ cluster }: ClientRun, dice: Dice): WriteConcern {
@@ -87,7 +87,7 @@ async function tryUntilAcknowledged(run: ClientRun, append: Append, dice: Dice):
     }
     if (isImpossible(status)) {
       const detail = `HTTP ${status} for a valid append: ${JSON.stringify(answer?.body)}`;
-      run.history.findings.push({ name: 'wrong answer', detail });
+      run.history.findings.push({ name: 'bad response', detail });
     }
     await sleep(dice.integer(10, 200));
   }

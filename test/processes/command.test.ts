@@ -101,7 +101,7 @@ describe('the command', () => {
     });
 
     await suite.test('reports each failure with its exit code and message', async () => {
-      const failures: [line: string, code: number, said: string][] = [
+      const failures: [line: string, code: number, message: string][] = [
         [
           'append --key once other',
           1,

@@ -25,13 +25,13 @@ async function started(t: TestContext) {
  * and waiting for acks.
  */
 async function waiting(master: Member, w: number) {
-  const answer = append(master, { message: 'late', w }, KEY);
-  answer.catch(() => {}); // A failure is reported where it is awaited.
+  const response = append(master, { message: 'late', w }, KEY);
+  response.catch(() => {}); // A failure is reported where it is awaited.
   await untilHealth(master, { waiting: 1 });
   await waitFor('the entry to be on disk', async () => {
     return (await request(`${master.url}/messages/2`)).body.acked.includes(master.id);
   });
-  return { answer };
+  return { response };
 }
 
 describe('a master that hangs and resumes', () => {
@@ -39,7 +39,7 @@ describe('a master that hangs and resumes', () => {
     const [members, old, b, c] = await started(t);
     // c applies no frame until it has voted for another master, by which time the frames are stale.
     await setFaults(c, { delayMs: 60_000 });
-    const { answer } = await waiting(old, 3);
+    const { response } = await waiting(old, 3);
     await allShow([b], 2);
     old.pause();
     const next = await members.master();
@@ -47,7 +47,7 @@ describe('a master that hangs and resumes', () => {
     await setFaults(c, { delayMs: 0 });
     old.wake();
 
-    const body = await is('503 fenced', answer);
+    const body = await is('503 fenced', response);
     assert.deepEqual([body.appended, body.seq, body.w], [true, 2, 3]);
     const again = await append(next, { message: 'late', w: 2 }, KEY);
     assert.deepEqual([again.status, again.body.seq, again.body.duplicate], [200, 2, true]);
@@ -59,13 +59,13 @@ describe('a master that hangs and resumes', () => {
   it('returns 503 fenced; the new master does not have the entry and appends it once', async (t) => {
     const [members, old, b, c] = await started(t);
     await Promise.all([b, c].map((member) => setFaults(member, { delayMs: 60_000 })));
-    const { answer } = await waiting(old, 2);
+    const { response } = await waiting(old, 2);
     old.pause();
     const next = await members.master();
     await Promise.all([b, c].map((member) => setFaults(member, { delayMs: 0 })));
     old.wake();
 
-    const body = await is('503 fenced', answer);
+    const body = await is('503 fenced', response);
     assert.deepEqual([body.appended, body.acked, body.seq], [true, [old.id], 2]);
     const again = await append(next, { message: 'late', w: 2 }, KEY);
     assert.deepEqual([again.status, again.body.seq], [201, 2]);

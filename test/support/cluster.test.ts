@@ -9,7 +9,7 @@ import { DEADLINE_MS } from './wait.ts';
 const FAILING = `
   import { it } from 'node:test';
   import { startSecondary } from '${new URL('cluster.ts', import.meta.url)}';
-  it('fails before it says what to stop', async () => {
+  it('fails before it registers its cleanup', async () => {
     await startSecondary(null);
     throw new Error('on purpose');
   });

@@ -24,7 +24,7 @@ async function refusalOf(settings: Record<string, string>, line: string[]): Prom
 
 const lineOf = (script: string) => commandOf(join(ROOT, script));
 
-const REFUSED: [script: string, settings: Record<string, string>, refusal: string][] = [
+const REFUSED: [script: string, settings: Record<string, string>, message: string][] = [
   ['test/simulator/main.ts', { SEEDS: 'abc' }, "SEEDS must be a whole number from 1; got 'abc'"],
   ['test/chaos/chaos.ts', { MODE: 'ram' }, "MODE must be memory or disk or both; got 'ram'"],
   [
