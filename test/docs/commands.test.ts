@@ -12,6 +12,7 @@ import type { ShellName } from './typed-shell.ts';
 /** The most particular shell has the page that most people paste from. */
 const SHELLS: Readonly<Record<string, ShellName>> = {
   'README.md': 'zsh',
+  'docs/tutorial.md': 'zsh',
   'docs/protocol.md': 'bash',
 };
 

@@ -63,7 +63,7 @@ export function examplesOf(text: string): Example[] {
         .find(([first = '']) => COMMAND.test(first));
       const parts = codesOf(cells[head.indexOf('you see')]);
       if (commands) example = { line, language, text: commands.join('\n'), shown: [], parts };
-    } else if (indented !== undefined || ['sh', 'js', 'python'].includes(language)) {
+    } else if (indented !== undefined || ['sh', 'console', 'js', 'python'].includes(language)) {
       const code = (fenced ?? indented?.replaceAll(/^ {4}/gm, '') ?? '').trim();
       const kind = language === 'sh' && code.startsWith('import ') ? 'js' : language;
       if (code.startsWith('$ ')) examples.push(...examplesTyped(code, line));

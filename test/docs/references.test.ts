@@ -10,6 +10,7 @@ import { DOCUMENT } from '../openapi/document.ts';
 import { examplesOf } from './examples.ts';
 import { PAGES, rowsUnder, textOf } from './pages.ts';
 import { PAGES_WITH_TABLES, pageWithTables } from './tables.ts';
+import { isTyped } from './typed-page.ts';
 
 const PROTOCOL = textOf('docs/protocol.md');
 const IN_SOURCES: Readonly<Record<string, unknown>> = { ...limits, LOG_UNREAD_BYTES_MAX };
@@ -19,7 +20,7 @@ const SAID: readonly (readonly [RegExp, number])[] = [
   [/A batch of 1 to ([\d,]+) messages/, limits.BATCH_MESSAGES_MAX],
   [/\(1 to (\d+) printable ASCII/, KEY_LENGTH_MAX],
   [/`linearizable` wait for (\d+) s/, limits.READ_WAIT_MS / 1000],
-  [/A comment comes every (\d+) s/, limits.TAIL_COMMENT_MS / 1000],
+  [/keep-alive comment every (\d+) s/, limits.TAIL_COMMENT_MS / 1000],
   [/a comment after (\d+) s without/, limits.HEALTH_COMMENT_MS / 1000],
 ];
 
@@ -99,38 +100,79 @@ describe('docs/recovery.md', () => {
   });
 });
 
-describe('README.md', () => {
-  it('has the figures of docs/benchmark.md', () => {
-    const measured = textOf('docs/benchmark.md').split('\n');
-    const all = rowsUnder('README.md', 'How fast it is');
-    const [rows, ofPrograms] = [all.slice(0, 4), all.slice(6)];
-    assert.deepEqual([rows.length, ofPrograms.length], [4, 2]);
-    for (const [, ...rates] of ofPrograms)
-      assert(measured.some((line) => rates.every((rate) => line.includes(`| ${rate} |`))));
-    for (const [name, rate = '', ratio = '', times = ''] of rows) {
-      const line = measured.find((one) => one.includes(`| ${rate} | ${ratio} (`));
-      assert(line !== undefined, `${name}: ${rate} and ${ratio} are not in docs/benchmark.md`);
-      const [, , , , , p50 = '', p99 = ''] = line.split('|').map((cell) => cell.trim());
-      assert.equal(times, `${rounded(p50)}, ${rounded(p99)}`, name);
+describe('docs/tutorial.md', () => {
+  const page = 'docs/tutorial.md';
+  const steps = textOf(page)
+    .split('\n## ')
+    .filter((section) => /^\d+\. /.test(section));
+
+  it('demonstrates each property of the log in a numbered step that shows its output', () => {
+    assert.deepEqual(
+      steps.map((step) => step.split('\n')[0]),
+      [
+        'Start a cluster',
+        'Write concern',
+        'Blocking replication',
+        'Retries and catch-up',
+        'Logging',
+        'Heartbeats',
+        'Quorum',
+        'Random errors',
+        'De-duplication',
+        'Eventual consistency',
+        'Total order',
+        'Master recovery',
+        'Stop the cluster',
+      ].map((title, index) => `${index + 1}. ${title}`),
+    );
+    for (const step of steps.slice(0, -1)) {
+      const examples = examplesOf(step);
+      assert(examples.every(isTyped), `the tests skip a command of step ${step}`);
+      assert(
+        examples.some(({ shown }) => shown.length > 0),
+        `no output in step ${step}`,
+      );
     }
   });
 
-  it('shows each property of the log by a command, and most of them before it says anything else', () => {
-    const [start = '', ...others] = textOf('README.md').split('\n## ').slice(1);
-    const titlesIn = (text: string) =>
-      [...text.matchAll(/^\| \*\*(.+?)\*\* <br> `/gm)].map(([, title]) => title);
-    assert.deepEqual(titlesIn(start), [
-      'write concern',
-      'blocking replication',
-      'retries',
-      'total order',
-      'each message on its way',
-      'heartbeats',
-      'read-only',
-      'catching up',
-    ]);
-    const faults = titlesIn(others.join());
-    assert.deepEqual(faults.slice(0, 2), ['random HTTP 500', 'de-duplication']);
+  it('maps each part of the course to commands that the linked steps run', () => {
+    const rows = rowsUnder(page, 'Course requirements');
+    assert.deepEqual(
+      [...new Set(rows.map(([part]) => part))],
+      ['Iteration 0', 'Iteration 1', 'Iteration 2', 'Iteration 3', 'Heartbeats', 'Quorum'],
+    );
+    for (const [, requirement, cell = ''] of rows) {
+      const [, number, command = ''] = /^\[step (\d+)\]\(#\1-.+\): `(.+)`$/.exec(cell) ?? [];
+      const examples = examplesOf(steps[Number(number) - 1] ?? '');
+      assert(
+        examples.some(({ text }) => text.includes(command)),
+        requirement,
+      );
+    }
+  });
+});
+
+describe('README.md', () => {
+  it('has the figures of docs/benchmark.md', () => {
+    const measured = textOf('docs/benchmark.md').split('\n');
+    const rows = rowsUnder('README.md', 'Performance');
+    assert.equal(rows.length, 4);
+    for (const [name, rate = '', ratio = '', ...times] of rows) {
+      const line = measured.find((one) => one.includes(`| ${rate} | ${ratio} (`));
+      assert(line !== undefined, `${name}: ${rate} and ${ratio} are not in docs/benchmark.md`);
+      const [, , , , , p50 = '', p99 = ''] = line.split('|').map((cell) => cell.trim());
+      assert.deepEqual(times, [rounded(p50), rounded(p99)], name);
+    }
+    const [, synced] = /`FSYNC=always`.* ([\d,]+) appends\/s/.exec(textOf('README.md')) ?? [];
+    assert(measured.some((line) => line.includes('`always`') && line.includes(` ${synced} |`)));
+  });
+
+  it('opens with a quick start that shows its output and names the self-check', () => {
+    const [, start = ''] = textOf('README.md').split('\n## ');
+    const examples = examplesOf(start);
+    assert.match(examples[0]?.text ?? '', /^make up\n/);
+    assert(examples.every((example) => isTyped(example) && example.shown.length > 0));
+    assert(start.includes('`make acceptance`'));
   });
 
   it('stays short enough for a visitor, and names the command that runs the tests', () => {

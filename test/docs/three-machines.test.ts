@@ -105,7 +105,7 @@ describe('docs/three-machines.md', () => {
     killed.child.kill('SIGKILL');
     await killed.ended;
     let output = '';
-    for (const args of callsUnder('Kill one')) output = await call(args);
+    for (const args of callsUnder('Test failover')) output = await call(args);
     const shown = examplesOf(PAGE).findLast((example) => example.shown.length > 0)?.shown;
     assert.deepEqual(output.trimEnd().split('\n'), shown);
     for (const { child, ended } of nodes) {
