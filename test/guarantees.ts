@@ -1,9 +1,10 @@
 /**
- * Which tests prove what the documentation guarantees: by section, each promise with its test. `test/docs/guarantees.test.ts`
- * checks that the test runs and can fail. What must hold whatever fails is in `test/simulator/invariant-ids.ts`.
+ * Maps each documented guarantee, by section, to the test that proves it.
+ * `test/docs/guarantees.test.ts` checks that each test runs and can fail. The invariants that hold
+ * under any failure are in `test/simulator/invariant-ids.ts`.
  */
 
-/** A promise, and `<file>: <name of the test>`. */
+/** Maps a guarantee to `<file>: <test name>`. */
 type Proofs = Readonly<Record<string, string>>;
 
 export const GUARANTEES: Readonly<Record<string, Proofs>> = {

@@ -1,4 +1,7 @@
-/** docs/architecture.md says what the sources say: which folder imports which, and that comments tell the rest. */
+/**
+ * Checks docs/architecture.md against the sources: the listed files and folders, and the rules for
+ * imports.
+ */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
@@ -7,23 +10,26 @@ import { ROOT, rowsUnder } from './pages.ts';
 
 const SOURCES = join(ROOT, 'src');
 const PAGE = 'docs/architecture.md';
-/** An import of a file: whether it is of types only, and the path. */
+/** Matches a relative import. Captures whether it is type-only, and its static or dynamic path. */
 const IMPORT =
   /^(?:import|export)( type)?\b(?:[^'";]*?\bfrom)? *'(\.[^']+)'|\bimport\( *'(\.[^']+)'/gm;
 
-/** Which rooms one room imports: values (and perhaps types), or only types. */
+/** The modules that one module imports: for values (and possibly types), or only for types. */
 interface Imports {
   readonly values: Set<string>;
   readonly types: Set<string>;
 }
 
-/** The room of a file below `src/`: a folder of `lib/`, or the file itself if it is an entry. */
+/**
+ * The module of a file under `src/`: its folder in `lib/`, or the file itself if it is an entry
+ * point.
+ */
 function roomOf(file: string): string {
   const [first = '', room = ''] = file.split('/');
   return first === 'lib' ? room : first;
 }
 
-/** The files that each file imports; `isType` if only for their types. */
+/** The imports of each source file. `isType` marks a type-only import. */
 function importsInSources(): Map<string, { readonly file: string; readonly isType: boolean }[]> {
   const files = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' });
   const scripts = files.filter((name) => /\.[jt]s$/.test(name));
@@ -32,7 +38,7 @@ function importsInSources(): Map<string, { readonly file: string; readonly isTyp
       const imports = readFileSync(join(SOURCES, file), 'utf8').matchAll(IMPORT);
       const all = [...imports].map(([, type, path, called]) => ({
         file: normalize(join(dirname(file), path ?? called ?? '')),
-        // A declaration file has nothing but types.
+        // A declaration file contains only types.
         isType: type !== undefined || file.endsWith('.d.ts'),
       }));
       return [file, all];
@@ -55,10 +61,10 @@ function importsOfRooms(): Map<string, Imports> {
   return rooms;
 }
 
-/** The names in code style of a cell. */
+/** The code spans in a table cell. */
 const namesIn = (cell = '') => [...cell.matchAll(/`([^`]+)`/g)].map(([, name = '']) => name);
 
-/** All that can be reached from `from` in one step or more. */
+/** The transitive closure of `next`, starting at `from`. */
 function reachedFrom(from: string, next: (at: string) => Iterable<string>): Set<string> {
   const found = new Set<string>(next(from));
   for (const at of found) for (const other of next(at)) found.add(other);
@@ -94,7 +100,7 @@ describe(PAGE, () => {
     for (const file of readdirSync(core, { recursive: true, encoding: 'utf8' })) {
       if (!file.endsWith('.ts')) continue;
       const text = readFileSync(join(core, file), 'utf8');
-      // A module of Node or a package: its name does not begin with a dot.
+      // The specifier of a Node module or a package does not start with a dot.
       assert.doesNotMatch(text, /^(?:(?:import|export|\}).* from|import) '[^.]/m, file);
     }
   });

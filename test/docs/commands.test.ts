@@ -1,6 +1,6 @@
 /**
- * Every example of the documentation runs as pasted, and prints what the page says. What cannot be typed in a test is listed
- * in `typed-page.ts` with the reason.
+ * Runs every example in the documentation as written, and checks the output that the page shows.
+ * `page-runner.ts` lists the examples that a test cannot run, with the reasons.
  */
 import { describe, it } from 'node:test';
 import { DEADLINE_MS } from '../support/wait.ts';
@@ -9,7 +9,9 @@ import { PAGES, textOf } from './pages.ts';
 import { isTyped, typePage } from './typed-page.ts';
 import type { ShellName } from './typed-shell.ts';
 
-/** The most particular shell has the page that most people paste from. */
+/**
+ * The pages that users paste from most run in zsh, which is the strictest shell about pasted text.
+ */
 const SHELLS: Readonly<Record<string, ShellName>> = {
   'README.md': 'zsh',
   'docs/tutorial.md': 'zsh',

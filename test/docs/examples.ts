@@ -1,37 +1,41 @@
 /**
- * The examples of a page: what a reader pastes, and what the page says comes of it. They are
+ * Extracts the examples from a Markdown page: the code that a user pastes, and its expected output.
+ * There are three forms:
  *
- * - blocks of code: commands if they are indented or ```sh, a program if ```js or ```python, or if it begins with an
- *   import. Another block directly below is the end of the output, in which `...` stands for anything;
- * - in earlier releases also indented blocks in which `$` is before each command, and the output below it;
- * - cells of tables that begin with commands. Each code in the column 'you see' is a part of the output.
+ * - Code blocks. Indented and ```sh blocks are commands; ```js and
+ *   ```python blocks, and blocks that start with an import, are programs. A block directly below is the end of the output, in which `...`
+ *   matches anything.
+ * - Transcripts (```console, or indented in earlier releases), with `$` before each command and its
+ *   output below.
+ * - Table cells that start with commands. In earlier releases, each code span in the column 'you
+ *   see' is part of the output.
  */
 
 export interface Example {
-  /** The number of its first line on the page. */
+  /** The line number on the page at which the example starts. */
   readonly line: number;
   readonly language: string;
   readonly text: string;
   /** The last lines of the output, if the page shows them. */
   shown: readonly string[];
-  /** Parts of the output, in their order. */
+  /** Fragments that the output must contain, in this order. */
   readonly parts: readonly string[];
 }
 
-/** A fenced block, an indented one, or the row of a table. */
+/** A fenced block, an indented block, or a table row. */
 const PIECE =
   /^```(?<language>\w*)\n(?<fenced>[\s\S]*?)^```\n|(?<=\n\n)(?<indented>(?: {4}.*\n|\n(?= {4}))+)|^\|(?<row>.*)\|\n/gm;
-/** Commands that print nothing, the last one perhaps with an output. */
+/** Consecutive `$` commands, followed by the output of the last one, if it is shown. */
 const TYPED = /((?:^\$ (?:.*\\\n)*.*\n+)+)((?:(?!\$ ).*\n)*)/gm;
-/** Codes at the beginning of a cell, below a title. */
+/** The code spans at the start of a cell, after an optional bold title. */
 const CODES = /^(?:\*\*[^*]+\*\* <br> )?((?:`[^`]+`(?: <br> )?)+)/;
-/** What tells a command from other codes. */
+/** Distinguishes a command from other code spans. */
 const COMMAND =
   /^(?:[A-Z\d_]+=\S* )*(?:curl|docker|fault|kubectl|make|node|npm|npx|post|replicated-log) /;
 
 const codesOf = (cell = '') => [...cell.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code);
 
-/** The examples of a block in which `$` is before each command. */
+/** Splits a transcript into examples, each of which ends with the output that is shown. */
 function examplesTyped(code: string, firstLine: number): Example[] {
   return [...`${code}\n`.matchAll(TYPED)].map(
     ({ 0: _, 1: commands = '', 2: output = '', index }) => ({
@@ -44,10 +48,10 @@ function examplesTyped(code: string, firstLine: number): Example[] {
   );
 }
 
-/** The examples of the text of a page, from top to bottom. */
+/** The examples in a page's text, from top to bottom. */
 export function examplesOf(text: string): Example[] {
   const examples: Example[] = [];
-  /** The piece before: where it ended, and its example. */
+  /** The end offset of the previous block, and its example. */
   let [end, above]: [number, Example | null] = [0, null];
   let head: string[] = [];
   for (const { 0: piece, index, groups = {} } of text.matchAll(PIECE)) {

@@ -1,6 +1,7 @@
 /**
- * Every guarantee can fail: `test/guarantees.ts` names a test of it, which `npm test` runs and which asserts something. And so
- * can the invariants of the simulator: it asserts each, and a planted bug breaks it (`make mutants` checks that).
+ * Checks that every documented guarantee is tested: `test/guarantees.ts` names a test that
+ * `npm test` runs and that asserts something. Likewise, the simulator asserts each of its
+ * invariants, and a planted bug violates each (verified by `make mutants`).
  */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
@@ -12,21 +13,21 @@ import { anchorsOf, textOf } from './pages.ts';
 
 const PAGE = 'docs/guarantees.md';
 const SIMULATOR = new URL('../simulator/', import.meta.url);
-/** A call that defines a test, with its name as the first argument. */
+/** Matches a call that defines a test, and captures the test's name. */
 const TEST_CALL = /^ *(?:it|itSees|test)\(\s*(['"`])((?:(?!\1).)*)\1/gm;
-/** What a name has from a variable, in its source. */
+/** A template placeholder in a test name. */
 const VARIABLE = /\$\{[^}]*\}/;
-/** What can fail a test: an assertion, or a wait with a deadline. */
+/** Code that can fail a test: an assertion, or a wait with a deadline. */
 const CAN_FAIL = /\bassert\b|\bwaitFor\(|\buntil\w*\(|\.waitFor\(/;
 const IS_LEFT_OUT = /\.(?:skip|todo)\(|\b(?:skip|todo): *(?:true|['"`])/;
 
-/** Whether a test has this name when it runs. */
+/** Whether the name in a test's source, which may contain placeholders, can expand to `name`. */
 function isNamed(source: string, name: string): boolean {
   const parts = source.split(VARIABLE).map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
   return new RegExp(`^${parts.join('.+')}$`).test(name);
 }
 
-/** The sources of the tests of this name, each from its name to the next test of the file. */
+/** The source of each test with this name, up to the next test in the file. */
 function testsNamed(source: string, name: string): string[] {
   const calls = [...source.matchAll(TEST_CALL)];
   return calls.flatMap(({ 2: found = '', index }, i) =>

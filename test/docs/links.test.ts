@@ -1,4 +1,4 @@
-/** Every link of the documentation names an existing file, and a heading in it. */
+/** Checks that every link in the documentation points to an existing file and heading. */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import { anchorsOf, PAGES, ROOT, textOf } from './pages.ts';
 
 const ALL = [...PAGES, 'CHANGELOG.md'];
-/** A file of the sources or the tests that is named in the text; `*` and `<...>` stand for something. */
+/** A repository path in a code span. Patterns with `*` or `<...>` do not match. */
 const NAMED_FILE = /`((?:src|test|deploy|bench|examples)\/[\w./-]+\.\w+)`/g;
 
 const withoutCode = (text: string) =>
@@ -15,7 +15,7 @@ const withoutCode = (text: string) =>
     .replace(/^ {4}.*$/gm, '')
     .replace(/`[^`\n]*`/g, 'code');
 
-/** The links of a page to files of the repository, as they are written. */
+/** A page's relative links, as written. */
 function linksOf(page: string): string[] {
   const links = [...withoutCode(textOf(page)).matchAll(/\]\(([^)\s]+)\)/g)];
   return links.map(([, link = '']) => link).filter((link) => !/^[a-z]+:/.test(link));

@@ -1,4 +1,4 @@
-/** The pages of the documentation, as the tests read them. */
+/** Helpers that read the documentation's Markdown pages. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
@@ -9,10 +9,10 @@ export const PAGES = [
   ...readdirSync(`${ROOT}docs`).flatMap((name) => (name.endsWith('.md') ? [`docs/${name}`] : [])),
 ];
 
-/** A file of the repository. */
+/** Reads a file by its path in the repository. */
 export const textOf = (path: string) => readFileSync(ROOT + path, 'utf8');
 
-/** The names of the headings of a page in links, as on GitHub. */
+/** The anchors of a page's headings, as GitHub generates them. */
 export function anchorsOf(page: string): string[] {
   const text = textOf(page).replace(/^```[\s\S]*?^```/gm, '');
   return [...text.matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
@@ -23,7 +23,7 @@ export function anchorsOf(page: string): string[] {
   );
 }
 
-/** The cells of the table under a heading of a page, without its head. */
+/** The cells of the table under a level-2 heading, without the header row. */
 export function rowsUnder(page: string, heading: string): string[][] {
   const [, section = ''] = textOf(page).split(`\n## ${heading}\n`);
   const [upToNext = ''] = section.split('\n## ');

@@ -1,4 +1,7 @@
-/** A checkout in which everything is there that the documentation names. */
+/**
+ * A temporary checkout with everything that the documentation's examples use: the CLI, the package
+ * and the Python client.
+ */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -18,14 +21,14 @@ interface Master {
 export class ReadersCheckout extends Checkout {
   readonly #port: number;
 
-  /** @param port where the master of its cluster will be */
+  /** @param port the port of the cluster's master */
   constructor(port: number) {
     super();
     this.#port = port;
     const cli = programOf('cli').command.map((word) => `'${word}'`);
     const file = join(this.path, 'bin/replicated-log');
     fs.writeFileSync(file, `#!/bin/sh\nexec ${cli.join(' ')} "$@"\n`, { mode: 0o755 });
-    // Nodes that are compiled already start twice as fast.
+    // Precompiled nodes start twice as fast.
     fs.unlinkSync(join(this.path, 'src'));
     fs.mkdirSync(join(this.path, 'src'));
     for (const name of fs.readdirSync(join(ROOT, 'src'))) {
@@ -35,7 +38,7 @@ export class ReadersCheckout extends Checkout {
       else fs.writeFileSync(file, `import '${programOf(entry as 'cli').command.at(-1)}';\n`);
     }
     fs.copyFileSync(join(ROOT, 'examples/log.py'), join(this.path, 'log.py'));
-    // Programs find the package by its name, as in a clone.
+    // Example programs import the package by name, as they can in a clone.
     fs.mkdirSync(join(this.path, 'dist'));
     const client = commandOf(join(ROOT, 'src/client.ts')).at(-1);
     fs.writeFileSync(join(this.path, 'dist/client.js'), `export * from '${client}';\n`);
@@ -46,7 +49,7 @@ export class ReadersCheckout extends Checkout {
     return { ...super.env, PORT_BASE: `${this.#port}`, REPLICATED_LOG_NODES: urls, NODES: urls };
   }
 
-  /** An example as a reader types it who has this cluster, and the package installed. */
+  /** Adapts an example to this checkout's ports and its installed CLI. */
   here(example: Example): Example {
     const here = (text: string) =>
       text
@@ -57,7 +60,7 @@ export class ReadersCheckout extends Checkout {
     return { ...example, text: here(text), shown: shown.map(here), parts: parts.map(here) };
   }
 
-  /** What is typed for an example, one by one. */
+  /** The shell commands that run an example. A program is written to a file first. */
   commandsOf({ language, text }: Example): string[] {
     if (language === 'sh') return text.split(/\n(?!\s|}|done\b)/);
     const [command, file] =
@@ -66,12 +69,12 @@ export class ReadersCheckout extends Checkout {
     return [`${command} ${file}`];
   }
 
-  /** Resolves when a client waits at the master. */
+  /** Resolves when an append is blocked on the master. */
   async someoneWaits(): Promise<void> {
     await waitFor('an append to wait', async () => ((await this.#master())?.waiting ?? 0) > 0);
   }
 
-  /** Resolves when the nodes are one cluster of three, and all is well. */
+  /** Resolves when the master reports `ok` with two secondaries. */
   async isWhole(): Promise<void> {
     await waitFor(
       'a master of two secondaries',
@@ -83,7 +86,7 @@ export class ReadersCheckout extends Checkout {
     );
   }
 
-  /** The health of the node that is the master. */
+  /** The `/health` response of the current master, if there is one. */
   async #master(): Promise<Master | undefined> {
     const answers = [0, 1, 2].map(async (index) => {
       const answer = await fetch(`http://127.0.0.1:${this.#port + index}/health`);

@@ -1,4 +1,7 @@
-/** What the documentation repeats of the sources: tables, routes, and the commands of make and npm. */
+/**
+ * Checks the facts that the documentation repeats from elsewhere: tables, routes, limits, commands
+ * and benchmark figures.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { KEY_LENGTH_MAX } from '../../src/lib/core/log/idempotency.ts';
@@ -15,7 +18,7 @@ import { isTyped } from './typed-page.ts';
 const PROTOCOL = textOf('docs/protocol.md');
 const IN_SOURCES: Readonly<Record<string, unknown>> = { ...limits, LOG_UNREAD_BYTES_MAX };
 const UNITS = { '': 1, ms: 1, s: 1000, KiB: 1024, MiB: 1024 ** 2 };
-/** Limits that stand in sentences. */
+/** Limits that appear in sentences instead of the table. */
 const SAID: readonly (readonly [RegExp, number])[] = [
   [/A batch of 1 to ([\d,]+) messages/, limits.BATCH_MESSAGES_MAX],
   [/\(1 to (\d+) printable ASCII/, KEY_LENGTH_MAX],
@@ -49,7 +52,7 @@ describe('docs/protocol.md', () => {
 
   for (const path of Object.keys(DOCUMENT.paths)) {
     it(`names ${path}`, () => {
-      // What stands for a parameter is one segment of the path.
+      // A path parameter matches one path segment.
       const pattern = path.replace('.', '\\.').replace(/\{\w+\}/, '(?:\\w+|$&)');
       assert.match(
         PROTOCOL.replaceAll(/\$[MS]\b/g, ' '),
@@ -182,7 +185,7 @@ describe('README.md', () => {
   });
 });
 
-/** A time with two significant digits. */
+/** Rounds a time to two significant digits. */
 function rounded(ms: string): string {
   return String(Number(Number(ms).toPrecision(2)));
 }

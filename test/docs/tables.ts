@@ -1,4 +1,4 @@
-/** The tables of the documentation that repeat tables of the sources. `npm run tables` writes them. */
+/** The documentation tables that are generated from the sources. `npm run tables` writes them. */
 import { TIMER_MS_MAX } from '../../src/lib/http/limits.ts';
 import { meaningOf, type Setting, shownFallback } from '../../src/lib/runtime/setting.ts';
 import { SECTIONS } from '../../src/lib/runtime/settings.ts';
@@ -6,13 +6,16 @@ import { textOf } from './pages.ts';
 
 type Row = readonly (string | number)[];
 
-/** The rows for each setting, by the headings of their sections. */
+/** The table rows of the settings, grouped by section heading. */
 const rowsOf = (row: (name: string, setting: Setting<unknown>) => Row[]) =>
   Object.entries(SECTIONS).map(([title, settings]) => {
     return [title, Object.entries(settings).flatMap(([name, one]) => row(name, one))] as const;
   });
 
-/** The default of a setting, and its range if that ends before what any timer or number allows. */
+/**
+ * A setting's default, and its range unless the upper bound is only the maximum of a timer or an
+ * integer.
+ */
 function valuesOf(setting: Setting<unknown>): string {
   const { range } = setting;
   const isShown = range && ![TIMER_MS_MAX, Number.MAX_SAFE_INTEGER].includes(range[1]);
@@ -28,7 +31,7 @@ const TABLES: Readonly<Record<string, readonly (readonly [heading: string, rows:
 
 export const PAGES_WITH_TABLES = Object.keys(TABLES);
 
-/** A page as it is, and as it is with the rows of the sources. */
+/** A page's current text, and its text with regenerated tables. */
 export function pageWithTables(page: string): { readonly is: string; readonly should: string } {
   const is = textOf(page);
   const should = (TABLES[page] ?? []).reduce((text, [heading, rows]) => {

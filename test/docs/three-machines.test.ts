@@ -1,6 +1,7 @@
 /**
- * docs/three-machines.md leads to a cluster that outlives one machine: nodes run here by its unit, with its variables, and
- * what it types is typed. Only the addresses, the directories and the secret are others.
+ * Checks that docs/three-machines.md yields a cluster that survives the loss of one machine. The
+ * nodes run with the page's systemd command and variables, and the test runs the page's commands.
+ * Only addresses, directories and the secret differ.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -23,7 +24,7 @@ const [VARIABLES = '', UNIT = ''] = [...PAGE.matchAll(/^```ini\n([\s\S]*?)^```/g
 );
 const [, START = ''] = /^ExecStart=replicated-log (.*)$/m.exec(UNIT) ?? [];
 
-/** The arguments of each call of the command in the examples below a heading. */
+/** The arguments of each `replicated-log` command in the examples under a heading. */
 function callsUnder(heading: string): string[][] {
   const [, section = ''] = PAGE.split(`\n## ${heading}\n`);
   const [upToNext = ''] = section.split('\n## ');
@@ -34,7 +35,7 @@ function callsUnder(heading: string): string[][] {
   });
 }
 
-/** The variables of a member, from a file as the page has it. */
+/** A member's environment: the page's env file, with `changes` applied. */
 function variablesOf(id: string, folder: string, changes: readonly [string, string][]) {
   const path = join(folder, `${id}.env`);
   const changed = changes.reduce((text, [from, to]) => {
@@ -57,7 +58,7 @@ describe('docs/three-machines.md', () => {
   it('has a unit that systemd takes', (t) => {
     if (spawnSync('systemd-analyze', ['--version']).status !== 0) return t.skip('no systemd here');
     const path = join(folder, 'replicated-log.service');
-    // The command is not installed here.
+    // `replicated-log` is not installed here, and systemd checks that the executable exists.
     fs.writeFileSync(path, UNIT.replace('=replicated-log ', `=${process.execPath} `));
     execFileSync('systemd-analyze', ['verify', path], { stdio: 'pipe' });
     const [, file = ''] = /^EnvironmentFile=(.*)$/m.exec(UNIT) ?? [];

@@ -1,4 +1,4 @@
-/** Types the examples of a page into one shell, from top to bottom, as its reader would. */
+/** Runs a page's examples from top to bottom in one shell, as a user would. */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,7 +8,7 @@ import { type Example, examplesOf } from './examples.ts';
 import { ReadersCheckout } from './readers-checkout.ts';
 import { isInstalled, type ShellName, TypedShell } from './typed-shell.ts';
 
-/** What cannot be typed in a test, of any release, and why. */
+/** Examples, from any release, that a test cannot run, each with the reason. */
 const NOT_TYPED: readonly [RegExp, string][] = [
   [/\b(?:docker|kubectl|make (?:image|swarm))\b/, 'it needs an engine; `make swarm-check` has one'],
   [/^npx tsx examples/, 'test/client/examples.test.ts runs them'],
@@ -35,7 +35,7 @@ const NOT_TYPED: readonly [RegExp, string][] = [
 
 const LONE_SECONDARY = `PORT=$((PORT_BASE + 1)) node --import tsx src/secondary.ts &
 until curl -s 127.0.0.1:$((PORT_BASE + 1))/livez; do sleep 0.1; done`;
-/** What a page expects to be there, by the example that needs it. */
+/** Setup commands that a page takes for granted, by the example that needs them. */
 const BEFORE: readonly [RegExp, string][] = [
   [/^(?:replicated-log|npx .*) demo/, 'make down'],
   [/^M=/, 'make up'],
@@ -47,7 +47,7 @@ const BEFORE: readonly [RegExp, string][] = [
   [/<lines.txt/, 'echo Hello >lines.txt'],
 ];
 
-/** What goes on until it is stopped: it follows something, or is a node. */
+/** Examples that run until they are stopped: tails, watchers and nodes. */
 const LASTING: readonly RegExp[] = [
   /^for (?:await|\w+ in log\.follow)/m,
   /^curl .*-N | --watch/m,
@@ -55,19 +55,24 @@ const LASTING: readonly RegExp[] = [
   /\bsrc\/(?:master|secondary)\.ts(?: &)?$/m,
 ];
 const isLasting = (text: string) => LASTING.some((pattern) => pattern.test(text));
-/** Changes nothing, so it can be typed until it prints what the page says. */
+/** A command without side effects, which can be repeated until it prints the expected output. */
 const QUESTION = /^(?:health|curl (?:-s )?\S+)$/;
 
-/** Whether this is what the page shows. Nothing is refused unless the page says so. */
+/**
+ * Whether the output matches the page. A problem response is a mismatch unless the page shows a
+ * 503.
+ */
 function isAsShown({ text, shown, parts }: Example, lines: readonly string[]): boolean {
   const output = lines.join('\n');
   const isRefused = /^\{"type":"\/problems\//m.test(output);
   if (isRefused && !/503/.test([...shown, ...parts].join())) return false;
   if (output === '' && isLasting(text)) return false;
-  // Many programs expect data in every event, so none comes without while there are messages.
+  // Many SSE clients expect `data` in every event, so the first event must have it if the log has
+  // messages.
   const [first = ''] = output.split('\n\n');
   if (/event-stream'(?!.*last=0)/.test(text) && !/^data: /m.test(first)) return false;
-  // A request that waited is answered before or after the command that ends its wait.
+  // A blocked append may print its response before or after the output of the command that unblocks
+  // it.
   const ordered = (some: readonly string[]) => (/^make start/.test(text) ? some.toSorted() : some);
   const last = ordered(lines.slice(-shown.length));
   return (
@@ -76,13 +81,13 @@ function isAsShown({ text, shown, parts }: Example, lines: readonly string[]): b
   );
 }
 
-/** Whether a text is as the page shows it, where `...` stands for anything. */
+/** Whether `text` matches `shown`, in which `...` matches anything. */
 function isLike(text = '', shown: string): boolean {
   const pieces = shown.split('...').map((piece) => piece.replace(/[^\w\s]/g, '\\$&'));
   return new RegExp(`^${pieces.join('.*')}$`, 's').test(text);
 }
 
-/** Types an example, and waits until all is printed that the page shows. */
+/** Runs an example, and waits until it has printed the output that the page shows. */
 async function follow(example: Example, shell: TypedShell, checkout: ReadersCheckout) {
   const lasts = (command: string) => isLasting(example.language === 'sh' ? command : example.text);
   const printed: string[] = [];
@@ -105,21 +110,23 @@ async function follow(example: Example, shell: TypedShell, checkout: ReadersChec
     await sleep(pauseMs);
     if (QUESTION.test(last)) await shell.type(last);
   }
-  // A demo goes on for the examples that follow.
+  // Stop a long-running last command. A demo that an earlier command started keeps running for the
+  // next examples.
   if (lasts(last)) await shell.type('eval "kill $started; wait $started"');
   await shell.type('started=');
 }
 
-/** Whether a test can type it here. */
+/** Whether a test can run the example on this machine. */
 export function isTyped({ language, text }: Example): boolean {
   if (language === 'python' && !isInstalled('python3')) return false;
   return !NOT_TYPED.some(([pattern]) => pattern.test(text));
 }
 
 /**
- * Types what can be typed of the text of a page.
+ * Runs the runnable examples in a page's text.
  *
- * @param judge gets each example, and what types it, which fails unless all is printed that the page shows
+ * @param check receives each example and a function that runs it, which rejects unless the output
+ *   matches the page
  */
 export async function typePage(
   t: TestContext,

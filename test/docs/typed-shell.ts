@@ -1,15 +1,15 @@
-/** A shell in a checkout of its own, into which a test types what a reader of the documentation would. */
+/** An interactive shell in which a test runs commands as a user of the documentation would. */
 import { type ChildProcess, type SpawnOptions, spawn, spawnSync } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { TestContext } from 'node:test';
 import { DEADLINE_MS } from '../support/wait.ts';
 
-/** Interactive, and without anybody's settings: zsh takes no comments then. */
+/** Interactive, and without startup files. In this mode zsh does not accept `#` comments. */
 const OPTIONS = { sh: ['-i'], bash: ['--norc', '-i'], zsh: ['-f', '-i'] };
 export type ShellName = keyof typeof OPTIONS;
 
 const END = 'end-of-command';
-/** A command may start three nodes, on a machine that has other things to do. */
+/** A command may start three nodes on a busy machine. */
 const COMMAND_MS_MAX = 3 * DEADLINE_MS;
 
 export const isInstalled = (shell: ShellName | 'python3') =>
@@ -21,10 +21,10 @@ export class TypedShell {
   #ended = (_status: number) => {};
 
   constructor(t: TestContext, shell: ShellName, cwd: string, env: NodeJS.ProcessEnv) {
-    // Detached, it leaves the terminal of the tests alone.
+    // Detached, so that the shell does not take over the test runner's terminal.
     const apart = { detached: true, stdio: ['pipe', 'pipe', 'ignore'] } satisfies SpawnOptions;
     this.#child = spawn(shell, OPTIONS[shell], { cwd, env, ...apart });
-    // With what it has started and nobody has stopped.
+    // Kill the whole process group, including background jobs that are still running.
     t.after(() => process.kill(-(this.#child.pid as number), 'SIGKILL'));
     createInterface({ input: this.#child.stdout as NodeJS.ReadableStream }).on('line', (line) => {
       if (line.startsWith(END)) this.#ended(Number(line.slice(END.length)));
@@ -32,12 +32,12 @@ export class TypedShell {
     });
   }
 
-  /** What was printed since the last command began; more may come of those in the background. */
+  /** The output since the last command started. Background jobs may add more. */
   get lines(): readonly string[] {
     return this.#lines;
   }
 
-  /** Resolves with the exit status. */
+  /** Runs a command, and resolves with its exit status. */
   type(command: string): Promise<number> {
     this.#lines = [];
     return new Promise((resolve, reject) => {

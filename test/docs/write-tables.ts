@@ -1,4 +1,4 @@
-/** `npm run tables`: writes the tables of the documentation that repeat tables of the sources. */
+/** `npm run tables`: regenerates the documentation tables that are derived from the sources. */
 import { writeFileSync } from 'node:fs';
 import { PAGES_WITH_TABLES, pageWithTables } from './tables.ts';
 
