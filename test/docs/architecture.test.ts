@@ -76,14 +76,14 @@ const FILES = importsInSources();
 describe(PAGE, () => {
   const rooms = importsOfRooms();
 
-  it('has a line for every file and folder of the core', () => {
+  it('lists every file and folder of the core', () => {
     const listed = rowsUnder(PAGE, 'The core').flatMap(([names]) => namesIn(names));
     const entries = readdirSync(join(SOURCES, 'lib/core'), { withFileTypes: true });
     const names = entries.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name));
     assert.deepEqual(listed.sort(), names.sort());
   });
 
-  it('has every folder, and each imports only from those above it', () => {
+  it('lists every folder, and each folder imports only from those listed above it', () => {
     const listed = rowsUnder(PAGE, 'The folders').flatMap(([names]) =>
       namesIn(names).map((name) => name.replace('/', '')),
     );
@@ -95,7 +95,7 @@ describe(PAGE, () => {
     assert.deepEqual(rooms.get('page')?.values, new Set());
   });
 
-  it('is right that the core imports nothing but itself', () => {
+  it('the core imports no Node module and no package', () => {
     const core = join(SOURCES, 'lib/core');
     for (const file of readdirSync(core, { recursive: true, encoding: 'utf8' })) {
       if (!file.endsWith('.ts')) continue;
@@ -105,12 +105,13 @@ describe(PAGE, () => {
     }
   });
 
-  it('is right that no file needs itself through others, not even for a type', () => {
+  it('the sources have no import cycle, including type-only imports', () => {
     const next = (file: string) => (FILES.get(file) ?? []).map((one) => one.file);
-    for (const file of FILES.keys()) assert(!reachedFrom(file, next).has(file), `${file} does`);
+    for (const file of FILES.keys())
+      assert(!reachedFrom(file, next).has(file), `${file} is part of an import cycle`);
   });
 
-  it('is right that every file opens with its idea', () => {
+  it('every source file starts with a doc comment', () => {
     const files = readdirSync(join(SOURCES, 'lib'), { recursive: true, encoding: 'utf8' });
     for (const file of files.filter((name) => name.endsWith('.ts'))) {
       const text = readFileSync(join(SOURCES, 'lib', file), 'utf8');

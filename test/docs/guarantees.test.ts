@@ -38,17 +38,18 @@ function testsNamed(source: string, name: string): string[] {
 describe('the guarantees', () => {
   const proofs = Object.values(GUARANTEES).flatMap((section) => Object.entries(section));
 
-  it('are those of sections of the documentation, and each section of their page has some', () => {
+  it('belong to existing sections, and every section of docs/guarantees.md has some', () => {
     for (const section of Object.keys(GUARANTEES)) {
       const [page = '', anchor = ''] = section.split('#');
-      assert(anchorsOf(page).includes(anchor), `there is no ${section}`);
+      assert(anchorsOf(page).includes(anchor), `${section} does not exist`);
     }
     const promised = anchorsOf(PAGE).slice(1, -1);
     assert.equal(anchorsOf(PAGE).at(-1), 'what-is-not-promised');
-    for (const anchor of promised) assert(`${PAGE}#${anchor}` in GUARANTEES, `${anchor} has none`);
+    for (const anchor of promised)
+      assert(`${PAGE}#${anchor}` in GUARANTEES, `${anchor} has no tested guarantee`);
   });
 
-  it('have tests that the command for tests runs', () => {
+  it('name test files that `npm test` runs', () => {
     assert(proofs.length > 50, `${proofs.length} guarantees`);
     const command: string = JSON.parse(textOf('package.json')).scripts.test;
     assert.match(command, / test\/run\.mjs$/);
@@ -61,7 +62,10 @@ describe('the guarantees', () => {
       const [, file = '', name = ''] = /^([^:]+): (.+)$/.exec(test) ?? [];
       const source = textOf(file);
       const [found = '', ...others] = testsNamed(source, name);
-      assert(found !== '' && others.length === 0, `${file} has one test '${name}'`);
+      assert(
+        found !== '' && others.length === 0,
+        `${file} must have exactly one test named '${name}'`,
+      );
       assert.match(found, CAN_FAIL);
       assert.doesNotMatch(source.replace(/\bt\.skip\(/g, ''), /\b(?:describe|it)\.(?:skip|todo)\(/);
       assert.doesNotMatch(found, IS_LEFT_OUT);
@@ -75,11 +79,11 @@ describe('the invariants of the simulator', () => {
   );
   const simulator = files.map((file) => textOf(`test/simulator/${file}`)).join('\n');
   for (const id of Object.keys(INVARIANTS) as InvariantId[]) {
-    it(`are asserted, and a planted bug breaks each: ${id}`, () => {
+    it(`are asserted, and violated by a planted bug: ${id}`, () => {
       assert.match(simulator, new RegExp(`\\bmust(?:Equal)?\\(\\s*'${id}',`));
       assert(
         MUTANTS.some(({ breaks }) => breaks.includes(id)),
-        'no planted bug breaks it',
+        'no planted bug violates this invariant',
       );
     });
   }

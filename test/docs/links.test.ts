@@ -23,26 +23,26 @@ function linksOf(page: string): string[] {
 
 describe('the documentation', () => {
   for (const page of ALL) {
-    it(`has no link in ${page} that leads nowhere`, () => {
+    it(`has no broken link in ${page}`, () => {
       for (const link of linksOf(page)) {
         const [path = '', anchor] = link.split('#');
         const target = path === '' ? page : normalize(join(dirname(page), path));
-        assert(existsSync(join(ROOT, target)), `${link}: there is no ${target}`);
+        assert(existsSync(join(ROOT, target)), `${link}: ${target} does not exist`);
         if (anchor === undefined) continue;
         assert(anchorsOf(target).includes(anchor), `${link}: ${target} has no such heading`);
       }
     });
 
     if (page !== 'CHANGELOG.md') {
-      it(`names no file in ${page} that is not there`, () => {
+      it(`names only existing files in ${page}`, () => {
         for (const [, path = ''] of textOf(page).matchAll(NAMED_FILE)) {
-          assert(existsSync(join(ROOT, path)), `there is no ${path}`);
+          assert(existsSync(join(ROOT, path)), `${path} does not exist`);
         }
       });
     }
   }
 
-  it('is listed in README.md, every page of it', () => {
+  it('has every page under docs/ linked from README.md', () => {
     const listed = linksOf('README.md');
     for (const page of PAGES) assert(!page.startsWith('docs/') || listed.includes(page), page);
   });

@@ -77,7 +77,7 @@ export class ReadersCheckout extends Checkout {
   /** Resolves when the master reports `ok` with two secondaries. */
   async isWhole(): Promise<void> {
     await waitFor(
-      'a master of two secondaries',
+      'a healthy master with two secondaries',
       async () => {
         const master = await this.#master();
         return master?.status === 'ok' && master.secondaries.length === 2;

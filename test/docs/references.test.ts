@@ -27,9 +27,9 @@ const SAID: readonly (readonly [RegExp, number])[] = [
   [/a comment after (\d+) s without/, limits.HEALTH_COMMENT_MS / 1000],
 ];
 
-describe('the tables that repeat tables of the sources', () => {
+describe('the generated tables', () => {
   for (const page of PAGES_WITH_TABLES) {
-    it(`are the same in ${page}`, () => {
+    it(`are up to date in ${page}`, () => {
       const { is, should } = pageWithTables(page);
       assert.equal(is, should, 'run `npm run tables`');
     });
@@ -37,7 +37,7 @@ describe('the tables that repeat tables of the sources', () => {
 });
 
 describe('docs/protocol.md', () => {
-  it('has a line for every problem, with its status', () => {
+  it('lists every problem type with its status', () => {
     const [, section = ''] = PROTOCOL.split('\n## Problems\n');
     const rows = (section.split('\n#')[0] ?? '').matchAll(/^\| (\d{3}[^|]*) \| ([^|]*) \|/gm);
     const listed = [...rows].flatMap(([, statuses = '', names = '']) => {
@@ -51,7 +51,7 @@ describe('docs/protocol.md', () => {
   });
 
   for (const path of Object.keys(DOCUMENT.paths)) {
-    it(`names ${path}`, () => {
+    it(`mentions ${path}`, () => {
       // A path parameter matches one path segment.
       const pattern = path.replace('.', '\\.').replace(/\{\w+\}/, '(?:\\w+|$&)');
       assert.match(
@@ -61,7 +61,7 @@ describe('docs/protocol.md', () => {
     });
   }
 
-  it('has the limits of the sources', () => {
+  it('states the same limits as the sources', () => {
     const rows = [...PROTOCOL.matchAll(/^\| `([A-Z_]+)` \| ([0-9,]+) ?([a-zA-Z]*) \|/gm)];
     assert(rows.length > 10);
     for (const [, name = '', digits = '', unit = ''] of rows) {
@@ -74,11 +74,11 @@ describe('docs/protocol.md', () => {
   });
 });
 
-describe('the commands of make and npm', () => {
+describe('the make targets and npm scripts', () => {
   const targets = [...textOf('Makefile').matchAll(/^([a-z-]+):/gm)].map(([, name]) => name);
   const { scripts } = JSON.parse(textOf('package.json'));
   for (const page of PAGES) {
-    it(`are there if ${page} names them`, () => {
+    it(`that ${page} mentions exist`, () => {
       const spans = [...textOf(page).matchAll(/`([^`\n]+)`/g)].map(([, code = '']) => code);
       for (const code of [...spans, ...examplesOf(textOf(page)).map(({ text }) => text)]) {
         for (const [, names = ''] of code.matchAll(/(?<![\w-])make((?: [a-z][a-z-]*)+)/g)) {
@@ -92,7 +92,7 @@ describe('the commands of make and npm', () => {
 });
 
 describe('docs/recovery.md', () => {
-  it('has the reason for which its master waits', () => {
+  it('quotes the exact `reason` of a master that waits for s2', () => {
     const [, text = ''] = /^```text\n(.*)\n```$/m.exec(textOf('docs/recovery.md')) ?? [];
     const members = [
       { id: 'master', state: 'answered', logId: null, isComplete: false },
@@ -156,7 +156,7 @@ describe('docs/tutorial.md', () => {
 });
 
 describe('README.md', () => {
-  it('has the figures of docs/benchmark.md', () => {
+  it('quotes the same figures as docs/benchmark.md', () => {
     const measured = textOf('docs/benchmark.md').split('\n');
     const rows = rowsUnder('README.md', 'Performance');
     assert.equal(rows.length, 4);
@@ -178,7 +178,7 @@ describe('README.md', () => {
     assert(start.includes('`make acceptance`'));
   });
 
-  it('stays short enough for a visitor, and names the command that runs the tests', () => {
+  it('has at most 150 lines, and mentions `make test`', () => {
     const text = textOf('README.md');
     assert(text.split('\n').length <= 150);
     assert(text.includes('`make test`'));

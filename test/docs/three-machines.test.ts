@@ -39,7 +39,7 @@ function callsUnder(heading: string): string[][] {
 function variablesOf(id: string, folder: string, changes: readonly [string, string][]) {
   const path = join(folder, `${id}.env`);
   const changed = changes.reduce((text, [from, to]) => {
-    assert(text.includes(from), `the page has no ${from}`);
+    assert(text.includes(from), `the page does not contain ${from}`);
     return text.replaceAll(from, to);
   }, VARIABLES);
   fs.writeFileSync(path, changed);
@@ -55,8 +55,9 @@ describe('docs/three-machines.md', () => {
   const folder = fs.mkdtempSync(join(tmpdir(), 'three-machines-'));
   after(() => fs.rmSync(folder, { recursive: true }));
 
-  it('has a unit that systemd takes', (t) => {
-    if (spawnSync('systemd-analyze', ['--version']).status !== 0) return t.skip('no systemd here');
+  it('has a unit file that passes systemd-analyze verify', (t) => {
+    if (spawnSync('systemd-analyze', ['--version']).status !== 0)
+      return t.skip('systemd is not installed');
     const path = join(folder, 'replicated-log.service');
     // `replicated-log` is not installed here, and systemd checks that the executable exists.
     fs.writeFileSync(path, UNIT.replace('=replicated-log ', `=${process.execPath} `));
@@ -67,13 +68,13 @@ describe('docs/three-machines.md', () => {
     assert.match(VARIABLES, new RegExp(`^DATA_DIR=/var/lib/${state}$`, 'm'));
   });
 
-  it('has a secret that no node takes', async (t) => {
+  it('has a placeholder token that makes a node exit with 78', async (t) => {
     const { code, errors } = await startNode(t, variablesOf('a', folder, [])).ended;
     assert.equal(code, 78);
     assert.match(errors, /^configuration: CLUSTER_TOKEN .*\n$/);
   });
 
-  it('starts a cluster that goes on without its master', {
+  it('starts a cluster that accepts appends after its master is killed', {
     timeout: 5 * DEADLINE_MS,
   }, async (t) => {
     const port = await freePorts(3);
@@ -93,12 +94,16 @@ describe('docs/three-machines.md', () => {
       ),
     );
     const call = (args: readonly string[]) => runCommand(t, urls, args).succeeded();
-    const master = await waitFor('a master that all follow', async () => {
+    const master = await waitFor('a healthy cluster with a master', async () => {
       const { code, output } = await runCommand(t, urls, ['health']).ended;
       return code === 0 && /^ok: /m.test(output) && /^(\w) +master /m.exec(output)?.[1];
     });
     for (const { output } of nodes) {
-      assert.match(output, /"listening","url":"http:\/\/0\.0\.0\.0:/, 'other machines reach it');
+      assert.match(
+        output,
+        /"listening","url":"http:\/\/0\.0\.0\.0:/,
+        'the node listens on all interfaces',
+      );
     }
     for (const args of callsUnder('Start')) await call(args);
 

@@ -10,7 +10,10 @@ import { isInstalled, type ShellName, TypedShell } from './typed-shell.ts';
 
 /** Examples, from any release, that a test cannot run, each with the reason. */
 const NOT_TYPED: readonly [RegExp, string][] = [
-  [/\b(?:docker|kubectl|make (?:image|swarm))\b/, 'it needs an engine; `make swarm-check` has one'],
+  [
+    /\b(?:docker|kubectl|make (?:image|swarm))\b/,
+    'it needs a container engine; `make swarm-check` covers it',
+  ],
   [/^npx tsx examples/, 'test/client/examples.test.ts runs them'],
   [
     /install .*\.tgz\b|^npx -p /,
@@ -18,19 +21,19 @@ const NOT_TYPED: readonly [RegExp, string][] = [
   ],
   [
     /^make (?:acceptance|bench|bun|chaos|failover-check|fuzz|membership-check|mutants|promises|simulate|streams-check|worlds)|--test /,
-    'a test itself',
+    'it is a test itself',
   ],
-  [/^replicated-log append -$/, 'a changelog names it; it would wait for the end of stdin'],
-  [/^prom/, 'test/deploy/monitoring.test.ts does it where Prometheus is installed'],
+  [/^replicated-log append -$/, 'a changelog only mentions it; it would wait for the end of stdin'],
+  [/^prom/, 'test/deploy/monitoring.test.ts runs it where Prometheus is installed'],
   [/\/\/(?!127\.0\.0\.1|localhost)\w|(?<![\d.])(?!127\.)(?:\d+\.){3}\d/, 'it names other machines'],
   [
     /^sudo |^replicated-log append World\nreplicated-log read$/,
-    'it is for three machines; test/docs/three-machines.test.ts has them',
+    'it needs three machines; test/docs/three-machines.test.ts covers it',
   ],
-  [/acceptLoss/, 'it needs two lost disks; test/processes/elections-disks.test.ts has them'],
-  [/\/members\/\w/, 'it needs a reader; test/openapi/members.test.ts has one'],
-  [/make logs \| .*seq=[789]/, 'it shows the lines of one run, with their times'],
-  [/^(?:[-{]|id: |proxy_|s2 does |a master and )/, 'it is no command'],
+  [/acceptLoss/, 'it needs two lost disks; test/processes/elections-disks.test.ts covers it'],
+  [/\/members\/\w/, 'it needs a read replica; test/openapi/members.test.ts covers it'],
+  [/make logs \| .*seq=[789]/, 'it shows the log of one particular run, with timestamps'],
+  [/^(?:[-{]|id: |proxy_|s2 does |a master and )/, 'it is not a command'],
 ];
 
 const LONE_SECONDARY = `PORT=$((PORT_BASE + 1)) node --import tsx src/secondary.ts &

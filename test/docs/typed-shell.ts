@@ -41,7 +41,7 @@ export class TypedShell {
   type(command: string): Promise<number> {
     this.#lines = [];
     return new Promise((resolve, reject) => {
-      const endless = new Error(`${command}\ndoes not end`);
+      const endless = new Error(`${command}\ntimed out`);
       const timer = setTimeout(reject, COMMAND_MS_MAX, endless);
       this.#ended = (status) => {
         clearTimeout(timer);
