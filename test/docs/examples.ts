@@ -2,11 +2,11 @@
  * Extracts the examples from a Markdown page: the code that a user pastes, and its expected output.
  * There are three forms:
  *
- * - Code blocks. Indented and ```sh blocks are commands; ```js and
- *   ```python blocks, and blocks that start with an import, are programs. A block directly below is the end of the output, in which `...`
- *   matches anything.
- * - Transcripts (```console, or indented in earlier releases), with `$` before each command and its
- *   output below.
+ * - Code blocks. Indented and `sh` blocks are commands; `js` and `python` blocks, and blocks that
+ *   start with an import, are programs. A block directly below is the end of the output, in which
+ *   `...` matches anything.
+ * - Transcripts (`console` blocks, or indented in earlier releases), with `$` before each command
+ *   and its output below.
  * - Table cells that start with commands. In earlier releases, each code span in the column 'you
  *   see' is part of the output.
  */
