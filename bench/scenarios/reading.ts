@@ -87,7 +87,7 @@ async function appends({ load }: Context, target: Target): Promise<Table> {
   const kind = { kind: target.kind, variant: 'nobody reads' };
   const targets = [
     { ...target, ...kind },
-    { ...target, variant: 'one reads on and on', beside: () => readAll(target.port, PATH) },
+    { ...target, variant: 'one reads on and on', background: () => readAll(target.port, PATH) },
   ];
   const rounds = await alternate(load, targets, settings.times);
   const title = 'appends of 100 bytes, w=1, 16 connections, while the log is read from the master';

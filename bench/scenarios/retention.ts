@@ -82,7 +82,7 @@ async function manyMessages(): Promise<Outcome> {
     title: 'the longest event loop pause of each node during the load, in ms',
     columns: ['', ...Object.keys(pids)],
     rows: [
-      ['in all', ...pauses.map(({ all }) => all)],
+      ['in all', ...pauses.map(({ total }) => total)],
       ['without waiting for a core', ...pauses.map(({ own }) => own)],
     ],
   };

@@ -15,7 +15,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 const ISOLATED_MS = 5000;
 const POLL_MS = 250;
 /** The `detail` of `/readyz` before the first contact; see `lack` in src/lib/core/node.ts. */
-const NO_MASTER_YET = 'no master has been heard since this node started';
+const NO_MASTER_YET = 'no contact with a master since this node started';
 
 const { PORT: port, TLS_CERT_FILE: certificate } = process.env;
 

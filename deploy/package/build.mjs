@@ -54,8 +54,8 @@ async function build() {
   fs.writeFileSync(join(TYPES, 'package.json'), '{ "type": "commonjs" }\n');
   fs.cpSync('src/lib/api/openapi.json', 'dist/lib/api/openapi.json');
   const isServed = (/** @type {string} */ path) => !/\.(json|ts)$/.test(path);
-  fs.cpSync('src/lib/page', 'dist/lib/page', { recursive: true, filter: isServed });
-  await removeComments('dist/lib/page');
+  fs.cpSync('src/lib/page', 'dist/lib/ui', { recursive: true, filter: isServed });
+  await removeComments('dist/lib/ui');
   const { build: bundle } = await import('esbuild');
   await bundle({
     entryPoints: ['dist/client.js'],
@@ -92,7 +92,7 @@ function keepTypesOf(entry) {
  */
 async function removeComments(folder) {
   const { withoutComments } = await import(
-    new URL('../../dist/lib/api/page.js', import.meta.url).href
+    new URL('../../dist/lib/api/web-ui.js', import.meta.url).href
   );
   for (const name of fs.readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
     if (!name.endsWith('.js')) continue;

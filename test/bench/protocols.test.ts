@@ -22,7 +22,7 @@ test('keyed requests get a unique 20-character key across connections', () => {
 
 const http = new HttpProtocol('');
 
-const ANSWERS: [name: string, protocol: Protocol, answer: string][] = [
+const ANSWERS: [name: string, protocol: Protocol, response: string][] = [
   ['http', http, 'HTTP/1.1 201 Created\r\nContent-Length: 12\r\nX: y\r\n\r\n{"seq":1234}'],
   [
     'http, lower-case content-length as the last header',
@@ -52,7 +52,7 @@ for (const [name, protocol, answer] of ANSWERS) {
   });
 }
 
-const FAILURES: [answer: string, protocol: Protocol, reason: RegExp][] = [
+const FAILURES: [response: string, protocol: Protocol, reason: RegExp][] = [
   ['HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n', http, /503/],
   ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n', http, /no Content-Length/],
   ['$3\r\n1-1\r\n-ERR no\r\n', new RedisProtocol('', 2), /-ERR no/],

@@ -67,7 +67,7 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
     // The restarted master has lost its state, and the other secondary may have acknowledged
     // entries.
     await page.untilSaid(
-      'Blocked: s2 does not answer and may hold messages that were acknowledged',
+      'Blocked: s2 does not respond and may store messages that were acknowledged',
     );
     await startSecondary(t, { NODE_ID: 's2', PORT: ports[1] as number });
     await page.untilMode('ok');

@@ -46,7 +46,7 @@ describe('the client in a browser', () => {
       const { master, s1 } = await startCluster(t);
       const html = `<!doctype html><link rel="icon" href="data:,"><script type="module">${await bundled()}</script>`;
       const { url } = await startByPath(t, { master, s1 }, html);
-      const tolerated = /Failed to load resource.*(412|nobody)|append\(\) goes on trying/;
+      const tolerated = /Failed to load resource.*(412|nobody)|append\(\) keeps retrying/;
       const page = await open(t, { url }, { tolerated });
       const title = await waitFor('the page title', async () => (await page.title()) || null);
       assert.deepEqual(JSON.parse(title), {
@@ -56,7 +56,7 @@ describe('the client in a browser', () => {
         refused: 'length-differs',
       });
       await waitFor('a warning', () =>
-        page.complaints.some((text) => / goes on trying .*nobody/.test(text)),
+        page.complaints.some((text) => / keeps retrying .*nobody/.test(text)),
       );
     });
   });

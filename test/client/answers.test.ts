@@ -204,7 +204,7 @@ describe('the client constructor', () => {
     for (const url of ['http://[::1]:6000/', 'https://x:10080', 'http://x:0']) {
       assert.throws(() => new ReplicatedLogClient({ nodes: ['http://127.0.0.1:8080', url] }), {
         name: 'TypeError',
-        message: `the port of a node must not be a port that fetch refuses (WHATWG bad ports); got '${url}'`,
+        message: `the port of a node must not be a port that fetch blocks (WHATWG bad ports); got '${url}'`,
       });
     }
   });

@@ -1,4 +1,4 @@
-/** What docs/operations.md types before today's deploy/kubernetes is applied over that of the last release. */
+/** What docs/upgrading.md types before today's deploy/kubernetes is applied over that of the last release. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -25,7 +25,7 @@ function builtBy(commit: string, folder: string): Resource[] {
 
 /** The words of the command in the page that begins so. */
 function typed(begin: string): string[] {
-  const lines = fs.readFileSync('docs/operations.md', 'utf8').split('\n');
+  const lines = fs.readFileSync('docs/upgrading.md', 'utf8').split('\n');
   const line = lines.find((one) => one.trim().startsWith(begin));
   assert(line, begin);
   return line.trim().slice(begin.length).trim().split(/[ =,]/);

@@ -92,7 +92,7 @@ describe(PAGE, () => {
       const above = listed.slice(0, listed.indexOf(room));
       for (const other of [...values, ...types]) assert(above.includes(other), `${room}: ${other}`);
     }
-    assert.deepEqual(rooms.get('page')?.values, new Set());
+    assert.deepEqual(rooms.get('ui')?.values, new Set());
   });
 
   it('the core imports no Node module and no package', () => {

@@ -95,8 +95,8 @@ describe('docs/recovery.md', () => {
   it('quotes the exact `reason` of a master that waits for s2', () => {
     const [, text = ''] = /^```text\n(.*)\n```$/m.exec(textOf('docs/recovery.md')) ?? [];
     const members = [
-      { id: 'master', state: 'answered', logId: null, isComplete: false },
-      { id: 's1', state: 'answered', logId: 'L', isComplete: true },
+      { id: 'master', state: 'responded', logId: null, isComplete: false },
+      { id: 's1', state: 'responded', logId: 'L', isComplete: true },
       { id: 's2', state: 'down', logId: null, isComplete: false },
     ] as const;
     assert.deepEqual(mayTakeOver(members, 'L', true), { rule: null, reason: text });

@@ -205,7 +205,8 @@ describe('the query parameters of openapi.yaml', () => {
         const { url } = byTag[tags[0] as keyof typeof byTag] as { url: string };
         const target = `${path.replace('{seq}', '1').replace('{id}', 's1')}?nothing=1`;
         const { body } = await request(url + target, { method: method.toUpperCase() });
-        const known = names.length === 0 ? 'there are none here' : `known are ${names.join(', ')}`;
+        const known =
+          names.length === 0 ? 'this route has none' : `known parameters: ${names.join(', ')}`;
         assert.equal(body.detail, `unknown query parameter 'nothing'; ${known}`, target);
       }
     }

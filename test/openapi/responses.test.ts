@@ -39,7 +39,7 @@ const APPENDED: Answer = {
 
 const problem = {
   type: '/problems/not-caught-up',
-  title: 'This node does not show that message yet',
+  title: 'This node has not caught up',
   status: 503,
   detail: 'not yet',
   length: 2,
@@ -77,7 +77,7 @@ const LINES = lines(`${ENTRY}\n`);
 const RESET = 'id: 0\nevent: reset\ndata: {"from":1,"logId":"L","reason":"cut"}\n\n';
 const EVENTS = lines(`id: 1\ndata: ${ENTRY}\n\n:\n\n${RESET}`, 'text/event-stream');
 
-const notFound = { type: '/problems/not-found', title: 'There is nothing here', status: 404 };
+const notFound = { type: '/problems/not-found', title: 'Not found', status: 404 };
 const NOWHERE: Answer = {
   method: 'GET',
   target: '/nowhere/at/all',

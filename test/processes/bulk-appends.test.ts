@@ -264,7 +264,9 @@ describe('pipelined append() calls', () => {
     const client = clientOf([{ url: `http://127.0.0.1:${await freePort()}` }], { onRetry });
     const onSent = () => assert.fail('no connection was made');
     const appends = ['a', 'b'].map((text) => client.append(text, { onSent }));
-    await Promise.all(appends.map((one) => assert.rejects(one, /Error: no answer from \S+ fetch/)));
+    await Promise.all(
+      appends.map((one) => assert.rejects(one, /Error: no response from \S+ fetch/)),
+    );
   });
 
   it('let the process exit when all are cancelled', async (t) => {

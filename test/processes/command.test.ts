@@ -86,7 +86,7 @@ describe('the command', () => {
       writeFileSync(file, Buffer.concat([Buffer.from(text), Buffer.of(0xfc)]));
       const refused = await shell('"$0" "$@" append <"$FILE"');
       assert.deepEqual([refused.code, refused.output], [65, '']);
-      assert.match(refused.errors, /line 1202 is no text in UTF-8\n.*nothing was appended\n$/);
+      assert.match(refused.errors, /line 1202 is not valid UTF-8\n.*nothing was appended\n$/);
       assert.equal((await messages(master)).length, first);
 
       writeFileSync(file, `${text}ü`);
@@ -107,34 +107,34 @@ describe('the command', () => {
           1,
           '422 idempotency-key-reused: this key was used for another message, at seq 5',
         ],
-        ['append --w most x', 64, "--w must be a number from 1, majority or all; got 'most'"],
-        ['append', 65, 'line 1 is no text in UTF-8'],
+        ['append --w most x', 64, "--w must be a positive integer, majority or all; got 'most'"],
+        ['append', 65, 'line 1 is not valid UTF-8'],
         [
           'handover --json',
           1,
           '{"error":"the master of this cluster is fixed: MEMBERS is not set"}',
         ],
-        ['handover s1 s2', 64, 'there can be one new master only'],
+        ['handover s1 s2', 64, 'handover takes at most one member'],
         [
           'members add s3',
           1,
-          '409 fixed-members: the secondaries are those of SECONDARIES: change it, and start the master again',
+          '409 fixed-members: the secondaries are set by SECONDARIES: change that setting and restart the master',
         ],
         ['read --nodes ht!tp://', 64, "a node must be http://host:port; got 'ht!tp://'"],
         [
           'append --expected-length few x',
           64,
-          "--expected-length must be an integer from 0; got 'few'",
+          "--expected-length must be a non-negative integer; got 'few'",
         ],
         ['append --key ключ x', 64, '--key must be 1 to 240 printable ASCII characters'],
-        ['members ad s3', 64, 'it is members, members add NAME or members remove NAME'],
-        ['members add', 64, 'it is members, members add NAME or members remove NAME'],
+        ['members ad s3', 64, 'expected members, members add NAME or members remove NAME'],
+        ['members add', 64, 'expected members, members add NAME or members remove NAME'],
         [
           'append --key once {user: anna}',
           1,
           'the shell has removed the double quotes of this JSON: put single quotes around it',
         ],
-        ['apend x', 64, "there is no command 'apend'; did you mean append?"],
+        ['apend x', 64, "unknown command 'apend'; did you mean append?"],
       ];
       const checks = failures.map(async ([line, wanted, said]) => {
         const { code, errors } = await run(line.split(' '), Buffer.of(0xff, 0x0a)).ended;
@@ -211,13 +211,13 @@ describe('the command', () => {
     await suite.test('exits with 69 without a cluster and reports what was stored', async () => {
       const { code, errors } = await runCommand(suite, [nowhere], ['append', 'x']).ended;
       assert.equal(code, 69);
-      assert.match(errors, /^.*no answer from .*ECONNREFUSED\n.*: nothing was appended\n$/);
+      assert.match(errors, /^.*no response from .*ECONNREFUSED\n.*: nothing was appended\n$/);
       const url = await serve(suite, (req) => req.socket.destroy());
       const unsure = await runCommand(suite, [{ url }], ['append', 'x', '--wait', '0']).ended;
       assert.equal(unsure.code, 69);
       assert.match(
         unsure.errors,
-        /no answer from .*\n.*: 0 messages stored, and perhaps 1 more; .*--key /,
+        /no response from .*\n.*: 0 messages stored, and possibly 1 more; .*--key /,
       );
     });
 
@@ -237,7 +237,7 @@ describe('the command', () => {
       assert.equal(pending.code, 75);
       assert.match(pending.output, /^1500 messages, up to seq 1503; not yet on s2\n$/);
       await waitFor('the notice that names the pending node', () =>
-        waiting.errors.includes(': not yet s2\n'),
+        waiting.errors.includes('; pending: s2\n'),
       );
       await startSecond();
       assert.match(await waiting.succeeded(), /^seq \d on master, s1, s2\n$/);
@@ -262,7 +262,7 @@ describe('the command', () => {
       [tail, json].every(({ output }) => output.includes('new')),
     );
     assert.equal(tail.output, 'old\nnew\n');
-    assert.match(tail.errors, /seq 1 on were replaced: this is another log\n/);
+    assert.match(tail.errors, /seq 1 on were replaced: the node now has a different log\n/);
     const [, { reset }, { seq }] = valuesIn(json.output);
     assert.deepEqual([reset.from, reset.reason, seq], [1, 'other-log', 1]);
   });

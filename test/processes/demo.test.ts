@@ -40,7 +40,7 @@ describe('the demo', () => {
     const { demo } = await startDemo(t, { API_TOKEN: 'a b' });
     const { code, errors } = await demo.ended;
     assert.equal(code, 78);
-    assert.match(errors, /API_TOKEN must be.*has ended \(78\), so the nodes cannot start/s);
+    assert.match(errors, /API_TOKEN must be.*exited \(78\), so the demo cannot start/s);
   });
 
   it('starts the nodes, restarts one that dies, and stops them on SIGINT', async (t) => {
@@ -54,7 +54,7 @@ describe('the demo', () => {
     const children = execFileSync('ps', ['-o', 'pid=,args=', '--ppid', `${demo.child.pid}`]);
     const [, pid] = /(\d+) .* secondary$/m.exec(String(children)) ?? assert.fail();
     process.kill(Number(pid), 'SIGKILL');
-    await waitFor('the restart notice', () => demo.errors.includes('it starts again'));
+    await waitFor('the restart notice', () => demo.errors.includes('restarting it'));
     await waitFor('the cluster to be healthy again', async () => {
       const { status, secondaries } = await health(master);
       return (

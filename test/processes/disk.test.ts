@@ -139,7 +139,7 @@ describe('a data directory at startup', () => {
     );
     assert.match(
       broken.stderr,
-      /Move this directory's files log\* away .* a secondary gets everything from its master/,
+      /Move the log\* files out of this directory .* a secondary gets everything from its master/,
     );
     assert.equal(broken.stderr.trim().split('\n').length, 1);
     assert.equal(fs.readFileSync(path, 'utf8'), damaged, 'the file is not modified');

@@ -129,7 +129,7 @@ describe('POST /recovery', () => {
     await Promise.all([kept.start(), ...lost.map((member) => member.start(slow))]);
     const isBlocked = async () => {
       const { role, reason = '' } = await health(kept);
-      return role !== 'master' && /1 of 2 required complete members have answered/.test(reason);
+      return role !== 'master' && /1 of 2 required complete members have responded/.test(reason);
     };
     await waitFor('the member with the log to report which members it needs', isBlocked);
     assert.equal((await append(kept, { message: 'x' })).status, 503);

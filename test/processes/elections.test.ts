@@ -22,7 +22,9 @@ describe('the first start of members', () => {
       const refused = await append(a, { message: 'too early' }, AT_ONCE);
       await is('503 no-master', refused);
       assert.equal(refused.headers.get('retry-after'), '1');
-      return /a log is begun when all members answer; c has not/.test(refused.body.detail);
+      return /all members must respond before the log is created; c has not/.test(
+        refused.body.detail,
+      );
     };
     await waitFor('a to report which member it is waiting for', isSaid);
     const before = await health(a);
@@ -84,7 +86,7 @@ describe('a master that is killed', () => {
     assert.equal(refused.headers.get('retry-after'), '1');
     assert.equal((await request(`${alone.url}/readyz?role=master`)).status, 503);
     assert.deepEqual(await messages(alone), ['one'], 'it serves reads');
-    const reason = /1 of 2 required complete members have answered; not/;
+    const reason = /1 of 2 required complete members have responded; missing:/;
     await waitFor('/health to report the reason', async () =>
       reason.test((await health(alone)).reason),
     );

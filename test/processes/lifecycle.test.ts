@@ -81,7 +81,7 @@ describe('startup', () => {
       const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(code)}`;
       const node = new NodeProcess('master', { PORT: 0, NODE_OPTIONS });
       assert.equal(await node.exited(), 70, when);
-      assert.match(node.stderr, /^the node cannot start: a defect: Error: broken\n/, when);
+      assert.match(node.stderr, /^the node cannot start: internal error: Error: broken\n/, when);
       assert.deepEqual(node.events('listening'), []);
     }
   });

@@ -43,7 +43,9 @@ describe('an address that is reassigned to another node and back', () => {
       link.leadTo(taker.port);
       await waitFor('the wrong node to respond', async () => {
         const { lastError } = await secondary(master, lost.id);
-        return /^(a node named . answers at the address of|it is the same node as)/.test(lastError);
+        return /^(a node named . responds at the address of|it is the same node as)/.test(
+          lastError,
+        );
       });
       await lost.start();
       link.leadTo(lost.port);

@@ -104,7 +104,9 @@ describe('a secondary that hangs when its log is fetched', () => {
     const master = await startMaster(t, [fake.port], environment);
     // On a slow machine the first poll may time out before the fake responds.
     await waitFor('the fetch to time out', () =>
-      master.events('recovery-unfinished').find(({ reason }) => reason === 'nothing came in time'),
+      master
+        .events('recovery-unfinished')
+        .find(({ reason }) => reason === 'timed out waiting for data'),
     );
     fake.behaviour = {
       ...HONEST,
@@ -175,12 +177,12 @@ describe('a restarted master whose recovery needs a paused secondary', () => {
     const told = await waitFor('/health to report the reason', async () => {
       const now = await health(master);
       // On a busy machine s2 may be late as well.
-      return /^s1 does not answer/.test(now.reason) && now;
+      return /^s1 does not respond/.test(now.reason) && now;
     });
     assert.equal(told.status, 'recovering');
     assert.equal(
       told.reason,
-      's1 does not answer and may hold messages that were acknowledged; ' +
+      's1 does not respond and may store messages that were acknowledged; ' +
         'master may lack some of them',
     );
     const [one, other] = told.secondaries;

@@ -103,7 +103,7 @@ describe('POST /replicate on a secondary', () => {
       return status === 200 ? 'ready' : `${status} ${body.type}: ${body.detail}`;
     };
     const notReady = '503 /problems/not-ready:';
-    assert.equal(await ready(), `${notReady} no master has been heard since this node started`);
+    assert.equal(await ready(), `${notReady} no contact with a master since this node started`);
     await replicate(node, [{ ...frameOf(1, 'a'), committed: 2 }]);
     assert.equal(await ready(), `${notReady} this node has 1 of 2 messages`);
     await replicate(node, [frameOf(2, 'b')]);

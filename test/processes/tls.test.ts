@@ -72,9 +72,9 @@ describe('a node with TLS_CERT_FILE', () => {
         ? /is for another name/
         : /^its certificate is for localhost, not for 127\.0\.0\.1/,
       past: /^its certificate has expired \(CERT_HAS_EXPIRED\)$/,
-      unknown: /^nobody trusted here has signed.*NODE_EXTRA_CA_CERTS/,
-      plain: /seems not to speak TLS/,
-      secure: isBun ? /./ : /^HTTP 400 bad-request: this port speaks TLS: call it as https:/,
+      unknown: /^its certificate is not signed by a trusted CA.*NODE_EXTRA_CA_CERTS/,
+      plain: /does not seem to use TLS/,
+      secure: isBun ? /./ : /^HTTP 400 bad-request: this port expects TLS: use https:/,
     };
     await waitFor('the expected error for each unreachable secondary', async () => {
       const { secondaries } = await health(master);
@@ -82,7 +82,7 @@ describe('a node with TLS_CERT_FILE', () => {
         expected[id]?.test(String(lastError)),
       );
     }).catch(async () => assert.fail(JSON.stringify(await health(master), null, 1)));
-    const reason = /do not answer; .* \(.*past: its certificate has expired/;
+    const reason = /do not respond; .* \(.*past: its certificate has expired/;
     await waitFor('/health to report the reason', async () =>
       reason.test((await health(master)).reason),
     );
@@ -107,7 +107,10 @@ describe('a node with TLS_CERT_FILE', () => {
     copyFileSync(second.certFile, certFile);
     node.signal('SIGHUP');
     const refused = await waitFor('an error', () => node.events('certificate-refused')[0]);
-    assert.match(`${refused.reason}`, /^TLS_KEY_FILE must hold the key of the first certificate/);
+    assert.match(
+      `${refused.reason}`,
+      /^TLS_KEY_FILE must contain the key of the first certificate/,
+    );
     assert.equal(await nameOf(), 'node');
     copyFileSync(second.keyFile, keyFile);
     node.signal('SIGHUP');
@@ -138,7 +141,7 @@ describe('a node with TLS_CERT_FILE', () => {
     // An idle connection gets the same timeout as request headers.
     await waitFor('all connections to close', () => all.every(({ isClosed }) => isClosed));
     if (!isBun) {
-      assert.match(plain.received, /^HTTP\/1.1 400 .*this port speaks TLS: call it as https:\/\//s);
+      assert.match(plain.received, /^HTTP\/1.1 400 .*this port expects TLS: use https:\/\//s);
       assert(node.events('handshake-failed').length >= all.length - 1);
     }
     await open(t, node.port, authority).send(GET).until('200 OK');

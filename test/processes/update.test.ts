@@ -83,9 +83,9 @@ async function update(member: Member): Promise<void> {
   await ready(member);
 }
 
-/** Converts a data directory for the earlier release, with the command from docs/operations.md. */
+/** Converts a data directory for the earlier release, with the command from docs/upgrading.md. */
 function takeBack(directory: string): void {
-  const [command = ''] = /sed -i .*/.exec(readFileSync('docs/operations.md', 'utf8')) ?? [];
+  const [command = ''] = /sed -i .*/.exec(readFileSync('docs/upgrading.md', 'utf8')) ?? [];
   assert(command.includes('data/s1'));
   execFileSync('sh', ['-c', command.replace('data/s1', directory)]);
 }

@@ -81,7 +81,7 @@ export const DIFFERENCES: readonly Difference[] = [
       readMessages: 'the new field time',
     }),
     why: 'Entries now have a time, and the old schema forbids every additional field.',
-    told: 'refuses `time`',
+    told: 'rejects `time`',
   },
   {
     failures: failuresOf('80aa89c', 'types', {
@@ -222,7 +222,7 @@ export const DIFFERENCES: readonly Difference[] = [
         /line 135, 131: match: expected \/still trying .*\/, got 'replicated-log: no answer from http:\/\/127\.0\.0\.1:\d+: fetch failed: ECONNREFUSED\\nreplicated-log: nothing was appended\\n'/,
     }),
     why: 'The command gives up when no node is reachable, instead of waiting forever.',
-    told: 'ends after 5 s, with 69',
+    told: 'exits with 69 after 5 s',
   },
   {
     failures: [
@@ -250,7 +250,7 @@ export const DIFFERENCES: readonly Difference[] = [
         /line 53: strictEqual: expected '[abc]', got undefined/,
     }),
     why: 'A member that has lost its disk is readmitted by a membership change.',
-    told: 'which names the new one',
+    told: 'that names the new disk',
   },
   {
     failures: failuresOf('70c6cdc', 'test/processes/elections-disks.test.ts', {
@@ -261,7 +261,7 @@ export const DIFFERENCES: readonly Difference[] = [
         'line 175: waited 20000 ms for the master to say so',
     }),
     why: 'Membership can change, so a node whose `MEMBERS` differs from the stored list is no longer rejected.',
-    told: '`MEMBERS` may differ from the list beside the log',
+    told: '`MEMBERS` may differ from the stored member list',
   },
   {
     failures: [

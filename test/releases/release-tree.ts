@@ -17,7 +17,7 @@ import { withLaterAnswers } from './later-answers.ts';
 
 const { compileWhole } = await import(new URL('../support/whole.mjs', import.meta.url).href);
 
-const PLAYER = join(ROOT, 'test/releases/play.mjs');
+const PLAYER = join(ROOT, 'test/releases/run-files.mjs');
 /** The file in a tree that lists the reworded phrases, for `lenient-assert.ts`. */
 const PHRASE_CHANGES = 'phrase-changes.json';
 /** The document against which the tests validate responses. */

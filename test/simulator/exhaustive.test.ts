@@ -98,7 +98,7 @@ function crashes(disk: Weather['disk']): Fault[] {
         };
         return {
           name: `${id} ${isWiped ? 'loses its data' : 'keeps its disk'} and is down for ${ms} ms`,
-          happens,
+          inject: happens,
         };
       }),
     ),

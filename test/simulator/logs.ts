@@ -134,7 +134,7 @@ export class Logs implements Rules {
 
   /** Checks that an ack is truthful. */
   frameAnswered({ id, node }: Machine, frame: Frame, answer: FrameAnswer): void {
-    if (answer.kind === 'refused') return;
+    if (answer.kind === 'rejected') return;
     const { ack } = answer;
     const { length, log } = node.secondary;
     mustEqual(

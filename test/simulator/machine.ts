@@ -139,7 +139,7 @@ export class Machine {
     this.memoryOf.set(this.node.bootId, this.memory);
     world.say(`${this.id}: starts, incarnation ${this.incarnation}`);
     world.judge.tell('started', this);
-    world.judge.tell('look', this);
+    world.judge.tell('afterEvent', this);
     this.later(0, () => this.tick());
   }
 
@@ -215,19 +215,19 @@ export class Machine {
 
   receive(frame: Frame, onAnswer: (answer: FrameAnswer) => void): void {
     const { judge, random } = this.#world;
-    judge.tell('comes', this);
+    judge.tell('beforeDelivery', this);
     this.node.receive(frame, [random(), random()], this.clock, (answer) => {
-      judge.tell('frameAnswered', this, frame, answer);
+      judge.tell('frameResponded', this, frame, answer);
       onAnswer(answer);
     });
-    judge.tell('frameCame', this, frame);
+    judge.tell('afterFrame', this, frame);
   }
 
   heartbeat(request: HeartbeatRequest): Heartbeat | Refusal {
     const { judge, random } = this.#world;
-    judge.tell('comes', this);
+    judge.tell('beforeDelivery', this);
     const answer = this.node.heartbeat(request, this.clock, random);
-    judge.tell('requestCame', this, request, answer);
+    judge.tell('afterRequest', this, request, answer);
     return answer;
   }
 
@@ -244,7 +244,7 @@ export class Machine {
     else {
       this.disk.crash(this.#world.random, disk === 'always');
       const left = this.disk.load()?.log.length ?? 0;
-      this.#world.judge.tell('leaves', this, shown, left);
+      this.#world.judge.tell('crashedWithDisk', this, shown, left);
       if (left < shown) this.memory += 1;
     }
     this.#world.crashed(this);
@@ -288,7 +288,7 @@ export class Machine {
     if (this.afterHandover.length > 0 && !this.node.isHandingOver) {
       for (const waiting of this.afterHandover.splice(0)) waiting();
     }
-    this.#world.judge.tell('look', this);
+    this.#world.judge.tell('afterEvent', this);
     this.#setAlarm();
   }
 

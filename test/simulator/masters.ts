@@ -97,10 +97,10 @@ export class Masters implements Rules {
   }
 
   #toldBy({ master, index }: Pick<Call, 'master' | 'index'>): Told {
-    const { told } = this.#bookOf(master);
+    const { told: peers } = this.#bookOf(master);
     // Read replicas may have joined since.
-    while (told.length <= index) told.push(nothingTold());
-    return told[index] as Told;
+    while (peers.length <= index) peers.push(nothingTold());
+    return peers[index] as Told;
   }
 
   runsOf(master: Master, index: number): number {
@@ -199,7 +199,7 @@ export class Masters implements Rules {
   // --- acknowledged lengths ----------------------------------------------------------------------
 
   frameAnswered(_to: Machine, frame: Frame, answer: FrameAnswer): void {
-    if (answer.kind === 'refused' || answer.ack.isLogMatched === false) return;
+    if (answer.kind === 'rejected' || answer.ack.isLogMatched === false) return;
     this.#said(answer.ack.bootId, frame, answer.ack.length);
   }
 
@@ -223,8 +223,8 @@ export class Masters implements Rules {
   /** Records that an incarnation acknowledged this length under this ballot. */
   #said(bootId: string, ballot: Ballot, length: number): void {
     const name = `${ballot.epoch}/${ballot.writer}`;
-    const held = this.#held.get(name) ?? new Map<string, number>();
-    this.#held.set(name, held.set(bootId, Math.max(held.get(bootId) ?? 0, length)));
+    const lengths = this.#held.get(name) ?? new Map<string, number>();
+    this.#held.set(name, lengths.set(bootId, Math.max(lengths.get(bootId) ?? 0, length)));
   }
 
   /**
@@ -318,11 +318,11 @@ export class Masters implements Rules {
   #checkAcked(machine: Machine, book: Book, known: readonly SecondaryHealth[]): void {
     const { id, node } = machine;
     const { hasMetNewer, wasAstray, acked: before } = book;
-    book.acked = book.told.map(({ peer: other, bootId, length: told }) => {
+    book.acked = book.told.map(({ peer: other, bootId, length: reportedLength }) => {
       const { length = 0, nextAttemptInMs } = known.find((one) => one.id === other?.id) ?? {};
       must(
         'acked-length-is-told',
-        length <= told,
+        length <= reportedLength,
         `${id}: an acked length exceeds the reported length`,
       );
       const isBounded = (nextAttemptInMs ?? 0) <= TIMES.backoffMaxMs;
@@ -342,16 +342,20 @@ export class Masters implements Rules {
   /**
    * A master rejects appends after a long time without a quorum, and accepts them while it has one.
    */
-  #checkQuorum({ id, excusedUntil }: Machine, master: Master, { told, wasAstray }: Book): void {
+  #checkQuorum(
+    { id, excusedUntil }: Machine,
+    master: Master,
+    { told: peers, wasAstray }: Book,
+  ): void {
     const { now, weather } = this.#world;
     if (!weather.quorumAppend || now < excusedUntil) return;
     const majority = majorityOf(master.nodes);
-    const answering = told.filter(({ misses }) => misses < TIMES.unhealthyAfterMisses).length;
+    const answering = peers.filter(({ misses }) => misses < TIMES.unhealthyAfterMisses).length;
     const status = master.status();
     if (!wasAstray && 1 + answering >= majority) {
       must('quorum-decides', status !== 'read-only', `${id}: read-only despite a quorum`);
     }
-    const heard = told.filter(({ answeredAt }) => answeredAt >= now - DETECTION_MS).length;
+    const heard = peers.filter(({ answeredAt }) => answeredAt >= now - DETECTION_MS).length;
     if (1 + heard >= majority) return;
     this.#world.reached('read-only');
     must('quorum-decides', status === 'read-only', `${id}: not read-only without a quorum`);
@@ -361,7 +365,7 @@ export class Masters implements Rules {
 }
 
 function nothingTold(): Told {
-  const never = { answeredAt: Number.NEGATIVE_INFINITY, misses: Number.POSITIVE_INFINITY };
+  const never = { respondedAt: Number.NEGATIVE_INFINITY, misses: Number.POSITIVE_INFINITY };
   const flags = { wasHealthy: false, wasRecovering: true };
   return { peer: null, bootId: '', runs: 0, length: 0, ...never, ...flags };
 }

@@ -13,23 +13,23 @@ type Fault = (world: World, machine: Machine, untilMs: number) => void;
 const FAULTS: readonly (readonly [rate: Rate, fault: Fault])[] = [
   ['crashRate', (world, machine) => restart(world, machine, false)],
   ['wipeRate', (world, machine) => restart(world, machine, true)],
-  ['strangerRate', estrange],
+  ['wrongListRate', estrange],
   ['pauseRate', (world, machine, untilMs) => pause(world, machine, world.random() * 6000, untilMs)],
   ['jumpRate', (world, machine) => machine.setClock(world.random() * 5000)],
   ['driftRate', drift],
   ['hangRate', (world, machine) => hangDisk(world, machine, world.random() * 7000)],
   ['fullRate', fillDisk],
   ['isolateRate', (world, machine) => world.isolate(machine, world.random() * 8000)],
-  ['cutRate', (world, machine) => part(world, machine, otherThan(world, machine))],
+  ['partitionRate', (world, machine) => part(world, machine, otherThan(world, machine))],
   ['forgeryRate', forge],
 ];
 const FAULTS_OF_MASTERS: readonly (readonly [rate: Rate, fault: Fault])[] = [
   ['masterCrashRate', (world, machine) => restart(world, machine, false)],
   ['grayRate', (world, machine) => world.gray(machine, otherThan(world, machine), 8000)],
-  ['astrayRate', leadAstray],
+  ['misrouteRate', leadAstray],
   ['handoverRate', handOver],
-  ['changeRate', changeMembers],
-  ['partRate', (world, machine, untilMs) => world.cluster.playPart(machine, untilMs)],
+  ['membershipRate', changeMembers],
+  ['scenarioRate', (world, machine, untilMs) => world.cluster.playPart(machine, untilMs)],
 ];
 
 /** One step of the nemesis. It is called repeatedly until `untilMs`, when all faults end. */

@@ -101,7 +101,7 @@ export class Nodes implements Rules {
   frameAnswered({ id, node }: Machine, { bootId }: Frame, { kind }: FrameAnswer): void {
     const isMeant = bootId === undefined || bootId === node.bootId;
     const what = `${id}: accepted a stream for another incarnation`;
-    must('meant-for-one-run', isMeant || kind === 'refused', what);
+    must('meant-for-one-run', isMeant || kind === 'rejected', what);
   }
 
   frameCame(to: Machine, { bootId }: Frame): void {

@@ -120,13 +120,14 @@ export class Recoveries implements Rules {
     must('fetched-log-is-compared', isCompared, `${id} adopted a log without comparing it`);
     const said = attempt.peers.flatMap((peer, index) => {
       const answer = attempt.polled[index];
-      return answer !== undefined && answered.includes(peer.id) ? [{ peer, answer }] : [];
+      return answer !== undefined && answered.includes(peer.id) ? [{ peer, response: answer }] : [];
     });
     const { logId } = machine.node;
-    const ofAdopted = said.filter(({ answer }) => answer.logId === logId);
-    const newest = ofAdopted.map(({ answer }) => newestMarkOf(answer));
+    const ofAdopted = said.filter(({ response: answer }) => answer.logId === logId);
+    const newest = ofAdopted.map(({ response: answer }) => newestMarkOf(answer));
     const best = newest.reduce((a, b) => (isNewer(b, a) ? b : a), NO_BALLOT);
-    for (const { peer, answer } of said) this.#checkBest(machine, attempt.own, best, peer, answer);
+    for (const { peer, response: answer } of said)
+      this.#checkBest(machine, attempt.own, best, peer, answer);
   }
 
   /** No responding node has a better log than the adopted one. */

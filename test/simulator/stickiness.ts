@@ -41,7 +41,7 @@ export class Stickiness implements Rules {
     const heard = this.#heard.get(machine);
     const isLate = heard === undefined || machine.clock >= heard.at + TIMES.electionTimeoutMs;
     // A member that cannot connect to its master drops it as soon as the stream ends.
-    const isLost = /^this node cannot call/.test(machine.node.noMasterReason(machine.clock) ?? '');
+    const isLost = /^this node cannot reach/.test(machine.node.noMasterReason(machine.clock) ?? '');
     return isLate || isLost ? null : heard;
   }
 
@@ -107,7 +107,10 @@ export class Stickiness implements Rules {
   }
 
   logged(machine: Machine, event: string, { reason }: Readonly<Record<string, unknown>>): void {
-    if (event === 'stepped-down' && reason === 'no majority has answered in time') {
+    if (
+      event === 'stepped-down' &&
+      reason === 'no majority responded within the election timeout'
+    ) {
       this.#world.reached('no-majority');
       if (machine.hungUntil > this.#world.now) this.#world.reached('master-disk-hangs');
       const isHeard = this.#world.running.some((other) => {
@@ -115,7 +118,10 @@ export class Stickiness implements Rules {
       });
       if (isHeard) this.#world.reached('no-quorum-but-heard');
     }
-    if (event === 'stepped-down' && `${reason}`.startsWith('too few members can call it')) {
+    if (
+      event === 'stepped-down' &&
+      `${reason}`.startsWith('too few members can reach this master')
+    ) {
       this.#world.reached('left-by-an-unreachable-master');
     }
     const isOver = event === 'elected' || event === 'not-elected' || event === 'stepped-down';

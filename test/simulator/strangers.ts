@@ -21,7 +21,7 @@ const strayFrame: Forgery = (_world, machine) => {
   // A manual frame, which has no writer.
   const frame = { logId, epoch, writer: '', from, messages: packMessages(['stray']), keys: [] };
   machine.receive({ ...frame, epochs: null }, ({ kind }) => {
-    must('bounded', kind === 'refused', `${machine.id}: accepted a frame beyond the buffer limit`);
+    must('bounded', kind === 'rejected', `${machine.id}: accepted a frame beyond the buffer limit`);
   });
 };
 
@@ -33,7 +33,7 @@ const contradict: Forgery = (_world, machine) => {
   const messages = packMessages(['something else']);
   machine.receive({ ...frame, messages, epochs: null }, ({ kind }) => {
     const what = `${machine.id}: accepted a conflicting message for an existing seq`;
-    mustEqual('total-order', kind, 'refused', what);
+    mustEqual('total-order', kind, 'rejected', what);
   });
 };
 
@@ -51,7 +51,7 @@ const skipEpochs: Forgery = (world, machine) => {
   const part = { offset: offset + 1_000_000, hasMore: false };
   machine.receive({ ...frame, epochs: log.epochs.slice(offset), part }, ({ kind }) => {
     const what = `${machine.id}: accepted an epoch list with a missing prefix`;
-    mustEqual('total-order', kind, 'refused', what);
+    mustEqual('total-order', kind, 'rejected', what);
   });
   world.reached('epochs-skipped');
 };
@@ -79,7 +79,7 @@ const openGap: Forgery = (world, machine) => {
   machine.receive(framed(master, leadership, first + 1, keys.runEnd(last)), () => {});
   if (node.secondary.held === held) return;
   machine.receive(framed(master, leadership, first, first), (answer) => {
-    if (answer.kind === 'refused' || machine.node !== node || node.log.cuts !== cuts) return;
+    if (answer.kind === 'rejected' || machine.node !== node || node.log.cuts !== cuts) return;
     world.reached('gap-closed');
     const isShown = node.log.length > first || disk.isFull;
     must(

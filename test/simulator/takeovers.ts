@@ -133,7 +133,7 @@ export class Takeovers implements Rules {
       const memory = peer.memoryOf.get(polled[index]?.bootId ?? '');
       if (answered.includes(peer.id) && memory !== undefined) memories.set(peer, memory);
     }
-    const recovered = { ...(master.leadership as Prepare), machine, log, memories };
+    const recovered = { ...(master.leadership as Prepare), machine, log, generations: memories };
     for (const ack of this.acknowledged) this.#mustHave(recovered, ack);
     this.#recovered.push(recovered);
     this.#world.reached(log.length > 0 ? 'recovered-a-log' : 'recovered-nothing');
@@ -149,18 +149,24 @@ export class Takeovers implements Rules {
     let hasAnybodyLog = own.logId !== null;
     for (const [index, peer] of peers.entries()) {
       if (!answered.includes(peer.id)) continue;
-      const said = polled[index];
-      if (hasLog(said)) hasAnybodyLog = true;
-      if (hasLog(said) && said.logId !== node.logId) continue;
-      const heard = `${said?.logId} ${said?.epoch} ${said?.prepareReply?.writer}`;
+      const response = polled[index];
+      if (hasLog(response)) hasAnybodyLog = true;
+      if (hasLog(response) && response.logId !== node.logId) continue;
+      const promised = `${response?.logId} ${response?.epoch} ${response?.prepareReply?.writer}`;
       const { logId, epoch, writer } = leadership;
       const what = `${id} counted ${peer.id}, whose promise is for a different ballot`;
-      mustEqual('takeover-by-rule', heard, `${logId} ${epoch} ${writer}`, what);
-      if (hasLog(said) && said.prepareReply?.isComplete) complete += 1;
+      mustEqual('takeover-by-rule', promised, `${logId} ${epoch} ${writer}`, what);
+      if (hasLog(response) && response.prepareReply?.isComplete) complete += 1;
     }
     const silent = peers.filter((peer, i) => !answered.includes(peer.id) && !refused[i]).length;
     const nodes = peers.length + 1;
-    const heard = { nodes, answered: 1 + answered.length, complete, hasAnybodyLog, silent };
+    const heard = {
+      nodes,
+      responded: 1 + answered.length,
+      complete,
+      anyHasLog: hasAnybodyLog,
+      unresponsive: silent,
+    };
     const isEnough = !this.#world.weather.quorumAppend || mayTakeOver(heard);
     must(
       'takeover-by-rule',
@@ -177,7 +183,7 @@ export class Takeovers implements Rules {
     const ballot = master?.leadership as Prepare;
     const holders = this.#masters.holdersOf(machine, seq + texts.length - 1).map((bootId) => {
       const holder = this.#world.machines.find(({ memoryOf }) => memoryOf.has(bootId)) as Machine;
-      return { machine: holder, memory: holder.memoryOf.get(bootId) };
+      return { machine: holder, generation: holder.memoryOf.get(bootId) };
     });
     const ids = texts.map((_, i) => idAt(log, seq + i));
     const name = texts[0] as string;

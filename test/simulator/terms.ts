@@ -273,7 +273,7 @@ export class Terms implements Rules {
    */
   frameAnswered(machine: Machine, frame: Frame, { kind }: FrameAnswer): void {
     const promised = this.#forgotten.get(machine);
-    if (kind === 'refused' || promised === undefined) return;
+    if (kind === 'rejected' || promised === undefined) return;
     if (compareBallots(frame, promised) < 0) this.#world.reached('promise-forgotten');
   }
 

@@ -15,14 +15,14 @@ const NO_FAULTS = {
   /** Disk syncs hang for a while. */
   hangRate: 0,
   fullRate: 0,
-  cutRate: 0,
+  partitionRate: 0,
   isolateRate: 0,
   /** A member restarts with a wrong member list. */
-  strangerRate: 0,
+  wrongListRate: 0,
   /** A gray failure: heartbeats pass between two machines, but streams do not. */
   grayRate: 0,
   /** The address of one machine is routed to another. */
-  astrayRate: 0,
+  misrouteRate: 0,
   /** A node receives frames that no master sent. */
   forgeryRate: 0,
   /** From here to `scenarioRate`: only for masters. */
@@ -30,16 +30,16 @@ const NO_FAULTS = {
   secondMasterRate: 0,
   handoverRate: 0,
   /** The operator adds or removes a member. */
-  changeRate: 0,
-  partRate: 0,
+  membershipRate: 0,
+  scenarioRate: 0,
   /** Per message: it is lost, arrives much later, or is duplicated. */
   lossRate: 0,
   lateRate: 0,
-  twiceRate: 0,
+  duplicateRate: 0,
   /** Per frame: its stream breaks. */
   breakRate: 0,
   /** Per ack: a false ack precedes it. */
-  lieRate: 0,
+  falseAckRate: 0,
 };
 
 export type Rate = keyof typeof NO_FAULTS;
@@ -70,7 +70,7 @@ export interface Weather extends Readonly<typeof FAIR_WEATHER> {
 }
 
 /** No faults except scenarios, so that each scenario runs to its end undisturbed. */
-export const PARTS_ALONE: Partial<Weather> = { ...FAIR_WEATHER, partRate: 0.05 };
+export const PARTS_ALONE: Partial<Weather> = { ...FAIR_WEATHER, scenarioRate: 0.05 };
 
 /** Zero in half of the simulations, and otherwise uniform up to `max`. */
 export function upTo(max: number, random: () => number): number {
@@ -88,7 +88,7 @@ export function drawWeather(random: () => number): typeof FAIR_WEATHER {
     fsyncMs: random() < 0.7 ? random() * 10 : random() * 200,
     lossRate: upTo(0.2, random),
     lateRate: upTo(0.1, random),
-    twiceRate: upTo(0.2, random),
+    duplicateRate: upTo(0.2, random),
     breakRate: upTo(0.2, random),
     reorder: random() < 0.25,
     crashRate: upTo(0.05, random),
@@ -96,7 +96,7 @@ export function drawWeather(random: () => number): typeof FAIR_WEATHER {
     pauseRate: upTo(0.04, random),
     jumpRate: upTo(0.03, random),
     fullRate: upTo(0.03, random),
-    cutRate: upTo(0.06, random),
+    partitionRate: upTo(0.06, random),
     isolateRate: upTo(0.04, random),
   };
 }

@@ -131,7 +131,8 @@ export class Wires implements NodeEffects {
         link.to.receive(frame, (answer) => this.#answered(link, frame, call, answer));
       });
     });
-    if (world.chance('twiceRate')) world.deliverLate(link.to, () => link.to.receive(frame, noop));
+    if (world.chance('duplicateRate'))
+      world.deliverLate(link.to, () => link.to.receive(frame, noop));
   }
 
   #answered(link: Link, frame: Frame, call: Call, answer: FrameAnswer): void {
@@ -145,18 +146,18 @@ export class Wires implements NodeEffects {
     link.backAt = Math.max(at, link.backAt);
     this.#runAt(link.backAt, () => {
       if (link.isBroken && !link.isAborted) return;
-      if (answer.kind === 'refused') {
+      if (answer.kind === 'rejected') {
         const staleBy = answer.problem === 'stale-epoch' ? answer.epoch : null;
         this.#end(link, answer.problem, staleBy, answer.problem === 'boot-mismatch');
         return;
       }
-      if (world.chance('lieRate')) this.#lie(link, answer.ack);
+      if (world.chance('falseAckRate')) this.#lie(link, answer.ack);
       link.unanswered -= 1;
       const { clock } = this.#machine;
-      world.judge.tell('ackComes', call, frame, answer.ack, !link.isAborted);
+      world.judge.tell('beforeAck', call, frame, answer.ack, !link.isAborted);
       link.master.acked(link.index, link.stream, answer.ack, clock, world.random());
       const isOpen = this.#links.get(link.index) === link && !link.isBroken;
-      world.judge.tell('ackCame', call, frame, answer.ack, isOpen);
+      world.judge.tell('afterAck', call, frame, answer.ack, isOpen);
       this.#later(0, () => link.master.flush(this.#machine.clock));
     });
   }
@@ -240,16 +241,16 @@ export class Wires implements NodeEffects {
     // Requests during recovery are never misrouted, because recovery counts each node once by its
     // name.
     const to = master.leadership === null ? call.peer : this.#world.at(machine, call.peer);
-    judge.tell('asks', call, request);
+    judge.tell('heartbeatSent', call, request);
     this.#ask(to, request, timeoutMs, (outcome) => {
       if ('reason' in outcome) {
         judge.tell('missed', call, outcome.reason);
         master.heartbeatMissed(index, outcome.reason, outcome.isDown, machine.clock);
         return;
       }
-      judge.tell('answerComes', call, request, outcome);
+      judge.tell('beforeResponse', call, request, outcome);
       master.heartbeatAnswered(index, outcome, machine.clock);
-      judge.tell('answerCame', call, request, outcome);
+      judge.tell('afterResponse', call, request, outcome);
     });
   }
 
@@ -296,7 +297,7 @@ export class Wires implements NodeEffects {
       if (!to.isUp) back(REFUSED);
       else to.now(() => back(answerOf()));
     });
-    if (world.chance('twiceRate')) world.deliverLate(to, answerOf);
+    if (world.chance('duplicateRate')) world.deliverLate(to, answerOf);
   }
 
   fetchLog(index: number, fetch: number, from: number): void {

@@ -154,7 +154,7 @@ export class Writer {
       this.#ended(machine, accepted, end, attempt);
     };
     const outcome = master.append(request, clock, onEnd, time);
-    if (outcome.kind === 'refused') {
+    if (outcome.kind === 'rejected') {
       const what = `${machine.id}: ${outcome.problem}`;
       must('refused-is-not-appended', node.log.length === length, what);
       this.#refused(outcome, attempt);
@@ -209,7 +209,7 @@ export class Writer {
     const messages = packMessages([...(this.isGroup ? [] : texts.slice(1)), `not ${texts[0]}`]);
     const { kind } = master.append({ messages, key, w, deadline: clock }, clock, () => {});
     const what = `${id}: a key reused for a different message was not rejected cleanly`;
-    mustEqual('refused-is-not-appended', [kind, log.length], ['refused', length], what);
+    mustEqual('refused-is-not-appended', [kind, log.length], ['rejected', length], what);
     this.#world.reached('key-reused');
   }
 
@@ -245,12 +245,12 @@ export class Writer {
   #ended(machine: Machine, accepted: Accepted, end: WaitEnd, attempt: number): void {
     // A membership change may have changed how many nodes `majority` and `all` mean.
     const w = typeof accepted.wait === 'string' ? accepted.w : accepted.wait.w;
-    if (end === 'holds') this.#world.judge.tell('answered', machine, this, { ...accepted, w });
-    if (end === 'holds' && accepted.w > 1) this.#world.reached('acked-by-others');
+    if (end === 'acked') this.#world.judge.tell('clientAcked', machine, this, { ...accepted, w });
+    if (end === 'acked' && accepted.w > 1) this.#world.reached('acked-by-others');
     if (attempt !== this.#attempt || this.isOver) return;
     this.#world.say(`client ${this.texts[0]}: ${end}`);
-    this.isAcked = end === 'holds';
-    this.isOver = end === 'holds' || end === 'time-is-up' || end === 'trimmed';
+    this.isAcked = end === 'acked';
+    this.isOver = end === 'acked' || end === 'time-is-up' || end === 'trimmed';
     if (!this.isOver) this.#again();
   }
 

@@ -19,7 +19,7 @@ import type { NodePort } from './ports.ts';
 const READERS_MS = 5000;
 
 type Request = Pick<IncomingMessage, 'headers' | 'socket'>;
-type Port = Pick<NodePort, 'core' | 'masterFrom' | 'now' | 'readers'>;
+type Port = Pick<NodePort, 'core' | 'lastMasterUrl' | 'now' | 'readers'>;
 
 export class ClusterPages {
   readonly #port: Port;
@@ -63,11 +63,11 @@ export class ClusterPages {
 
   /** The URLs of all nodes that this node knows. May include its own. */
   #urls(): string[] {
-    const { core, masterFrom } = this.#port;
+    const { core, lastMasterUrl } = this.#port;
     const { members } = core;
     const listed = [...(members ?? core.fixedMembers), ...this.#readersNow()];
     // An elected master is already in the member list.
-    const master = members === null ? masterFrom : null;
+    const master = members === null ? lastMasterUrl : null;
     return [...listed.map(({ url }) => url), master].filter((url) => typeof url === 'string');
   }
 

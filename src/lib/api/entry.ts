@@ -58,7 +58,7 @@ function awaitEntry(
   const epoch = master.log.epochAt(seq);
   const holders = () => ({ epoch, ...master.holders(seq) });
   const respond = (end: WaitEnd, fields: object) => {
-    if (end !== 'holds' && end !== 'time-is-up') {
+    if (end !== 'acked' && end !== 'time-is-up') {
       context.sendProblem(writeConcernError(port, master, end, fields));
       return;
     }
@@ -66,7 +66,7 @@ function awaitEntry(
     if (preference !== null) headers.push('Preference-Applied', preference.applied);
     sendJson(
       context.res,
-      end === 'holds' ? 200 : 202,
+      end === 'acked' ? 200 : 202,
       entryJson(port.core.log, seq, fields),
       headers,
     );
@@ -74,7 +74,7 @@ function awaitEntry(
   const outcome = port.await(seq, w, deadlineOf(port, preference), {
     over: (end) => respond(end, holders()),
   });
-  if (outcome.kind === 'refused') throw problemOf(outcome);
+  if (outcome.kind === 'rejected') throw problemOf(outcome);
   const { wait } = outcome;
   if (typeof wait !== 'string') {
     context.res.on('close', () => master.cancel(wait));

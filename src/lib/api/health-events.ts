@@ -32,7 +32,7 @@ interface Body {
 }
 
 export class HealthFeed {
-  readonly #port: Pick<NodePort, 'now' | 'awaitShown'>;
+  readonly #port: Pick<NodePort, 'now' | 'awaitVisible'>;
   readonly #health: () => Body;
   readonly #onTimeMs: number;
   /** The subscribers, each with the last `#event` that it was sent. */
@@ -47,7 +47,7 @@ export class HealthFeed {
    *   time
    */
   constructor(
-    port: Pick<NodePort, 'now' | 'awaitShown'>,
+    port: Pick<NodePort, 'now' | 'awaitVisible'>,
     health: () => Body,
     onTimeMs = Number.POSITIVE_INFINITY,
   ) {
@@ -93,8 +93,10 @@ export class HealthFeed {
    */
   #pause(ms: number): Promise<boolean> {
     return new Promise((resolve) => {
-      const waiter = this.#port.awaitShown(Number.MAX_SAFE_INTEGER, this.#port.now() + ms, (end) =>
-        resolve(end !== 'stopping'),
+      const waiter = this.#port.awaitVisible(
+        Number.MAX_SAFE_INTEGER,
+        this.#port.now() + ms,
+        (end) => resolve(end !== 'stopping'),
       );
       if (waiter === null) resolve(false);
     });

@@ -79,7 +79,7 @@ async function changeMembers(
   const isFixed = core.memberList === null || (core.members === null && core.hasHeardMaster);
   if (isFixed) {
     requireConditions(context.req, []);
-    throw problemOf({ kind: 'refused', problem: 'fixed-members' });
+    throw problemOf({ kind: 'rejected', problem: 'fixed-members' });
   }
   if (core.activeMaster !== null) await isStillMaster(port);
   const master = requireMaster(port);

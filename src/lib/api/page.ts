@@ -104,5 +104,5 @@ function policyOf(style: string, script: string): (origins: readonly string[]) =
 }
 
 function part(name: string): string {
-  return readPart(new URL(`../page/${name}`, import.meta.url));
+  return readPart(new URL(`../ui/${name}`, import.meta.url));
 }

@@ -99,7 +99,7 @@ export class Appends {
     const seq = earlier.seq - trimmed;
     const isSame = earlier.count + trimmed === count && log.differsAt(seq, messages) === null;
     if (!isSame || seq < 1) {
-      return { kind: 'refused', problem: 'idempotency-key-reused', seq: earlier.seq };
+      return { kind: 'rejected', problem: 'idempotency-key-reused', seq: earlier.seq };
     }
     return this.accept({ seq, count, w, concern, isDuplicate: true }, deadline, now, onEnd);
   }
@@ -115,7 +115,7 @@ export class Appends {
     const { messages, key, keys: own = [], deadline, expectedLength = null } = request;
     const { length } = this.#replica.log;
     if (expectedLength !== null && expectedLength !== length) {
-      return { kind: 'refused', problem: 'length-differs', length };
+      return { kind: 'rejected', problem: 'length-differs', length };
     }
     const willWait = (w > 1 || !this.#replica.isDurableAtOnce) && deadline > now;
     const refusal = this.#refusalOfSize(request) ?? (willWait ? this.#refusalToWait() : null);
@@ -130,7 +130,7 @@ export class Appends {
     const times = [[0, time && Math.max(time, this.#replica.log.newestTime)]] as const;
     const { bytes, ends } = messages;
     const isWritten = this.#replica.append({ bytes, ends, times }, leadership, keys);
-    return isWritten ? null : { kind: 'refused', problem: 'disk-full' };
+    return isWritten ? null : { kind: 'rejected', problem: 'disk-full' };
   }
 
   /**
@@ -146,7 +146,7 @@ export class Appends {
     const { seq, count, w } = place;
     const accepted = { kind: 'accepted', ...place } as const;
     const last = seq + count - 1;
-    if (this.#tracker.isAckedBy(last, w)) return { ...accepted, wait: 'holds' };
+    if (this.#tracker.isAckedBy(last, w)) return { ...accepted, wait: 'acked' };
     // `w` exceeds the cluster size if members were removed after the original append.
     if (deadline <= now || w > this.#tracker.nodes) return { ...accepted, wait: 'time-is-up' };
     const refusal = this.#refusalToWait();
@@ -164,11 +164,11 @@ export class Appends {
     const own = key === null ? keys : [key];
     const more = own.reduce((sum, one) => sum + bytesOfKey(one), bytesOf(messages));
     if (used + more <= logBytesMax) return null;
-    return { kind: 'refused', problem: 'log-full', limit: logBytesMax, used };
+    return { kind: 'rejected', problem: 'log-full', limit: logBytesMax, used };
   }
 
   #refusalToWait(): (Refusal & { readonly problem: 'overloaded' }) | null {
     if (!this.isCrowded) return null;
-    return { kind: 'refused', problem: 'overloaded', limit: this.#limits.waitingMax };
+    return { kind: 'rejected', problem: 'overloaded', limit: this.#limits.waitingMax };
   }
 }

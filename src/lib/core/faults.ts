@@ -80,11 +80,11 @@ export class FaultInjector<Reply> {
     const frame = reorder ? this.#sentBackOnce(arrived) : arrived;
     const bytes = costOf(frame);
     if (this.#delayedBytes + bytes > DELAYED_BYTES_MAX && this.delayed.length > 0) {
-      return { kind: 'refused', problem: 'overloaded', limit: DELAYED_BYTES_MAX };
+      return { kind: 'rejected', problem: 'overloaded', limit: DELAYED_BYTES_MAX };
     }
     const isDue = this.delayed.length === 0 && delayMs === 0 && !reorder;
     const own = isDue ? frame : { ...frame, messages: copyMessages(frame.messages) };
-    const delayed = { frame: own, arrivedAt: now, draws, reply };
+    const delayed = { frame: own, arrivedAt: now, rolls: draws, reply };
     this.#delayedBytes += bytes;
     if (reorder) this.#mix(delayed);
     else this.delayed.push(delayed);
@@ -114,7 +114,7 @@ export class FaultInjector<Reply> {
     if (applied ? after >= errorAfterApplyRate : before >= errorRate) return null;
     const event = applied ? 'fault-after-apply' : 'fault-before-apply';
     this.#logEvent(frameEvent(frame, event, { from: frame.from }));
-    return { kind: 'refused', problem: 'injected-fault', applied };
+    return { kind: 'rejected', problem: 'injected-fault', applied };
   }
 
   /**

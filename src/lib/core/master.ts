@@ -51,7 +51,7 @@ import { FixedVoters } from './voters.ts';
 const READER_GONE_MS = 24 * 60 * 60 * 1000;
 /** How long a stopping master keeps replicating to healthy secondaries that lag, in ms. */
 export const FLUSH_ON_STOP_MS_MAX = 1000;
-const FIXED_MEMBERS: Refusal = { kind: 'refused', problem: 'fixed-members' };
+const FIXED_MEMBERS: Refusal = { kind: 'rejected', problem: 'fixed-members' };
 
 export class Master extends Role {
   readonly #config: MasterConfig;
@@ -331,12 +331,12 @@ export class Master extends Role {
     return this.#confirm(this.#doubts, { length: 0, deadline, onEnd }, now);
   }
 
-  #confirm(waits: ReadIndex, wish: Omit<ReadWait, 'question'>, now: number): ReadWait | Refusal {
+  #confirm(waits: ReadIndex, wish: Omit<ReadWait, 'heartbeatId'>, now: number): ReadWait | Refusal {
     const refusal = this.#unready();
     if (refusal !== null) return refusal;
     const { waitingMax: limit } = this.#config;
-    if (waits.waiting >= limit) return { kind: 'refused', problem: 'overloaded', limit };
-    const wait = { ...wish, question: this.#cluster.questions.last };
+    if (waits.waiting >= limit) return { kind: 'rejected', problem: 'overloaded', limit };
+    const wait = { ...wish, heartbeatId: this.#cluster.questions.last };
     waits.add(wait);
     this.#cluster.wantAnswers(now);
     this.#recount();
@@ -358,7 +358,7 @@ export class Master extends Role {
 
   /** The rejection that every append would get now; null if appends are accepted. */
   writeRefusal(): Refusal | null {
-    if (this.#stop !== null) return { kind: 'refused', problem: 'shutting-down' };
+    if (this.#stop !== null) return { kind: 'rejected', problem: 'shutting-down' };
     return this.#unready() ?? (this.#lacksQuorum() ? this.#cluster.refusalWithoutQuorum() : null);
   }
 
@@ -603,11 +603,11 @@ export class Master extends Role {
 
   /** The rejection for any request that needs `w` nodes; null if this master can serve it. */
   #unready(w = 1): Refusal | null {
-    if (w > this.nodes) return { kind: 'refused', problem: 'w-exceeds-cluster', n: this.nodes };
+    if (w > this.nodes) return { kind: 'rejected', problem: 'w-exceeds-cluster', n: this.nodes };
     const { fencedBy: epoch } = this;
-    if (epoch !== null) return { kind: 'refused', problem: 'fenced', epoch };
+    if (epoch !== null) return { kind: 'rejected', problem: 'fenced', epoch };
     const reason = this.#recovery.failure;
-    return this.leadership === null ? { kind: 'refused', problem: 'recovering', reason } : null;
+    return this.leadership === null ? { kind: 'rejected', problem: 'recovering', reason } : null;
   }
 
   /** Whether a majority, or the local disk, has not responded for an election timeout. */

@@ -75,7 +75,7 @@ export class Node extends Role {
   /** The earliest time for the next `#abdicate`, in ms. */
   #leavesAt = 0;
   /** The log's length and truncation count when this node last stepped down as the master. */
-  #shown = { length: 0, cuts: 0 };
+  #shown = { length: 0, truncations: 0 };
   /** Election and leadership transfer statistics of this incarnation. */
   readonly tally = new Tally();
 
@@ -122,7 +122,7 @@ export class Node extends Role {
    */
   get length(): number {
     if (this.role === 'master') return this.log.length;
-    const { length, cuts } = this.#shown;
+    const { length, truncations: cuts } = this.#shown;
     return Math.max(this.secondary.length, Math.min(length, this.log.lowestCutSince(cuts)));
   }
 
@@ -291,7 +291,7 @@ export class Node extends Role {
   writeRefusal(now: number): Refusal | null {
     const { activeMaster } = this;
     if (activeMaster !== null) return activeMaster.writeRefusal();
-    if (this.#isStopping) return { kind: 'refused', problem: 'shutting-down' };
+    if (this.#isStopping) return { kind: 'rejected', problem: 'shutting-down' };
     return this.notMaster(now);
   }
 
@@ -310,8 +310,8 @@ export class Node extends Role {
    */
   notMaster(now: number): Refusal {
     const master = this.masterAt(now);
-    if (master !== null) return { kind: 'refused', problem: 'not-master', master };
-    return { kind: 'refused', problem: 'no-master', reason: this.noMasterReason(now) };
+    if (master !== null) return { kind: 'rejected', problem: 'not-master', master };
+    return { kind: 'rejected', problem: 'no-master', reason: this.noMasterReason(now) };
   }
 
   // --- requests from other nodes ---------------------------------------------------------------
@@ -506,7 +506,7 @@ export class Node extends Role {
 
   #over(master: Master, reason: string): void {
     const wasMaster = master.leadership !== null;
-    if (wasMaster) this.#shown = { length: this.log.length, cuts: this.log.cuts };
+    if (wasMaster) this.#shown = { length: this.log.length, truncations: this.log.cuts };
     if (wasMaster) this.#noteStepDown(master);
     this.#master = null;
     if (wasMaster) this.#handover?.steppedDown();

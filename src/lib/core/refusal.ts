@@ -8,7 +8,7 @@ import type { Frame } from './protocol.ts';
  * Why an append, a read or a frame was rejected. A rejected request has changed nothing, unless
  * `applied` is true.
  */
-export type Refusal = { readonly kind: 'refused' } & (
+export type Refusal = { readonly kind: 'rejected' } & (
   | { readonly problem: 'w-exceeds-cluster'; readonly n: number }
   | { readonly problem: 'idempotency-key-reused'; readonly seq: number }
   | { readonly problem: 'length-differs'; readonly length: number }

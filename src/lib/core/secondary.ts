@@ -167,7 +167,7 @@ export class Secondary extends Role {
     const count = frame.messages.ends.length;
     if (this.#config.isVerbose && count > 0)
       this.#logEvent(frameEvent(frame, 'frame', { from: frame.from, count }));
-    const unanswered = { outcome: null, onAnswer };
+    const unanswered = { outcome: null, onResponse: onAnswer };
     const refusal = this.#injector.admit(frame, draws, now, unanswered);
     if (refusal !== null) {
       onAnswer(refusal);
@@ -280,7 +280,7 @@ export class Secondary extends Role {
     // A newer master may have truncated the frame's entries since it was applied.
     const { ballot } = this.replica;
     if (compareBallots(frame, ballot) < 0) {
-      return { kind: 'refused', problem: 'stale-epoch', epoch: ballot.epoch };
+      return { kind: 'rejected', problem: 'stale-epoch', epoch: ballot.epoch };
     }
     if (this.length < Math.min(frame.length, this.log.length)) return null;
     const { logId, epoch } = frame;

@@ -121,7 +121,7 @@ class IncomingStream {
     const { res } = this.#context;
     this.#pending -= 1;
     if (this.#isOver || res.destroyed) return;
-    if (answer.kind === 'refused') {
+    if (answer.kind === 'rejected') {
       this.#refuse(problemOf(answer));
       return;
     }

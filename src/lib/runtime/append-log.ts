@@ -42,7 +42,7 @@ export class AppendLog {
     const level = this.#level;
     const { acked, pending } = master.holders(seq + count - 1);
     const facts = { seq, w, acked, pending, waitedMs: Math.round(afterMs) };
-    if (end === 'holds') this.#logger.log(level, 'write-concern-reached', facts);
+    if (end === 'acked') this.#logger.log(level, 'write-concern-reached', facts);
     else this.#logger.log(level, 'write-concern-not-reached', { ...facts, reason: end });
     this.#logger.log(level, 'answered', { seq, ...this.#origin });
   }

@@ -71,7 +71,7 @@ export class OtherClusters {
       else if (remember(this.#told, run)) {
         this.#logger.warn('other-cluster', { asker: asker.id, reason });
       }
-      return reason === null ? null : { kind: 'refused', problem: 'other-cluster', reason };
+      return reason === null ? null : { kind: 'rejected', problem: 'other-cluster', reason };
     });
   }
 

@@ -94,7 +94,7 @@ function begin(config: Config, logger: Logger, replica: Replica): NodeRole {
   const bootId = randomUUID();
   const faultSeed = config.faultSeed ?? randomInt(2 ** 32);
   const master = config.core && { ...config.core, newLogId: randomUUID() };
-  const core = { nodeId, bootId, drawWriter, faults, master, election };
+  const core = { nodeId, bootId, newWriterId: drawWriter, faults, master, election };
   const faultRandom = seededRandom(faultSeed);
   const driver = new NodeDriver({ core, clusterToken, faultRandom }, logger, replica);
   warnOfPlainTokens(logger, config);

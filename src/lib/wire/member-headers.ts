@@ -12,7 +12,7 @@ import { bad, decodeName, fieldsOf } from './fields.ts';
 
 type MemberPart = Pick<
   HeartbeatRequest,
-  'sender' | 'list' | 'isCandidate' | 'isBirth' | 'handover'
+  'sender' | 'list' | 'isCandidate' | 'isBootstrap' | 'handover'
 >;
 
 /** Encodes the headers; empty if the sender is not a member. */
@@ -20,7 +20,7 @@ export function memberHeaders({
   sender,
   list,
   isCandidate,
-  isBirth,
+  isBootstrap,
   handover,
 }: MemberPart): Record<string, string> {
   if (sender === undefined) return {};
@@ -30,7 +30,7 @@ export function memberHeaders({
     'log-members': encodeURIComponent(sender.members),
     ...(list === undefined ? {} : { 'member-list': JSON.stringify(list) }),
     ...(isCandidate ? { 'log-candidate': 'true' } : {}),
-    ...(isBirth ? { 'log-birth': 'true' } : {}),
+    ...(isBootstrap ? { 'log-birth': 'true' } : {}),
     ...(handover === undefined ? {} : { 'log-handover': ballotText(handover) }),
   };
 }
@@ -40,11 +40,11 @@ export function parseMemberHeaders(headers: IncomingHttpHeaders): MemberPart {
   const sender = senderIn(headers);
   if (sender === undefined) return {};
   const isCandidate = headers['log-candidate'] === 'true';
-  const isBirth = isCandidate && headers['log-birth'] === 'true';
+  const isBootstrap = isCandidate && headers['log-birth'] === 'true';
   const text = headers['log-handover'];
   const handover = text === undefined ? {} : { handover: ballotIn(text) };
   const list = listIn(headers['member-list']);
-  return { sender, ...list, isCandidate, ...(isBirth ? { isBirth } : {}), ...handover };
+  return { sender, ...list, isCandidate, ...(isBootstrap ? { isBootstrap } : {}), ...handover };
 }
 
 function senderIn(headers: IncomingHttpHeaders): Sender | undefined {

@@ -10,21 +10,21 @@ const headers = { 'content-type': 'application/json' };
 
 describe('an append at a read replica', () => {
   for (const [of, core, status, problem] of [
-    ['a fixed master', { members: null, hasHeardMaster: true }, 405, 'method-not-allowed'],
+    ['a fixed master', { members: null, hasSeenMaster: true }, 405, 'method-not-allowed'],
     [
       'a master that has not contacted it yet',
-      { members: null, hasHeardMaster: false },
+      { members: null, hasSeenMaster: false },
       503,
       'no-master',
     ],
-    ['a cluster without a master', { members: [], hasHeardMaster: true }, 503, 'no-master'],
+    ['a cluster without a master', { members: [], hasSeenMaster: true }, 503, 'no-master'],
   ] as const) {
     it(`of ${of} gets ${status} ${problem}`, async (t) => {
       const port = {
         core: { role: 'reader', ...core },
         now: () => 0,
         whenHandedOver: () => false,
-        append: () => ({ kind: 'refused', problem: 'no-master', reason: null }),
+        append: () => ({ kind: 'rejected', problem: 'no-master', reason: null }),
       };
       const ask = await serveRoutes(t, port);
       const answer = await ask('/messages', { method: 'POST', headers, body: '{"message":"a"}' });
@@ -37,12 +37,12 @@ describe('appends during a leadership transfer', () => {
   it('are appended with their original messages if this node stays the master', async (t) => {
     const [waiting, appended]: [(() => void)[], string[]] = [[], []];
     const port = {
-      core: { role: 'master', members: [], hasHeardMaster: true, isHandingOver: true },
+      core: { role: 'master', members: [], hasSeenMaster: true, isHandingOver: true },
       now: () => 0,
       whenHandedOver: (onEnd: () => void) => waiting.push(onEnd),
       append: ({ messages }: AppendRequest) => {
         appended.push(textOf(messages.bytes));
-        return { kind: 'refused', problem: 'shutting-down' };
+        return { kind: 'rejected', problem: 'shutting-down' };
       },
     };
     const ask = await serveRoutes(t, port);

@@ -20,14 +20,14 @@ async function masterOf(t: TestContext, confirmation = 'confirmed') {
   const cancelled: unknown[] = [];
   const append = ({ messages, w }: AppendRequest, listener: WaitListener) => {
     if (textOf(messages.bytes).includes('"b",'))
-      return { kind: 'refused', problem: 'log-full', limit: 1 };
+      return { kind: 'rejected', problem: 'log-full', limit: 1 };
     if (textOf(messages.bytes) === '"reused",')
-      return { kind: 'refused', problem: 'idempotency-key-reused', seq: 1 };
+      return { kind: 'rejected', problem: 'idempotency-key-reused', seq: 1 };
     const seq = log.length + 1;
     const count = messages.ends.length;
     log.append(messages, { epoch: 1, writer: 'w' });
     if (w === 2) waiting.push(listener);
-    const wait = w === 2 ? { w } : 'holds';
+    const wait = w === 2 ? { w } : 'acked';
     return { kind: 'accepted', seq, count, w, isDuplicate: false, wait };
   };
   const master = {
@@ -42,7 +42,7 @@ async function masterOf(t: TestContext, confirmation = 'confirmed') {
       ...facts,
       role: 'master',
       members: [],
-      hasHeardMaster: true,
+      hasSeenMaster: true,
       master,
       activeMaster: master,
     },
@@ -50,7 +50,7 @@ async function masterOf(t: TestContext, confirmation = 'confirmed') {
     stopping: new AbortController().signal,
     whenHandedOver: () => false,
     append,
-    await: (seq: number, w: number) => ({ kind: 'accepted', seq, count: 1, w, wait: 'holds' }),
+    await: (seq: number, w: number) => ({ kind: 'accepted', seq, count: 1, w, wait: 'acked' }),
     confirmMaster: (_: number, onEnd: (end: string) => void) => {
       onEnd(confirmation);
       return null;
@@ -83,7 +83,7 @@ describe('appends on a bulk stream', () => {
     const { pass, waiting } = await masterOf(t);
     const answer = pass([passed(['a', 'c'], 2, { prefer: 'wait=5' }), passed(['d', 'b', 'e'])]);
     await waitFor('the first line to wait', () => waiting.length === 1);
-    waiting[0]?.over('holds');
+    waiting[0]?.over('acked');
     const { status, body } = await answer;
     assert.equal(status, 200);
     const told = linesOf(body).map((line) => [line.at, line.count, line.status, line.body.seq]);
@@ -150,7 +150,7 @@ describe('appends on a bulk stream', () => {
     const { body: answer } = await fetch(`${url}/appends`, { method: 'POST', headers, body });
     const reader = answer?.pipeThrough(new TextDecoderStream()).getReader();
     assert.equal((await reader?.read())?.value, '\n');
-    waiting[0]?.over('holds');
+    waiting[0]?.over('acked');
     assert.match((await reader?.read())?.value ?? '', /^{"at":0,"count":1,"status":201,/);
   });
 

@@ -19,7 +19,7 @@ const MEMBERS = [
 
 function pagesOf(port: object, masterUrl: string | null = null): ClusterPages {
   const core = { members: null, fixedMembers: [], activeMaster: null, ...port };
-  const known = { masterFrom: null, now: () => 0, readers: async () => [], ...port, core };
+  const known = { lastMasterUrl: null, now: () => 0, readers: async () => [], ...port, core };
   return new ClusterPages(known as unknown as Port, masterUrl);
 }
 
@@ -73,7 +73,7 @@ describe('the allowed origins', () => {
   });
 
   it('include the configured browser URL of the master', () => {
-    const pages = pagesOf({ masterFrom: 'http://10.0.0.1:8080' }, 'http://127.0.0.1:9000');
+    const pages = pagesOf({ lastMasterUrl: 'http://10.0.0.1:8080' }, 'http://127.0.0.1:9000');
     for (const port of [9000, 9080])
       assert(pages.hasSent(requestTo('localhost:9081', `http://localhost:${port}`)), `${port}`);
     assert(!pages.hasSent(requestTo('localhost:9081', 'http://localhost:10000')));
@@ -84,7 +84,7 @@ describe('the allowed origins', () => {
     const secondaries = [{ id: 'master' }, { id: 's1', url: 'http://s1:8081' }];
     const master = pagesOf({ fixedMembers: secondaries, activeMaster: { readers: () => readers } });
     assert.deepEqual(master.originsFor(requestTo('m:8080')), ['http://s1:8081', 'http://r:8090']);
-    const secondary = pagesOf({ masterFrom: 'http://10.0.0.1:8080' }, 'https://log.example/');
+    const secondary = pagesOf({ lastMasterUrl: 'http://10.0.0.1:8080' }, 'https://log.example/');
     const known = ['http://10.0.0.1:8080', 'https://log.example'];
     assert.deepEqual(secondary.originsFor(requestTo('s1:8081')), known);
     // A member fetches the read replicas from the master in the background.

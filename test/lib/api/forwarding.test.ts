@@ -48,7 +48,7 @@ async function memberUnder(t: TestContext, url: string | null, waitMs: number) {
     ...{ logId: null, committed: 0, log: { start: 1 } },
     masterAt: () => (url === null ? null : master),
     noMasterReason: () => 'an election is in progress',
-    notMaster: () => ({ kind: 'refused', problem: 'not-master', master }),
+    notMasterRejection: () => ({ kind: 'rejected', problem: 'not-master', master }),
   };
   const port = {
     core,
@@ -59,7 +59,7 @@ async function memberUnder(t: TestContext, url: string | null, waitMs: number) {
       whenChanged.add(onChange);
       return () => whenChanged.delete(onChange);
     },
-    append: (): Refusal => ({ kind: 'refused', problem: 'recovering', reason: null }),
+    append: (): Refusal => ({ kind: 'rejected', problem: 'recovering', reason: null }),
     confirmMaster: (_: number, onEnd: (end: ConfirmEnd) => void): Refusal | null => {
       onEnd('confirmed');
       return null;
@@ -502,9 +502,9 @@ describe('a forwarded bulk request', () => {
 
 describe('a master that may have been deposed', () => {
   const refusals: readonly Refusal[] = [
-    { kind: 'refused', problem: 'length-differs', length: 1 },
-    { kind: 'refused', problem: 'idempotency-key-reused', seq: 1 },
-    { kind: 'refused', problem: 'w-exceeds-cluster', n: 1 },
+    { kind: 'rejected', problem: 'length-differs', length: 1 },
+    { kind: 'rejected', problem: 'idempotency-key-reused', seq: 1 },
+    { kind: 'rejected', problem: 'w-exceeds-cluster', n: 1 },
   ];
   /** A master whose leadership check reveals that it was deposed. */
   const deposed = async (t: TestContext, ...answers: Answering[]) => {
@@ -567,7 +567,7 @@ describe('a master that may have been deposed', () => {
       onEnd('time-is-up');
       return null;
     };
-    port.append = () => ({ kind: 'refused', problem: 'length-differs', length: 1 });
+    port.append = () => ({ kind: 'rejected', problem: 'length-differs', length: 1 });
     const { status, body } = await append({ message: 'a' });
     assert.deepEqual([status, body.type, seen.length], [503, '/problems/no-master', 0]);
     assert.match(body.detail, /^no majority has confirmed/);
@@ -578,7 +578,7 @@ describe('a master that may have been deposed', () => {
   it('returns the reason why the leadership check cannot run', async (t) => {
     const { ask, core, port } = await memberOf(t);
     core.activeMaster = {};
-    port.confirmMaster = () => ({ kind: 'refused', problem: 'overloaded', limit: 1 });
+    port.confirmMaster = () => ({ kind: 'rejected', problem: 'overloaded', limit: 1 });
     const before5 = () => ask('/messages?before=5', { method: 'DELETE' });
     assert.equal((await before5()).body.type, '/problems/overloaded');
     port.confirmMaster = (_, onEnd) => {

@@ -14,21 +14,21 @@ async function post(
   body: string | null,
   headers: Record<string, string> = body === null ? {} : { 'content-type': 'application/json' },
 ) {
-  const asked: unknown[] = [];
+  const coreCalls: unknown[] = [];
   const core = {
     activeMaster: {},
     members: MEMBERS,
     masterAt: () => A,
     handOver: (to: string | null, _now: number, onEnd: (master: object) => void) => {
-      asked.push({ to });
+      coreCalls.push({ to });
       onEnd(B);
     },
-    acceptLoss: () => asked.push('acceptLoss'),
+    acceptLoss: () => coreCalls.push('acceptLoss'),
   };
   const port = { core, now: () => 0, tick: () => {} };
   const ask = await serveRoutes(t, port);
   const sent = body === null ? {} : { body };
-  return { ...(await ask(path, { method: 'POST', headers, ...sent })), asked };
+  return { ...(await ask(path, { method: 'POST', headers, ...sent })), coreCalls };
 }
 
 describe('POST /handover', () => {
@@ -42,7 +42,7 @@ describe('POST /handover', () => {
     it(`with ${what} transfers leadership to ${to ?? "the master's choice"}`, async (t) => {
       const answer = await post(t, '/handover', body);
       assert.deepEqual([answer.status, answer.body], [200, { master: 'b', epoch: 5 }]);
-      assert.deepEqual(answer.asked, [{ to }]);
+      assert.deepEqual(answer.coreCalls, [{ to }]);
     });
   }
 
@@ -56,8 +56,8 @@ describe('POST /handover', () => {
 
   it('returns 415 to a browser that sends no JSON (CSRF)', async (t) => {
     const origin = { origin: 'http://elsewhere.example' };
-    const { status, asked } = await post(t, '/handover', null, origin);
-    assert.deepEqual([status, asked], [415, []]);
+    const { status, coreCalls } = await post(t, '/handover', null, origin);
+    assert.deepEqual([status, coreCalls], [415, []]);
     const headers = { ...origin, 'content-type': 'application/json' };
     assert.equal((await post(t, '/handover', '{"to":"b"}', headers)).status, 200);
   });
@@ -76,13 +76,13 @@ const BAD = {
 for (const [path, fields] of Object.entries(BAD)) {
   it(`POST ${path} returns 400 for invalid or unknown fields`, async (t) => {
     for (const body of ['[]', ...fields.map((some) => `{${some}}`)]) {
-      const { status, asked } = await post(t, path, body);
-      assert.deepEqual([status, asked], [400, []], body);
+      const { status, coreCalls } = await post(t, path, body);
+      assert.deepEqual([status, coreCalls], [400, []], body);
     }
   });
 }
 
 it('POST /recovery returns 400 without a body', async (t) => {
-  const { status, asked } = await post(t, '/recovery', null);
-  assert.deepEqual([status, asked], [400, []]);
+  const { status, coreCalls } = await post(t, '/recovery', null);
+  assert.deepEqual([status, coreCalls], [400, []]);
 });

@@ -74,7 +74,7 @@ class Node {
   readonly feed = new HealthFeed(
     {
       now: () => this.now,
-      awaitShown: (_seq, deadline, onEnd) => {
+      awaitVisible: (_seq, deadline, onEnd) => {
         if (this.#isStopped) return null;
         this.#waits.push({ deadline, onEnd: onEnd as (end: string) => void });
         return {} as never;

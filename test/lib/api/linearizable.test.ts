@@ -18,7 +18,7 @@ class FakePort {
   readonly asked: number[] = [];
   confirmation: ConfirmEnd | Refusal = 'confirmed';
   /** How many more messages each wait commits, and how that wait ends. */
-  committing: readonly [count: number, end: ReadEnd] = [1, 'holds'];
+  committing: readonly [count: number, end: ReadEnd] = [1, 'acked'];
   #now = 100;
 
   constructor() {
@@ -42,7 +42,7 @@ class FakePort {
     return {};
   }
 
-  awaitShown(_seq: number, deadline: number, onEnd: (end: ReadEnd) => void): object {
+  awaitVisible(_seq: number, deadline: number, onEnd: (end: ReadEnd) => void): object {
     const [count, end] = this.committing;
     this.core.committed += count;
     if (end === 'time-is-up') this.#now = deadline;
@@ -79,9 +79,9 @@ describe('readConcern=linearizable on the master', () => {
     ['time-is-up', 503, 'not-linearizable'],
     ['fenced', 503, 'not-linearizable'],
     ['stopping', 503, 'shutting-down'],
-    [{ kind: 'refused', problem: 'recovering', reason: null }, 503, 'recovering'],
-    [{ kind: 'refused', problem: 'fenced', epoch: 4 }, 503, 'fenced'],
-    [{ kind: 'refused', problem: 'overloaded', limit: 9 }, 503, 'overloaded'],
+    [{ kind: 'rejected', problem: 'recovering', reason: null }, 503, 'recovering'],
+    [{ kind: 'rejected', problem: 'fenced', epoch: 4 }, 503, 'fenced'],
+    [{ kind: 'rejected', problem: 'overloaded', limit: 9 }, 503, 'overloaded'],
   ];
   for (const [end, status, problem] of refusals) {
     it(`is rejected with ${problem} after ${JSON.stringify(end)}`, async (t) => {

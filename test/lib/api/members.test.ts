@@ -12,21 +12,21 @@ const LIST = { epoch: 4, version: 2, members: [{ id: 'a', url: 'http://a:1', dis
 const READER = { id: 'r', url: 'http://r:1' };
 
 /** A fake node that records the calls to it. It is the master unless `core` overrides that. */
-function fakePort(asked: unknown[][], core: object = {}) {
+function fakePort(calls: unknown[][], core: object = {}) {
   const activeMaster = {
     changeMembers: ({ id, isMember, onEnd }: ChangeRequest) => {
-      asked.push([id, isMember]);
+      calls.push([id, isMember]);
       onEnd({ ...LIST, logId: 'L', writer: 'w' });
       return null;
     },
-    giveUpChange: () => null,
+    cancelChange: () => null,
     join: () => null,
   };
   return {
     core: {
-      ...{ activeMaster, memberList: LIST, members: LIST.members, hasHeardMaster: true },
+      ...{ activeMaster, memberList: LIST, members: LIST.members, hasSeenMaster: true },
       ...{ epoch: 4, fixedMembers: [], masterAt: () => A },
-      notMaster: () => ({ kind: 'refused', problem: 'not-master', master: A }),
+      notMasterRejection: () => ({ kind: 'rejected', problem: 'not-master', master: A }),
       ...core,
     },
     now: () => 0,
@@ -34,13 +34,13 @@ function fakePort(asked: unknown[][], core: object = {}) {
       onEnd('confirmed');
       return null;
     },
-    otherCluster: () => null,
+    checkCluster: () => null,
     readers: async () => [{ ...READER, status: 'Healthy' }],
-    look: async (url: string) => {
-      asked.push([url]);
+    identify: async (url: string) => {
+      calls.push([url]);
       return { nodeId: 'r-1', bootId: 'B' };
     },
-    answerMs: 1000,
+    responseTimeoutMs: 1000,
     tick: () => {},
   } as unknown as NodePort;
 }
@@ -52,9 +52,9 @@ interface Fake {
 
 /** Serves the membership routes of a fake node, and returns functions that call them. */
 async function askerOf(t: TestContext, { core, clusterToken }: Fake = {}) {
-  const asked: unknown[][] = [];
+  const calls: unknown[][] = [];
   const hasToken = clusterToken !== undefined;
-  const url = await serve(t, membersRoutes(fakePort(asked, core), hasToken), {
+  const url = await serve(t, membersRoutes(fakePort(calls, core), hasToken), {
     apiToken: 'of clients',
     clusterToken: clusterToken ?? null,
   });
@@ -64,7 +64,7 @@ async function askerOf(t: TestContext, { core, clusterToken }: Fake = {}) {
     const text = typeof body === 'string' ? body : JSON.stringify(body);
     return ask('POST', '/readers', { 'content-type': 'application/json', ...headers }, text);
   };
-  return { ask, announce, asked };
+  return { ask, announce, calls };
 }
 
 describe('/members', () => {
@@ -76,23 +76,23 @@ describe('/members', () => {
   });
 
   it('returns 421 for a change at a read replica that has found no master', async (t) => {
-    const core = { members: null, activeMaster: null, hasHeardMaster: false };
-    const { ask, asked } = await askerOf(t, { core });
+    const core = { members: null, activeMaster: null, hasSeenMaster: false };
+    const { ask, calls } = await askerOf(t, { core });
     const { body } = await ask('PUT', '/members/d');
-    assert.deepEqual([body.type, asked], ['/problems/not-master', []]);
+    assert.deepEqual([body.type, calls], ['/problems/not-master', []]);
   });
 
   it('requires the cluster token for a change, and returns 403 to cross-site pages', async (t) => {
-    const { ask, asked } = await askerOf(t, { clusterToken: 'of nodes' });
+    const { ask, calls } = await askerOf(t, { clusterToken: 'of nodes' });
     const refused = await ask('PUT', '/members/d', { authorization: 'Bearer of clients' });
     assert.equal(refused.status, 401);
     const open = await askerOf(t);
     const page = { origin: 'http://elsewhere.example', 'sec-fetch-site': 'cross-site' };
     assert.equal((await open.ask('DELETE', '/members/d', page)).status, 403);
-    assert.deepEqual([asked, open.asked], [[], []]);
+    assert.deepEqual([calls, open.calls], [[], []]);
     const headers = { authorization: 'Bearer of nodes' };
     assert.equal((await ask('PUT', '/members/d%3A1', headers)).status, 200);
-    assert.deepEqual(asked, [['d:1', true]]);
+    assert.deepEqual(calls, [['d:1', true]]);
   });
 });
 
@@ -100,7 +100,7 @@ describe('POST /readers', () => {
   const own = { id: 'r-1', bootId: 'B', port: 8081 };
 
   it('uses the source address, or the given url', async (t) => {
-    const { announce, asked } = await askerOf(t);
+    const { announce, calls } = await askerOf(t);
     const { status, body } = await announce({ ...own, later: true });
     const reader = { id: 'r-1', url: 'http://127.0.0.1:8081' };
     assert.deepEqual(
@@ -109,7 +109,7 @@ describe('POST /readers', () => {
     );
     await announce({ ...own, secure: true });
     await announce({ id: 'r-1', bootId: 'B', url: 'HTTP://LocalHost:80/' });
-    assert.deepEqual(asked.flat(), [
+    assert.deepEqual(calls.flat(), [
       'http://127.0.0.1:8081',
       'https://127.0.0.1:8081',
       'http://localhost',
@@ -120,12 +120,12 @@ describe('POST /readers', () => {
     const far = { id: 'r-1', bootId: 'B', url: 'http://10.0.0.7:8081' };
     const open = await askerOf(t);
     const { status, headers, body } = await open.announce(far);
-    assert.deepEqual([status, open.asked], [401, []]);
+    assert.deepEqual([status, open.calls], [401, []]);
     assert.match(headers.get('www-authenticate') ?? '', /^Bearer /);
     assert.match(body.detail, /set CLUSTER_TOKEN on all nodes/);
     // Anyone can register such a name and point it anywhere.
     const named = await open.announce({ ...far, url: 'http://127.example.com:8081' });
-    assert.deepEqual([named.status, open.asked], [401, []]);
+    assert.deepEqual([named.status, open.calls], [401, []]);
     const page = { origin: 'http://elsewhere.example', 'sec-fetch-site': 'cross-site' };
     assert.equal((await open.announce(own, page)).status, 403);
     const closed = await askerOf(t, { clusterToken: 'of nodes' });
@@ -144,10 +144,10 @@ describe('POST /readers', () => {
     ),
   ];
   it('returns 400 for an invalid id or address, 415 for another type, and 413 for a large body', async (t) => {
-    const { announce, asked } = await askerOf(t);
+    const { announce, calls } = await askerOf(t);
     for (const body of bad) {
       const { status } = await announce(body);
-      assert.deepEqual([status, asked], [400, []], JSON.stringify(body));
+      assert.deepEqual([status, calls], [400, []], JSON.stringify(body));
     }
     assert.equal((await announce(own, { 'content-type': 'text/plain' })).status, 415);
     assert.equal((await announce({ ...own, more: 'x'.repeat(20_000) })).status, 413);

@@ -15,7 +15,7 @@ function losingPort(): object {
     queueMicrotask(() => {
       acked = ['master'];
     });
-    return { kind: 'accepted', seq: 1, count: 1, w: 2, isDuplicate, wait: 'holds' };
+    return { kind: 'accepted', seq: 1, count: 1, w: 2, isDuplicate, wait: 'acked' };
   };
   const holders = () => ({ acked, pending: ['s1'].filter((id) => !acked.includes(id)) });
   const facts = { log, length: 1, committed: 1, logId: 'L', logEpoch: 1 };
@@ -48,7 +48,7 @@ describe('a receipt', () => {
     const append = (_: unknown, listener: WaitListener) => {
       setImmediate(() => {
         wait.w = 2;
-        listener.over('holds');
+        listener.over('acked');
       });
       return { kind: 'accepted', seq: 1, count: 1, w: 3, isDuplicate: false, wait };
     };

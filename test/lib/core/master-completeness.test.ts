@@ -83,9 +83,9 @@ describe('Master: its own status', () => {
   it('reports why recovery is unfinished, and is complete after recovery', () => {
     const stage = new Stage();
     const { master } = stage;
-    assert.equal(master.recoveryReason, 'the secondaries are being asked what they hold');
+    assert.equal(master.recoveryReason, 'polling the secondaries for the state of their logs');
     stage.tick(0).miss('s1').miss('s2');
-    assert.match(`${master.recoveryReason}`, /^s1 and s2 do not answer; 1 of 2 required/);
+    assert.match(`${master.recoveryReason}`, /^s1 and s2 do not respond; 1 of 2 required/);
     assert.equal(master.isComplete, false);
     stage.tick(master.nextWakeAt());
     for (const name of ['s1', 's2', 's1', 's2']) stage.beat(name, 0);

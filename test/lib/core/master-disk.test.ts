@@ -14,12 +14,12 @@ function onDisk(options: StageOptions = {}) {
     stage.master.synced();
     return stage;
   };
-  return { stage, disk, sync };
+  return { harness: stage, disk, sync };
 }
 
 describe('Master: with a disk', () => {
   it('rejects appends with disk-full without using up a seq, and resumes when there is space', () => {
-    const { stage, disk, sync } = onDisk();
+    const { harness: stage, disk, sync } = onDisk();
     stage.append('a', { key: 'k' });
     sync().skip();
     disk.isFull = true;
@@ -27,7 +27,7 @@ describe('Master: with a disk', () => {
     stage.told('rejected {"problem":"disk-full"}', ['b', 'c'], { w: 3 });
     const { log, waiting, keys } = stage.did().master;
     assert.deepEqual([messagesOf(log), waiting, keys.find('l')], [['a'], 0, undefined]);
-    stage.told('seq 1 holds, a duplicate', 'a', { key: 'k' });
+    stage.told('seq 1 acked, a duplicate', 'a', { key: 'k' });
     disk.isFull = false;
     stage.told('seq 2 waits', 'b', { key: 'l' });
     assert.equal(disk.told.at(-1), 'append 2..2 under 1/W, keys 2,l');
@@ -57,6 +57,6 @@ describe('Master: with a disk', () => {
     assert.equal(stage.heldBy(1).await(1, 1, { as: 'alice' }), 'seq 1 waits');
     journal.sync(2);
     stage.master.synced();
-    stage.did('alice holds').heldBy(2, 'master');
+    stage.did('alice acked').heldBy(2, 'master');
   });
 });

@@ -44,7 +44,7 @@ describe('Master: a linearizable read', () => {
     const stage = elected();
     const [late, gone] = [read(stage, 3100), read(stage)];
     const refused = read(stage);
-    assert.deepEqual(refused.wait, { kind: 'refused', problem: 'overloaded', limit: 2 });
+    assert.deepEqual(refused.wait, { kind: 'rejected', problem: 'overloaded', limit: 2 });
     assert.ok(!('kind' in gone.wait));
     stage.master.cancelRead(gone.wait);
     assert.ok(stage.node.nextWakeAt() <= 3100);
@@ -70,14 +70,14 @@ describe('Master: a linearizable read', () => {
 describe('Master: responses that a newer master could invalidate', () => {
   it('wait for a majority on duplicate and conditional appends', () => {
     const stage = elected();
-    assert.deepEqual(stage.append('x', 1, { key: 'k' }), ['holds']);
+    assert.deepEqual(stage.append('x', 1, { key: 'k' }), ['acked']);
     const repeat = stage.append('x', 1, { key: 'k' });
     const expecting = stage.append('y', 1, { expectedLength: 1 });
     assert.deepEqual([repeat, expecting], [[], []]);
     stage.tick(3000).ack('a', 1);
-    assert.deepEqual([repeat, expecting], [['holds'], []]);
+    assert.deepEqual([repeat, expecting], [['acked'], []]);
     stage.ack('a', 2);
-    assert.deepEqual(expecting, ['holds']);
+    assert.deepEqual(expecting, ['acked']);
     assert.deepEqual(stage.append('z', 1, { expectedLength: 1 }), ['length-differs']);
   });
 
@@ -122,7 +122,7 @@ describe('Master: a member whose disk was lost', () => {
       'a b disk c/2',
       'a majority has stored the list with the vacant slot',
     );
-    assert.deepEqual(ends, ['holds']);
+    assert.deepEqual(ends, ['acked']);
     assert.deepEqual(stage.master.holders(1), { acked: ['b', 'c'], pending: ['a'] });
   });
 
@@ -153,7 +153,7 @@ describe('Master: a heartbeat response', () => {
     for (const other of [{ nodeId: 'z' }, unlisted]) {
       const stage = elected().answers('a', 0, other);
       const health = stage.master.secondaries(3000)[0];
-      assert.match(`${health?.lastError}`, /a node named z answers|members-mismatch/);
+      assert.match(`${health?.lastError}`, /a node named z responds|members-mismatch/);
     }
   });
 });

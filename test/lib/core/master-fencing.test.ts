@@ -40,7 +40,7 @@ describe('Master: fenced', () => {
       assert.deepEqual(stage.logEvents.at(-1), event);
       const refused = `rejected {"problem":"fenced","epoch":${by}}`;
       assert.deepEqual([stage.answerTo('c'), stage.await(1, 1)], [refused, refused]);
-      assert.deepEqual(master.writeRefusal(), { kind: 'refused', problem: 'fenced', epoch: by });
+      assert.deepEqual(master.writeRefusal(), { kind: 'rejected', problem: 'fenced', epoch: by });
       assert.deepEqual([master.status(), master.epoch], ['read-only', 1]);
       assert.deepEqual(messagesOf(master.log), ['a', 'b']);
       stage.heldBy(1, 'master');

@@ -106,7 +106,7 @@ describe('Master: a secondary with a different log id', () => {
     ] as const) {
       const stage = threeEntries().beat('s1', length, { ...other, prepareReply });
       stage.did();
-      stage.sees('s1', { lastError: 'log-mismatch: it holds another log' });
+      stage.sees('s1', { lastError: 'log-mismatch: the node has a different log' });
       stage.heldBy(1, 'master', 's2');
     }
   });

@@ -49,9 +49,9 @@ describe('Master: recovering', () => {
     fetches(stage).did('open s1#1', 'send s1 1..0', 'open s2#1', 'send s2 1..0');
     assert.deepEqual(messagesOf(stage.master.log), ['a', 'b']);
     assert.deepEqual(stage.master.leadership, { logId: 'L', epoch: 2, writer: 'W' });
-    stage.told('seq 3 holds', 'c', { w: 1 });
+    stage.told('seq 3 acked', 'c', { w: 1 });
     assert.deepEqual(stage.master.log.epochs, epochsOf('1A@1 2W@3'));
-    stage.told('seq 2 holds, a duplicate', 'b', { key: 'k' });
+    stage.told('seq 2 acked, a duplicate', 'b', { key: 'k' });
   });
 
   it('logs one recovered event with the adopted log, its source and the unresponsive nodes', () => {
@@ -77,7 +77,10 @@ describe('Master: recovering', () => {
     assert.deepEqual([rule, answered, unanswered], ['all-answered', ['s1', 's2'], []]);
     assert.deepEqual(incomplete, ['master', 's2']);
     assert.equal(stage.master.quorum().available, 2);
-    stage.sees('s2', { status: 'Unhealthy', lastError: 'log-mismatch: it holds another log' });
+    stage.sees('s2', {
+      status: 'Unhealthy',
+      lastError: 'log-mismatch: the node has a different log',
+    });
   });
 
   it('polls indefinitely with backoff while it has no quorum, and warns only once per reason', () => {
@@ -94,7 +97,7 @@ describe('Master: recovering', () => {
     const unfinished = 'debug recovery-unfinished';
     assert.deepEqual(levels, ['warn recovery-unfinished', unfinished, unfinished, unfinished]);
     stage.sees('s1', { lastError: 'refused' });
-    const reason = /recovering","reason":"s1 and s2 do not answer; 1 of 2 required nodes/;
+    const reason = /recovering","reason":"s1 and s2 do not respond; 1 of 2 required nodes/;
     assert.match(stage.answerTo('a'), reason);
     stage.tick(stage.now).beat('s1', 0).miss('s2', true, 'refused').beat('s1', 0);
     assert.equal(stage.master.status(), 'degraded');
@@ -133,7 +136,7 @@ describe('Master: a secondary whose log is not matched yet', () => {
     assert.deepEqual(stage.starts.get('s2')?.epochs, epochsOf('1A@1 2W@3'));
     assert.equal(stage.await(2, 2, { as: 'alice' }), 'seq 2 waits');
     stage.tick(1000).skip().beat('s1', 2, says('2W', 2)).did().sees('s1', { length: 0 });
-    stage.heldBy(1, 'master').ack('s1', 2, { epoch: 2 }).did('alice holds');
+    stage.heldBy(1, 'master').ack('s1', 2, { epoch: 2 }).did('alice acked');
     stage.heldBy(2, 'master', 's1');
   });
 

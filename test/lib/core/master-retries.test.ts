@@ -14,7 +14,7 @@ function afterServerError(options: StageOptions = {}): Stage {
 describe('Master: a frame that fails with a server error', () => {
   it('is retried although a heartbeat acknowledges it, and the append does not wait for the retry', () => {
     const stage = afterServerError().beat('s1', 2);
-    stage.did('open s1#2', 'send s1 2..2', 'alice holds');
+    stage.did('open s1#2', 'send s1 2..2', 'alice acked');
     stage.sees('s1', { length: 2, sent: 2, lag: 0 });
     stage.ack('s1', 2).did().sees('s1', IDLE);
     stage.append('c').did('send s1 3..3');
@@ -30,7 +30,7 @@ describe('Master: a frame that fails with a server error', () => {
 
   it('is not retried again if the heartbeat arrives while the retry is in flight', () => {
     const stage = afterServerError().tick(25).did('open s1#2', 'send s1 2..2');
-    stage.beat('s1', 2).did('alice holds');
+    stage.beat('s1', 2).did('alice acked');
     stage.serverError('s1').tick(10_000).did('abort s1').sees('s1', IDLE);
   });
 
@@ -45,7 +45,7 @@ describe('Master: a frame that fails with a server error', () => {
 
   it('shares its retry with newer entries, which then get their own retry', () => {
     const stage = afterServerError().append('c').beat('s1', 2);
-    stage.did('open s1#2', 'send s1 2..3', 'alice holds');
+    stage.did('open s1#2', 'send s1 2..3', 'alice acked');
     stage.serverError('s1').tick(1).did('abort s1', 'heartbeat s1');
     stage.beat('s1', 3).did('open s1#3', 'send s1 3..3');
   });

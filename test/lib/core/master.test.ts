@@ -84,19 +84,19 @@ describe('Master: a rejected append', () => {
   }
 
   it('excludes an append that fills the log exactly', () => {
-    const stage = new Stage({ logBytesMax: 12 + 41 }).allUp().told('seq 1 holds', '12345');
-    stage.told('seq 2 holds', '12345', { key: 'k' });
+    const stage = new Stage({ logBytesMax: 12 + 41 }).allUp().told('seq 1 acked', '12345');
+    stage.told('seq 2 acked', '12345', { key: 'k' });
     assert.match(stage.answerTo(''), /log-full/);
   });
 
   it('excludes an append that need not wait, even at the waiter limit', () => {
-    const stage = new Stage({ waitingMax: 0 }).allUp().told('seq 1 holds', 'a', { w: 1 });
+    const stage = new Stage({ waitingMax: 0 }).allUp().told('seq 1 acked', 'a', { w: 1 });
     stage.told('seq 2 time-is-up', 'b', { w: 2, waitMs: 0 });
     assert.equal(stage.master.waiting, 0);
   });
 
   it('excludes an append without a quorum if `quorumAppend` is off', () => {
-    const stage = new Stage({ quorumAppend: false }).noneUp().told('seq 1 holds', 'a');
+    const stage = new Stage({ quorumAppend: false }).noneUp().told('seq 1 acked', 'a');
     assert.deepEqual([stage.master.writeRefusal(), stage.master.status()], [null, 'degraded']);
   });
 });
@@ -106,11 +106,11 @@ describe('Master: a retried append', () => {
     const stage = new Stage().allUp().append('a', { w: 2, key: 'k', as: 'alice' }).skip();
     const again = (w: number, waitMs = NEVER) =>
       stage.answerTo('a', { w, key: 'k', as: 'again', waitMs });
-    assert.equal(again(1), 'seq 1 holds, a duplicate');
+    assert.equal(again(1), 'seq 1 acked, a duplicate');
     assert.equal(again(3, 0), 'seq 1 time-is-up, a duplicate');
     assert.equal(again(2), 'seq 1 waits, a duplicate');
-    stage.did().ack('s1', 1).did('alice holds', 'again holds');
-    assert.equal(again(2), 'seq 1 holds, a duplicate');
+    stage.did().ack('s1', 1).did('alice acked', 'again acked');
+    assert.equal(again(2), 'seq 1 acked, a duplicate');
     assert.equal(stage.master.log.length, 1);
   });
 });
@@ -151,7 +151,11 @@ describe('Master: an invalid ack', () => {
   const table: [why: string, ack: Parameters<Stage['ack']>, error: string][] = [
     ['for a different log', ['s1', 2, { logId: 'M' }], 'an ack for another log'],
     ['with a lower epoch', ['s1', 2, { epoch: 0 }], 'an ack for epoch 0, not 1'],
-    ['beyond the end of the log', ['s1', 3], 'it says it has 3 messages of a log of 2'],
+    [
+      'beyond the end of the log',
+      ['s1', 3],
+      'the node reports 3 messages, but the master has only 2',
+    ],
     ['short of its frame', ['s1', 1], 'ack of length 1 for a frame up to 2'],
   ];
   for (const [why, ack, lastError] of table) {
@@ -166,14 +170,14 @@ describe('Master: an invalid ack', () => {
         .tick(25)
         .did('heartbeat s1', 'open s1#2', 'send s1 2..2')
         .ack('s1', 2)
-        .did('alice holds');
+        .did('alice acked');
       stage.sees('s1', { failures: 0, lastError: null });
     });
   }
 
   it('without a frame in flight aborts the stream', () => {
     const stage = one().append('a').ack('s1', 1).skip().ack('s1', 1).did('abort s1');
-    stage.sees('s1', { lastError: 'an ack without a frame' });
+    stage.sees('s1', { lastError: 'unexpected ack: no matching frame is in flight' });
   });
 });
 
@@ -187,7 +191,7 @@ describe('Master: a missing ack', () => {
 
   it('is repaired by a heartbeat without resending, if only the ack was lost', () => {
     const stage = one({ isVerbose: true }).append('a', { w: 2, as: 'alice' }).fail('s1').tick(1);
-    stage.skip().beat('s1', 1).did('alice holds').tick(1000).did();
+    stage.skip().beat('s1', 1).did('alice acked').tick(1000).did();
     assert(stage.events().includes('acked-by-heartbeat'));
     stage.sees('s1', { failures: 0, nextAttemptInMs: null, lastError: null });
     stage.append('b').ack('s1', 2);
@@ -216,7 +220,7 @@ describe('Master: a missing ack', () => {
       }
       return `${stage.health('s1').lastError}`;
     };
-    const told = /no ack within 10000 ms, again, .* does a proxy buffer request bodies\?/;
+    const told = /no ack within 10000 ms, again, .* a proxy may be buffering request bodies/;
     stage.append('a');
     assert.equal(goOn(10_100, 0), 'no ack within 10000 ms', 'a single timeout may be a slow disk');
     assert.equal(warnings(), 0);
@@ -262,7 +266,7 @@ describe('Master: a secondary that lost entries', () => {
     assert.deepEqual(stage.events(), ['secondary-restarted', 'catching-up']);
     assert.deepEqual(stage.logEvents.at(-1)?.fields, { secondary: 's1', from: 1, to: 2 });
     // s1 does not count toward w until it has the entries again.
-    stage.heldBy(1, 'master', 's2').ack('s2', 2).did().ack('s1', 2, anew).did('alice holds');
+    stage.heldBy(1, 'master', 's2').ack('s2', 2).did().ack('s1', 2, anew).did('alice acked');
   });
 
   it('is retried immediately after a restart, even during a backoff', () => {
@@ -314,7 +318,7 @@ describe('Master: one node under two names', () => {
   it('is distinguished by nodeId from another node with the same bootId', () => {
     const stage = unmet().beat('s1', 0, same).beat('s2', 0, same);
     stage.append('a', { as: 'alice', w: 3 }).skip();
-    stage.ack('s1', 1, same).ack('s2', 1, same).did('alice holds');
+    stage.ack('s1', 1, same).ack('s2', 1, same).did('alice acked');
   });
 
   it('counts once even if it restarted after responding under the second name', () => {
@@ -349,14 +353,18 @@ describe('Master: heartbeats', () => {
     ]);
   });
 
-  const mismatch = 'log-mismatch: it holds another log';
+  const mismatch = 'log-mismatch: the node has a different log';
   const strangers: [what: string, response: Parameters<Stage['beat']>, error: string][] = [
     ['a different log', ['s1', 1, { logId: 'M' }], mismatch],
     ['a different, empty log', ['s1', 0, { logId: 'M', epoch: 1 }], mismatch],
     ['no log, but messages', ['s1', 1, { logId: null }], mismatch],
     ['no log, but an epoch', ['s1', 0, { epoch: 1 }], mismatch],
     ['no log and no epoch, but messages', ['s1', 1, { logId: null, epoch: 0 }], mismatch],
-    ["a length beyond the master's log", ['s1', 9], 'it says it has 9 messages of a log of 1'],
+    [
+      "a length beyond the master's log",
+      ['s1', 9],
+      'the node reports 9 messages, but the master has only 1',
+    ],
   ];
   for (const [what, answer, lastError] of strangers) {
     it(`that report ${what} count as misses`, () => {
@@ -409,7 +417,7 @@ describe('Master: shutdown', () => {
     stage.append('b', { w: 3, as: 'bob' }).skip().at(100);
     stage.master.stop(100, 5000);
     stage.master.stop(500, 5000); // A second stop does not extend the grace period.
-    stage.ack('s1', 1).did('alice holds', 'send s1 2..2').wakesAt(5100).tick(5099).did();
+    stage.ack('s1', 1).did('alice acked', 'send s1 2..2').wakesAt(5100).tick(5099).did();
     stage.tick(5100).did('bob stopping');
     assert.equal(stage.master.waiting, 0);
   });

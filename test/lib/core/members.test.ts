@@ -61,7 +61,7 @@ describe('Master: a read replica', () => {
   it('cannot take the name of a live node, but can replace an unreachable one at a new address', () => {
     const stage = settled().joined('d');
     const at = (id: string, url: string) => stage.master.join({ id, url }, stage.now);
-    const taken = { kind: 'refused', problem: 'name-taken' };
+    const taken = { kind: 'rejected', problem: 'name-taken' };
     for (const id of ['b', 'd', 'a']) assert.deepEqual(at(id, 'http://x'), taken);
     assert.equal(at('d', 'http://d'), null, 'joining again is idempotent');
     miss(stage, ['d'], 'a', 'c');
@@ -215,7 +215,7 @@ describe('Master: a membership change', () => {
     const stage = settled(['x']).joined('d', false);
     const { ends, request } = stage.changes('d', true);
     assert.deepEqual([seats(stage), ends], ['abc', []]);
-    const behind = { kind: 'refused', problem: 'reader-behind', length: 0, needed: 1 };
+    const behind = { kind: 'rejected', problem: 'reader-behind', length: 0, needed: 1 };
     assert.deepEqual(stage.master.giveUpChange(request), behind);
     const again = stage.changes('d', true);
     stage.ack('d', 1);
@@ -228,7 +228,7 @@ describe('Master: a membership change', () => {
     const stage = settled(['x']).joined('d');
     const { ends, request } = stage.changes('d', true);
     const isNew = { bootId: 'd/2', isComplete: false };
-    const behind = { kind: 'refused', problem: 'reader-behind', length: 0, needed: 1 };
+    const behind = { kind: 'rejected', problem: 'reader-behind', length: 0, needed: 1 };
     assert.deepEqual(
       stage.master.giveUpChange(request),
       behind,

@@ -18,7 +18,7 @@ describe("a member that has promised a candidate's ballot", () => {
 });
 
 describe('a member that has promised to bootstrap a log', () => {
-  const birth = { isBirth: true, bootId: 'b/1' };
+  const birth = { isBootstrap: true, bootId: 'b/1' };
 
   it('is complete, and does not campaign until it has received the log', () => {
     const stage = member().tick(0);
@@ -41,8 +41,8 @@ describe('a member that has promised to bootstrap a log', () => {
     epoch: number,
   ][] = [
     ['the prepare is not a bootstrap', member(), { bootId: 'b/1' }, 2],
-    ['the prepare was for another incarnation', member(), { isBirth: true, bootId: 'b/0' }, 0],
-    ['the prepare has no bootId', member(), { isBirth: true, bootId: null }, 2],
+    ['the prepare was for another incarnation', member(), { isBootstrap: true, bootId: 'b/0' }, 0],
+    ['the prepare has no bootId', member(), { isBootstrap: true, bootId: null }, 2],
     ['it already has a log, which may be partial', member({ texts: ['x'] }), birth, 2],
     ['its disk has room only for the promise', roomForPromise, birth, 2],
     ['its disk has no room for the promise', noRoom, birth, 0],

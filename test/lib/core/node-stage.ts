@@ -238,7 +238,7 @@ export class NodeStage extends MasterStage {
     const deadline = Number.POSITIVE_INFINITY;
     const request = { messages: packMessages([text]), w, key: null, deadline, ...terms };
     const outcome = this.master.append(request, this.now, (end: WaitEnd) => ends.push(end));
-    if (outcome.kind === 'refused') ends.push(outcome.problem);
+    if (outcome.kind === 'rejected') ends.push(outcome.problem);
     else if (typeof outcome.wait === 'string') ends.push(outcome.wait);
     this.node.master?.flush(this.now);
     return ends;

@@ -25,9 +25,9 @@ describe('Node: a member without a master', () => {
 
   it('loses without a quorum, reports the reason and polls again', () => {
     const stage = standing().miss('a').miss('c', true).is('secondary');
-    const reason = '1 of 2 required complete members have answered; not a and c';
+    const reason = '1 of 2 required complete members have responded; missing: a and c';
     assert.equal(stage.node.tally.lastFailure, reason);
-    const refusal = { kind: 'refused', problem: 'no-master', reason };
+    const refusal = { kind: 'rejected', problem: 'no-master', reason };
     assert.deepEqual(stage.node.writeRefusal(3000), refusal);
     assert.equal(stage.said().filter((event) => event === 'not-elected').length, 1);
     stage.tick(3500).did('poll a', 'poll c').miss('a').miss('c');
@@ -43,7 +43,7 @@ describe('Node: a member without a master', () => {
   it('reports why it does not campaign, unless there is a master or no log yet', () => {
     const stage = new NodeStage({ isComplete: false, texts: ['x'] }).tick(0).tick(9000).did();
     const reason = 'this node may lack acknowledged messages';
-    const refusal = { kind: 'refused', problem: 'no-master', reason };
+    const refusal = { kind: 'rejected', problem: 'no-master', reason };
     assert.deepEqual(stage.node.notMaster(9000), refusal);
     assert.equal(stage.hears(2).node.noMasterReason(9000), null);
     assert.equal(new NodeStage({ isComplete: false }).node.noMasterReason(0), null);
@@ -66,7 +66,7 @@ describe('Node: a member without a master', () => {
     const stage = new NodeStage({ isComplete: false, id: 'a' }).tick(0).answers('b', 0, empty);
     assert.equal(stage.master.secondaries(0)[0]?.status, 'Healthy');
     stage.miss('c', true).is('secondary');
-    const reason = 'a log is begun when all members answer; c has not';
+    const reason = 'all members must respond before the log is created; c has not';
     assert.equal(stage.node.tally.lastFailure, reason);
     assert.deepEqual(stage.said(), ['not-elected']);
   });
@@ -87,7 +87,7 @@ describe('Node: a member without a master', () => {
     node.stop(1, 5000);
     assert.equal(node.nextWakeAt(), NEVER);
     stage.tick(9000).did();
-    assert.deepEqual(node.writeRefusal(9000), { kind: 'refused', problem: 'shutting-down' });
+    assert.deepEqual(node.writeRefusal(9000), { kind: 'rejected', problem: 'shutting-down' });
     assert.equal(node.isDrained, true);
   });
 });
@@ -107,7 +107,7 @@ describe('Node: a member with a live master', () => {
   it('points clients to the master, and campaigns one election timeout after the last contact', () => {
     const stage = heard();
     const master = { id: 'a', url: 'http://a', epoch: 2 };
-    const refusal = { kind: 'refused', problem: 'not-master', master };
+    const refusal = { kind: 'rejected', problem: 'not-master', master };
     assert.deepEqual(stage.node.notMaster(0), refusal);
     assert.deepEqual(stage.said(), ['epoch-seen', 'master-heard']);
     assert.deepEqual(stage.hears(2).said(), []);
@@ -142,7 +142,7 @@ describe('Node: a member with a live master', () => {
     const stage = heard();
     const prepare = { logId: 'L', epoch: 9, writer: 'z' };
     const members = 'a=http://a,b=http://b,c=http://c';
-    const refusal = { kind: 'refused', problem: 'members-mismatch', members };
+    const refusal = { kind: 'rejected', problem: 'members-mismatch', members };
     for (const from of [{ members: 'other' }, { id: 'q' }, null]) {
       assert.deepEqual(stage.asked(from, prepare), refusal);
     }
@@ -229,7 +229,7 @@ describe('Node: a candidate or a master', () => {
     stage.master.confirmRead(NEVER, 3000, (end) => ends.push(`read ${end}`));
     stage.tick(5999).is('master').tick(6000).is('secondary');
     assert.deepEqual(ends, ['fenced', 'read fenced']);
-    assert.equal(stage.node.tally.lastFailure, 'no majority has answered in time');
+    assert.equal(stage.node.tally.lastFailure, 'no majority responded within the election timeout');
     stage.tick(8999).is('secondary').tick(9000).is('candidate');
   });
 
@@ -269,7 +269,7 @@ describe('Node: a candidate or a master', () => {
     const ends = stage.append('x', 1);
     stage.disk.sync();
     stage.node.synced();
-    assert.deepEqual(ends, ['holds']);
+    assert.deepEqual(ends, ['acked']);
     const other = new NodeStage();
     other.node.synced();
     assert.equal(other.node.length, 0);
@@ -342,7 +342,7 @@ describe('Node: a leadership transfer', () => {
     for (const now of [4999, 5000, 6000]) stage.tick(now).answers('a', 0);
     // The heartbeat that was in flight at the time of the offer is still pending.
     stage.tick(7000);
-    assert.deepEqual(ends, ['c did not stand in time']);
+    assert.deepEqual(ends, ['c did not start an election in time']);
     stage.answers('c', 0).tick(7001);
     assert.equal(stage.requests.get('c')?.handover, undefined);
     assert.deepEqual(stage.node.tally.handovers, { done: 0, failed: 1 });
@@ -360,9 +360,9 @@ describe('Node: a leadership transfer', () => {
   it('fails if one is in progress, or if the node is not the master or is stopping', () => {
     const stage = ready();
     const ends = stage.handsOver('a');
-    assert.deepEqual(stage.handsOver(null), ['it is handing over already']);
+    assert.deepEqual(stage.handsOver(null), ['a leadership transfer is already in progress']);
     stage.hears(9);
-    assert.deepEqual(ends, ['it is not the master any more']);
+    assert.deepEqual(ends, ['this node is no longer the master']);
     assert.deepEqual(new NodeStage().handsOver(null), ['this node is not the master']);
     const stopping = ready();
     stopping.node.stop(4000, 5000);
@@ -439,7 +439,10 @@ describe('Node: accept-loss', () => {
     const stage = new NodeStage({ isComplete: false, texts: ['x'] }).tick(0);
     const ends = stage.acceptsLoss();
     stage.miss('a').miss('c');
-    assert.match(`${ends}`, /^1 of 2 required members answer; start nodes without data as a and c/);
+    assert.match(
+      `${ends}`,
+      /^1 of 2 required members respond; start nodes without data as a and c/,
+    );
   });
 
   it('is rejected while there is a master', () => {
@@ -450,7 +453,7 @@ describe('Node: accept-loss', () => {
     const stage = new NodeStage({ isComplete: false, texts: ['x'] }).tick(0);
     const ends = stage.acceptsLoss();
     stage.answers('a', 0, { isComplete: false }).answers('c', 1, { master: { id: 'a', epoch: 1 } });
-    assert.deepEqual(ends, ['c hears a master: a']);
+    assert.deepEqual(ends, ['c follows a live master: a']);
   });
 
   it('fails on a node that is stopping, whether requested before or after the stop', () => {
@@ -467,7 +470,7 @@ describe('Node: accept-loss', () => {
     const stage = new NodeStage({ texts: ['x'] }).tick(0).tick(3000);
     const ends = stage.acceptsLoss();
     stage.hears(9);
-    assert.deepEqual(ends, ['it has met a newer ballot']);
+    assert.deepEqual(ends, ['superseded by a newer master or candidate']);
   });
 });
 

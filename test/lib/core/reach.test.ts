@@ -47,7 +47,7 @@ describe('Node: a member that connects to its master', () => {
     for (const _ of [1, 2]) stage.node.called({ ...A, problem: 'refused' });
     assert.deepEqual(stage.said(), ['master-not-reachable']);
     assert.deepEqual(told(stage), { cannotCall: 'http://a: refused' });
-    const reason = 'this node cannot call a at http://a: refused';
+    const reason = 'this node cannot reach a at http://a: refused';
     assert.equal(stage.node.noMasterReason(0), reason);
     stage.at(3000).follows(null);
     assert.notEqual(stage.node.noMasterReason(3000), reason);
@@ -89,13 +89,14 @@ describe('Node: a master that members connect to', () => {
 
   it('stays the master if one of two members can reach it, and reports the other', () => {
     const stage = master(refused, {}).is('master').tick(7000).is('master');
-    assert.equal(stage.master.uncalledReason, 'a cannot call b at http://b: refused');
+    assert.equal(stage.master.uncalledReason, 'a cannot reach b at http://b: refused');
   });
 
   it('steps down if too few members can reach it, but not again right after re-election', () => {
     const stage = master(refused, refused);
     stage.tick(stage.now).is('secondary');
-    const reason = /^too few members can call it: a cannot call b at .*; c cannot call b at/;
+    const reason =
+      /^too few members can reach this master: a cannot reach b at .*; c cannot reach b at/;
     assert.match(`${stage.node.tally.lastFailure}`, reason);
     stage.tick(stage.now + 9000).is('candidate');
     stage.answers('a', 1).answers('a', 1).is('master').answers('c', 1);

@@ -11,7 +11,7 @@ import { SlowDisk } from './log/slow-disk.ts';
 import { NodeStage } from './node-stage.ts';
 
 const ignore = () => {};
-const NOT_HEARD = 'no master has been heard since this node started';
+const NOT_HEARD = 'no contact with a master since this node started';
 const NOT_COMPARED = "this node has not compared its log with the master's yet";
 
 /** Incarnation `s/1` of a secondary with a fixed master. */
@@ -173,7 +173,7 @@ describe('Node: reads of the newest entries without a master', () => {
   for (const [a, c, isAllowed] of [
     [REFUSED, REFUSED, true],
     ['fetch failed: EHOSTUNREACH', REFUSED, false],
-    ['no answer in time', 'no answer in time', false],
+    ['request timed out', 'request timed out', false],
   ] as const) {
     it(`are ${isAllowed ? 'allowed' : 'rejected'} after a step-down with '${a}' and '${c}'`, () => {
       const stage = new NodeStage({ texts: ['x'] }).elected().tick(3000);
@@ -200,7 +200,7 @@ describe('Node: a member is ready', () => {
   it('with a new disk only once the member list names that disk, because it cannot vote before', () => {
     const stage = new NodeStage({ isComplete: false }).tick(0).hears(2, { bootId: 'b/1' });
     assert.equal(stage.receives(2, { bootId: 'b/1' }), 'ack');
-    const lack = 'the list of members does not name the new disk of this node yet';
+    const lack = 'the new disk of this node is not in the member list yet';
     assert.equal(stage.node.lack, lack);
     const { memberList } = stage.node;
     const list = {

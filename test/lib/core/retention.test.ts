@@ -79,7 +79,7 @@ describe('Retention: the limits', () => {
   it('record the time once a minute if the time limit is long', () => {
     const noted: number[] = [];
     const disk = Object.assign(new SlowDisk(), {
-      noteTime: (openMs: number) => noted.push(openMs),
+      recordOpenTime: (openMs: number) => noted.push(openMs),
     });
     const stage = new Stage({ ms: 1e9 }, disk).append('a');
     for (let now = 500; noted.length < 4; now = stage.retention.nextAt) stage.look(now);

@@ -384,7 +384,7 @@ export class Stage extends MasterStage {
   }
 
   #told(outcome: Accepted | Refusal, client: string): string {
-    if (outcome.kind === 'refused') {
+    if (outcome.kind === 'rejected') {
       const { kind: _, ...refusal } = outcome;
       return `rejected ${JSON.stringify(refusal)}`;
     }

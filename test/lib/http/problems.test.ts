@@ -53,7 +53,7 @@ describe('problemOf', () => {
   ];
   for (const [refusal, status, detail] of table) {
     it(`maps ${JSON.stringify(refusal)} to ${status}, with its fields in the body`, () => {
-      const problem = problemOf({ kind: 'refused', ...refusal } as Refusal);
+      const problem = problemOf({ kind: 'rejected', ...refusal } as Refusal);
       const { problem: name, ...facts } = refusal;
       const { title, detail: text, requestId, ...rest } = JSON.parse(problem.body('r1'));
       assert.equal(requestId, 'r1');
@@ -66,7 +66,7 @@ describe('problemOf', () => {
 
   it('maps disk-full to 507 log-full', () => {
     const { type, status, detail } = JSON.parse(
-      problemOf({ kind: 'refused', problem: 'disk-full' }).body('r1'),
+      problemOf({ kind: 'rejected', problem: 'disk-full' }).body('r1'),
     );
     assert.deepEqual([type, status], ['/problems/log-full', 507]);
     assert.match(detail, /out of disk space/);

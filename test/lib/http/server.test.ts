@@ -130,7 +130,7 @@ describe('the server', () => {
     for (let i = 0; i < 20; i += 1)
       log.append(packMessages(['x'.repeat(1_000_000)]), { epoch: 1, writer: '' });
     const core = { log, length: log.length, committed: 0, logId: 'L', logEpoch: 1 };
-    const port = { core, now: () => 0, awaitShown: () => null, cancelRead: () => {} };
+    const port = { core, now: () => 0, awaitVisible: () => null, cancelRead: () => {} };
     const { open, count } = await serve(t, [listRoute(port as unknown as NodePort), NEVER], 300);
     const get = (path: string) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`;
     const waiting = open(get('/never'));

@@ -5,7 +5,7 @@ import { parseTime } from '../../../src/lib/http/typed-time.ts';
 const NOW = Date.parse('2026-12-24T18:00:00Z');
 
 describe('parseTime', () => {
-  for (const [text, time, isClear] of [
+  for (const [text, time, isUnambiguous] of [
     ['10m', '2026-12-24T17:50:00Z', true],
     ['1h30m', '2026-12-24T16:30:00Z', true],
     ['-1.5h', '2026-12-24T16:30:00Z', true],
@@ -31,7 +31,7 @@ describe('parseTime', () => {
     ['2026-12-22T10:00:00-0130', '2026-12-22T11:30:00Z', true],
   ] as const) {
     it(`parses '${text}' as ${time}`, () => {
-      assert.deepEqual(parseTime(text, 'Z', NOW), { time: Date.parse(time), isClear });
+      assert.deepEqual(parseTime(text, 'Z', NOW), { time: Date.parse(time), isUnambiguous });
     });
   }
 

@@ -15,14 +15,14 @@ async function open(answer: () => { status: number; body: object }, kind = 'fixe
   const load = openPage({ cluster: kind }, { fetch });
   const [cluster, appends] = await Promise.all([load('data/cluster.js'), load('data/appends.js')]);
   const hear = async (epoch: number, role = 'master', more = {}) => {
-    cluster.heard(healthOf({ ...HEALTH, epoch, role, ...more }));
-    appends.followAppends();
+    cluster.applyHealth(healthOf({ ...HEALTH, epoch, role, ...more }));
+    appends.refreshAppends();
     await turn();
   };
   await hear(1);
   const append = (messages: string[], w: 'all' | 'majority' | number, waitS: number | null) =>
     appends.append({ messages, w, expectedLength: null }, waitS);
-  return { asked, hear, append, own: () => appends.ownAppends };
+  return { asked, hear, append, own: () => appends.trackedAppends };
 }
 
 const SECONDARIES = ['s1', 's2'].map((id) => ({ id, length: 3 }));

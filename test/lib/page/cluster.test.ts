@@ -15,7 +15,7 @@ const SECONDARY = { id: 'a', url: 'http://a:8080', length: 5, sent: 6, held: 1 }
 async function open(cluster: 'elected' | 'fixed') {
   const page = await openPage({ cluster })('data/cluster.js');
   const hear = (body: object): Health => {
-    page.heard(healthOf(body));
+    page.applyHealth(healthOf(body));
     return page.health as Health;
   };
   return { page, hear };
@@ -29,7 +29,7 @@ describe('the cluster state in the web UI', () => {
     const { master, members, waiting, ...health } = hear(told);
     assert.deepEqual([page.isMaster(), master, members], [true, null, []]);
     assert.deepEqual([health.quorum, waiting], [quorum, 4]);
-    assert.deepEqual(page.holdersOf(5), { acked: ['master', 'a'], pending: [] });
+    assert.deepEqual(page.acksFor(5), { acked: ['master', 'a'], pending: [] });
   });
 
   it("derives the quorum and local progress from a secondary's health", async () => {
@@ -38,7 +38,12 @@ describe('the cluster state in the web UI', () => {
     assert.deepEqual([page.isMaster(), health.master?.id], [false, 'a']);
     assert.deepEqual(health.secondaries, []);
     assert.deepEqual([page.nodesFor('majority'), page.nodesFor('all')], [2, 3]);
-    assert.deepEqual(page.ownEnds(health), { visible: 5, overtaken: 5, buffered: 7, sent: 7 });
+    assert.deepEqual(page.localProgress(health), {
+      visible: 5,
+      overtaken: 5,
+      buffered: 7,
+      sent: 7,
+    });
   });
 
   for (const [cluster, third] of [
@@ -48,8 +53,8 @@ describe('the cluster state in the web UI', () => {
     it(`marks uncommitted messages only with elections: ${cluster}`, async () => {
       const { page, hear } = await open(cluster);
       const members = cluster === 'elected' ? MEMBERS : [];
-      const ends = page.ownEnds(hear({ ...B, members, held: 1 }));
-      const words = [3, 4, 6].map((seq) => page.STATE_WORDS[page.stateAt(ends, seq, false)]);
+      const ends = page.localProgress(hear({ ...B, members, held: 1 }));
+      const words = [3, 4, 6].map((seq) => page.STATE_LABELS[page.stateAt(ends, seq, false)]);
       assert.deepEqual(words, ['visible', third, 'buffered']);
     });
   }
@@ -61,12 +66,12 @@ describe('the cluster state in the web UI', () => {
     const states = (secondary: object) => {
       const secondaries = [{ ...SECONDARY, ...secondary }];
       const told = { ...LOG, length: 8, nodeId: 'master', quorum, waiting: 0, secondaries };
-      const ends = page.endsOf(hear(told).secondaries[0] as SecondaryHealth);
+      const ends = page.progressOf(hear(told).secondaries[0] as SecondaryHealth);
       return [5, 6, 7, 8].map((seq) => page.stateAt(ends, seq, false));
     };
     const ahead = { length: 5, sent: 8, held: 3 };
     assert.deepEqual(states(ahead), ['visible', 'buffered', 'buffered', 'buffered']);
-    page.disordered.add('a');
+    page.reorderingNodes.add('a');
     assert.deepEqual(states(ahead), ['visible', 'sent', 'buffered', 'buffered']);
     const all = ['visible', 'visible', 'visible', 'visible'];
     assert.deepEqual(states({ length: 8, sent: 8, held: 0 }), all);
@@ -78,7 +83,7 @@ describe('the cluster state in the web UI', () => {
     const own = { ...LOG, nodeId: 'b', role: 'master', members: MEMBERS, quorum, waiting: 0 };
     const bufferedAsMaster = (secondary: object) => {
       const { secondaries } = hear({ ...own, secondaries: [{ ...SECONDARY, ...secondary }] });
-      return page.endsOf(secondaries[0] as SecondaryHealth).buffered;
+      return page.progressOf(secondaries[0] as SecondaryHealth).buffered;
     };
     assert.equal(bufferedAsMaster({}), 6);
     hear({ ...B, members: MEMBERS });

@@ -22,17 +22,17 @@ async function open(cluster: 'elected' | 'fixed') {
     createElement: () => Object.assign([] as string[], { append: Array.prototype.push }),
   };
   const load = openPage({ cluster }, { document });
-  const [page, { tellChanges }] = await Promise.all([
+  const [page, { reportChanges }] = await Promise.all([
     load('data/cluster.js'),
     load('views/history.js'),
   ]);
-  page.onCluster(tellChanges);
+  page.onCluster(reportChanges);
   const hear = (body: object) => {
-    page.heard(healthOf(body));
+    page.applyHealth(healthOf(body));
     return said.splice(0);
   };
   const lose = () => {
-    page.lostContact();
+    page.markDisconnected();
     return said.splice(0);
   };
   return { hear, lose };
@@ -116,7 +116,7 @@ describe('the event list', () => {
       return { ...own, role: 'secondary', master: { id, url: '', epoch: 2 } };
     };
     hear(follows('a'));
-    const reason = 'it has met a newer ballot';
+    const reason = 'superseded by a newer master or candidate';
     const none = [
       ...hear({ ...own, role: 'secondary', master: null, reason }),
       ...hear({ ...own, role: 'candidate', master: null, reason }),

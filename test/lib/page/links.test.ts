@@ -5,7 +5,7 @@ import { openPage } from './page.ts';
 
 describe('the browser URL of another node', () => {
   /** The web UI is open at `here`, served by a node that listens on `port`. */
-  const table: [what: string, here: string, port: number, other: string, wanted: string][] = [
+  const table: [what: string, here: string, port: number, other: string, expected: string][] = [
     ['is unchanged on a remote host', '10.0.0.1:8080', 8080, '10.0.0.2:8080', '10.0.0.2:8080'],
     ['is unchanged if both nodes are on localhost', 'localhost:1', 1, '127.0.0.1:2', '127.0.0.1:2'],
     ['uses the published port of a container', '127.0.0.1:8080', 8080, 'b:8081', '127.0.0.1:8081'],
@@ -22,8 +22,8 @@ describe('the browser URL of another node', () => {
   for (const [what, here, port, other, wanted] of table) {
     it(what, async () => {
       const load = openPage({ port: String(port) }, { location: new URL(`http://${here}`) });
-      const { addressHere } = await load('data/setup.js');
-      assert.equal(addressHere(`http://${other}`), `http://${wanted}`);
+      const { browserUrlOf } = await load('data/setup.js');
+      assert.equal(browserUrlOf(`http://${other}`), `http://${wanted}`);
     });
   }
 });

@@ -113,12 +113,12 @@ describe('sendHeartbeat', () => {
   it('times out even if `fetch` has lost its signal', async (t) => {
     const url = await serve(t, () => {});
     t.mock.method(globalThis, 'fetch', () => new Promise(() => {}));
-    assert.deepEqual(await outcomeOf(url, 20), { reason: 'no answer in time', isDown: false });
+    assert.deepEqual(await outcomeOf(url, 20), { reason: 'request timed out', isDown: false });
   });
 
   const unauthorized = '{"type":"/problems/unauthorized","detail":"no"}';
   const there: [what: string, answer: RequestListener, reason: RegExp, timeoutMs?: number][] = [
-    ['never responds', () => {}, /^no answer in time$/, 100],
+    ['never responds', () => {}, /^request timed out$/, 100],
     ['resets the connection', (req) => req.socket.resetAndDestroy(), /fetch failed/],
     ['sends an invalid response', (_, res) => res.end('<html>'), /^invalid heartbeat response$/],
     ['fails', (_, res) => res.writeHead(503).end(), /^HTTP 503$/],

@@ -7,12 +7,12 @@ import { serve } from './serve.ts';
 
 /** A fake master that responds with `respond`, and records its requests. */
 async function master(t: TestContext, answer: (res: http.ServerResponse) => void) {
-  const asked: http.IncomingMessage[] = [];
+  const requests: http.IncomingMessage[] = [];
   const url = await serve(t, (req, res) => {
-    asked.push(req);
+    requests.push(req);
     answer(res);
   });
-  return { asked, finder: finderOf(url) };
+  return { requests, finder: finderOf(url) };
 }
 
 /** A member whose master is at this URL; null for no master. */
@@ -25,21 +25,21 @@ const notLinearizable = (message: RegExp) => ({ problem: 'not-linearizable', mes
 
 describe('fetchReadIndex', () => {
   it("returns the master's length, and clamps waitMs to the timer limit", async (t) => {
-    const { asked, finder } = await master(t, (res) => res.end('{"length":42,"epoch":3}'));
+    const { requests, finder } = await master(t, (res) => res.end('{"length":42,"epoch":3}'));
     for (const timeoutMs of [4000.7, 2 ** 31, 1e18]) {
       assert.equal(await askMasterLength(finder, 'sesame', timeoutMs), 42);
     }
     const longest = '/read-index?waitMs=2147483647';
-    const urls = asked.map(({ url }) => url);
+    const urls = requests.map(({ url }) => url);
     assert.deepEqual(urls, ['/read-index?waitMs=4000', longest, longest]);
-    assert.equal(asked[0]?.headers.authorization, 'Bearer sesame');
+    assert.equal(requests[0]?.headers.authorization, 'Bearer sesame');
   });
 
   it('sends waitMs=1 for a timeout of 0', async (t) => {
-    const { asked, finder } = await master(t, (res) => res.end('{"length":0}'));
+    const { requests, finder } = await master(t, (res) => res.end('{"length":0}'));
     // The response may arrive too late; only the request matters here.
     await askMasterLength(finder, null, 0).catch(() => {});
-    const { url, headers } = asked[0] ?? {};
+    const { url, headers } = requests[0] ?? {};
     assert.deepEqual(
       [url ?? '/read-index?waitMs=1', headers?.authorization],
       ['/read-index?waitMs=1', undefined],
@@ -68,7 +68,7 @@ describe('fetchReadIndex', () => {
         10_000,
         'HTTP 421 not-master: appends go',
       ],
-      [await serve(t, () => {}), 20, 'no answer in time$'],
+      [await serve(t, () => {}), 20, 'request timed out$'],
       [`http://127.0.0.1:${await freePort()}`, 10_000, '.*ECONNREFUSED'],
     ];
     for (const [url, timeoutMs, why] of table) {

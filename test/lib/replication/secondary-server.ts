@@ -30,7 +30,7 @@ export async function serveSecondary(
   t: TestContext,
   { journal = MEMORY, logId = null }: { journal?: Journal; logId?: string | null } = {},
 ): Promise<ServedSecondary> {
-  const names = { nodeId: 's', bootId: 'B', drawWriter: () => 'W' };
+  const names = { nodeId: 's', bootId: 'B', newWriterId: () => 'W' };
   const core = { ...names, faults: NO_FAULTS, master: null, election: null };
   const logger = new Logger('s', 'error', 'json', () => {});
   const config = { core, clusterToken: null, faultRandom: () => 0.5 };

@@ -146,7 +146,7 @@ describe('master configuration', () => {
   const list = 'be a comma-separated list of http://host:port or name=http://host:port (or https)';
   const noPath = 'not have a path after http://host:port';
   const name = 'be 1 to 100 letters, digits, dots, dashes, underscores, colons';
-  const badPort = 'not be a port that fetch refuses (WHATWG bad ports)';
+  const badPort = 'not be a port that fetch blocks (WHATWG bad ports)';
   const bad: [variable: string, value: string, rule: string, got?: string][] = [
     ['PORT', '80a', 'be an integer from 0 to 65535'],
     ['PORT', '6000', badPort],

@@ -30,7 +30,13 @@ describe('an event id', () => {
       const text = textAt(log, seq, 'Löwe\n');
       assert.match(text, /^[\x21-\x7e]+$/, 'it is valid in a header and in an SSE line');
       const position = parseEventId(text) as LogPosition;
-      const compared = { logId: 'Löwe\n', start: 1, starts: log.epochs, length: 6, shown: 6 };
+      const compared = {
+        logId: 'Löwe\n',
+        start: 1,
+        starts: log.epochs,
+        length: 6,
+        visibleLength: 6,
+      };
       assert.equal(comparePosition(compared, position, ID_DIGESTS), 'same');
       const origin = origins[Math.ceil(seq / 2) - 1];
       assert.deepEqual(position, { seq, log: ID_DIGESTS.log('Löwe\n'), ...origin });

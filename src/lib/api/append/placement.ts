@@ -172,7 +172,7 @@ export class Placement {
       return port.append(request, run, origin);
     const length = unmet === null ? (expectedLength ?? port.core.length) : IMPOSSIBLE_LENGTH;
     const outcome = port.append({ ...request, expectedLength: length }, run, origin);
-    const isLengthWrong = outcome.kind === 'refused' && outcome.problem === 'length-differs';
+    const isLengthWrong = outcome.kind === 'rejected' && outcome.problem === 'length-differs';
     return isLengthWrong && unmet !== null ? unmet : outcome;
   }
 
@@ -233,7 +233,7 @@ export class Placement {
   ): Promise<void> {
     const isMaster = await isStillMaster(this.#port).catch(() => false);
     const reason = 'no majority has confirmed that this node is the master';
-    const noMaster = problemOf({ kind: 'refused', problem: 'no-master', reason });
+    const noMaster = problemOf({ kind: 'rejected', problem: 'no-master', reason });
     for (const [at, problem] of problems) this.#reject(at, 1, isMaster ? problem : noMaster);
     this.#flush();
   }
@@ -270,7 +270,7 @@ export class Placement {
     const current =
       typeof wait === 'string' || wait.w === accepted.w ? accepted : { ...accepted, w: wait.w };
     const body = receiptOf(this.#master, current, epoch, this.#bulk.isBatch);
-    if (end !== 'holds' && end !== 'time-is-up') {
+    if (end !== 'acked' && end !== 'time-is-up') {
       this.#reject(at, count, writeConcernError(this.#port, this.#master, end, body));
       return;
     }

@@ -20,7 +20,7 @@ export function receiptOf(
 
 /** 201 for a new append, 200 for a duplicate, 202 if the wait ended before the write concern was met. */
 export function statusOf(end: WaitEnd, isDuplicate: boolean): number {
-  if (end !== 'holds') return 202;
+  if (end !== 'acked') return 202;
   return isDuplicate ? 200 : 201;
 }
 
@@ -55,7 +55,7 @@ const WRITE_CONCERN_ERRORS = {
 export function writeConcernError(
   { core }: NodePort,
   { log }: Master,
-  end: Exclude<WaitEnd, 'holds' | 'time-is-up'>,
+  end: Exclude<WaitEnd, 'acked' | 'time-is-up'>,
   receipt: object,
 ): HttpProblem {
   const [problem, detail] =

@@ -177,8 +177,8 @@ export class MasterRetry {
     const isStopping = port.stopping.aborted;
     const problem = problemOf(
       isStopping
-        ? { kind: 'refused', problem: 'shutting-down' }
-        : { kind: 'refused', problem: 'no-master', reason: port.core.noMasterReason(now) },
+        ? { kind: 'rejected', problem: 'shutting-down' }
+        : { kind: 'rejected', problem: 'no-master', reason: port.core.noMasterReason(now) },
     );
     const master = isStopping ? null : port.core.masterAt(now);
     const failure = key === null ? 'does not respond' : 'has not returned a receipt';

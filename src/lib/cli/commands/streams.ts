@@ -64,11 +64,11 @@ STREAMS_READ_TOKEN grants read-only access.`,
     const connect: Connect = (signal, nodes) =>
       clientOf(call, nodes ? { signal, nodes } : { signal });
     // Imported lazily, so that other commands do not load the gateway.
-    const { FrontEnd } = await import('../../streams/front-end.ts');
-    const { LaterFormat } = await import('../../streams/commands.ts');
+    const { Gateway } = await import('../../streams/front-end.ts');
+    const { UnsupportedFormatError } = await import('../../streams/commands.ts');
     keepYoungObjectsApart();
     obeyNohup();
-    const frontEnd = new FrontEnd(connect, { ...optionsOf(call), log: logger });
+    const frontEnd = new Gateway(connect, { ...optionsOf(call), log: logger });
     const { server } = frontEnd.http;
     await once(server.listen(port, host), 'listening').catch(({ code }) => {
       throw new CommandError(
@@ -86,7 +86,9 @@ STREAMS_READ_TOKEN grants read-only access.`,
       handleSignals({ stop, endNow: resolve });
     });
     await Promise.race([frontEnd.run(), stopped]).catch((error: Error) => {
-      throw error instanceof LaterFormat ? new CommandError(error.message, EXIT.refused) : error;
+      throw error instanceof UnsupportedFormatError
+        ? new CommandError(error.message, EXIT.refused)
+        : error;
     });
     return EXIT.done;
   },

@@ -100,7 +100,7 @@ export class Follower {
       this.#concern === 'majority'
         ? log.epochs.slice(0, countStarts(log.epochs, shown))
         : log.epochs;
-    const compared = { logId, start: log.start, starts, length, shown };
+    const compared = { logId, start: log.start, starts, length, visibleLength: shown };
     const found = comparePosition(compared, brought, this.#digests);
     if (found === 'behind') return null;
     this.#brought = null;

@@ -21,7 +21,7 @@ export function nodesRequired(w: WriteConcern, nodes: number): number {
  * newer master exists, or the entry was trimmed before w nodes acknowledged it. All values except
  * `acked` appear in log lines, as `reason`.
  */
-export type WaitEnd = 'holds' | 'time-is-up' | 'stopping' | 'fenced' | 'trimmed';
+export type WaitEnd = 'acked' | 'time-is-up' | 'stopping' | 'fenced' | 'trimmed';
 
 /** A client that waits until the entry at `seq` is on `w` nodes. */
 export interface Waiter {
@@ -148,7 +148,7 @@ export class WriteConcernTracker {
       const waiters = this.#bySeq[index] as WaitQueue<Waiter>;
       const acked = this.#lengths[index] as number;
       if (waiters.first === undefined || waiters.first.seq > acked) continue;
-      this.#end(waiters.upTo(acked), 'holds');
+      this.#end(waiters.upTo(acked), 'acked');
     }
   }
 

@@ -67,8 +67,8 @@ export class MemberChanges {
     const { neededLength } = this.#cluster;
     const isCarried = this.#isSaidByMajority(({ length }) => length >= neededLength);
     if (!isCarried || hasOldMember(this.#cluster)) return false;
-    const members = this.#wantedMembers().find((one) => {
-      return one !== null && this.#lackOf(one) === null;
+    const members = this.#wantedMembers().find((proposal) => {
+      return proposal !== null && this.#lackOf(proposal) === null;
     });
     if (!members || !this.#isProven(members, now)) return false;
     return this.#membership.write({ ...list, version: list.version + 1, members });
@@ -135,7 +135,7 @@ export class MemberChanges {
    */
   giveUp(request: ChangeRequest): Refusal | null {
     const [first] = this.#requests;
-    this.#requests = this.#requests.filter((one) => one !== request);
+    this.#requests = this.#requests.filter((other) => other !== request);
     if (first !== undefined && this.#isAsWanted(first)) return null;
     const reader = this.#cluster.peerOf(request.id);
     const members = this.#requested(request);
@@ -146,7 +146,7 @@ export class MemberChanges {
       const length = isThere ? reader.progress.acked : 0;
       const needed = this.#cluster.neededLength;
       if (!isThere || !this.#cluster.hasCommitted(reader))
-        return { kind: 'refused', problem: 'reader-behind', length, needed };
+        return { kind: 'rejected', problem: 'reader-behind', length, needed };
     }
     const lack = this.#lackOf(members, this.#wantedAfter);
     return lack ?? refused('change-under-way');
@@ -154,7 +154,7 @@ export class MemberChanges {
 
   /** Rejects the pending requests, because this node is no longer the master. */
   over(): void {
-    this.#end({ kind: 'refused', problem: 'fenced', epoch: this.#membership.list.epoch });
+    this.#end({ kind: 'rejected', problem: 'fenced', epoch: this.#membership.list.epoch });
   }
 
   #end(end: MemberList | Refusal): void {
@@ -176,7 +176,7 @@ export class MemberChanges {
     if (this.#isAsWanted(request)) return null;
     if (hasOldMember(this.#cluster)) return refused('old-member');
     const reader = this.#cluster.peerOf(id);
-    if (isMember && reader === null) return { kind: 'refused', problem: 'no-such-reader', id };
+    if (isMember && reader === null) return { kind: 'rejected', problem: 'no-such-reader', id };
     // Whether the node has a disk is unknown until its first response.
     if (isMember && reader?.progress.disk && !reader.hasDisk) return refused('no-disk');
     return this.#lackOf(this.#requested(request));
@@ -222,7 +222,7 @@ export class MemberChanges {
     const answering = members.filter((seat) => this.#isThere(seat, after));
     const [available, required] = [answering.length, majorityOf(members.length)];
     if (available >= required) return null;
-    return { kind: 'refused', problem: 'too-few-members', available, required };
+    return { kind: 'rejected', problem: 'too-few-members', available, required };
   }
 
   #isSaidByMajority(isSo: (one: Said) => boolean): boolean {
@@ -244,7 +244,7 @@ export class MemberChanges {
 }
 
 function refused(problem: 'change-under-way' | 'is-master' | 'old-member' | 'no-disk'): Refusal {
-  return { kind: 'refused', problem };
+  return { kind: 'rejected', problem };
 }
 
 /** Whether a member runs a version without member lists. It would keep using the old membership. */

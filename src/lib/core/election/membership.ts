@@ -197,7 +197,7 @@ export class Membership {
     this.#strangers.add(stranger);
     if (!isKnown) this.#logEvent({ level: 'warn', event: 'members-mismatch', fields });
     const members = this.#list.members.map(({ id, url }) => `${id}=${url}`).join(',');
-    return { kind: 'refused', problem: 'members-mismatch', members };
+    return { kind: 'rejected', problem: 'members-mismatch', members };
   }
 }
 

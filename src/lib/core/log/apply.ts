@@ -35,7 +35,7 @@ import {
 } from './messages.ts';
 import type { Replica } from './replica.ts';
 
-const DISK_FULL: Refusal = { kind: 'refused', problem: 'disk-full' };
+const DISK_FULL: Refusal = { kind: 'rejected', problem: 'disk-full' };
 
 /** The parts of an epoch list received so far. The master omitted the first `offset` items. */
 interface ToldEpochs {
@@ -298,39 +298,39 @@ export class Applier {
   #refusalOf(frame: Frame, epochs: readonly EpochStart[] | null): Refusal | null {
     const { logId, ballot, log } = this.#replica;
     if (frame.bootId !== undefined && frame.bootId !== this.#bootId) {
-      return { kind: 'refused', problem: 'boot-mismatch', bootId: this.#bootId };
+      return { kind: 'rejected', problem: 'boot-mismatch', bootId: this.#bootId };
     }
     // A node without a log joins the log of a master that addresses its incarnation. A hand-written
     // frame has no bootId, and must not replace one log with another.
     const isBound = this.#replica.hasLog || frame.bootId === undefined;
     if (logId !== null && frame.logId !== logId && isBound) {
-      return { kind: 'refused', problem: 'log-mismatch', logId };
+      return { kind: 'rejected', problem: 'log-mismatch', logId };
     }
     const isKnown = goesWith(frame, ballot);
     if (!isKnown && compareBallots(frame, ballot) < 0) {
-      return { kind: 'refused', problem: 'stale-epoch', epoch: ballot.epoch };
+      return { kind: 'rejected', problem: 'stale-epoch', epoch: ballot.epoch };
     }
     // The master's log may differ from the local one anywhere until the epoch lists have been
     // compared.
     const isCompared = frame.epochs !== null || (this.#starts !== null && isKnown);
     if ((frame.writer !== '' && !isCompared) || !this.#goesOn(frame)) {
-      return { kind: 'refused', problem: 'epochs-missing' };
+      return { kind: 'rejected', problem: 'epochs-missing' };
     }
     const { start = 1 } = frame;
     const shared = epochs === null ? log.length : this.#replica.sharedWith(epochs, start);
     // If the logs cannot be compared, the local log restarts, and later comparisons need the whole
     // list.
     const { offset } = this.#toldBefore(frame) ?? frame.part ?? WHOLE;
-    if (shared === null && offset > 0) return { kind: 'refused', problem: 'epochs-missing' };
+    if (shared === null && offset > 0) return { kind: 'rejected', problem: 'epochs-missing' };
     const length = shared ?? start - 1;
     // Messages buffered under another ballot, or beyond a truncation, will be dropped.
     const isOther = shared === null || shared < log.length;
     const held = !isKnown || isOther ? new HoldBack() : this.#held;
     const differsAt = shared === null ? null : log.differsAt(frame.from, frame.messages, length);
     const seq = differsAt ?? differsFromHeld(frame, held);
-    if (seq !== null) return { kind: 'refused', problem: 'diverged', seq, length: log.length };
+    if (seq !== null) return { kind: 'rejected', problem: 'diverged', seq, length: log.length };
     if (frame.from <= length + 1 || fits(frame, held, length)) return null;
-    return { kind: 'refused', problem: 'gap', length: log.length };
+    return { kind: 'rejected', problem: 'gap', length: log.length };
   }
 
   #join(logId: string): boolean {

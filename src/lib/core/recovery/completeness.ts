@@ -47,7 +47,7 @@ export interface PolledMember {
    * `unresponsive`: the address neither refuses the connection nor gives a valid response. The node
    * may be paused, and may have the log.
    */
-  readonly state: 'answered' | 'down' | 'silent';
+  readonly state: 'responded' | 'down' | 'unresponsive';
   /**
    * The member's logId if it has applied a frame of that log; null if it has not, or did not
    * respond.
@@ -90,14 +90,14 @@ export function mayTakeOver(
 ): Verdict {
   const nodes = members.length;
   const majority = majorityOf(nodes);
-  const answered = members.filter(({ state }) => state === 'answered');
+  const answered = members.filter(({ state }) => state === 'responded');
   const complete = answered.filter((one) => one.isComplete && one.logId === logId);
   if (!needsQuorum) return { rule: 'whoever-answers' };
   const isEnough = answered.length >= majority || nodes === 2;
   const isVouchedFor = logId !== null && complete.length >= nodes - majority + 1;
   if (isVouchedFor && isEnough) return { rule: 'complete-quorum' };
   if (answered.length === nodes) return { rule: 'all-answered' };
-  const isAnybodySilent = members.some(({ state }) => state === 'silent');
+  const isAnybodySilent = members.some(({ state }) => state === 'unresponsive');
   if (logId === null && answered.length >= majority && !isAnybodySilent) return { rule: 'new-log' };
   if ((logId === null || isVouchedFor) && answered.length < majority) {
     return { rule: null, reason: tooFew(members, majority) };
@@ -137,7 +137,7 @@ export function mayBeElected(members: readonly PolledMember[], logId: string | n
     };
   }
   const isComplete = (one: PolledMember) => isCompleteFor(one, logId);
-  const complete = members.filter((one) => one.state === 'answered' && isComplete(one));
+  const complete = members.filter((one) => one.state === 'responded' && isComplete(one));
   const required = majorityOf(members.length);
   if (members[0] === undefined || !isComplete(members[0])) {
     return { rule: null, reason: MAY_LACK };
@@ -154,34 +154,34 @@ export function mayBeElected(members: readonly PolledMember[], logId: string | n
  */
 export function whoeverAnswers(members: readonly PolledMember[]): Verdict {
   const away = awayOf(members);
-  const [answered, required] = [members.length - away.length, majorityOf(members.length)];
-  if (answered >= required) return { rule: 'whoever-answers' };
+  const [responded, required] = [members.length - away.length, majorityOf(members.length)];
+  if (responded >= required) return { rule: 'whoever-answers' };
   const advice = `start nodes without data as ${listed(away)}, so that a majority responds`;
-  return { rule: null, reason: `${answered} of ${required} required members respond; ${advice}` };
+  return { rule: null, reason: `${responded} of ${required} required members respond; ${advice}` };
 }
 
 /** The ids of the members that have not responded. */
 export function awayOf(members: readonly PolledMember[]): string[] {
-  return members.filter(({ state }) => state !== 'answered').map(({ id }) => id);
+  return members.filter(({ state }) => state !== 'responded').map(({ id }) => id);
 }
 
 /** The human-readable reason if the only obstacle is that fewer than a majority have responded. */
 function tooFew(members: readonly PolledMember[], majority: number): string {
   const away = awayOf(members);
   const who = `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not respond`;
-  const answered = members.length - away.length;
-  return `${who}; ${answered} of ${majority} required nodes have responded, including the master`;
+  const responded = members.length - away.length;
+  return `${who}; ${responded} of ${majority} required nodes have responded, including the master`;
 }
 
 /**
  * The human-readable reason that lists the missing nodes and explains why recovery waits for them.
  */
 function reasonOf(members: readonly PolledMember[], logId: string | null): string {
-  const silent = members.filter(({ state }) => state === 'silent').map(({ id }) => id);
+  const silent = members.filter(({ state }) => state === 'unresponsive').map(({ id }) => id);
   // A node that is down and has no disk has lost its log, but that cannot be detected from outside.
   const missing = logId === null ? silent : awayOf(members);
   const forgetful = members
-    .filter((one) => one.state === 'answered' && !(one.isComplete && one.logId === logId))
+    .filter((one) => one.state === 'responded' && !(one.isComplete && one.logId === logId))
     .map(({ id }) => id);
   const may = `${listed(missing)} ${missing.length === 1 ? 'does' : 'do'} not respond and may store messages that were acknowledged`;
   if (forgetful.length === 0) return may;

@@ -57,7 +57,7 @@ export interface Candidate {
   readonly applier: Applier;
   readonly voters: Voters;
   /** The other members, indexed by peer number. */
-  readonly peers: readonly Pick<Peer, 'id' | 'ask' | 'pollAnswered' | 'begin'>[];
+  readonly peers: readonly Pick<Peer, 'id' | 'sendHeartbeat' | 'pollEnded' | 'begin'>[];
   readonly effects: RecoveryEffects;
   /** Called when the best log is local and may be appended to. */
   tookOver(leadership: Prepare, now: number): void;
@@ -145,7 +145,7 @@ export class Recovery {
    */
   pollAnswered(secondary: number, outcome: Heartbeat | string, isDown: boolean, now: number): void {
     this.#now = now;
-    this.#candidate.peers[secondary]?.pollAnswered(outcome, now);
+    this.#candidate.peers[secondary]?.pollEnded(outcome, now);
     const isProblem = typeof outcome === 'string' && !isDown && outcome !== NO_ANSWER_IN_TIME;
     if (isProblem) this.#problems.set(secondary, outcome);
     else this.#problems.delete(secondary);
@@ -234,10 +234,10 @@ export class Recovery {
     const question = {
       prepare: this.#prepare,
       ...(handover && { handover }),
-      ...(this.#isBirth && { isBirth: true }),
+      ...(this.#isBirth && { isBootstrap: true }),
     };
     for (const secondary of secondaries) {
-      this.#candidate.peers[secondary]?.ask(question, recoveryTimeoutMs, this.#now);
+      this.#candidate.peers[secondary]?.sendHeartbeat(question, recoveryTimeoutMs, this.#now);
     }
     if (secondaries.length === 0) this.#concludeRound();
   }
@@ -389,7 +389,7 @@ export class Recovery {
 
   #adoptedFrom(best: OfferedLog | null, rule: string, members: readonly PolledMember[]) {
     const from = best?.secondary == null ? this.#config.nodeId : this.#nameOf(best.secondary);
-    const answered = members.filter(({ state }) => state === 'answered');
+    const answered = members.filter(({ state }) => state === 'responded');
     const logId = best?.logId ?? null;
     return {
       adoptedFrom: best === null || best.length === 0 ? null : from,
@@ -411,7 +411,7 @@ export class Recovery {
   #members(answers: ReadonlyMap<number, Heartbeat>): PolledMember[] {
     const answered = (id: string, logId: string | null, claim: Claim): PolledMember => {
       const isComplete = this.#voters.isComplete(id, claim);
-      return { id, state: 'answered', logId, isComplete, disk: claim.disk };
+      return { id, state: 'responded', logId, isComplete, disk: claim.disk };
     };
     const { logId, hasLog } = this.#replica;
     const own = answered(this.#config.nodeId, hasLog ? logId : null, this.#voters.own);
@@ -422,7 +422,7 @@ export class Recovery {
       // log replaces its log.
       const polled = this.#polled.get(index);
       const isDown = this.#down.has(index) && (polled === undefined || logOf(polled) === null);
-      return { id, state: isDown ? 'down' : 'silent', logId: null, isComplete: false };
+      return { id, state: isDown ? 'down' : 'unresponsive', logId: null, isComplete: false };
     });
     return [own, ...others];
   }
@@ -433,7 +433,7 @@ export class Recovery {
    */
   #nameHeard(): string | null {
     const names = [this.#replica.logId, ...[...this.#answers.values()].map(({ logId }) => logId)];
-    return names.filter((name) => name !== null).sort()[0] ?? null;
+    return names.filter((id) => id !== null).sort()[0] ?? null;
   }
 
   #joinLog(logId: string): boolean {

@@ -161,7 +161,7 @@ export class Cluster {
     const isThere =
       isMoved && (before.status === 'Healthy' || (!isTold && before.awayMs(now) < AWAY_MS));
     const isTaken = id === this.#nodeId || isThere;
-    if (isTaken) return { kind: 'refused', problem: 'name-taken' };
+    if (isTaken) return { kind: 'rejected', problem: 'name-taken' };
     const peer = this.#peerOf(address);
     if (peer === before) return null;
     this.#readers = [...this.#readers, peer];
@@ -280,7 +280,7 @@ export class Cluster {
   refusalWithoutQuorum(): Refusal {
     const { required, available } = this.quorum();
     const missing = this.#members.filter((peer) => !peer.isAvailable).map(({ id }) => id);
-    return { kind: 'refused', problem: 'read-only', required, available, missing };
+    return { kind: 'rejected', problem: 'read-only', required, available, missing };
   }
 
   /**

@@ -28,7 +28,7 @@ import { isLogMatched, problemOfAck, problemOfHeartbeat } from './statements.ts'
  * The variable part of a heartbeat request. `handover` is the ballot of the master that transfers
  * leadership to this candidate.
  */
-type Question = Pick<HeartbeatRequest, 'prepare' | 'handover' | 'isBirth'>;
+type Question = Pick<HeartbeatRequest, 'prepare' | 'handover' | 'isBootstrap'>;
 
 export class Peer {
   readonly id: string;
@@ -325,7 +325,7 @@ export class Peer {
     this.#held = answer.held ?? null;
     const learned = this.#learn(answer, isLogMatched(answer, leadership), asked);
     if (learned === 'new-incarnation') this.#logRestart();
-    const isNew = learned === 'met' || learned === 'new-incarnation';
+    const isNew = learned === 'first-contact' || learned === 'new-incarnation';
     // The handshake was only a poll. Send a prepare now, so that the member learns which node is
     // the master.
     if (isNew && !this.#context.voters.isFixed) this.heartbeats.hasten(now);
@@ -389,7 +389,7 @@ export class Peer {
   #learnLength({ bootId, length }: Ack | Heartbeat, isLogMatched: boolean, asked: Asked): Learned {
     const learned = this.progress.learn(bootId, length, isLogMatched, asked);
     // Any offer of leadership was meant for the previous incarnation.
-    if (learned === 'met' || learned === 'new-incarnation') this.offered = undefined;
+    if (learned === 'first-contact' || learned === 'new-incarnation') this.offered = undefined;
     return learned;
   }
 
@@ -403,8 +403,9 @@ export class Peer {
       this.#log({ level: 'debug', event: 'acked-by-heartbeat', fields });
     }
     if (this.progress.bootId === bootId) {
-      const isHeard = this.#leadership !== null && isSameBallot(ballotOf(answer), this.#leadership);
-      this.progress.describe(answer, claimOf(this.id, answer), isHeard);
+      const isFollowing =
+        this.#leadership !== null && isSameBallot(ballotOf(answer), this.#leadership);
+      this.progress.describe(answer, claimOf(this.id, answer), isFollowing);
     }
     return learned;
   }

@@ -37,7 +37,13 @@ export interface Said {
  * The effect of a report. `first-contact` and `new-incarnation` mean that the incarnation changed
  * too.
  */
-export type Learned = 'nothing' | 'raised' | 'lowered' | 'met' | 'new-incarnation' | 'outdated';
+export type Learned =
+  | 'nothing'
+  | 'raised'
+  | 'lowered'
+  | 'first-contact'
+  | 'new-incarnation'
+  | 'outdated';
 
 export class Progress {
   /** The acked length: how many entries the secondary has reported as visible. */
@@ -123,7 +129,7 @@ export class Progress {
       this.completeFrom = this.#ownLength();
       this.isLogMatched = isLogMatched;
       this.acked = isLogMatched ? length : 0;
-      return isFirst ? 'met' : 'new-incarnation';
+      return isFirst ? 'first-contact' : 'new-incarnation';
     }
     if (!isLogMatched) return 'nothing';
     this.isLogMatched = true;

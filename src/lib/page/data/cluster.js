@@ -141,7 +141,7 @@ function remember(now, from) {
     const before = knownNodes.get(peer.id);
     // A new master has no data on a node that was already down, so keep the last snapshot.
     const isKnown = !isGone || peer.lastSeenMsAgo !== null || !before;
-    const last = isKnown ? { ends: endsOf(peer), at: lastHeardAt(peer) } : before;
+    const last = isKnown ? { progress: endsOf(peer), lastSeenAt: lastHeardAt(peer) } : before;
     knownNodes.set(peer.id, { ...last, url: address, isGone });
   }
 }
@@ -202,7 +202,16 @@ export function shownNodes() {
     const heardStatus = isOwn ? 'Healthy' : (peer?.status ?? unheard);
     const status = hasContact ? heardStatus : unheard;
     const isSilent = status === 'Unhealthy' || status === 'unknown';
-    return { id, url, role: isOwn ? role : roleNow, status, ends, isSilent, at, peer };
+    return {
+      id,
+      url,
+      role: isOwn ? role : roleNow,
+      status,
+      progress: ends,
+      isUnreachable: isSilent,
+      lastSeenAt: at,
+      peer,
+    };
   });
 }
 
@@ -214,7 +223,7 @@ export function heardSomething() {
 export function lostContact() {
   hasContact = false;
   const own = knownNodes.get(health?.nodeId ?? '');
-  if (own !== undefined) Object.assign(own, { at: aliveAt, isGone: true });
+  if (own !== undefined) Object.assign(own, { lastSeenAt: aliveAt, isDown: true });
   if (isMaster()) masterlessSince ??= performance.now();
   for (const listener of clusterListeners) listener();
 }

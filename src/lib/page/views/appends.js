@@ -12,7 +12,7 @@ import { counted, duration, shortened } from './format.js';
 /** An append that gets a response within this time, in ms, is shown only in its row. */
 const QUICK_MS = 2000;
 
-/** Describes the nodes that an append is waiting for, or its outcome. @param {OwnAppend} own */
+/** Describes the nodes that an append is waiting for, or its outcome. @param {OwnAppend} tracked */
 export function appendWords({ needed, acked, pending, state, tookMs, problem, lesson, messages }) {
   const all = messages.length === 1 ? '' : `${counted(messages.length, 'message')}, `;
   const asked = `${all}w=${needed}`;

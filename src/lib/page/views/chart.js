@@ -95,7 +95,7 @@ function lagLines() {
   return (health === null ? [] : peersOf(health)).map(({ id }) => {
     const points = samples.map(({ atMs, lags }) => ({ atMs, value: lags[id] }));
     const now = points.at(-1)?.value;
-    return { points, words: `${id} ${now === undefined ? 'unreachable' : number(now)}` };
+    return { points, label: `${id} ${now === undefined ? 'unreachable' : number(now)}` };
   });
 }
 

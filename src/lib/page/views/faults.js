@@ -10,7 +10,7 @@ const RATE = {
   max: 1,
   step: 0.05,
   presets: [0.5],
-  words: (/** @type {number} */ rate) => (rate === 0 ? 'never' : `${Math.round(rate * 100)} %`),
+  format: (/** @type {number} */ rate) => (rate === 0 ? 'never' : `${Math.round(rate * 100)} %`),
 };
 
 /**

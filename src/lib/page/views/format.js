@@ -68,7 +68,7 @@ const PLAIN_WORDS = [
   [/(?:fetch failed: )(EAI_AGAIN)/g, 'DNS lookup failed ($1)'],
   [/(?:fetch failed: )?(EHOSTUNREACH|ENETUNREACH)/g, 'no route to host ($1)'],
   [/(?:fetch failed: )?(ECONNRESET|UND_ERR_SOCKET)/g, 'connection reset ($1)'],
-  [/it has met a newer ballot/g, 'another member was elected or is campaigning'],
+  [/superseded by a newer master or candidate/g, 'another member was elected or is campaigning'],
 ];
 
 /** @param {string} text */

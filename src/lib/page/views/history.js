@@ -33,9 +33,9 @@ let told = null;
 function toldOf({ nodeId, master, members, readers }, statuses) {
   return {
     nodeId,
-    hasContact,
+    isConnected: hasContact,
     statuses,
-    takeover,
+    failover: takeover,
     mode: modeOf().mode,
     isWritable: isWritable(),
     isMasterless: !isMaster() && master === null,
@@ -50,8 +50,8 @@ export function tellChanges() {
   const before = told;
   if (before !== null && !hasContact) {
     // Keep the rest of the snapshot, to compare it with the first report after reconnecting.
-    if (before.hasContact) happened(goneWords(health));
-    before.hasContact = false;
+    if (before.isConnected) happened(goneWords(health));
+    before.isConnected = false;
     return;
   }
   const { nodeId, secondaries, readers } = health;
@@ -68,7 +68,7 @@ export function tellChanges() {
   const isElsewhere = before.nodeId !== nodeId;
   if (isElsewhere && !isElected() && !isMaster()) {
     happened(`Switched to node ${nodeId}, which has a replica of the log.`);
-  } else if (isElsewhere ? !isElected() : !before.hasContact)
+  } else if (isElsewhere ? !isElected() : !before.isConnected)
     happened(`Reconnected to node ${nodeId}.`);
   tellWhoBelongs(before, told, health);
   for (const one of peers) {
@@ -123,8 +123,8 @@ function statusWords({ id, status, lag }) {
 }
 
 /** Reports a failover, or the loss of the master. @param {Told} before @param {Told} now */
-function tellMaster(before, { takeover, isMasterless }) {
-  if (takeover !== null && takeover !== before.takeover) happened(takeoverWords(takeover));
+function tellMaster(before, { failover: takeover, isMasterless }) {
+  if (takeover !== null && takeover !== before.failover) happened(takeoverWords(takeover));
   if (isMasterless && !before.isMasterless) happened('No master: an election is in progress.');
 }
 

@@ -25,7 +25,7 @@ export class MasterCounts {
    * are counted.
    */
   ended(w: number, end: WaitEnd, ms: number, appends: number): void {
-    if (end !== 'holds') return;
+    if (end !== 'acked') return;
     // The cluster may have grown.
     while (this.durations.length < w) this.durations.push(new Histogram());
     this.durations[w - 1]?.observe(ms / 1000, appends);

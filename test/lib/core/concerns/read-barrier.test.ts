@@ -41,19 +41,19 @@ describe('ReadBarrier', () => {
     room.await('c', 7);
     room.shows(6, 2).did('c time-is-up');
     room.await('d', 7);
-    room.shows(7, 2).did('d holds');
+    room.shows(7, 2).did('d acked');
   });
 
   it('wakes a majority read once its seq is committed', () => {
     const room = new Room();
     room.await('a', 2, 'majority');
     room.await('b', 2);
-    room.shows(3).did('b holds').shows(3, 0, 1);
+    room.shows(3).did('b acked').shows(3, 0, 1);
     room.await('c', 1, 'majority');
-    room.shows(3, 0, 2).did('c holds', 'a holds');
+    room.shows(3, 0, 2).did('c acked', 'a acked');
     room.barrier.cancel(room.await('d', 3, 'majority') as Waiter);
     // A committed entry does not wake a waiter until it is also visible.
     room.await('e', 4, 'majority');
-    room.shows(3, 0, 9).shows(4, 0, 9).did('e holds');
+    room.shows(3, 0, 9).shows(4, 0, 9).did('e acked');
   });
 });

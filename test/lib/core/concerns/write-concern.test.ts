@@ -39,9 +39,9 @@ describe('WriteConcernTracker', () => {
     desk.wait('a', 1, 2);
     desk.wait('b', 2, 2);
     desk.tracker.update([3, 2]);
-    assert.deepEqual(desk.told, ['a holds', 'b holds']);
+    assert.deepEqual(desk.told, ['a acked', 'b acked']);
     desk.tracker.update([3, 3]);
-    assert.deepEqual(desk.told, ['a holds', 'b holds', 'c holds']);
+    assert.deepEqual(desk.told, ['a acked', 'b acked', 'c acked']);
   });
 
   it('adjusts majority and all when the cluster is resized', () => {
@@ -56,7 +56,7 @@ describe('WriteConcernTracker', () => {
     assert.deepEqual(desk.told.splice(0), ['three time-is-up'], 'w=3 cannot be met by 2 nodes');
     assert.deepEqual([desk.tracker.nodes, desk.tracker.nextDeadline], [2, NEVER]);
     desk.tracker.update([1, 1]);
-    assert.deepEqual(desk.told, ['majority holds', 'all holds']);
+    assert.deepEqual(desk.told, ['majority acked', 'all acked']);
   });
 
   it('matches a model that counts the acks of every entry, in 300 random histories', () => {
@@ -87,7 +87,7 @@ function countNaively(dice: Dice): void {
     } else if (act === 'update') {
       lengths[dice.integer(0, nodes - 1)] = dice.integer(0, 20);
       desk.tracker.update(lengths);
-      end('holds', ({ seq, w }) => holders(seq) >= w);
+      end('acked', ({ seq, w }) => holders(seq) >= w);
     } else if (act === 'expire') {
       desk.tracker.expire(step);
       end('time-is-up', ({ deadline }) => deadline <= step);

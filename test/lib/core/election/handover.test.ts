@@ -30,7 +30,7 @@ function handover(
     () => {},
     (end) => ends.push(end),
   );
-  return { one, asked, ends };
+  return { transfer: one, offers: asked, ends };
 }
 
 /**
@@ -46,7 +46,7 @@ function isOfferedTo(one: Handover, id: string, epoch = 2): boolean {
 describe('Handover', () => {
   it('is offered as soon as a member is in sync, and offered again after 250 ms', () => {
     let ready = false;
-    const { one, asked } = handover(null, () => (ready ? 'b' : null));
+    const { transfer: one, offers: asked } = handover(null, () => (ready ? 'b' : null));
     one.tick(0);
     assert.equal(isOfferedTo(one, 'b'), false);
     assert.equal(one.nextWakeAt, 5);
@@ -60,7 +60,7 @@ describe('Handover', () => {
   });
 
   it('ends with the new master only after this node has stepped down', () => {
-    const { one, ends } = handover('b', () => 'b');
+    const { transfer: one, ends } = handover('b', () => 'b');
     one.tick(0);
     one.heard(NEW);
     assert.deepEqual(ends, []);
@@ -83,29 +83,29 @@ describe('Handover', () => {
     act: (one: Handover) => void,
     reason: string,
   ][] = [
-    ['no member is in sync', null, null, tick, 'no other member is complete and has all messages'],
-    ['the named member lags', 'b', null, tick, 'b is not complete, or has not all messages'],
-    ['the successor does not campaign', 'b', 'b', tick, 'b did not stand in time'],
+    ['no member is in sync', null, null, tick, 'no other member is complete and in sync'],
+    ['the named member lags', 'b', null, tick, 'b is not complete or not in sync'],
+    ['the successor does not campaign', 'b', 'b', tick, 'b did not start an election in time'],
     [
       'the successor loses the election',
       'b',
       'b',
       steppedDown,
-      'b was to become the master and is not',
+      'the master stepped down, but b was not elected in time',
     ],
   ];
   it('fails immediately if no member is eligible, unless a target was named', () => {
-    const { one, ends } = handover(null, () => null, false);
+    const { transfer: one, ends } = handover(null, () => null, false);
     one.tick(0);
     assert.deepEqual(ends, ['no other member is available and complete']);
     const named = handover('b', () => null, false);
-    named.one.tick(0);
+    named.transfer.tick(0);
     assert.deepEqual(named.ends, []);
   });
 
   for (const [what, to, mayTake, act, reason] of failures) {
     it(`fails with a reason if ${what}`, () => {
-      const { one, ends } = handover(to, () => mayTake);
+      const { transfer: one, ends } = handover(to, () => mayTake);
       one.tick(0);
       act(one);
       assert.deepEqual(ends, [reason]);

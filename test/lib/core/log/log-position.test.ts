@@ -14,7 +14,13 @@ const DIGESTS: NameDigests = { log: (name) => `#${name}`, writer: (name) => name
 
 /** A log of this length, fully visible. */
 function logOf(starts: string, length: number, logId: string | null = 'L'): ComparedLog {
-  return { logId, start: 1, starts: starts === '' ? [] : epochsOf(starts), length, shown: length };
+  return {
+    logId,
+    start: 1,
+    starts: starts === '' ? [] : epochsOf(starts),
+    length,
+    visibleLength: length,
+  };
 }
 
 /** The position that a node reports for the entry at `seq`. */
@@ -84,7 +90,7 @@ describe('comparePosition: a position', () => {
       ],
       [
         'of entries that are not visible yet',
-        { ...logOf('1a@1', 5), shown: 3 },
+        { ...logOf('1a@1', 5), visibleLength: 3 },
         '1a@1 2b@3',
         4,
         'behind',
@@ -136,7 +142,13 @@ describe('positions of random logs', () => {
           const differs = told.findIndex((entry, i) => entry !== has[i]);
           const shared = differs === -1 ? told.length : differs;
           const starts = logs.starts[ours] as EpochStart[];
-          const log = { logId: 'L', start: 1, starts, length: has.length, shown: has.length };
+          const log = {
+            logId: 'L',
+            start: 1,
+            starts,
+            length: has.length,
+            visibleLength: has.length,
+          };
           for (let seq = 1; seq <= told.length; seq += 1) {
             const position = toldOf(logs.starts[theirs] as EpochStart[], seq);
             const found = comparePosition(log, position, DIGESTS);

@@ -15,7 +15,7 @@ import {
 function membersOf(text: string): PolledMember[] {
   return [...text].map((sign, index) => {
     const id = index === 0 ? 'master' : `s${index}`;
-    const state = sign === 'd' ? 'down' : sign === 's' ? 'silent' : 'answered';
+    const state = sign === 'd' ? 'down' : sign === 's' ? 'unresponsive' : 'responded';
     const logId = 'CI'.includes(sign) ? 'L' : sign === 'F' ? 'M' : null;
     return { id, state, logId, isComplete: 'CFc'.includes(sign) };
   });
@@ -60,28 +60,28 @@ function majoritiesOf(members: readonly PolledMember[]): PolledMember[][] {
  */
 function model(members: readonly PolledMember[], logId: string | null): Verdict['rule'] {
   const remembers = (one: PolledMember) =>
-    one.state === 'answered' && one.isComplete && one.logId === logId;
+    one.state === 'responded' && one.isComplete && one.logId === logId;
   const majorities = majoritiesOf(members);
-  const isHeard = majorities.some((set) => set.every(({ state }) => state === 'answered'));
+  const isHeard = majorities.some((set) => set.every(({ state }) => state === 'responded'));
   const isSafe = isHeard || members.length < 3;
   if (logId !== null && isSafe && majorities.every((set) => set.some(remembers))) {
     return 'complete-quorum';
   }
-  if (!members.some(({ state }) => state !== 'answered')) return 'all-answered';
-  const isEmpty = (one: PolledMember) => one.state === 'answered' && one.logId === null;
+  if (!members.some(({ state }) => state !== 'responded')) return 'all-answered';
+  const isEmpty = (one: PolledMember) => one.state === 'responded' && one.logId === null;
   const hasEmptyMajority = majorities.some((set) => set.every(isEmpty));
   const others = members.filter((one) => !isEmpty(one));
   return hasEmptyMajority && others.every(({ state }) => state === 'down') ? 'new-log' : null;
 }
 
 describe('the reason for not taking over', () => {
-  const answered = 'required nodes have answered, the master included';
-  const may = 'not answer and may hold messages that were acknowledged';
+  const answered = 'required nodes have responded, including the master';
+  const may = 'not respond and may store messages that were acknowledged';
   const table: [members: string, reason: string][] = [
-    ['0d', `s1 does not answer; 1 of 2 ${answered}`],
-    ['0ds', `s1 and s2 do not answer; 1 of 2 ${answered}`],
-    ['0dsds', `s1, s2, s3 and s4 do not answer; 1 of 3 ${answered}`],
-    ['CCds', `s2 and s3 do not answer; 2 of 3 ${answered}`],
+    ['0d', `s1 does not respond; 1 of 2 ${answered}`],
+    ['0ds', `s1 and s2 do not respond; 1 of 2 ${answered}`],
+    ['0dsds', `s1, s2, s3 and s4 do not respond; 1 of 3 ${answered}`],
+    ['CCds', `s2 and s3 do not respond; 2 of 3 ${answered}`],
     ['Cds', `s1 and s2 do ${may}`],
     ['CCdss', `s2, s3 and s4 do ${may}`],
     ['Is', `s1 does ${may}; master may lack some of them`],
@@ -103,8 +103,8 @@ describe('the reason for not taking over', () => {
 
 describe('mayBeElected', () => {
   const lost = 'this node may lack acknowledged messages';
-  const few = 'required complete members have answered; not';
-  const all = 'a log is begun when all members answer;';
+  const few = 'required complete members have responded; missing:';
+  const all = 'all members must respond before the log is created;';
   /** `c` is complete but has not received any frame of a log. */
   const table: [members: string, verdict: string][] = [
     ['CCs', 'complete-quorum'],

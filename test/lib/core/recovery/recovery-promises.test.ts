@@ -109,7 +109,7 @@ describe('Recovery: the source of a fetch', () => {
   const fetching = () =>
     new Start(1).begin().holds(0, 'L', 8, 2).skip().stands(0, 'L', 9, 2, { lastEpoch: 8 }).skip();
 
-  const cannot = 'the log of a secondary cannot be taken in';
+  const cannot = 'cannot apply the log fetched from a secondary';
   const other = 'another master is starting';
   const table: [what: string, overrides: Partial<Frame>, reason: string | null][] = [
     ['is the incarnation that promised', { bootId: 'boot-0' }, null],

@@ -28,8 +28,8 @@ import { Transcript } from '../transcript.ts';
  * The reason reported when too few nodes have responded. Example arguments: `s1 and s2 do`, 1, 3.
  */
 export function tooFew(who: string, answered: number, required: number): string {
-  const count = `${answered} of ${required} required nodes have answered`;
-  return `${who} not answer; ${count}, the master included`;
+  const count = `${answered} of ${required} required nodes have responded`;
+  return `${who} not respond; ${count}, including the master`;
 }
 
 /**
@@ -38,7 +38,7 @@ export function tooFew(who: string, answered: number, required: number): string 
  */
 export function missing(who: string, forgetful: string): string {
   const verb = who.includes(' and ') ? 'do' : 'does';
-  const may = `${who} ${verb} not answer and may hold messages that were acknowledged`;
+  const may = `${who} ${verb} not respond and may store messages that were acknowledged`;
   return `${may}; ${forgetful} may lack some of them`;
 }
 
@@ -74,7 +74,7 @@ export class Start extends Transcript {
         const what = prepare && `prepare ${prepare.logId}/${prepare.epoch}/${prepare.writer}`;
         this.note(`${what ?? 'poll'} of ${index}`);
       };
-      return { id: `s${index}`, ask, pollAnswered() {}, begin() {} };
+      return { id: `s${index}`, sendHeartbeat: ask, pollEnded() {}, begin() {} };
     });
     const members = [{ id: 'm' }, ...peers].map(({ id }) => ({ id, url: `http://${id}` }));
     const election = { members, membersDigest: '', timeoutMs: 3000, heartbeatIntervalMs: 1000 };

@@ -43,7 +43,7 @@ describe('Recovery: the poll', () => {
 });
 
 /** The reason for a failed fetch, without the problem type that follows it. */
-const CANNOT = 'the log of a secondary cannot be taken in';
+const CANNOT = 'cannot apply the log fetched from a secondary';
 
 describe('Recovery: the prepare', () => {
   const outbid: [what: string, prepareReply: Partial<PrepareReply>, epoch: number][] = [
@@ -154,7 +154,10 @@ describe('Recovery: the fetch', () => {
     start.takes(1, 4, '', first, more);
     assert.equal(start.shown(), 'axy', 'nothing is truncated before the last part');
     start.refuses(1, 4, 'd', last, rest).did('fetch #2 of 0 from 2');
-    start.takes(2, 2, '', first, more).over(2).gaveUp('the secondary has sent less than it holds');
+    start
+      .takes(2, 2, '', first, more)
+      .over(2)
+      .gaveUp('the secondary sent fewer entries than it reported');
     start.begin().says(0, 'L', 9, 4).skip().stands(0, 'L', 10, 4, { lastEpoch: 8 });
     start.did('fetch #4 of 0 from 4').takes(4, 4, '', first, { epoch: 10, ...more });
     start.refuses(4, 4, 'd', last, { epoch: 10, ...rest }).did('fetch #5 of 0 from 2');
@@ -203,7 +206,7 @@ describe('Recovery: the fetch', () => {
     start.over(1, 'reset').gaveUp('reset').begin().says(0, 'L', 9, 2).skip();
     start.stands(0, 'L', 10, 2, { lastEpoch: 8 }).did('fetch #3 of 0 from 3');
     start.refuses(3, 3, '', '1@1 8@2').did('fetch #4 of 0 from 2').over(4);
-    start.gaveUp('the secondary has sent less than it holds');
+    start.gaveUp('the secondary sent fewer entries than it reported');
     assert.equal(start.shown(), 'ab', 'nothing is truncated before its replacement arrives');
   });
 
@@ -216,7 +219,7 @@ describe('Recovery: the fetch', () => {
     it(`fails if the source ${what}`, () => {
       const start = fetching(4, [1, 'a'], [1, 'b']).skip().refuses(1, from, texts, epochs);
       const isGap = reason === 'left out';
-      const why = isGap ? 'the secondary has left out a part of its log' : `${CANNOT}: ${reason}`;
+      const why = isGap ? 'the log fetched from the secondary has a gap' : `${CANNOT}: ${reason}`;
       start.gaveUp(why).over(1).did().shows('ab');
     });
   }
@@ -231,6 +234,6 @@ describe('Recovery: as a candidate in an election', () => {
     const start = new Start(4, { isElection: true }).has('L', [1, 'a']).begin().skip();
     start.holds(0, 'L', 1, 1).holds(1, 'L', 1, 1).skip();
     start.stands(0, 'L', 2, 1, { bootId: 'reborn' }).did().stands(1, 'L', 2, 1);
-    start.gaveUp('2 of 3 required complete members have answered; not s0, s2 and s3');
+    start.gaveUp('2 of 3 required complete members have responded; missing: s0, s2 and s3');
   });
 });

@@ -32,7 +32,7 @@ describe('Master: lingering entries', () => {
 
   it('are sent when the previous frame is acked if a client waits', () => {
     const stage = begun().append('b', { w: 2, as: 'alice' }).append('c', { w: 2, as: 'bob' });
-    stage.did('send s1 2..2').ack('s1', 2).did('alice holds', 'send s1 3..3');
+    stage.did('send s1 2..2').ack('s1', 2).did('alice acked', 'send s1 3..3');
   });
 
   it('are sent after awaitedMs if that ack is late', () => {

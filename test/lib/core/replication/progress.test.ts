@@ -9,7 +9,7 @@ const OWN_LENGTH = 7;
 /** A secondary whose incarnation A is known to have `length` messages. */
 function met(length: number): Progress {
   const progress = new Progress(() => OWN_LENGTH);
-  assert.equal(progress.learn('A', length, true, progress.asking(0)), 'met');
+  assert.equal(progress.learn('A', length, true, progress.asking(0)), 'first-contact');
   return progress;
 }
 

@@ -37,12 +37,12 @@ export interface State {
   /** By member: the id of its state. */
   readonly members: readonly number[];
   /** The ids of the messages in flight, in order. */
-  readonly prompt: readonly number[];
+  readonly inFlight: readonly number[];
   /** The ids of the slow messages, ascending. */
   readonly slow: readonly number[];
-  readonly left: Bounds;
+  readonly budget: Bounds;
   /** The index of the isolated member; -1 if there is none. */
-  readonly apart: number;
+  readonly isolated: number;
 }
 
 export interface Outcome {
@@ -68,8 +68,8 @@ export class Cluster {
   }
 
   /** The initial state: no member is running and all disks are empty. */
-  begin(left: Bounds): State {
-    return { members: IDS.map(() => 0), prompt: [], slow: [], left, apart: -1 };
+  begin(budget: Bounds): State {
+    return { members: IDS.map(() => 0), inFlight: [], slow: [], budget, isolated: -1 };
   }
 
   views({ members }: State): readonly View[] {
@@ -87,7 +87,7 @@ export class Cluster {
       }),
       ...views.flatMap((view, member) =>
         this.#choices(state, view).flatMap(([bound, event]) => {
-          const after = { ...state, left: spend(state.left, bound) };
+          const after = { ...state, budget: spend(state.budget, bound) };
           return this.#happen(after, member, this.events.numberOf(event));
         }),
       ),
@@ -100,14 +100,14 @@ export class Cluster {
    * none, advances time.
    */
   #proceed(state: State, views: readonly View[]): Outcome[] {
-    const { left } = state;
-    const [first, ...prompt] = state.prompt;
+    const { budget } = state;
+    const [first, ...inFlight] = state.inFlight;
     if (first !== undefined) {
-      const outcomes = this.#deliver({ ...state, prompt }, first);
-      if (left.slow === 0) return outcomes;
+      const outcomes = this.#deliver({ ...state, inFlight }, first);
+      if (budget.slow === 0) return outcomes;
       const slow = [...state.slow, first].sort((a, b) => a - b);
       const happened = `slow: ${JSON.stringify(this.events.at(first))}`;
-      const held = { ...state, prompt, slow, left: spend(left, 'slow') };
+      const held = { ...state, inFlight, slow, budget: spend(budget, 'slow') };
       return [...outcomes, { happened, state: held }];
     }
     const due = views.flatMap(({ isUp, wakesInMs, isSyncing }, member) => {
@@ -120,45 +120,45 @@ export class Cluster {
     });
     const ms = Math.ceil(Math.min(...views.map(({ wakesInMs }) => wakesInMs)));
     // The branch ends here if a member is due to campaign but the bound is used up.
-    if (due.length > 0 || ms === 0 || ms > left.ms) return due;
+    if (due.length > 0 || ms === 0 || ms > budget.ms) return due;
     const event = this.events.numberOf({ kind: 'pass', ms });
     const members = this.members.map((states, i) => {
       return states.step(state.members[i] as number, event).next;
     });
-    const passed = { ...state, members, left: spend(left, 'ms', ms) };
+    const passed = { ...state, members, budget: spend(budget, 'ms', ms) };
     return [{ happened: `${ms} ms pass`, state: passed }];
   }
 
   /** The client requests and faults possible at this member, each with the bound that it uses. */
-  #choices({ left, prompt }: State, view: View): (readonly [keyof Bounds, Event])[] {
+  #choices({ budget, inFlight }: State, view: View): (readonly [keyof Bounds, Event])[] {
     const { isUp, role, isSyncing } = view;
     const crash = { kind: 'crash', isWiped: false, isTorn: false } as const;
-    const text = this.#texts.at(-left.appends) ?? 'another';
+    const text = this.#texts.at(-budget.appends) ?? 'another';
     const asked = [
       ['appends', { kind: 'append', text }],
-      ['reads', { kind: 'read', read: left.reads }],
+      ['reads', { kind: 'read', read: budget.reads }],
       ['handovers', { kind: 'handover' }],
     ] as const;
     const choices = [
-      ...(role === 'master' && prompt.length === 0 ? asked : []),
+      ...(role === 'master' && inFlight.length === 0 ? asked : []),
       ['restarts', crash] as const,
       ...(isSyncing ? [['restarts', { ...crash, isTorn: true }] as const] : []),
       ['wipes', { ...crash, isWiped: true }] as const,
     ];
-    return choices.filter(([bound]) => isUp && left[bound] > 0);
+    return choices.filter(([bound]) => isUp && budget[bound] > 0);
   }
 
   #cuts(state: State): Outcome[] {
-    const { apart, left, prompt } = state;
-    if (apart >= 0) {
-      const joined = { ...state, apart: -1 };
-      return prompt.length > 0 ? [] : [{ happened: 'the partition heals', state: joined }];
+    const { isolated, budget, inFlight } = state;
+    if (isolated >= 0) {
+      const joined = { ...state, isolated: -1 };
+      return inFlight.length > 0 ? [] : [{ happened: 'the partition heals', state: joined }];
     }
-    if (left.cuts === 0) return [];
+    if (budget.cuts === 0) return [];
     return IDS.map((id, member) => {
-      const cut = { ...state, apart: member, left: spend(left, 'cuts') };
-      const arriving = prompt.filter((message) => this.#passes(cut, message));
-      return { happened: `${id} is isolated`, state: { ...cut, prompt: arriving } };
+      const cut = { ...state, isolated: member, budget: spend(budget, 'cuts') };
+      const arriving = inFlight.filter((message) => this.#passes(cut, message));
+      return { transition: `${id} is isolated`, state: { ...cut, inFlight: arriving } };
     });
   }
 
@@ -175,31 +175,31 @@ export class Cluster {
     const before = state.members[member] as number;
     const { next, sent, told } = states.step(before, number);
     const candidacies = told.filter(({ kind }) => kind === 'campaigns').length;
-    if (candidacies > state.left.candidacies) return [];
+    if (candidacies > state.budget.candidacies) return [];
     const after = {
       ...state,
       members: state.members.with(member, next),
-      prompt: [...state.prompt, ...sent.filter((message) => this.#passes(state, message))],
-      left: spend(state.left, 'candidacies', candidacies),
+      inFlight: [...state.inFlight, ...sent.filter((message) => this.#passes(state, message))],
+      budget: spend(state.budget, 'candidacies', candidacies),
     };
     const happened = {
       id: states.id,
       event: this.events.at(number),
       before: states.view(before),
       after: states.view(next),
-      told,
+      outputs: told,
       others: this.views(state).toSpliced(member, 1),
     };
     return [{ happened, state: after }];
   }
 
   /** Whether the sender and the receiver of a message are on the same side of the partition. */
-  #passes({ apart }: State, message: number): boolean {
+  #passes({ isolated }: State, message: number): boolean {
     const { from, to } = this.events.at(message) as Message;
-    return apart < 0 || (IDS[apart] !== from && IDS[apart] !== to);
+    return isolated < 0 || (IDS[isolated] !== from && IDS[isolated] !== to);
   }
 }
 
-function spend(left: Bounds, bound: keyof Bounds, count = 1): Bounds {
-  return count === 0 ? left : { ...left, [bound]: left[bound] - count };
+function spend(budget: Bounds, bound: keyof Bounds, count = 1): Bounds {
+  return count === 0 ? budget : { ...budget, [bound]: budget[bound] - count };
 }

@@ -43,7 +43,7 @@ it('members whose states have the same fingerprint behave alike', (t) => {
       const before = state;
       const { happened } = outcome;
       state = outcome.state;
-      const ms = before.left.ms - state.left.ms;
+      const ms = before.budget.ms - state.budget.ms;
       if (ms > 0) for (const member of lives) member.happen({ kind: 'pass', ms });
       if (typeof happened === 'string') continue;
       const { id, event, after: view, told } = happened;
@@ -54,7 +54,7 @@ it('members whose states have the same fingerprint behave alike', (t) => {
       const member = lives[place] as Member;
       const lived = { ...member.happen(event), view: member.view() };
       // A JSON round trip treats absent and undefined fields alike, as the network does.
-      const [one, other] = [lived, { sent: messages, told, view }].map((seen) => {
+      const [one, other] = [lived, { sent: messages, outputs: told, view }].map((seen) => {
         return JSON.parse(JSON.stringify(seen));
       });
       assert.deepEqual(one, other, `path ${way}, step ${step}: ${JSON.stringify(event)}`);

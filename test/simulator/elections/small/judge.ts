@@ -105,7 +105,7 @@ function ballotOf(entry: string): string {
 }
 
 /** A new master has every entry committed before its ballot, and no duplicates. */
-function mustHaveAll(id: string, { log, ballot }: View, promised: History['promised']): void {
+function mustHaveAll(id: string, { log, ballot }: View, promised: History['committed']): void {
   const texts = log.map((entry) => entry.split('@')[0]);
   must('once-each', new Set(texts).size === texts.length, `${id} has a duplicate in ${log}`);
   for (const [i, { entry, ...under }] of promised.entries()) {

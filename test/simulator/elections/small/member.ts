@@ -173,7 +173,7 @@ export class Member implements NodeEffects {
       nodeId: this.id,
       bootId: this.#run,
       faults: { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 },
-      drawWriter: () => {
+      newWriterId: () => {
         this.#candidacies += 1;
         this.#told.push({ kind: 'campaigns' });
         return `${this.#run}.${this.#candidacies}`;
@@ -252,13 +252,13 @@ export class Member implements NodeEffects {
     let seq = 0;
     const acked = () => this.#told.push({ kind: 'acked', text, seq });
     const onEnd = (end: string) => {
-      if (end === 'holds') acked();
+      if (end === 'acked') acked();
     };
     const outcome = node.activeMaster?.append(request, this.#now, Object.assign(onEnd, { text }));
     if (outcome?.kind !== 'accepted') return;
     seq = outcome.seq;
     this.#told.push({ kind: 'appended', text, seq });
-    if (outcome.wait === 'holds') acked();
+    if (outcome.wait === 'acked') acked();
   }
 
   #read({ length, activeMaster }: Node, read: number): void {
@@ -266,8 +266,8 @@ export class Member implements NodeEffects {
     const onEnd = (end: string) => {
       if (end === 'confirmed') this.#told.push({ kind: 'read-done', read, length });
     };
-    const asked = Object.assign(onEnd, { read, shows: length });
-    activeMaster?.confirmRead(Number.POSITIVE_INFINITY, this.#now, asked);
+    const callback = Object.assign(onEnd, { read, shows: length });
+    activeMaster?.confirmRead(Number.POSITIVE_INFINITY, this.#now, callback);
   }
 
   // --- requests
@@ -277,7 +277,7 @@ export class Member implements NodeEffects {
     this.#questions += 1;
     const of = `${this.#run}?${this.#questions}`;
     this.#asked.set(of, asked);
-    const way = { from: this.id, to, of };
+    const way = { from: this.id, to, exchange: of };
     if (typeof request === 'number') this.#sent.push({ kind: 'fetch', ...way, first: request });
     else this.#sent.push({ kind: 'request', ...way, request });
   }
@@ -372,9 +372,9 @@ export class Member implements NodeEffects {
     const onAnswer = (answer: FrameAnswer) => {
       if (this.#incoming.get(of) !== stream) return;
       stream.answered += 1;
-      const back = { from: this.id, to: from, of, nr: stream.answered };
+      const back = { from: this.id, to: from, exchange: of, nr: stream.answered };
       this.#sent.push({ kind: 'ack', ...back, answer });
-      if (answer.kind === 'refused') this.#incoming.delete(of);
+      if (answer.kind === 'rejected') this.#incoming.delete(of);
     };
     node.receive(parseFrame(frame), [1, 1], this.#now, Object.assign(onAnswer, { of, nr }));
   }
@@ -384,7 +384,7 @@ export class Member implements NodeEffects {
   }
 
   #acked(of: string, answer: FrameAnswer): void {
-    if (answer.kind === 'refused') {
+    if (answer.kind === 'rejected') {
       const staleBy = answer.problem === 'stale-epoch' ? answer.epoch : null;
       this.#failed(of, answer.problem, staleBy, answer.problem === 'boot-mismatch');
       return;

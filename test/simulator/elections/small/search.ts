@@ -15,7 +15,7 @@ interface Visited {
   readonly state: State;
   readonly history: History;
   readonly from: Visited | null;
-  readonly by: Outcome['happened'];
+  readonly by: Outcome['transition'];
 }
 
 /**

@@ -43,7 +43,7 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
   'a leadership transfer ends': ({ told }) => hasLogged(told, 'handover-over'),
 };
 
-function hasLogged(told: Happened['told'], event: string): boolean {
+function hasLogged(told: Happened['outputs'], event: string): boolean {
   return told.some((one) => one.kind === 'logged' && one.event === event);
 }
 

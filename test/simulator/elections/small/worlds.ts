@@ -37,13 +37,13 @@ export function simulate(number: number, onStep?: (happened: Happened) => void):
 /** Creates the cluster and the initial state of this world. */
 export function prepare({ name, hasSlowDisks = false, isNew, ...bounds }: World) {
   const cluster = new Cluster(['old', 'x', 'x'], hasSlowDisks);
-  const left = { ...NONE, ...bounds };
-  if (isNew) return { cluster, begin: cluster.begin(left) };
+  const budget = { ...NONE, ...bounds };
+  if (isNew) return { cluster, begin: cluster.begin(budget) };
   const started = settle(cluster, cluster.begin({ ...NONE, candidacies: 9, appends: 3, ms: 9000 }));
   const appended = cluster.next(started).find(({ happened }) => {
     return typeof happened !== 'string' && happened.event.kind === 'append';
   });
-  return { cluster, begin: { ...settle(cluster, (appended as { state: State }).state), left } };
+  return { cluster, begin: { ...settle(cluster, (appended as { state: State }).state), budget } };
 }
 
 /**
@@ -58,7 +58,7 @@ function settle(cluster: Cluster, state: State): State {
     const agree = views.every(({ isUp, isComplete, committed, wakesInMs }) => {
       return isUp && isComplete && committed === length && wakesInMs > 0;
     });
-    if (agree && settled.prompt.length === 0) return settled;
+    if (agree && settled.inFlight.length === 0) return settled;
     const [outcome] = steps < 1000 ? cluster.next(settled) : [];
     must('works-again', outcome, 'the members do not converge, even without faults');
     settled = outcome.state;
