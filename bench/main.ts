@@ -12,14 +12,14 @@ import { SCENARIOS } from './scenarios/all.ts';
 import type { Context, Outcome, Scenario } from './scenarios/scenario.ts';
 import { settings } from './settings.ts';
 
-function say(text = ''): void {
+function print(text = ''): void {
   process.stdout.write(`${text}\n`);
 }
 
 const unknown = settings.only.filter((name) => !SCENARIOS.some((each) => each.name === name));
 if (unknown.length > 0) {
-  say(`unknown scenario: ${unknown.join(', ')}; available scenarios:`);
-  for (const { name, shows } of SCENARIOS) say(`  ${name.padEnd(12)} ${shows}`);
+  print(`unknown scenario: ${unknown.join(', ')}; available scenarios:`);
+  for (const { name, shows } of SCENARIOS) print(`  ${name.padEnd(12)} ${shows}`);
   process.exit(1);
 }
 const chosen = SCENARIOS.filter(
@@ -27,15 +27,15 @@ const chosen = SCENARIOS.filter(
 );
 const machine = describeMachine();
 const peers = findPeers();
-say(`${machine.runtime}, ${machine.cores} cores of ${machine.cpu}, ${machine.memoryGiB} GiB`);
+print(`${machine.runtime}, ${machine.cores} cores of ${machine.cpu}, ${machine.memoryGiB} GiB`);
 
 const start = performance.now();
 const scenarios: ScenarioResult[] = [];
-for (const scenario of chosen) scenarios.push(await play(scenario));
+for (const scenario of chosen) scenarios.push(await runScenario(scenario));
 const path = saveResults({ machine, isQuick: settings.isQuick, peers, scenarios });
 const failed = scenarios.filter(({ failure }) => failure !== null);
-say(`\n${secondsSince(start)} s; results in ${path}`);
-if (failed.length > 0) say(`FAILED: ${failed.map(({ name }) => name).join(', ')}`);
+print(`\n${secondsSince(start)} s; results in ${path}`);
+if (failed.length > 0) print(`FAILED: ${failed.map(({ name }) => name).join(', ')}`);
 process.exit(failed.length > 0 ? 1 : 0);
 
 /** Returns the versions of the installed peers, and prints which are missing. */
@@ -43,7 +43,7 @@ function findPeers(): Record<string, string> {
   if (!settings.withPeers) return {};
   const found: Record<string, string> = {};
   for (const [name, version] of Object.entries(installedPeers())) {
-    if (version === null) say(`${name} is not installed; skipping it`);
+    if (version === null) print(`${name} is not installed; skipping it`);
     else found[name] = version;
   }
   return found;
@@ -53,37 +53,39 @@ function secondsSince(start: number): number {
   return Math.round((performance.now() - start) / 1000);
 }
 
-async function play(scenario: Scenario): Promise<ScenarioResult> {
+async function runScenario(scenario: Scenario): Promise<ScenarioResult> {
   const { name, shows } = scenario;
-  say(`\n=== ${name}\n`);
+  print(`\n=== ${name}\n`);
   const begun = performance.now();
   try {
-    const outcome = await bounded(scenario, {
+    const outcome = await runWithTimeout(scenario, {
       load: new LoadGenerator(),
       peers: new Set(Object.keys(peers) as Peer[]),
     });
-    say(outcome.tables.map(textTable).join('\n'));
-    say(`  (${secondsSince(begun)} s)`);
+    print(outcome.tables.map(textTable).join('\n'));
+    print(`  (${secondsSince(begun)} s)`);
     return { name, shows, failure: null, outcome };
   } catch (error) {
     const failure = error instanceof Error ? error.message : String(error);
-    say(`FAILED: ${failure}`);
+    print(`FAILED: ${failure}`);
     return { name, shows, failure, outcome: null };
   } finally {
     await endAll();
   }
 }
 
-async function bounded(scenario: Scenario, context: Context): Promise<Outcome> {
-  const giveUp = new AbortController();
-  const tooLate = sleep(settings.scenarioMs, undefined, { signal: giveUp.signal }).then(() => {
-    throw new Error(`timed out after ${settings.scenarioMs / 1000} s`);
-  });
+async function runWithTimeout(scenario: Scenario, context: Context): Promise<Outcome> {
+  const cancelTimeout = new AbortController();
+  const timeout = sleep(settings.scenarioMs, undefined, { signal: cancelTimeout.signal }).then(
+    () => {
+      throw new Error(`timed out after ${settings.scenarioMs / 1000} s`);
+    },
+  );
   try {
-    return await Promise.race([scenario.run(context), tooLate]);
+    return await Promise.race([scenario.run(context), timeout]);
   } finally {
-    giveUp.abort();
+    cancelTimeout.abort();
     // The aborted timer rejects; that must not count as unhandled.
-    tooLate.catch(() => {});
+    timeout.catch(() => {});
   }
 }

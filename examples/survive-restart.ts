@@ -6,10 +6,10 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from '../src/client.ts';
-import { numberOf, options } from './nodes.ts';
+import { numberFlag, options } from './nodes.ts';
 
 const client = new ReplicatedLogClient(options);
-const [count, everyMs] = [numberOf('count', 100), numberOf('every-ms', 100)];
+const [count, everyMs] = [numberFlag('count', 100), numberFlag('every-ms', 100)];
 const run = `run ${Date.now()}`;
 
 let epoch = 0;
@@ -24,8 +24,9 @@ const seen: string[] = [];
 for await (const { message } of client.readAll({ afterMyWrites: true })) {
   if (message.startsWith(`${run}: `)) seen.push(message.slice(run.length + 2));
 }
-const isWhole = seen.length === count && seen.every((text, index) => text === String(index + 1));
+const isExactlyOnce =
+  seen.length === count && seen.every((text, index) => text === String(index + 1));
 console.log(
-  `${count} appended, ${seen.length} in the log, ${isWhole ? 'each once, in order' : 'WRONG'}`,
+  `${count} appended, ${seen.length} in the log, ${isExactlyOnce ? 'each once, in order' : 'WRONG'}`,
 );
-process.exitCode = isWhole ? 0 : 1;
+process.exitCode = isExactlyOnce ? 0 : 1;

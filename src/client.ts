@@ -5,7 +5,7 @@
  * message. Reads and tails fail over to another node.
  */
 import { AppendQueue } from './lib/client/append/append-queue.ts';
-import { Caller } from './lib/client/caller.ts';
+import { Transport } from './lib/client/caller.ts';
 import { OtherLogError } from './lib/client/errors.ts';
 import { type HandoverOptions, handOver, type Successor } from './lib/client/handover.ts';
 import type { Health } from './lib/client/health.ts';
@@ -16,7 +16,7 @@ import {
   type MemberList,
   readMembers,
 } from './lib/client/members.ts';
-import { Nodes, urlOfNode } from './lib/client/nodes.ts';
+import { NodePool, urlOfNode } from './lib/client/nodes.ts';
 import {
   type AppendOptions,
   type CallOptions,
@@ -30,11 +30,11 @@ import {
   type WaitOptions,
   type Written,
 } from './lib/client/options.ts';
-import { askAny, type Page, readEntries, readOne, readPage } from './lib/client/reading.ts';
+import { type Page, readEntries, readFromAny, readOne, readPage } from './lib/client/reading.ts';
 import {
+  ackStatusOf,
   type Entry,
   type HeldEntry,
-  heldBy,
   type LogReset,
   type Receipt,
   readHeldEntry,
@@ -42,10 +42,10 @@ import {
   type WriteConcern,
 } from './lib/client/receipt.ts';
 import type { Retry } from './lib/client/retries.ts';
-import { Scope } from './lib/client/scope.ts';
+import { CancelScope } from './lib/client/scope.ts';
 import { snapshotReadOptions, snapshotTailOptions } from './lib/client/snapshot.ts';
 import { followEntries } from './lib/client/tail.ts';
-import { askMaster } from './lib/client/writing.ts';
+import { retryUntilAcked } from './lib/client/writing.ts';
 import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/http/limits.ts';
 
 export {
@@ -94,8 +94,8 @@ const NOTHING_WRITTEN: Written = { seq: 0, logId: null };
  * The client then continues with the new log as if it had appended nothing.
  */
 export class ReplicatedLogClient {
-  readonly #caller: Caller;
-  readonly #nodes: Nodes;
+  readonly #transport: Transport;
+  readonly #nodes: NodePool;
   readonly #appends: AppendQueue;
   readonly #signal: AbortSignal | undefined;
   #written = NOTHING_WRITTEN;
@@ -114,12 +114,12 @@ export class ReplicatedLogClient {
     const { timeoutMs = 5000, backoffBaseMs = 50, backoffMaxMs = 2000 } = options;
     const { tailCheckMs = TAIL_COMMENT_MS, onRetry } = options;
     if (!(timeoutMs > 0)) throw new RangeError(`timeoutMs must be above 0; got ${timeoutMs}`);
-    const pauses = { backoffBaseMs, backoffMaxMs, onRetry };
-    this.#caller = new Caller({ token, timeoutMs, tailCheckMs, ...pauses });
-    this.#nodes = new Nodes(nodes, this.#caller, signal);
+    const retryOptions = { backoffBaseMs, backoffMaxMs, onRetry };
+    this.#transport = new Transport({ token, timeoutMs, tailCheckMs, ...retryOptions });
+    this.#nodes = new NodePool(nodes, this.#transport, signal);
     this.#signal = signal;
-    this.#appends = new AppendQueue(this.#caller, this.#nodes, signal, (seq, logId) =>
-      this.#wrote(seq, logId),
+    this.#appends = new AppendQueue(this.#transport, this.#nodes, signal, (seq, logId) =>
+      this.#recordWrite(seq, logId),
     );
   }
 
@@ -162,11 +162,11 @@ export class ReplicatedLogClient {
     return Promise.reject(new RangeError(`max must be at least 0; got ${max}`));
   }
 
-  #wrote(seq: number, logId: string | null): void {
+  #recordWrite(seq: number, logId: string | null): void {
     const { seq: before, logId: last } = this.#written;
     // Older masters do not send the log id.
-    const isSame = last === null || logId === null || last === logId;
-    this.#written = { seq: Math.max(isSame ? before : 0, seq), logId };
+    const isSameLog = last === null || logId === null || last === logId;
+    this.#written = { seq: Math.max(isSameLog ? before : 0, seq), logId };
   }
 
   /**
@@ -180,8 +180,8 @@ export class ReplicatedLogClient {
    */
   async read(options: ReadOptions = {}): Promise<Page> {
     const snapshot = snapshotReadOptions(options);
-    return this.#during(snapshot.signal, (scope) =>
-      readPage(this.#caller, this.#nodes, scope, rangeOf(snapshot, this.#written)),
+    return this.#withScope(snapshot.signal, (scope) =>
+      readPage(this.#transport, this.#nodes, scope, rangeOf(snapshot, this.#written)),
     );
   }
 
@@ -195,11 +195,11 @@ export class ReplicatedLogClient {
   }
 
   async *#readAll(options: ReadOptions): AsyncGenerator<Entry, void> {
-    const scope = this.#scopeOf(options.signal);
+    const scope = this.#newScope(options.signal);
     try {
-      yield* readEntries(this.#caller, this.#nodes, scope, rangeOf(options, this.#written));
+      yield* readEntries(this.#transport, this.#nodes, scope, rangeOf(options, this.#written));
     } catch (error) {
-      throw this.#failed(error);
+      throw this.#noteError(error);
     } finally {
       scope.close();
     }
@@ -220,13 +220,13 @@ export class ReplicatedLogClient {
     const { waitMs = w === undefined ? READ_WAIT_MS : Number.POSITIVE_INFINITY } = options;
     requireWaitMs(waitMs);
     const { logId } = this.#written;
-    return this.#during<Entry | HeldEntry>(signal, (scope) => {
+    return this.#withScope<Entry | HeldEntry>(signal, (scope) => {
       if (w === undefined) {
-        return readOne(this.#caller, this.#nodes, scope, seq, waitMs, readConcern, logId);
+        return readOne(this.#transport, this.#nodes, scope, seq, waitMs, readConcern, logId);
       }
-      const question = { call: 'get', path: `/messages/${seq}?w=${w}`, logId };
+      const request = { call: 'get', path: `/messages/${seq}?w=${w}`, logId };
       const read = (body: unknown, { status }: Response) => readHeldEntry(body, status);
-      return askMaster(this.#caller, this.#nodes, scope, question, read, waitMs);
+      return retryUntilAcked(this.#transport, this.#nodes, scope, request, read, waitMs);
     });
   }
 
@@ -249,9 +249,9 @@ export class ReplicatedLogClient {
   }
 
   async *#tail(options: TailOptions): AsyncGenerator<TailEntry, void> {
-    const scope = this.#scopeOf(options.signal);
+    const scope = this.#newScope(options.signal);
     try {
-      yield* followEntries(this.#caller, this.#nodes, scope, options);
+      yield* followEntries(this.#transport, this.#nodes, scope, options);
     } finally {
       scope.close();
     }
@@ -264,10 +264,10 @@ export class ReplicatedLogClient {
   async trim(before: number, options: CallOptions = {}): Promise<number> {
     const request = { call: 'trim', method: 'DELETE', path: `/messages?before=${before}` } as const;
     const read = ({ start }: { start: number }, { status }: Response) => {
-      return { start, status: heldBy(status) };
+      return { start, status: ackStatusOf(status) };
     };
-    const { start } = await this.#during(options.signal, (scope) =>
-      askMaster(this.#caller, this.#nodes, scope, request, read, Number.POSITIVE_INFINITY),
+    const { start } = await this.#withScope(options.signal, (scope) =>
+      retryUntilAcked(this.#transport, this.#nodes, scope, request, read, Number.POSITIVE_INFINITY),
     );
     return start;
   }
@@ -277,9 +277,9 @@ export class ReplicatedLogClient {
    * @throws NoAnswerError if there is no response
    */
   async health(node?: string, options: CallOptions = {}): Promise<Health> {
-    return this.#during(options.signal, (scope) => {
+    return this.#withScope(options.signal, (scope) => {
       if (node !== undefined) return this.#nodes.health(scope, urlOfNode(node));
-      return askAny(this.#nodes, scope, (attempt) =>
+      return readFromAny(this.#nodes, scope, (attempt) =>
         this.#nodes.health(attempt.scope, attempt.url),
       );
     });
@@ -293,8 +293,8 @@ export class ReplicatedLogClient {
    *   means that the master is fixed
    */
   async handOver(options: HandoverOptions = {}): Promise<Successor> {
-    return this.#during(options.signal, (scope) =>
-      handOver(this.#caller, this.#nodes, scope, options),
+    return this.#withScope(options.signal, (scope) =>
+      handOver(this.#transport, this.#nodes, scope, options),
     );
   }
 
@@ -304,7 +304,9 @@ export class ReplicatedLogClient {
    * @throws NoAnswerError if no node responds
    */
   async members(options: CallOptions = {}): Promise<MemberList> {
-    return this.#during(options.signal, (scope) => readMembers(this.#caller, this.#nodes, scope));
+    return this.#withScope(options.signal, (scope) =>
+      readMembers(this.#transport, this.#nodes, scope),
+    );
   }
 
   /**
@@ -329,26 +331,26 @@ export class ReplicatedLogClient {
   }
 
   #changeMembers(id: string, isMember: boolean, options: ChangeOptions): Promise<ChangedMembers> {
-    return this.#during(options.signal, (scope) =>
-      changeMembers(this.#caller, this.#nodes, scope, id, isMember, options),
+    return this.#withScope(options.signal, (scope) =>
+      changeMembers(this.#transport, this.#nodes, scope, id, isMember, options),
     );
   }
 
-  #scopeOf(signal: AbortSignal | undefined): Scope {
-    return new Scope([this.#signal, signal]);
+  #newScope(signal: AbortSignal | undefined): CancelScope {
+    return new CancelScope([this.#signal, signal]);
   }
 
-  async #during<Value>(
+  async #withScope<Value>(
     signal: AbortSignal | undefined,
-    work: (scope: Scope) => Promise<Value>,
+    work: (scope: CancelScope) => Promise<Value>,
   ): Promise<Value> {
-    const scope = this.#scopeOf(signal);
+    const scope = this.#newScope(signal);
     try {
       scope.throwIfOver();
       return await work(scope);
     } catch (error) {
       scope.throwIfOver();
-      throw this.#failed(error);
+      throw this.#noteError(error);
     } finally {
       scope.close();
     }
@@ -357,9 +359,9 @@ export class ReplicatedLogClient {
   /**
    * Returns `error`. If it shows that the pinned log was replaced, unpins the log for later calls.
    */
-  #failed(error: unknown): unknown {
-    const isOver = error instanceof OtherLogError && error.wanted === this.#written.logId;
-    if (isOver) this.#written = NOTHING_WRITTEN;
+  #noteError(error: unknown): unknown {
+    const isLogReplaced = error instanceof OtherLogError && error.wanted === this.#written.logId;
+    if (isLogReplaced) this.#written = NOTHING_WRITTEN;
     return error;
   }
 }

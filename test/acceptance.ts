@@ -11,7 +11,7 @@ import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { ReplicatedLogClient } from '../src/client.ts';
 import { compose } from './chaos/engine.ts';
-import { dockerIfThere } from './failover/check.ts';
+import { dockerIfAvailable } from './failover/check.ts';
 import { type NodeProcess, startMaster, startSecondary } from './support/cluster.ts';
 import { freePort } from './support/port.ts';
 import { choiceIn } from './support/settings.ts';
@@ -72,12 +72,12 @@ function step(text: string): void {
  * forever.
  */
 const CHECK_MS_MAX = 600_000;
-const tooLong = new AbortController();
+const deadline = new AbortController();
 
 /** Starts a node and, once it is serving, resolves with a client for that node only. */
 async function start(cluster: Cluster, name: Name): Promise<ReplicatedLogClient> {
   const nodes = [await cluster.start(name)];
-  const client = new ReplicatedLogClient({ nodes, signal: tooLong.signal });
+  const client = new ReplicatedLogClient({ nodes, signal: deadline.signal });
   await waitFor(`${name} to serve`, () => client.health().catch(() => null));
   return client;
 }
@@ -99,9 +99,9 @@ async function selfCheck(cluster: Cluster): Promise<void> {
   assert.deepEqual(second.acked, ['master', 's1']);
   step('(Msg2, w=2) ok');
 
-  let isThirdAnswered = false;
+  let isThirdSettled = false;
   const third = master.append('Msg3', { w: 3 }).finally(() => {
-    isThirdAnswered = true;
+    isThirdSettled = true;
   });
   third.catch(() => {}); // A failure is reported where it is awaited.
   await waitFor('(Msg3, w=3) to wait', async () => {
@@ -112,7 +112,7 @@ async function selfCheck(cluster: Cluster): Promise<void> {
 
   const fourth = await master.append('Msg4', { w: 1 });
   assert.equal(fourth.status, 'acknowledged');
-  assert.equal(isThirdAnswered, false, 'Msg3 returned although S2 is down');
+  assert.equal(isThirdSettled, false, 'Msg3 returned although S2 is down');
   step('(Msg4, w=1) ok, and Msg3 still waits');
 
   const s2 = await start(cluster, 's2');
@@ -127,11 +127,11 @@ async function selfCheck(cluster: Cluster): Promise<void> {
   step('so do S1 and M');
 }
 
-const where = choiceIn('WHERE', ['docker', 'local'], dockerIfThere());
+const where = choiceIn('WHERE', ['docker', 'local'], dockerIfAvailable());
 const cluster = where === 'docker' ? dockerCluster() : await localCluster();
 console.log(`The self-check, on ${cluster.kind}`);
 const timer = setTimeout(() => {
-  tooLong.abort(new Error(`timed out after ${CHECK_MS_MAX} ms`));
+  deadline.abort(new Error(`timed out after ${CHECK_MS_MAX} ms`));
 }, CHECK_MS_MAX);
 try {
   await selfCheck(cluster);

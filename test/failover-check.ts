@@ -7,8 +7,8 @@
  *   WHERE=docker|local  where the cluster runs; default: Docker if an engine is available
  *   RUNTIME="bun"       the runtime for local nodes; default: node with tsx
  */
-import { check, dockerIfThere } from './failover/check.ts';
-import { playFailover } from './failover/story.ts';
+import { check, dockerIfAvailable } from './failover/check.ts';
+import { runFailover } from './failover/story.ts';
 
 const title = 'Three nodes, a, b and c, replicate one log and elect their master';
-await check(title, dockerIfThere(), playFailover);
+await check(title, dockerIfAvailable(), runFailover);

@@ -5,7 +5,7 @@
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
-import { sayWhen } from './support/at-end.ts';
+import { takeOverCleanup } from './support/at-end.ts';
 import { beginFile } from './support/runtime.ts';
 
 /** The queue directory. `files` lists each source path with its compiled path. */
@@ -15,7 +15,7 @@ const files: [source: string, compiled: string][] = JSON.parse(
 );
 
 /** Claims a file; false if another lane has claimed it. */
-function take(index: number): boolean {
+function claim(index: number): boolean {
   try {
     closeSync(openSync(join(QUEUE, `${index}`), 'wx'));
     return true;
@@ -25,7 +25,7 @@ function take(index: number): boolean {
 }
 
 /** CPU time of this process and its finished children, in seconds; 0 without Linux's /proc. */
-function processorSeconds(): number {
+function cpuSeconds(): number {
   if (!existsSync('/proc/self/stat')) return 0;
   const stat = readFileSync('/proc/self/stat', 'utf8');
   // utime, stime, cutime and cstime are fields 14 to 17. They follow the name, which may contain
@@ -34,13 +34,13 @@ function processorSeconds(): number {
     .slice(stat.lastIndexOf(')') + 2)
     .split(' ')
     .slice(11, 15);
-  return ticks.reduce((sum, one) => sum + Number(one), 0) / 100;
+  return ticks.reduce((sum, tick) => sum + Number(tick), 0) / 100;
 }
 
 /**
  * Snapshots the globals and the environment. The returned function restores them for the next file.
  */
-function keepGlobals(): () => void {
+function snapshotGlobals(): () => void {
   const before = Object.getOwnPropertyDescriptors(globalThis);
   const env = { ...process.env };
   return () => {
@@ -57,13 +57,13 @@ function keepGlobals(): () => void {
   };
 }
 
-const end = sayWhen();
+const end = takeOverCleanup();
 for (const [index, [source, compiled]] of files.entries()) {
-  if (!take(index)) continue;
+  if (!claim(index)) continue;
   const begin = performance.now();
   beginFile();
-  const restoreGlobals = keepGlobals();
-  const worked = processorSeconds();
+  const restoreGlobals = snapshotGlobals();
+  const cpuBefore = cpuSeconds();
   await import(resolve(compiled));
   await new Promise<void>((done) => {
     // Tests in a process run in order, so this one runs after the last test of the file.
@@ -71,8 +71,8 @@ for (const [index, [source, compiled]] of files.entries()) {
   });
   restoreGlobals();
   const seconds = ((performance.now() - begin) / 1000).toFixed(1);
-  const work = (processorSeconds() - worked).toFixed(1);
-  await test(`${source} (${seconds} s, ${work} s CPU)`, () => {});
+  const cpu = (cpuSeconds() - cpuBefore).toFixed(1);
+  await test(`${source} (${seconds} s, ${cpu} s CPU)`, () => {});
 }
 await end();
 // Exit even if a test has left a connection open, after time to flush the results.

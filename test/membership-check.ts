@@ -7,6 +7,6 @@
  *   RUNTIME="bun"       the runtime for local nodes; default: node with tsx
  */
 import { check } from './failover/check.ts';
-import { playMembership } from './failover/membership.ts';
+import { runMembership } from './failover/membership.ts';
 
-await check('Membership changes in a cluster of three nodes, a, b and c', 'local', playMembership);
+await check('Membership changes in a cluster of three nodes, a, b and c', 'local', runMembership);

@@ -3,9 +3,9 @@ import { connect } from 'node:net';
 import type { Protocol } from './protocol.ts';
 
 /** Resolves with the response. Rejects on an error response or a timeout. */
-export function ask(port: number, protocol: Protocol, timeoutMs = 60_000): Promise<Buffer> {
+export function sendOnce(port: number, protocol: Protocol, timeoutMs = 60_000): Promise<Buffer> {
   return new Promise((resolve, reject) => {
-    let answer: Buffer = Buffer.alloc(0);
+    let response: Buffer = Buffer.alloc(0);
     const socket = connect({ port, host: '127.0.0.1', noDelay: true });
     const fail = (error: Error) => {
       reject(error);
@@ -19,10 +19,10 @@ export function ask(port: number, protocol: Protocol, timeoutMs = 60_000): Promi
       socket.write(protocol.request);
     });
     socket.on('data', (chunk) => {
-      answer = Buffer.concat([answer, chunk]);
+      response = Buffer.concat([response, chunk]);
       try {
-        if (protocol.answerEnd(answer, 0, answer.length) < 0) return;
-        resolve(answer);
+        if (protocol.responseEnd(response, 0, response.length) < 0) return;
+        resolve(response);
         socket.destroy();
       } catch (error) {
         fail(error as Error);

@@ -36,7 +36,7 @@ class Client {
   readonly #socket: Socket;
   readonly #everyMs: number;
   /** The bytes of an incomplete response. */
-  #rest: Buffer | null = null;
+  #partial: Buffer | null = null;
   #sentAt = 0;
   #isBusy = false;
   #hasBegun = false;
@@ -86,27 +86,27 @@ class Client {
 
   #read(buffer: Buffer, bytes: number): void {
     const part = buffer.subarray(0, bytes);
-    const all = this.#rest === null ? part : Buffer.concat([this.#rest, part]);
+    const all = this.#partial === null ? part : Buffer.concat([this.#partial, part]);
     let end: number;
     try {
-      end = this.#protocol.answerEnd(all, 0, all.length);
+      end = this.#protocol.responseEnd(all, 0, all.length);
     } catch (error) {
       this.#loop.fail(error as Error);
       return;
     }
     if (end < 0) {
-      this.#rest = this.#rest === null ? Buffer.from(part) : all;
+      this.#partial = this.#partial === null ? Buffer.from(part) : all;
       return;
     }
-    this.#rest = null;
+    this.#partial = null;
     this.#isBusy = false;
     if (end !== all.length) {
       this.#loop.fail(new Error('unexpected bytes after the response'));
       return;
     }
     const ms = performance.now() - this.#sentAt;
-    this.#loop.answered(ms);
-    if (!this.#hasBegun) this.#loop.arrived();
+    this.#loop.recordLatency(ms);
+    if (!this.#hasBegun) this.#loop.connectionReady();
     else if (ms < this.#everyMs) setTimeout(() => this.#next(), this.#everyMs - ms);
     else this.#next();
   }
@@ -116,24 +116,24 @@ export class ClosedLoop {
   readonly #options: LoopOptions;
   readonly #clients: Client[] = [];
   #latencies: Latencies | null = null;
-  #arrived = 0;
+  #ready = 0;
   #closed = 0;
-  #onBegun!: () => void;
-  #onOver!: (error: Error | null) => void;
+  #onStarted!: () => void;
+  #onFinished!: (error: Error | null) => void;
   /** Whether the loop has stopped sending requests. */
   isEnding = false;
   /** Resolves when all connections send requests. */
-  readonly begun: Promise<void>;
+  readonly started: Promise<void>;
   /** Resolves when all connections are closed; rejects at the first failure. */
-  readonly over: Promise<void>;
+  readonly finished: Promise<void>;
 
   constructor(options: LoopOptions) {
     this.#options = options;
-    this.begun = new Promise((resolve) => {
-      this.#onBegun = resolve;
+    this.started = new Promise((resolve) => {
+      this.#onStarted = resolve;
     });
-    this.over = new Promise((resolve, reject) => {
-      this.#onOver = (error) => (error === null ? resolve() : reject(error));
+    this.finished = new Promise((resolve, reject) => {
+      this.#onFinished = (error) => (error === null ? resolve() : reject(error));
     });
     for (let i = 0; i < CONNECTING_MAX; i += 1) this.#connectOne();
   }
@@ -148,30 +148,30 @@ export class ClosedLoop {
     this.isEnding = true;
   }
 
-  answered(ms: number): void {
+  recordLatency(ms: number): void {
     this.#latencies?.add(ms);
   }
 
   /** Called when a connection has received its first response. */
-  arrived(): void {
-    this.#arrived += 1;
-    if (this.#arrived < this.#options.connections) {
+  connectionReady(): void {
+    this.#ready += 1;
+    if (this.#ready < this.#options.connections) {
       this.#connectOne();
       return;
     }
     for (const client of this.#clients) client.begin();
-    this.#onBegun();
+    this.#onStarted();
   }
 
   closed(wasBusy: boolean): void {
     this.#closed += 1;
     if (wasBusy) this.fail(new Error('the server closed a connection'));
-    if (this.#closed === this.#clients.length) this.#onOver(null);
+    if (this.#closed === this.#clients.length) this.#onFinished(null);
   }
 
   fail(error: Error): void {
     this.isEnding = true;
-    this.#onOver(error);
+    this.#onFinished(error);
     for (const client of this.#clients) client.end();
   }
 

@@ -7,13 +7,13 @@ let inboxes = 0;
 export class NatsProtocol implements Protocol {
   readonly greeting: Uint8Array;
   readonly request: Uint8Array;
-  readonly #mark: string;
+  readonly #successMarker: string;
 
   /**
-   * @param mark text that only a successful response contains; by default the `seq` field of an ack
+   * @param successMarker text that only a successful response contains; by default the `seq` field of an ack
    */
-  constructor(subject: string, text: string, mark = '"seq"') {
-    this.#mark = mark;
+  constructor(subject: string, text: string, successMarker = '"seq"') {
+    this.#successMarker = successMarker;
     inboxes += 1;
     const inbox = `_INBOX.bench.${process.pid}.${inboxes}`;
     const options = JSON.stringify({ verbose: false, pedantic: false });
@@ -21,7 +21,7 @@ export class NatsProtocol implements Protocol {
     this.request = Buffer.from(`PUB ${subject} ${inbox} ${Buffer.byteLength(text)}\r\n${text}\r\n`);
   }
 
-  answerEnd(bytes: Buffer, start: number, end: number): number {
+  responseEnd(bytes: Buffer, start: number, end: number): number {
     for (let at = start; at < end; ) {
       const lineEnd = bytes.indexOf(LINE_END, at);
       if (lineEnd < 0 || lineEnd + 2 > end) return -1;
@@ -33,7 +33,7 @@ export class NatsProtocol implements Protocol {
       const payloadEnd = at + length + 2;
       if (payloadEnd > end) return -1;
       const payload = bytes.toString('latin1', at, payloadEnd - 2);
-      if (!payload.includes(this.#mark)) throw new Error(`nats: ${payload}`);
+      if (!payload.includes(this.#successMarker)) throw new Error(`nats: ${payload}`);
       return payloadEnd;
     }
     return -1;

@@ -74,20 +74,20 @@ export interface ProgramSpec {
 
 /** Runs a slice, with the same interface as `ClosedLoop`. */
 export class ProgramLoop {
-  readonly begun: Promise<void>;
+  readonly started: Promise<void>;
   /** Resolves when all loops have ended; rejects at the first failure. */
-  readonly over: Promise<void>;
+  readonly finished: Promise<void>;
   #latencies: Latencies | null = null;
   #isEnding = false;
 
   constructor(name: LibraryName, port: number, loops: number) {
     const connecting = LIBRARIES[name](port);
-    this.begun = connecting.then(() => {});
-    this.over = connecting.then(async (library) => {
+    this.started = connecting.then(() => {});
+    this.finished = connecting.then(async (library) => {
       await Promise.all(Array.from({ length: loops }, () => this.#run(library)));
       library.close();
     });
-    this.over.catch(() => this.end());
+    this.finished.catch(() => this.end());
   }
 
   /** Sets where latencies are recorded; null stops recording. */

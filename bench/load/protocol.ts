@@ -17,7 +17,7 @@ export interface Protocol {
    * Returns the end of the response that begins at `start`, or -1 if `bytes[start..end)` is
    * incomplete. Throws on an error response, because errors are fast and would inflate the result.
    */
-  answerEnd(bytes: Buffer, start: number, end: number): number;
+  responseEnd(bytes: Buffer, start: number, end: number): number;
 }
 
 const KEY_LENGTH = 20;
@@ -39,7 +39,7 @@ export class HttpProtocol implements Protocol {
     return this.#request;
   }
 
-  answerEnd(bytes: Buffer, start: number, end: number): number {
+  responseEnd(bytes: Buffer, start: number, end: number): number {
     const headersEnd = indexWithin(bytes, HEADERS_END, start, end);
     if (headersEnd < 0) return -1;
     // "HTTP/1.1 2"
@@ -53,8 +53,8 @@ export class HttpProtocol implements Protocol {
     for (let i = at + CONTENT_LENGTH.length; bytes[i] !== CR; i += 1) {
       length = length * 10 + (bytes[i] as number) - 0x30;
     }
-    const answerEnd = headersEnd + HEADERS_END.length + length;
-    return answerEnd <= end ? answerEnd : -1;
+    const responseEnd = headersEnd + HEADERS_END.length + length;
+    return responseEnd <= end ? responseEnd : -1;
   }
 }
 

@@ -55,7 +55,7 @@ export function readAll(port: number, path: string): Promise<Read> {
 }
 
 /** Sends the request and never reads the response. */
-export function askAndStall(port: number, path: string): Socket {
+export function requestAndStall(port: number, path: string): Socket {
   const socket = connect({ port, host: '127.0.0.1' });
   socket.on('error', () => {});
   socket.write(request(path));

@@ -21,7 +21,7 @@ export class RedisProtocol implements Protocol {
     this.#replies = replies;
   }
 
-  answerEnd(bytes: Buffer, start: number, end: number): number {
+  responseEnd(bytes: Buffer, start: number, end: number): number {
     // A response with a thousand replies may arrive in many chunks, so resume where the last call
     // stopped.
     let at = start + this.#repliedBytes;

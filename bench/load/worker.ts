@@ -34,21 +34,21 @@ export interface SliceCount extends Percentiles {
 }
 
 /** A command from the parent: run this slice, or end the current one. */
-export type WorkerOrder = SliceSpec | 'end';
+export type WorkerCommand = SliceSpec | 'end';
 
-export type WorkerAnswer =
+export type WorkerReport =
   | { readonly kind: 'measuring' }
   | { readonly kind: 'measured' }
   | { readonly kind: 'done'; readonly count: SliceCount }
   | { readonly kind: 'failed'; readonly reason: string };
 
-function say(answer: WorkerAnswer): void {
-  process.send?.(answer);
+function sendToParent(report: WorkerReport): void {
+  process.send?.(report);
 }
 
 let onEnd = () => {};
 
-async function play(spec: SliceSpec): Promise<SliceCount> {
+async function runSlice(spec: SliceSpec): Promise<SliceCount> {
   const ended = new Promise<void>((resolve) => {
     onEnd = resolve;
   });
@@ -57,32 +57,32 @@ async function play(spec: SliceSpec): Promise<SliceCount> {
     'library' in request
       ? new ProgramLoop(request.library, spec.port, spec.connections)
       : new ClosedLoop({ ...options, newProtocol: () => protocolOf(request) });
-  await Promise.race([loop.over, loop.begun]);
-  await Promise.race([loop.over, sleep(warmUpMs)]);
+  await Promise.race([loop.finished, loop.started]);
+  await Promise.race([loop.finished, sleep(warmUpMs)]);
   const latencies = new Latencies();
   const cpu = process.cpuUsage();
   const start = performance.now();
-  say({ kind: 'measuring' });
+  sendToParent({ kind: 'measuring' });
   loop.recordIn(latencies);
-  await Promise.race([loop.over, ended, ...(measureMs === null ? [] : [sleep(measureMs)])]);
+  await Promise.race([loop.finished, ended, ...(measureMs === null ? [] : [sleep(measureMs)])]);
   loop.recordIn(null);
   const elapsedMs = performance.now() - start;
   const { user, system } = process.cpuUsage(cpu);
-  say({ kind: 'measured' });
+  sendToParent({ kind: 'measured' });
   loop.end();
-  await loop.over;
+  await loop.finished;
   const requests = latencies.count;
   return { requests, elapsedMs, cpuMs: (user + system) / 1000, ...latencies.percentiles() };
 }
 
-process.on('message', (order: WorkerOrder) => {
-  if (order === 'end') {
+process.on('message', (command: WorkerCommand) => {
+  if (command === 'end') {
     onEnd();
     return;
   }
-  play(order).then(
-    (count) => say({ kind: 'done', count }),
-    (error: Error) => say({ kind: 'failed', reason: error.message }),
+  runSlice(command).then(
+    (count) => sendToParent({ kind: 'done', count }),
+    (error: Error) => sendToParent({ kind: 'failed', reason: error.message }),
   );
 });
 process.on('disconnect', () => process.exit());

@@ -1,7 +1,7 @@
 /** Times a joining secondary: until the master detects it, and until it has caught up. */
 import type { Cell, Table } from '../report/table.ts';
 import { health } from './cluster.ts';
-import { type Started, until } from './processes.ts';
+import { type ServerProcess, until } from './processes.ts';
 import { spreadOf } from './statistics.ts';
 
 export interface Arrival {
@@ -16,9 +16,9 @@ export interface Arrival {
 
 /** Waits until the secondary has `length` messages. Times are measured from `since`. */
 export async function arrival(
-  master: Started,
+  master: ServerProcess,
   id: string,
-  secondary: Started,
+  secondary: ServerProcess,
   since: number,
   length: number,
 ): Promise<Arrival> {

@@ -1,27 +1,27 @@
 /** Starts masters with their secondaries, and fills their logs. */
 import { type Health, type MasterHealth, ReplicatedLogClient } from '../../src/client.ts';
-import { ask } from '../load/ask.ts';
+import { sendOnce } from '../load/ask.ts';
 import { protocolOf } from '../load/protocols.ts';
-import { type Environment, type Started, startScript, until } from './processes.ts';
+import { type Environment, type ServerProcess, startScript, until } from './processes.ts';
 import { appendRequest } from './requests.ts';
 
 /** The environment of a new node, by its name: `master`, `s1`, `s2` ... */
 type EnvironmentOf = (node: string) => Environment;
 
 export interface Cluster {
-  readonly master: Started;
-  readonly secondaries: readonly Started[];
+  readonly master: ServerProcess;
+  readonly secondaries: readonly ServerProcess[];
   /** For `Target.pids`. */
   readonly pids: Readonly<Record<string, number>>;
 }
 
-const nothing: EnvironmentOf = () => ({});
+const emptyEnvironment: EnvironmentOf = () => ({});
 
 export function startSecondary(
   number: number,
   env: Environment = {},
   options: readonly string[] = [],
-): Promise<Started> {
+): Promise<ServerProcess> {
   return startScript('src/secondary.ts', { PORT: 0, NODE_ID: `s${number}`, ...env }, options);
 }
 
@@ -30,7 +30,7 @@ export function startMaster(
   ports: readonly number[],
   env: Environment = {},
   options: readonly string[] = [],
-): Promise<Started> {
+): Promise<ServerProcess> {
   const secondaries = ports.map((port, i) => `s${i + 1}=http://127.0.0.1:${port}`).join(',');
   return startScript('src/master.ts', { PORT: 0, SECONDARIES: secondaries, ...env }, options);
 }
@@ -42,7 +42,7 @@ export function startMaster(
  */
 export async function startCluster(
   count: number,
-  envOf = nothing,
+  envOf = emptyEnvironment,
   options: readonly string[] = [],
 ): Promise<Cluster> {
   const secondaries = await Promise.all(
@@ -55,14 +55,14 @@ export async function startCluster(
   return { master, secondaries, pids: { master: master.pid, ...Object.fromEntries(names) } };
 }
 
-export function health({ port }: Started): Promise<Health> {
+export function health({ port }: ServerProcess): Promise<Health> {
   return new ReplicatedLogClient({ nodes: [`http://127.0.0.1:${port}`] }).health();
 }
 
-export async function masterHealth(master: Started): Promise<MasterHealth> {
-  const said = await health(master);
-  if (said.role === 'master') return said;
-  throw new Error(`${said.nodeId} is not the master`);
+export async function masterHealth(master: ServerProcess): Promise<MasterHealth> {
+  const report = await health(master);
+  if (report.role === 'master') return report;
+  throw new Error(`${report.nodeId} is not the master`);
 }
 
 /**
@@ -70,21 +70,25 @@ export async function masterHealth(master: Started): Promise<MasterHealth> {
  * client, which gives each append an idempotency key that takes memory and is replicated with the
  * entry.
  */
-export async function fill({ port }: Started, messages: number, w: number): Promise<void> {
+export async function fill({ port }: ServerProcess, messages: number, w: number): Promise<void> {
   const BATCH = 1000;
   const batch = protocolOf(appendRequest(100, BATCH, w));
   let left = messages / BATCH;
   const append = async () => {
     while (left > 0) {
       left -= 1;
-      await ask(port, batch);
+      await sendOnce(port, batch);
     }
   };
   await Promise.all([append(), append(), append(), append()]);
 }
 
 /** Waits until the secondary has one of these statuses. */
-export async function untilStatus(master: Started, id: string, statuses: string[]): Promise<void> {
+export async function untilStatus(
+  master: ServerProcess,
+  id: string,
+  statuses: string[],
+): Promise<void> {
   await until(`${id} to be ${statuses.join(' or ')}`, async () => {
     const secondary = (await masterHealth(master)).secondaries.find((each) => each.id === id);
     return secondary !== undefined && statuses.includes(secondary.status);

@@ -33,9 +33,9 @@ export function throughputOf(rounds: Rounds, target: Target): Spread {
 
 /** The median of the per-round ratios. Noise within a round affects both targets alike. */
 export function ratioOf(rounds: Rounds, target: Target, baseline: Baseline): Spread | null {
-  const wanted = baseline(target);
+  const reference = baseline(target);
   const other = [...rounds.keys()].find(
-    ({ kind, variant }) => kind === wanted?.kind && variant === wanted.variant,
+    ({ kind, variant }) => kind === reference?.kind && variant === reference.variant,
   );
   if (other === undefined) return null;
   const others = slicesOf(rounds, other);

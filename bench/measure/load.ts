@@ -1,7 +1,7 @@
 /** Controls the load generator, a child process that runs slices. */
 import { type ChildProcess, fork } from 'node:child_process';
-import type { SliceCount, SliceSpec, WorkerAnswer, WorkerOrder } from '../load/worker.ts';
-import { endWithThisProcess } from './running.ts';
+import type { SliceCount, SliceSpec, WorkerCommand, WorkerReport } from '../load/worker.ts';
+import { killOnExit } from './running.ts';
 import { cpuMsOf, machineCpuMs } from './usage.ts';
 
 /** The counts of a slice, with the CPU time of the servers and the load generator. */
@@ -14,27 +14,27 @@ export interface Slice extends SliceCount {
 
 /** A slice that is being measured. */
 interface RunningSlice {
-  readonly over: Promise<Slice>;
+  readonly finished: Promise<Slice>;
   /** Ends a slice that has no fixed duration. */
   end(): Promise<Slice>;
 }
 
 export class LoadGenerator {
   readonly #child: ChildProcess;
-  #onAnswer: (answer: WorkerAnswer) => void = () => {};
+  #onReport: (report: WorkerReport) => void = () => {};
 
   constructor() {
     this.#child = fork(new URL('../load/worker.ts', import.meta.url), { stdio: 'inherit' });
-    endWithThisProcess(this.#child);
-    this.#child.on('message', (answer: WorkerAnswer) => this.#onAnswer(answer));
+    killOnExit(this.#child);
+    this.#child.on('message', (report: WorkerReport) => this.#onReport(report));
     this.#child.on('exit', () => {
-      this.#onAnswer({ kind: 'failed', reason: 'the load generator has exited' });
+      this.#onReport({ kind: 'failed', reason: 'the load generator has exited' });
     });
   }
 
   /** Runs one slice. Rejects on any error response. */
-  async play(spec: SliceSpec, pids: Readonly<Record<string, number>>): Promise<Slice> {
-    return (await this.begin(spec, pids)).over;
+  async run(spec: SliceSpec, pids: Readonly<Record<string, number>>): Promise<Slice> {
+    return (await this.begin(spec, pids)).finished;
   }
 
   /** Starts a slice, and resolves when its measurement begins. */
@@ -45,34 +45,34 @@ export class LoadGenerator {
     });
     let before = usage();
     let after = before;
-    return new Promise((begun, notBegun) => {
-      const over = new Promise<Slice>((resolve, reject) => {
-        this.#onAnswer = (answer) => {
-          if (answer.kind === 'measuring') {
+    return new Promise((onStarted, onFailed) => {
+      const finished = new Promise<Slice>((resolve, reject) => {
+        this.#onReport = (report) => {
+          if (report.kind === 'measuring') {
             before = usage();
-            begun({ over, end: () => this.#end(over) });
-          } else if (answer.kind === 'measured') after = usage();
-          else if (answer.kind === 'failed') reject(new Error(answer.reason));
+            onStarted({ finished, end: () => this.#end(finished) });
+          } else if (report.kind === 'measured') after = usage();
+          else if (report.kind === 'failed') reject(new Error(report.reason));
           else {
             const used = after.by.map(([name, ms], i) => [name, ms - (before.by[i]?.[1] ?? 0)]);
-            const cpuMsBy = { load: answer.count.cpuMs, ...Object.fromEntries(used) };
+            const cpuMsBy = { load: report.count.cpuMs, ...Object.fromEntries(used) };
             const machineMs = after.machineMs - before.machineMs;
-            resolve({ ...answer.count, cpuMsBy, machineMs });
+            resolve({ ...report.count, cpuMsBy, machineMs });
           }
         };
       });
-      over.catch(notBegun);
-      this.#order(spec);
+      finished.catch(onFailed);
+      this.#send(spec);
     });
   }
 
-  #end(over: Promise<Slice>): Promise<Slice> {
-    this.#order('end');
-    return over;
+  #end(finished: Promise<Slice>): Promise<Slice> {
+    this.#send('end');
+    return finished;
   }
 
-  #order(order: WorkerOrder): void {
-    if (this.#child.connected) this.#child.send(order);
-    else this.#onAnswer({ kind: 'failed', reason: 'the load generator has exited' });
+  #send(command: WorkerCommand): void {
+    if (this.#child.connected) this.#child.send(command);
+    else this.#onReport({ kind: 'failed', reason: 'the load generator has exited' });
   }
 }

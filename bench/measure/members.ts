@@ -2,20 +2,20 @@
 import { join } from 'node:path';
 import { type Health, ReplicatedLogClient } from '../../src/client.ts';
 import { freePort } from '../../test/support/port.ts';
-import { type Environment, type Started, startScript, until } from './processes.ts';
+import { type Environment, type ServerProcess, startScript, until } from './processes.ts';
 
 export interface Member {
   readonly id: string;
   readonly url: string;
   /** The current process, or the last one. */
-  process: Started;
+  process: ServerProcess;
 }
 
 export class Members {
   readonly list: readonly Member[];
-  readonly #start: (id: string) => Promise<Started>;
+  readonly #start: (id: string) => Promise<ServerProcess>;
 
-  private constructor(list: readonly Member[], start: (id: string) => Promise<Started>) {
+  private constructor(list: readonly Member[], start: (id: string) => Promise<ServerProcess>) {
     this.list = list;
     this.#start = start;
   }
@@ -36,7 +36,7 @@ export class Members {
       });
     const list = ids.map(async (id) => ({ id, url: urlOf(id), process: await start(id) }));
     const members = new Members(await Promise.all(list), start);
-    await members.whole();
+    await members.untilHealthy();
     return members;
   }
 
@@ -49,7 +49,7 @@ export class Members {
     return Object.fromEntries(this.list.map((member) => [member.id, member.process.pid]));
   }
 
-  async startAgain(member: Member): Promise<void> {
+  async restart(member: Member): Promise<void> {
     member.process = await this.#start(member.id);
   }
 
@@ -57,14 +57,14 @@ export class Members {
    * Waits until all members are Healthy, have all acknowledged entries (`complete`) and follow one
    * master. Returns that master.
    */
-  whole(): Promise<Member> {
+  untilHealthy(): Promise<Member> {
     return until('all members to be complete', async () => {
       const views = await Promise.all(this.urls.map(healthAt));
       const master = views.find((view) => view.role === 'master' && view.status === 'ok');
-      const isWhole = views.every(
+      const isHealthy = views.every(
         (view) => view.complete !== false && view.master?.id === master?.nodeId,
       );
-      return isWhole && (this.list.find(({ id }) => id === master?.nodeId) ?? false);
+      return isHealthy && (this.list.find(({ id }) => id === master?.nodeId) ?? false);
     });
   }
 }

@@ -11,13 +11,13 @@ export async function memoryDuring(
 ): Promise<{ readonly beforeBytes: number; readonly mostBytes: number }> {
   const beforeBytes = residentBytesOf(pid);
   let mostBytes = beforeBytes;
-  const look = () => {
+  const sample = () => {
     mostBytes = Math.max(mostBytes, residentBytesOf(pid));
   };
-  const timer = setInterval(look, EVERY_MS);
+  const timer = setInterval(sample, EVERY_MS);
   try {
     await work();
-    look();
+    sample();
     return { beforeBytes, mostBytes };
   } finally {
     clearInterval(timer);

@@ -1,6 +1,6 @@
 /** The longest event loop pauses of a node, measured inside its process. Works only on Node.js. */
 import { settings } from '../settings.ts';
-import type { Started } from './processes.ts';
+import type { ServerProcess } from './processes.ts';
 
 const isMeasured = settings.runtime[0]?.endsWith('node') ?? false;
 
@@ -11,15 +11,15 @@ export const MEASURING_PAUSES: readonly string[] = isMeasured
 
 /** In ms; null if it was not measured. */
 export interface LongestPause {
-  readonly all: number | null;
+  readonly total: number | null;
   /** Excluding the time spent waiting for a core. */
-  readonly own: number | null;
+  readonly onCpu: number | null;
 }
 
 /** Stops a node and returns the longest pauses since its start. */
-export async function longestPauseOf(node: Started): Promise<LongestPause> {
+export async function longestPauseOf(node: ServerProcess): Promise<LongestPause> {
   await node.stop('SIGTERM');
-  if (!isMeasured) return { all: null, own: null };
+  if (!isMeasured) return { total: null, onCpu: null };
   const { maxMs, ownMaxMs } = await node.event('event-loop');
-  return { all: maxMs as number, own: ownMaxMs as number };
+  return { total: maxMs as number, onCpu: ownMaxMs as number };
 }

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createInterface, type Interface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { settings } from '../settings.ts';
-import { endWithThisProcess } from './running.ts';
+import { killOnExit } from './running.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -20,7 +20,7 @@ export interface LogLine {
   readonly [field: string]: unknown;
 }
 
-export class Started {
+export class ServerProcess {
   readonly #child: ChildProcess;
   readonly #lines: Interface;
   readonly #log: LogLine[] = [];
@@ -39,7 +39,7 @@ export class Started {
       },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
-    endWithThisProcess(this.#child);
+    killOnExit(this.#child);
     this.#ended = new Promise((resolve) => {
       const onEnd = (how: unknown) => {
         this.#hasEnded = true;
@@ -63,8 +63,8 @@ export class Started {
   }
 
   /** The first log line so far that has this event and satisfies `matches`. */
-  logged(name: string, isMeant: (line: LogLine) => boolean = () => true): LogLine | undefined {
-    return this.#log.find((line) => line.event === name && isMeant(line));
+  logged(name: string, matches: (line: LogLine) => boolean = () => true): LogLine | undefined {
+    return this.#log.find((line) => line.event === name && matches(line));
   }
 
   /** Waits for the first line with this event. */
@@ -93,9 +93,9 @@ export async function startScript(
   path: string,
   env: Environment = {},
   options: readonly string[] = [],
-): Promise<Started> {
+): Promise<ServerProcess> {
   const [command, ...args] = settings.runtime as [string, ...string[]];
-  const started = new Started(command, [...args, ...options, path], env);
+  const started = new ServerProcess(command, [...args, ...options, path], env);
   const { port } = await started.event('listening');
   started.port = port as number;
   return started;

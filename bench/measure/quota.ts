@@ -17,7 +17,7 @@ process.prependListener('exit', () => {
 });
 
 /** Returns a function that removes the limit. Throws if cgroups cannot be created. */
-export function holdTo(pid: number, share: number): () => void {
+export function limitCpu(pid: number, share: number): () => void {
   const group = join(ROOT, `replicated-log-bench-${pid}`);
   const quotaUs = Math.round(share * PERIOD_US);
   const limits = IS_V2

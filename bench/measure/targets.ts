@@ -24,7 +24,7 @@ export interface Target {
   /** Processes whose CPU is measured, by name. */
   readonly pids: Readonly<Record<string, number>>;
   /** Called repeatedly while the load runs. */
-  readonly beside?: () => Promise<unknown>;
+  readonly background?: () => Promise<unknown>;
 }
 
 /** The slices of each target, in the order of the rounds. */
@@ -73,26 +73,26 @@ export async function alternate(
   for (let round = 0; round <= times.rounds; round += 1) {
     const measureMs = round === 0 ? times.firstMs : times.measureMs;
     for (const target of round % 2 === 0 ? targets : targets.toReversed()) {
-      const slice = await playSlice(load, target, times.warmUpMs, measureMs);
+      const slice = await runSlice(load, target, times.warmUpMs, measureMs);
       if (round > 0) slices.get(target)?.push(slice);
     }
   }
   return slices;
 }
 
-async function playSlice(
+async function runSlice(
   load: LoadGenerator,
-  { port, ports = [port], isTls = false, request, connections, pids, beside }: Target,
+  { port, ports = [port], isTls = false, request, connections, pids, background }: Target,
   warmUpMs: number,
   measureMs: number,
 ): Promise<Slice> {
   let isOver = false;
-  const slice = load.play({ port, ports, isTls, request, connections, warmUpMs, measureMs }, pids);
-  const over = slice.finally(() => {
+  const slice = load.run({ port, ports, isTls, request, connections, warmUpMs, measureMs }, pids);
+  const finished = slice.finally(() => {
     isOver = true;
   });
   // It is awaited below; an earlier failure must not count as unhandled.
-  over.catch(() => {});
-  while (beside !== undefined && !isOver) await beside();
-  return over;
+  finished.catch(() => {});
+  while (background !== undefined && !isOver) await background();
+  return finished;
 }

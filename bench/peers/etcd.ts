@@ -1,7 +1,7 @@
 /** etcd: three nodes, and a put through the HTTP gateway of the leader. */
 
 import { freePort } from '../../test/support/port.ts';
-import { Started, until } from '../measure/processes.ts';
+import { ServerProcess, until } from '../measure/processes.ts';
 import { post } from '../measure/requests.ts';
 import { temporaryDirectory } from '../measure/running.ts';
 import type { Target } from '../measure/targets.ts';
@@ -24,12 +24,21 @@ export async function startEtcd(): Promise<Target> {
     const urls = ['--listen-client-urls', client, '--advertise-client-urls', client];
     const peerUrls = ['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer];
     const where = ['--name', name, '--data-dir', temporaryDirectory(MEMORY_DIRECTORY)];
-    return new Started('etcd', [...where, ...urls, ...peerUrls, '--initial-cluster', cluster]);
+    return new ServerProcess('etcd', [
+      ...where,
+      ...urls,
+      ...peerUrls,
+      '--initial-cluster',
+      cluster,
+    ]);
   });
   const leader = await until('an etcd leader', async () => {
     for (const { client } of members) {
-      const answer = await fetch(`${client}/v3/maintenance/status`, { method: 'POST', body: '{}' });
-      const { leader, header } = (await answer.json()) as Status;
+      const response = await fetch(`${client}/v3/maintenance/status`, {
+        method: 'POST',
+        body: '{}',
+      });
+      const { leader, header } = (await response.json()) as Status;
       if (leader === header.member_id) return client;
     }
     return null;

@@ -3,9 +3,9 @@
  * stream leader.
  */
 import { freePort } from '../../test/support/port.ts';
-import { ask } from '../load/ask.ts';
+import { sendOnce } from '../load/ask.ts';
 import { NatsProtocol } from '../load/nats.ts';
-import { Started, until } from '../measure/processes.ts';
+import { ServerProcess, until } from '../measure/processes.ts';
 import { temporaryDirectory } from '../measure/running.ts';
 import type { Target } from '../measure/targets.ts';
 import { MEMORY_DIRECTORY } from './peers.ts';
@@ -19,10 +19,10 @@ export async function startNats(): Promise<Target> {
   const routePorts = await Promise.all(names.map(freePort));
   const routes = routePorts.map((port) => `nats://127.0.0.1:${port}`).join(',');
   const started = names.map((name, i) => {
-    const own = ['-n', name, '-a', '127.0.0.1', '-p', `${ports[i]}`];
+    const server = ['-n', name, '-a', '127.0.0.1', '-p', `${ports[i]}`];
     const cluster = ['--cluster_name', 'bench', '--cluster', `nats://127.0.0.1:${routePorts[i]}`];
     const store = ['-js', '-sd', temporaryDirectory(MEMORY_DIRECTORY)];
-    return new Started('nats-server', [...own, ...cluster, '--routes', routes, ...store]);
+    return new ServerProcess('nats-server', [...server, ...cluster, '--routes', routes, ...store]);
   });
   const leader = await until('a NATS stream', () => createStream(ports[0] as number));
   return {
@@ -42,6 +42,6 @@ async function createStream(port: number): Promise<string | null> {
   const bounded = { ...stream, max_bytes: 2 ** 30, discard: 'old' };
   const subject = `$JS.API.STREAM.CREATE.${STREAM}`;
   const protocol = new NatsProtocol(subject, JSON.stringify(bounded), '"leader"');
-  const answer = (await ask(port, protocol, 2000)).toString();
-  return /"leader":\s*"(n\d)"/.exec(answer)?.[1] ?? null;
+  const response = (await sendOnce(port, protocol, 2000)).toString();
+  return /"leader":\s*"(n\d)"/.exec(response)?.[1] ?? null;
 }

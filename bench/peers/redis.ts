@@ -1,8 +1,8 @@
 /** Redis: a primary and its replicas, a stream, and an append as `XADD` with `WAIT`. */
 import { freePort } from '../../test/support/port.ts';
-import { ask } from '../load/ask.ts';
+import { sendOnce } from '../load/ask.ts';
 import { RedisProtocol, redisCommand } from '../load/redis.ts';
-import { Started, until } from '../measure/processes.ts';
+import { ServerProcess, until } from '../measure/processes.ts';
 import { temporaryDirectory } from '../measure/running.ts';
 import type { Target } from '../measure/targets.ts';
 import { MEMORY_DIRECTORY } from './peers.ts';
@@ -10,19 +10,19 @@ import { MEMORY_DIRECTORY } from './peers.ts';
 const STREAM = 'log';
 
 export interface Redis {
-  readonly primary: Started;
+  readonly primary: ServerProcess;
   readonly port: number;
   readonly pids: Readonly<Record<string, number>>;
 }
 
 /** Starts an empty server that stores in memory only. */
-export async function startRedisServer(): Promise<Started> {
+export async function startRedisServer(): Promise<ServerProcess> {
   const port = await freePort();
   const options = ['--port', `${port}`, '--bind', '127.0.0.1', '--daemonize', 'no'];
   const memoryOnly = ['--save', '', '--appendonly', 'no', '--repl-diskless-sync-delay', '0'];
   // A replica always writes its first synchronisation to a file.
   const directory = ['--dir', temporaryDirectory(MEMORY_DIRECTORY)];
-  const started = new Started('redis-server', [...options, ...memoryOnly, ...directory]);
+  const started = new ServerProcess('redis-server', [...options, ...memoryOnly, ...directory]);
   started.port = port;
   await until('redis', () => redis(port, 'PING'));
   return started;
@@ -38,7 +38,7 @@ export async function startRedis(replicaCount: number): Promise<Redis> {
 }
 
 /** Makes an empty server a replica and waits until it is in sync. */
-export async function follow(replica: Started, primaryPort: number): Promise<void> {
+export async function follow(replica: ServerProcess, primaryPort: number): Promise<void> {
   await redis(replica.port, 'REPLICAOF', '127.0.0.1', `${primaryPort}`);
   const isLinked = async () =>
     (await redis(replica.port, 'INFO', 'replication')).includes('master_link_status:up');
@@ -46,10 +46,10 @@ export async function follow(replica: Started, primaryPort: number): Promise<voi
 }
 
 /** Adds entries to a stream, one for each message. */
-export async function fillRedis({ port }: Started, messages: number): Promise<void> {
+export async function fillRedis({ port }: ServerProcess, messages: number): Promise<void> {
   const BATCH = 1000;
   const batch = new RedisProtocol(addition(100).repeat(BATCH), BATCH);
-  for (let added = 0; added < messages; added += BATCH) await ask(port, batch);
+  for (let added = 0; added < messages; added += BATCH) await sendOnce(port, batch);
 }
 
 /** Appends that wait for both replicas. */
@@ -68,5 +68,5 @@ function addition(bytes: number): string {
 }
 
 async function redis(port: number, ...words: readonly string[]): Promise<string> {
-  return (await ask(port, new RedisProtocol(redisCommand(...words), 1))).toString();
+  return (await sendOnce(port, new RedisProtocol(redisCommand(...words), 1))).toString();
 }

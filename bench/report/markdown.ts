@@ -2,7 +2,7 @@
 import type { Results, ScenarioResult } from '../results.ts';
 import { markdownTable } from './table.ts';
 
-export function page(all: readonly Results[]): string {
+export function markdownReport(all: readonly Results[]): string {
   return `# Benchmark
 
 All figures in a table come from one run on one machine. A ratio is the median of the per-round ratios, with its

@@ -15,7 +15,7 @@ export const anywhere: Scenario = {
   async run({ load }) {
     const members = await Members.start(3, temporaryDirectory(settings.diskDirectory));
     const { pids } = members;
-    const master = await members.whole();
+    const master = await members.untilHealthy();
     const ports = members.list.map(({ process }) => process.port);
     const other = ports.find((port) => port !== master.process.port) as number;
     const at = (port: number, variant: string, connections: number): Target =>

@@ -4,7 +4,7 @@ import { type Arrival, arrival, arrivalRow, arrivalTable } from '../measure/arri
 import { fill, health, startMaster, startSecondary, untilStatus } from '../measure/cluster.ts';
 import type { Slice } from '../measure/load.ts';
 import { loadTable } from '../measure/load-table.ts';
-import { type Started, until } from '../measure/processes.ts';
+import { type ServerProcess, until } from '../measure/processes.ts';
 import { spreadOf } from '../measure/statistics.ts';
 import { appending } from '../measure/targets.ts';
 import { fillRedis, follow, startRedisServer } from '../peers/redis.ts';
@@ -31,25 +31,25 @@ export const catchUp: Scenario = {
     const spec = { port: master.port, request: target.request, connections: 16, warmUpMs: 0 };
     const append = () => load.begin({ ...spec, measureMs: null }, target.pids);
     const { measureMs, firstMs } = settings.times;
-    await load.play({ ...spec, measureMs: firstMs }, target.pids);
+    await load.run({ ...spec, measureMs: firstMs }, target.pids);
     const alone: Arrival[] = [];
     const loaded: Arrival[] = [];
     const syncs: number[] = [];
     const undisturbed: Slice[] = [];
-    const beside: Slice[] = [];
+    const duringCatchUp: Slice[] = [];
     for (let round = 0; round < settings.repeats; round += 1) {
       alone.push((await join(master, newPort)).arrived);
       if (redis !== null) syncs.push(await syncRedis(redis));
-      undisturbed.push(await load.play({ ...spec, measureMs }, target.pids));
+      undisturbed.push(await load.run({ ...spec, measureMs }, target.pids));
       const { arrived, slice } = await join(master, newPort, append);
       loaded.push(arrived);
-      if (slice !== null) beside.push(slice);
+      if (slice !== null) duringCatchUp.push(slice);
     }
     const rows = [arrivalRow('alone', alone), arrivalRow('beside appends', loaded)];
     if (redis !== null) rows.push(['a replica of Redis', null, spreadOf(syncs), null]);
     const slices = new Map([
       [{ ...target, variant: 'nobody joins' }, undisturbed],
-      [{ ...target, variant: 'one joins' }, beside],
+      [{ ...target, variant: 'one joins' }, duringCatchUp],
     ]);
     const title = '100-byte appends during the catch-up, w=1, 16 connections';
     return { tables: [arrivalTable(catchUp.shows, rows), loadTable(title, slices, {})] };
@@ -58,7 +58,7 @@ export const catchUp: Scenario = {
 
 /** Starts the second secondary, waits until it has caught up, and kills it. */
 async function join(
-  master: Started,
+  master: ServerProcess,
   port: number,
   append?: () => ReturnType<Context['load']['begin']>,
 ): Promise<{ arrived: Arrival; slice: Slice | null }> {
@@ -73,7 +73,7 @@ async function join(
 }
 
 /** The time of a full synchronisation of an empty replica, in ms. */
-async function syncRedis(primary: Started): Promise<number> {
+async function syncRedis(primary: ServerProcess): Promise<number> {
   const replica = await startRedisServer();
   const start = performance.now();
   await follow(replica, primary.port);

@@ -14,24 +14,24 @@ const APPENDS_AFTER = 10;
 /** A fault of the master, and how to undo it. */
 interface Fault {
   readonly name: string;
-  hurt(master: Member): Promise<unknown>;
+  inject(master: Member): Promise<unknown>;
   heal(members: Members, master: Member): Promise<unknown>;
 }
 
 const FAULTS: readonly Fault[] = [
   {
     name: 'killed (SIGKILL)',
-    hurt: ({ process }) => process.stop('SIGKILL'),
-    heal: (members, master) => members.startAgain(master),
+    inject: ({ process }) => process.stop('SIGKILL'),
+    heal: (members, master) => members.restart(master),
   },
   {
     name: 'hung (SIGSTOP)',
-    hurt: async ({ process }) => process.signal('SIGSTOP'),
+    inject: async ({ process }) => process.signal('SIGSTOP'),
     heal: async (_, { process }) => process.signal('SIGCONT'),
   },
   {
     name: 'handed over',
-    hurt: ({ url }) => new ReplicatedLogClient({ nodes: [url] }).handOver(),
+    inject: ({ url }) => new ReplicatedLogClient({ nodes: [url] }).handOver(),
     heal: async () => {},
   },
 ];
@@ -55,24 +55,24 @@ export const failover: Scenario = {
 };
 
 /** Injects the fault while a client appends sequentially. Returns the longest append, in ms. */
-async function longestAppend(members: Members, { hurt, heal }: Fault): Promise<number> {
-  const master = await members.whole();
+async function longestAppend(members: Members, { inject, heal }: Fault): Promise<number> {
+  const master = await members.untilHealthy();
   const client = new ReplicatedLogClient({ nodes: members.urls });
   const append = () => client.append('x'.repeat(100), { w: 'majority' });
   await append();
-  let isHurt = false;
+  let isInjected = false;
   let longestMs = 0;
-  const appendOnAndOn = async () => {
-    for (let left = APPENDS_AFTER; left > 0; left -= isHurt ? 1 : 0) {
+  const keepAppending = async () => {
+    for (let left = APPENDS_AFTER; left > 0; left -= isInjected ? 1 : 0) {
       const start = performance.now();
       await append();
       longestMs = Math.max(longestMs, performance.now() - start);
     }
   };
-  const hurting = hurt(master).finally(() => {
-    isHurt = true;
+  const injecting = inject(master).finally(() => {
+    isInjected = true;
   });
-  await Promise.all([hurting, appendOnAndOn()]);
+  await Promise.all([injecting, keepAppending()]);
   await heal(members, master);
   return longestMs;
 }

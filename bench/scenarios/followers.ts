@@ -4,7 +4,7 @@
  */
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ask } from '../load/ask.ts';
+import { sendOnce } from '../load/ask.ts';
 import { protocolOf } from '../load/protocols.ts';
 import { startCluster } from '../measure/cluster.ts';
 import { LoadGenerator } from '../measure/load.ts';
@@ -32,7 +32,7 @@ export const followers: Scenario = {
       while (sockets.length < count) {
         const more = Math.min(CONNECTING_MAX, count - sockets.length);
         sockets.push(
-          ...(await Promise.all(Array.from({ length: more }, () => follow(master.port)))),
+          ...(await Promise.all(Array.from({ length: more }, () => subscribe(master.port)))),
         );
       }
       // Let the master finish setting up the connections.
@@ -49,7 +49,7 @@ export const followers: Scenario = {
 };
 
 /** Subscribes to `/health` and drains the events. Resolves on the first event. */
-function follow(port: number): Promise<Socket> {
+function subscribe(port: number): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect({ port, host: '127.0.0.1' });
     const headers = 'Host: 127.0.0.1\r\nAccept: text/event-stream\r\n';
@@ -70,7 +70,7 @@ async function measure(port: number, pid: number, isBusy: boolean): Promise<Cell
   const [cpuBefore, begun] = [cpuMsOf(pid), performance.now()];
   while (performance.now() - begun < MEASURE_MS) {
     await sleep(APPEND_EVERY_MS);
-    if (isBusy) await ask(port, protocolOf(appendRequest(100, 1, 1)));
+    if (isBusy) await sendOnce(port, protocolOf(appendRequest(100, 1, 1)));
   }
   const share = (cpuMsOf(pid) - cpuBefore) / (performance.now() - begun);
   const { p50, p99, max } = await probing.end();

@@ -5,7 +5,7 @@
 import { startSecondary } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
 import { Members } from '../measure/members.ts';
-import { holdTo } from '../measure/quota.ts';
+import { limitCpu } from '../measure/quota.ts';
 import { temporaryDirectory } from '../measure/running.ts';
 import { alternate, appending } from '../measure/targets.ts';
 import { settings } from '../settings.ts';
@@ -14,7 +14,7 @@ import type { Scenario } from './scenario.ts';
 const [MEMBERS, READERS, SHARE] = [5, 6, 0.1];
 const AT_MASTER = 'at the master';
 /** Slow nodes must not be treated as down. */
-const PATIENT = { ELECTION_TIMEOUT_MS: 30_000, HEARTBEAT_TIMEOUT_MS: 10_000 };
+const LONG_TIMEOUTS = { ELECTION_TIMEOUT_MS: 30_000, HEARTBEAT_TIMEOUT_MS: 10_000 };
 
 export const frontEnds: Scenario = {
   name: 'front-ends',
@@ -22,8 +22,8 @@ export const frontEnds: Scenario = {
   async run({ load }) {
     if (process.getuid?.() !== 0) return { tables: [] };
     const directory = temporaryDirectory(settings.diskDirectory);
-    const members = await Members.start(MEMBERS, directory, PATIENT);
-    const { process: master, url } = await members.whole();
+    const members = await Members.start(MEMBERS, directory, LONG_TIMEOUTS);
+    const { process: master, url } = await members.untilHealthy();
     const nodes = members.list.map(({ process }) => process);
     for (let number = 1; number <= READERS; number += 1) {
       nodes.push(await startSecondary(number, { NODE_ID: `r${number}`, JOIN: url }));
@@ -41,7 +41,7 @@ export const frontEnds: Scenario = {
       rounds: 0,
       firstMs: 3 * settings.times.firstMs,
     });
-    const releases = nodes.map(({ pid }) => holdTo(pid, SHARE));
+    const releases = nodes.map(({ pid }) => limitCpu(pid, SHARE));
     try {
       const { warmUpMs, measureMs } = settings.times;
       const times = {

@@ -2,7 +2,7 @@
 import { startCluster, startMaster, startSecondary } from '../measure/cluster.ts';
 import { loadTable, versus } from '../measure/load-table.ts';
 import { restingBytes } from '../measure/memory.ts';
-import type { Started } from '../measure/processes.ts';
+import type { ServerProcess } from '../measure/processes.ts';
 import { alternate, appending } from '../measure/targets.ts';
 import { residentBytesOf } from '../measure/usage.ts';
 import type { Cell, Table } from '../report/table.ts';
@@ -49,9 +49,9 @@ export const keys: Scenario = {
 };
 
 /** Fills two secondaries with many short messages: one with a key for each, the other without. */
-async function fillSecondaries(): Promise<{ full: Started; table: Table }> {
+async function fillSecondaries(): Promise<{ full: ServerProcess; table: Table }> {
   const rows: Cell[][] = [];
-  let full: Started | null = null;
+  let full: ServerProcess | null = null;
   let bytesWithout = 0;
   for (const isKeyed of [false, true]) {
     const secondary = await startSecondary(1);
@@ -66,23 +66,23 @@ async function fillSecondaries(): Promise<{ full: Started; table: Table }> {
   }
   const columns = ['', 'filled in s', 'slowest frame ms', 'bytes a message', 'bytes a key'];
   const title = `${many} messages of ${MESSAGE.length} bytes on a secondary, ${FRAME_ENTRIES} per frame`;
-  return { full: full as Started, table: { title, columns, rows } };
+  return { full: full as ServerProcess, table: { title, columns, rows } };
 }
 
-async function push({ port }: Started, isKeyed: boolean) {
+async function push({ port }: ServerProcess, isKeyed: boolean) {
   const start = performance.now();
   let slowestMs = 0;
   for (let from = 1; from <= MANY; from += FRAME_ENTRIES) {
     const body = frameLine(from, isKeyed);
     const sent = performance.now();
-    const answer = await fetch(`http://127.0.0.1:${port}/replicate`, {
+    const response = await fetch(`http://127.0.0.1:${port}/replicate`, {
       method: 'POST',
       headers: { 'content-type': 'application/x-ndjson' },
       body,
     });
-    const said = await answer.text();
+    const text = await response.text();
     slowestMs = Math.max(slowestMs, performance.now() - sent);
-    if (JSON.parse(said).length !== from + FRAME_ENTRIES - 1) throw new Error(said);
+    if (JSON.parse(text).length !== from + FRAME_ENTRIES - 1) throw new Error(text);
   }
   return { seconds: (performance.now() - start) / 1000, slowestMs };
 }

@@ -21,11 +21,11 @@ export const members: Scenario = {
     const directory = temporaryDirectory(settings.diskDirectory);
     const fixed = await startCluster(2, (node) => ({ DATA_DIR: join(directory, node) }));
     const elected = await Members.start(3, directory);
-    const master = await elected.whole();
-    const [fixedPort, own] = [fixed.master.port, master.process.port];
+    const master = await elected.untilHealthy();
+    const [fixedPort, electedPort] = [fixed.master.port, master.process.port];
     const targets: Target[] = [
       appending('w=2', { port: fixedPort, pids: fixed.pids }, { w: 2, variant: 'fixed' }),
-      appending('w=2', { port: own, pids: elected.pids }, { w: 2, variant: 'elected' }),
+      appending('w=2', { port: electedPort, pids: elected.pids }, { w: 2, variant: 'elected' }),
     ];
     const rounds = await alternate(load, targets, settings.times);
     return {
@@ -38,7 +38,7 @@ export const members: Scenario = {
 async function idle(): Promise<Table> {
   await endAll();
   const five = await Members.start(5, temporaryDirectory(settings.diskDirectory));
-  const { id } = await five.whole();
+  const { id } = await five.untilHealthy();
   const used = () => Object.values(five.pids).map(cpuMsOf);
   await sleep(IDLE_MS / 4); // let startup work finish
   const before = used();

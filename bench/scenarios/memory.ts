@@ -54,6 +54,6 @@ async function manyMessages(): Promise<Table> {
   return {
     title: `a standalone master with the default heap, filled with ${MANY.toLocaleString('en-US')} messages in batches of 1000 and probed every ${PROBE_EVERY_MS} ms`,
     columns: ['filled in s', 'bytes a message', 'probe p99.9 ms', 'probe max ms', 'loop max ms'],
-    rows: [[seconds, (full - fresh) / MANY, p999, max, pause.all]],
+    rows: [[seconds, (full - fresh) / MANY, p999, max, pause.total]],
   };
 }

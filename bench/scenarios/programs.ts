@@ -13,7 +13,7 @@ import { settings } from '../settings.ts';
 import type { Context, Scenario } from './scenario.ts';
 
 /** The numbers of concurrent appends. */
-const AT_ONCE = [1, 64, 1000];
+const CONCURRENCIES = [1, 64, 1000];
 
 export const programs: Scenario = {
   name: 'programs',
@@ -26,7 +26,7 @@ export const programs: Scenario = {
       ['client', { port: master.port, pids }],
       ...(await startPeers(peers)),
     ];
-    const targets = AT_ONCE.flatMap((connections) => {
+    const targets = CONCURRENCIES.flatMap((connections) => {
       const variant = `${connections} at once`;
       const socket = appending(
         'socket',

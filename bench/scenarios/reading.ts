@@ -3,11 +3,11 @@
  * on appends.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { askAndStall, readAll } from '../load/reader.ts';
+import { readAll, requestAndStall } from '../load/reader.ts';
 import { fill, startCluster } from '../measure/cluster.ts';
 import { loadTable } from '../measure/load-table.ts';
 import { memoryDuring } from '../measure/memory.ts';
-import { type Started, startScript } from '../measure/processes.ts';
+import { type ServerProcess, startScript } from '../measure/processes.ts';
 import { median, spreadOf } from '../measure/statistics.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
 import type { Table } from '../report/table.ts';
@@ -26,29 +26,31 @@ export const reading: Scenario = {
   async run(context) {
     const cluster = await startCluster(2);
     await fill(cluster.master, messages, 3);
-    const beside = appending('w=1', { port: cluster.master.port, pids: cluster.pids });
+    const appendTarget = appending('w=1', { port: cluster.master.port, pids: cluster.pids });
     return {
       tables: [
         await times(cluster.master),
         await memory(cluster.master),
-        await appends(context, { ...beside, connections: 16 }),
+        await appends(context, { ...appendTarget, connections: 16 }),
       ],
     };
   },
 };
 
-async function times(master: Started): Promise<Table> {
+async function times(master: ServerProcess): Promise<Table> {
   const prepared = await startScript('bench/targets/prepared.ts', { MESSAGES: messages });
   const ours: number[] = [];
   const theirs: number[] = [];
   for (let round = 0; round <= 2 * settings.repeats; round += 1) {
-    const own = await readAll(master.port, PATH);
-    const other = await readAll(prepared.port, PATH);
-    if (own.bytes !== other.bytes)
-      throw new Error(`the master returned ${own.bytes} bytes, expected ${other.bytes}`);
+    const fromMaster = await readAll(master.port, PATH);
+    const fromPrepared = await readAll(prepared.port, PATH);
+    if (fromMaster.bytes !== fromPrepared.bytes)
+      throw new Error(
+        `the master returned ${fromMaster.bytes} bytes, expected ${fromPrepared.bytes}`,
+      );
     if (round === 0) continue;
-    ours.push(own.ms);
-    theirs.push(other.ms);
+    ours.push(fromMaster.ms);
+    theirs.push(fromPrepared.ms);
   }
   const ratios = theirs.map((ms, i) => ms / (ours[i] as number));
   return {
@@ -61,14 +63,14 @@ async function times(master: Started): Promise<Table> {
   };
 }
 
-async function memory({ pid, port }: Started): Promise<Table> {
-  const one: number[] = [];
+async function memory({ pid, port }: ServerProcess): Promise<Table> {
+  const growth: number[] = [];
   for (let round = 0; round < settings.repeats; round += 1) {
     const { beforeBytes, mostBytes } = await memoryDuring(pid, () => readAll(port, PATH));
-    one.push(mostBytes - beforeBytes);
+    growth.push(mostBytes - beforeBytes);
   }
   const stalled = await memoryDuring(pid, async () => {
-    const sockets = Array.from({ length: STALLED }, () => askAndStall(port, PATH));
+    const sockets = Array.from({ length: STALLED }, () => requestAndStall(port, PATH));
     await sleep(STALL_MS);
     for (const socket of sockets) socket.destroy();
   });
@@ -77,7 +79,7 @@ async function memory({ pid, port }: Started): Promise<Table> {
     title: "growth of the master's resident memory during the read",
     columns: ['readers', 'MiB'],
     rows: [
-      ['one that reads', median(one) / MEBIBYTE],
+      ['one that reads', median(growth) / MEBIBYTE],
       [`${STALLED} that do not read`, (stalled.mostBytes - stalled.beforeBytes) / MEBIBYTE],
     ],
   };

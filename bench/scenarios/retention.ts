@@ -83,7 +83,7 @@ async function manyMessages(): Promise<Outcome> {
     columns: ['', ...Object.keys(pids)],
     rows: [
       ['in all', ...pauses.map(({ total }) => total)],
-      ['without waiting for a core', ...pauses.map(({ own }) => own)],
+      ['without waiting for a core', ...pauses.map(({ onCpu }) => onCpu)],
     ],
   };
   return { tables: [{ title: retention.shows, columns, rows }, longest], series };

@@ -10,7 +10,7 @@ import {
   startSecondary,
   untilStatus,
 } from '../measure/cluster.ts';
-import type { Started } from '../measure/processes.ts';
+import type { ServerProcess } from '../measure/processes.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -36,7 +36,7 @@ export const comeBack: Scenario = {
 };
 
 async function killAndStart({ master, secondaries }: Cluster) {
-  const victim = secondaries[1] as Started;
+  const victim = secondaries[1] as ServerProcess;
   await victim.stop();
   await untilStatus(master, 's2', ['Suspected', 'Unhealthy']);
   await fill(master, MISSED, 2);
@@ -45,7 +45,7 @@ async function killAndStart({ master, secondaries }: Cluster) {
   return { secondary, arrived: await arrival(master, 's2', secondary, at, MISSED) };
 }
 
-async function stopAndContinue({ master }: Cluster, secondary: Started): Promise<Arrival> {
+async function stopAndContinue({ master }: Cluster, secondary: ServerProcess): Promise<Arrival> {
   secondary.signal('SIGSTOP');
   await untilStatus(master, 's2', ['Unhealthy']);
   await fill(master, MISSED, 2);

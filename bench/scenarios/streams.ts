@@ -2,7 +2,7 @@
 import { startCluster } from '../measure/cluster.ts';
 import { loadTable, versus } from '../measure/load-table.ts';
 import { restingBytes } from '../measure/memory.ts';
-import { Started, startScript } from '../measure/processes.ts';
+import { ServerProcess, startScript } from '../measure/processes.ts';
 import { post } from '../measure/requests.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
 import type { Table } from '../report/table.ts';
@@ -21,11 +21,11 @@ export const streams: Scenario = {
   async run({ load }) {
     // Use separate clusters. Otherwise the gateway would have to consume the appends of the other
     // targets.
-    const [own, other] = [await startFrontEnd(), await startCluster(2)];
-    await fetch(`${own.url}/s`, { method: 'PUT', headers: JSON_TYPE });
+    const [gateway, other] = [await startGateway(), await startCluster(2)];
+    await fetch(`${gateway.url}/s`, { method: 'PUT', headers: JSON_TYPE });
     const floor = await startScript('bench/targets/floor.ts');
     const all = { variant: '', connections: 64, messages: 1 };
-    const atFrontEnd = { ...all, port: own.port, pids: own.pids };
+    const atGateway = { ...all, port: gateway.port, pids: gateway.pids };
     const request = { protocol: 'http', text: post('/s', MESSAGE) } as const;
     const targets: Target[] = [
       appending('floor', { port: floor.port, pids: { floor: floor.pid } }),
@@ -37,8 +37,8 @@ export const streams: Scenario = {
         request: { library: 'client' },
       },
       appending('master', { port: other.master.port, pids: other.pids }, { w: 2 }),
-      { ...atFrontEnd, kind: 'front end', request },
-      { ...atFrontEnd, kind: 'official client', request: { library: 'durable-streams' } },
+      { ...atGateway, kind: 'front end', request },
+      { ...atGateway, kind: 'official client', request: { library: 'durable-streams' } },
     ];
     const rounds = await alternate(load, targets, settings.times);
     const baselines = { 'to the client': versus('client'), 'to the floor': versus('floor') };
@@ -46,11 +46,11 @@ export const streams: Scenario = {
   },
 };
 
-async function startFrontEnd() {
+async function startGateway() {
   const { master, pids } = await startCluster(2);
   const [command, ...args] = settings.runtime as [string, ...string[]];
   const options = ['--port', '0', '--nodes', `${master.port}`, ...LIMITS];
-  const started = new Started(command, [...args, 'src/cli.ts', 'streams', ...options]);
+  const started = new ServerProcess(command, [...args, 'src/cli.ts', 'streams', ...options]);
   const { url, port } = await started.event('listening');
   await started.event('streams-loaded');
   return {
@@ -63,7 +63,7 @@ async function startFrontEnd() {
 
 /** Resident bytes per stream and per message, for the gateway and the master. */
 async function memory(): Promise<Table> {
-  const { url, pids, master } = await startFrontEnd();
+  const { url, pids, master } = await startGateway();
   const count = settings.messages / 40;
   const resting = () =>
     Promise.all([pids.front, master.pid].map((pid) => restingBytes(pid, REST_MS)));
@@ -73,12 +73,12 @@ async function memory(): Promise<Table> {
     const loop = async () => {
       for (let at = next++; at < rounds * count; at = next++) {
         const body = method === 'PUT' ? null : MESSAGE;
-        const answer = await fetch(`${url}/chats/${at % count}`, {
+        const response = await fetch(`${url}/chats/${at % count}`, {
           method,
           headers: JSON_TYPE,
           body,
         });
-        if (!answer.ok) throw new Error(await answer.text());
+        if (!response.ok) throw new Error(await response.text());
       }
     };
     await Promise.all(Array.from({ length: 64 }, loop));

@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, writeSync } from 'node:fs';
 
 /** The sampling interval in ms. Shorter pauses are not detected. */
-const LOOK_MS = 5;
+const SAMPLE_MS = 5;
 /** Skip startup: loading the modules is one long but harmless pause. */
 const START_MS = 500;
 const SCHEDSTAT = '/proc/self/schedstat';
@@ -18,17 +18,17 @@ function waited(): number {
   return hasSchedstat ? Number(readFileSync(SCHEDSTAT, 'latin1').split(' ')[1]) / 1e6 : 0;
 }
 
-function look(): void {
+function sample(): void {
   const [now, nowWaited] = [performance.now(), waited()];
   if (last > 0) {
-    const pause = now - last - LOOK_MS;
+    const pause = now - last - SAMPLE_MS;
     maxMs = Math.max(maxMs, pause);
     ownMaxMs = Math.max(ownMaxMs, pause - (nowWaited - lastWaited));
   }
   [last, lastWaited] = [now, nowWaited];
 }
 
-setTimeout(() => setInterval(look, LOOK_MS).unref(), START_MS).unref();
+setTimeout(() => setInterval(sample, SAMPLE_MS).unref(), START_MS).unref();
 process.once('exit', () => {
   writeSync(1, `${JSON.stringify({ event: 'event-loop', maxMs, ownMaxMs })}\n`);
 });

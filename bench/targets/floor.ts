@@ -25,12 +25,12 @@ const server = http.createServer((req, res) => {
       messages = [];
       keptBytes = 0;
     }
-    const answer = JSON.stringify({ seq, acked: ['floor'] });
+    const response = JSON.stringify({ seq, acked: ['floor'] });
     res.writeHead(201, {
       'Content-Type': 'application/json',
-      'Content-Length': Buffer.byteLength(answer),
+      'Content-Length': Buffer.byteLength(response),
     });
-    res.end(answer);
+    res.end(response);
   });
 });
 server.listen(0, '127.0.0.1', () => {

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
 import test, { type TestContext } from 'node:test';
-import { ask } from '../../bench/load/ask.ts';
+import { sendOnce } from '../../bench/load/ask.ts';
 import { ClosedLoop } from '../../bench/load/closed-loop.ts';
 import { Latencies } from '../../bench/load/latencies.ts';
 import { HttpProtocol } from '../../bench/load/protocol.ts';
@@ -31,10 +31,10 @@ test('opens 150 connections in stages and counts every response', async (t) => {
   const loop = new ClosedLoop({ port, connections: 150, newProtocol });
   const latencies = new Latencies();
   loop.recordIn(latencies);
-  await loop.begun;
+  await loop.started;
   await waitFor('1000 responses', () => latencies.count > 1000);
   loop.end();
-  await loop.over;
+  await loop.finished;
   assert.equal(sockets.size, 150);
   assert.equal(latencies.count, served);
 });
@@ -42,15 +42,15 @@ test('opens 150 connections in stages and counts every response', async (t) => {
 test('supports TLS', async (t) => {
   const { certFile, keyFile } = new Authority(t).issue();
   const pair = { cert: readFileSync(certFile), key: readFileSync(keyFile) };
-  const answer: http.RequestListener = (_, res) =>
+  const handler: http.RequestListener = (_, res) =>
     res.writeHead(204, { 'Content-Length': 0 }).end();
-  const port = await listen(t, https.createServer(pair, answer));
+  const port = await listen(t, https.createServer(pair, handler));
   const loop = new ClosedLoop({ port, isTls: true, connections: 3, newProtocol });
   const latencies = new Latencies();
   loop.recordIn(latencies);
   await waitFor('10 responses', () => latencies.count > 10);
   loop.end();
-  await loop.over;
+  await loop.finished;
 });
 
 test('fails on the first error response', async (t) => {
@@ -60,18 +60,18 @@ test('fails on the first error response', async (t) => {
     res.writeHead(served < 10 ? 200 : 503, { 'Content-Length': 0 }).end();
   });
   const loop = new ClosedLoop({ port, connections: 2, newProtocol });
-  await assert.rejects(loop.over, /503/);
+  await assert.rejects(loop.finished, /503/);
 });
 
 test('fails if the server closes a connection', async (t) => {
   const port = await serve(t, (req) => req.socket.destroy());
   const loop = new ClosedLoop({ port, connections: 1, newProtocol });
-  await assert.rejects(loop.over);
+  await assert.rejects(loop.finished);
 });
 
 test('sendOnce returns the response, or rejects on timeout', async (t) => {
   const port = await serve(t, (_, res) => res.writeHead(200, { 'Content-Length': 2 }).end('hi'));
-  assert.match((await ask(port, newProtocol())).toString(), /\r\n\r\nhi$/);
+  assert.match((await sendOnce(port, newProtocol())).toString(), /\r\n\r\nhi$/);
   const silent = await serve(t, () => {});
-  await assert.rejects(ask(silent, newProtocol(), 20), /no response/);
+  await assert.rejects(sendOnce(silent, newProtocol(), 20), /no response/);
 });

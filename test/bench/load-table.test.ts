@@ -12,7 +12,7 @@ import {
 } from '../../bench/measure/load-table.ts';
 import { appending, type Rounds, type Target } from '../../bench/measure/targets.ts';
 
-const place = { port: 1, pids: {} };
+const server = { port: 1, pids: {} };
 
 function slice(requests: number, cpuMsBy: Record<string, number> = {}, machineMs = 0): Slice {
   const percentiles = { p50: 1, p99: 2, p999: 3, max: 4 };
@@ -24,8 +24,8 @@ function rounds(...all: [Target, Slice[]][]): Rounds {
 }
 
 test('a ratio is the median of the ratios of each round, not the ratio of the medians', () => {
-  const floor = appending('floor', place);
-  const ours = appending('w=3', place);
+  const floor = appending('floor', server);
+  const ours = appending('w=3', server);
   const slow = [slice(100), slice(10), slice(1000)];
   const half = [slice(50), slice(5), slice(900)];
   const both = rounds([floor, slow], [ours, half]);
@@ -35,9 +35,9 @@ test('a ratio is the median of the ratios of each round, not the ratio of the me
 });
 
 test('a ratio compares the same variant, and throughput counts each message of a batch', () => {
-  const floor = appending('floor', place, { variant: 'x10', messages: 10 });
-  const other = appending('floor', place);
-  const ours = appending('w=3', place, { variant: 'x10', messages: 10 });
+  const floor = appending('floor', server, { variant: 'x10', messages: 10 });
+  const other = appending('floor', server);
+  const ours = appending('w=3', server, { variant: 'x10', messages: 10 });
   const all = rounds([other, [slice(1)]], [floor, [slice(8)]], [ours, [slice(4)]]);
   assert.equal(throughputOf(all, ours).median, 40);
   assert.equal(ratioOf(all, ours, versus('floor'))?.median, 0.5);
@@ -54,7 +54,7 @@ test('reports CPU per request and the saturated processes', () => {
 });
 
 test('omits empty columns', () => {
-  const target = appending('floor', place);
+  const target = appending('floor', server);
   const table = loadTable('title', rounds([target, [slice(1234)]]), {
     'to Redis': versus('redis'),
   });

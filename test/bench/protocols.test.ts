@@ -11,9 +11,9 @@ test('keyed requests get a unique 20-character key across connections', () => {
   const protocols = [0, 1].map(() => protocolOf({ protocol: 'http', text, isKeyed: true }));
   const keys = new Set<string>();
   for (let i = 0; i < 100; i += 1) {
-    const said = Buffer.from((protocols[i % 2] as Protocol).request).toString();
+    const sent = Buffer.from((protocols[i % 2] as Protocol).request).toString();
     const [, first, key = '', rest] =
-      /^([^\n]*\n)Idempotency-Key: (.{20})\r\n(.*)$/s.exec(said) ?? [];
+      /^([^\n]*\n)Idempotency-Key: (.{20})\r\n(.*)$/s.exec(sent) ?? [];
     assert.equal(`${first}${rest}`, text);
     keys.add(key);
   }
@@ -22,7 +22,7 @@ test('keyed requests get a unique 20-character key across connections', () => {
 
 const http = new HttpProtocol('');
 
-const ANSWERS: [name: string, protocol: Protocol, response: string][] = [
+const RESPONSES: [name: string, protocol: Protocol, response: string][] = [
   ['http', http, 'HTTP/1.1 201 Created\r\nContent-Length: 12\r\nX: y\r\n\r\n{"seq":1234}'],
   [
     'http, lower-case content-length as the last header',
@@ -38,17 +38,21 @@ const ANSWERS: [name: string, protocol: Protocol, response: string][] = [
   ],
 ];
 
-for (const [name, protocol, answer] of ANSWERS) {
+for (const [name, protocol, response] of RESPONSES) {
   test(`finds the end of a response: ${name}`, () => {
-    const bytes = Buffer.from(answer);
-    assert.equal(protocol.answerEnd(bytes, 0, bytes.length), bytes.length);
+    const bytes = Buffer.from(response);
+    assert.equal(protocol.responseEnd(bytes, 0, bytes.length), bytes.length);
     for (let end = 0; end < bytes.length; end += 1) {
-      assert.equal(protocol.answerEnd(bytes, 0, end), -1, `${end} bytes of a larger buffer`);
-      assert.equal(protocol.answerEnd(bytes.subarray(0, end), 0, end), -1, `${end} bytes`);
+      assert.equal(protocol.responseEnd(bytes, 0, end), -1, `${end} bytes of a larger buffer`);
+      assert.equal(protocol.responseEnd(bytes.subarray(0, end), 0, end), -1, `${end} bytes`);
     }
     const second = Buffer.concat([bytes, bytes, Buffer.from('more')]);
     const start = bytes.length;
-    assert.equal(protocol.answerEnd(second, start, second.length), 2 * start, 'the second of two');
+    assert.equal(
+      protocol.responseEnd(second, start, second.length),
+      2 * start,
+      'the second of two',
+    );
   });
 }
 
@@ -61,10 +65,10 @@ const FAILURES: [response: string, protocol: Protocol, reason: RegExp][] = [
   ['MSG _INBOX.1 1 21\r\n{"error":{"code":503}}\r\n', new NatsProtocol('log', 'x'), /503/],
 ];
 
-for (const [answer, protocol, reason] of FAILURES) {
-  test(`throws on an error response: ${JSON.stringify(answer)}`, () => {
-    const bytes = Buffer.from(answer);
-    assert.throws(() => protocol.answerEnd(bytes, 0, bytes.length), reason);
+for (const [response, protocol, reason] of FAILURES) {
+  test(`throws on an error response: ${JSON.stringify(response)}`, () => {
+    const bytes = Buffer.from(response);
+    assert.throws(() => protocol.responseEnd(bytes, 0, bytes.length), reason);
   });
 }
 

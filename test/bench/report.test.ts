@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { chart } from '../../bench/report/chart.ts';
-import { page } from '../../bench/report/markdown.ts';
+import { markdownReport } from '../../bench/report/markdown.ts';
 import { cellText, markdownTable, numberText, textTable } from '../../bench/report/table.ts';
 import type { Results } from '../../bench/results.ts';
 
@@ -63,7 +63,7 @@ test('writes the same number of cells in every Markdown row', () => {
 });
 
 test('the report lists the runtime, the peers and failed scenarios', () => {
-  const text = page([results('Node 26.0.0'), results('Bun 1.0.0')]);
+  const text = markdownReport([results('Node 26.0.0'), results('Bun 1.0.0')]);
   for (const part of ['## Node 26.0.0', '## Bun 1.0.0', 'redis 7.0.1', '### one', 'Failed: why']) {
     assert.ok(text.includes(part), part);
   }

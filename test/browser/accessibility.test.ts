@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { appended, put } from '../support/client.ts';
+import { mustAppend, put } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
-import { suitsReaders } from './axe.ts';
-import { itSees, open, skip } from './browser.ts';
+import { assertAccessible } from './axe.ts';
+import { browserTest, open, skip } from './browser.ts';
 
 /** More messages than fit on screen, each too long for one line. */
 const MESSAGES = Array(300).fill('x'.repeat(300));
@@ -11,7 +11,7 @@ const MESSAGES = Array(300).fill('x'.repeat(300));
 const OPTIONS = { bypassCSP: true, hasTouch: true, tolerated: /401|503|ERR_|Failed to load/ };
 
 describe('web UI accessibility', { skip, concurrency: 2 }, () => {
-  itSees(
+  browserTest(
     'has no axe violations when ok, lagging, degraded, read-only or disconnected',
     async (t) => {
       const environment = { API_TOKEN: 'a-secret', FAULT_INJECTION: true };
@@ -19,48 +19,48 @@ describe('web UI accessibility', { skip, concurrency: 2 }, () => {
         master: environment,
         secondary: environment,
       });
-      const as = { authorization: 'Bearer a-secret' };
+      const auth = { authorization: 'Bearer a-secret' };
       const page = await open(t, master, OPTIONS);
       await page.untilMode('ok');
-      await suitsReaders(page, 'token prompt');
+      await assertAccessible(page, 'token prompt');
       await page.enter('#token', 'wrong');
       await page.getByText('Invalid token.').waitFor();
-      await suitsReaders(page, 'invalid token');
+      await assertAccessible(page, 'invalid token');
       await page.enter('#token', 'a-secret');
       await page.locator('#token-form').waitFor({ state: 'hidden' });
       // Longer than axe takes on a busy machine.
-      await put(`${master.url}/secondaries/s2/faults`, { delayMs: 600_000 }, as);
-      await appended(master, { messages: MESSAGES, w: 2 }, as);
+      await put(`${master.url}/secondaries/s2/faults`, { delayMs: 600_000 }, auth);
+      await mustAppend(master, { messages: MESSAGES, w: 2 }, auth);
       await page.untilStates('300', 'visible', 'visible', 'buffered');
       await page.compose('waiting', 'all');
       await page.openNode('s2');
       await page.locator('#delayMs-s2:enabled').waitFor();
-      await suitsReaders(page, 'lagging secondary with its fault panel open');
+      await assertAccessible(page, 'lagging secondary with its fault panel open');
       // On a phone the panel covers the controls below it.
       await page.click('#panel-close');
       await page.click('#self-check-start');
       await page.locator('.step[data-state="running"]').waitFor();
-      await suitsReaders(page, 'self-check running');
+      await assertAccessible(page, 'self-check running');
       await page.keyboard.press('Escape');
       await page.locator('#self-check-start').waitFor();
       await s2.stop('SIGKILL');
       await page.untilMode('degraded');
-      await page.untilHead('s2', 'Unhealthy');
-      await suitsReaders(page, 'degraded');
+      await page.untilHeader('s2', 'Unhealthy');
+      await assertAccessible(page, 'degraded');
       await s1.stop('SIGKILL');
       await page.untilMode('read-only');
       await page.submit('refused');
       await page.getByText(/Nothing was appended/).waitFor();
-      await suitsReaders(page, 'read-only');
+      await assertAccessible(page, 'read-only');
       await master.stop('SIGKILL');
       await page.untilMode('no-contact');
-      await suitsReaders(page, 'disconnected');
+      await assertAccessible(page, 'disconnected');
     },
   );
 
-  itSees('fits the latest messages and the form on the first screen of a phone', async (t) => {
+  browserTest('fits the latest messages and the form on the first screen of a phone', async (t) => {
     const { master } = await startCluster(t);
-    await appended(master, { messages: MESSAGES });
+    await mustAppend(master, { messages: MESSAGES });
     const viewport = { width: 390, height: 844 };
     const page = await open(t, master, { ...OPTIONS, viewport, isMobile: true });
     await page.row('300').waitFor();
@@ -73,6 +73,6 @@ describe('web UI accessibility', { skip, concurrency: 2 }, () => {
     assert.equal(await page.evaluate(isSeen), true);
     await page.row('from a phone').click();
     await page.until('#panel pre', 'from a phone');
-    await suitsReaders(page, 'message panel open');
+    await assertAccessible(page, 'message panel open');
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import type { Route } from 'playwright-core';
-import { append, appended } from '../support/client.ts';
+import { append, mustAppend } from '../support/client.ts';
 import {
   FAST,
   startCluster,
@@ -11,13 +11,13 @@ import {
   startSecondary,
 } from '../support/local.ts';
 import { freePort } from '../support/port.ts';
-import { itSees, open, skip } from './browser.ts';
+import { browserTest, open, skip } from './browser.ts';
 
 describe('appends from the web UI', { skip, concurrency: 2 }, () => {
-  itSees('show the nodes they wait for, and do not block other appends', async (t) => {
+  browserTest('show the nodes they wait for, and do not block other appends', async (t) => {
     const { master, startSecond } = await startDegraded(t);
     const page = await open(t, master, { mode: 'degraded' });
-    await page.untilSaid('Node s2 is down · writes available');
+    await page.untilStatus('Node s2 is down · writes available');
     // More appends than the browser has connections, so waiting appends must not occupy one.
     for (let i = 1; i <= 8; i += 1) await page.compose(`waits ${i}`, 'all');
     await page.click('#more-open');
@@ -33,12 +33,12 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
     const panel = await page.openNode('s2');
     await panel.getByText(/Never seen.*(Next attempt in|Retrying now).*ECONNREFUSED/).waitFor();
     // Appends tracked by the web UI count as waiting clients, like those that wait on the master.
-    await page.untilSaid('8 clients waiting');
+    await page.untilStatus('8 clients waiting');
     const client = new AbortController();
     append(master, { message: 'elsewhere', w: 3 }, {}, client.signal).catch(() => {});
-    await page.untilSaid('9 clients waiting');
+    await page.untilStatus('9 clients waiting');
     client.abort();
-    await page.untilSaid('8 clients waiting');
+    await page.untilStatus('8 clients waiting');
     await page.untilAppend('still replicating', 'given-up');
     await startSecond();
     await page.untilAppend('waits 1', 'acked');
@@ -47,12 +47,12 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
     assert.equal(await waiting.count(), 0);
   });
 
-  itSees('keep waiting while the master is down and while it recovers', async (t) => {
+  browserTest('keep waiting while the master is down and while it recovers', async (t) => {
     const s1 = await startSecondary(t, { NODE_ID: 's1' });
     const ports = [s1.port, await freePort()];
     const master = await startRecovered(t, ports, FAST);
     // A process paused by SIGSTOP would not exit.
-    t.after(() => s1.wake());
+    t.after(() => s1.resume());
     const page = await open(t, master, {
       mode: 'degraded',
       tolerated: /ERR_|503|Content Security Policy/,
@@ -63,10 +63,10 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
     await page.untilMode('no-contact');
     await startMaster(t, ports, { ...FAST, PORT: master.port });
     await page.untilMode('recovering');
-    s1.wake();
+    s1.resume();
     // The restarted master has lost its state, and the other secondary may have acknowledged
     // entries.
-    await page.untilSaid(
+    await page.untilStatus(
       'Blocked: s2 does not respond and may store messages that were acknowledged',
     );
     await startSecondary(t, { NODE_ID: 's2', PORT: ports[1] as number });
@@ -74,7 +74,7 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
     await page.untilAppend('patient', 'acked');
   });
 
-  itSees('report a lost log, and an unknown outcome when there is no response', async (t) => {
+  browserTest('report a lost log, and an unknown outcome when there is no response', async (t) => {
     const s1 = await startSecondary(t, { NODE_ID: 's1' });
     const master = await startRecovered(t, [s1.port], FAST);
     const page = await open(t, master, { mode: 'ok', tolerated: /ERR_|Content Security Policy/ });
@@ -90,7 +90,7 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
     await page.locator('th[data-node="s1"]').waitFor({ state: 'detached' });
   });
 
-  itSees('work with the keyboard alone, in a logical tab order', async (t) => {
+  browserTest('work with the keyboard alone, in a logical tab order', async (t) => {
     const { master } = await startCluster(t, { master: { FAULT_INJECTION: true } });
     const page = await open(t, master, { mode: 'ok' });
     await page.locator('th[data-node="s2"]').waitFor();
@@ -101,14 +101,14 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
       await page.keyboard.press('Tab');
       seen.push(await focused());
     }
-    const wanted = ['search', 'place', 's2', 'text', 'w', 'append', 'self-check-start'];
-    const places = wanted.map((id) => seen.indexOf(id));
+    const expected = ['search', 'place', 's2', 'text', 'w', 'append', 'self-check-start'];
+    const positions = expected.map((id) => seen.indexOf(id));
     assert.deepEqual(
-      places,
-      places.toSorted((a, b) => a - b),
+      positions,
+      positions.toSorted((a, b) => a - b),
       `${seen}`,
     );
-    assert.ok(!places.includes(-1), `${seen}`);
+    assert.ok(!positions.includes(-1), `${seen}`);
     await page.locator('th[data-node="s2"] button').focus();
     await page.keyboard.press('Enter');
     await page.locator('#delayMs-s2:enabled').focus();
@@ -123,7 +123,7 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
     assert.equal(await focused(), 'text');
   });
 
-  itSees('prompt for a required token, validate it and reuse it', async (t) => {
+  browserTest('prompt for a required token, validate it and reuse it', async (t) => {
     const environment = { API_TOKEN: 'a-secret', FAULT_INJECTION: true };
     const { master, s1 } = await startCluster(t, {
       master: environment,
@@ -131,26 +131,26 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
     });
     const page = await open(t, master, { mode: 'ok', tolerated: /401/ });
     assert.deepEqual([...new Set(page.asked)], ['GET /', 'GET /health']);
-    const give = (token: string) => page.enter('#token', token);
+    const enterToken = (token: string) => page.enter('#token', token);
     await page.submit('with a token');
     await page.getByText('Nothing was appended. The node requires a token').waitFor();
     // This token cannot be sent in a header.
-    await give('falsch→');
+    await enterToken('falsch→');
     await page.getByText('A token may contain only printable ASCII characters').waitFor();
     // No other request uses the token while it is being validated.
-    const tried = new Promise<Route>((resolve) => page.route('**/messages?limit=1', resolve));
-    await give('a-wrong-one');
-    const trial = await tried;
+    const intercepted = new Promise<Route>((resolve) => page.route('**/messages?limit=1', resolve));
+    await enterToken('a-wrong-one');
+    const validation = await intercepted;
     await s1.stop();
-    await page.untilHead('s1', 'Unhealthy');
-    await trial.continue();
+    await page.untilHeader('s1', 'Unhealthy');
+    await validation.continue();
     await page.unroute('**/messages?limit=1');
     await page.getByText('Invalid token.').waitFor();
-    await give('a-secret');
+    await enterToken('a-secret');
     await page.locator('#token-form').waitFor({ state: 'hidden' });
     assert.equal(await page.inputValue('#text'), 'with a token');
     await page.compose('with a token', 'majority', 'acked');
-    await appended(master, { message: 'x', w: 2 }, { authorization: 'Bearer a-secret' });
+    await mustAppend(master, { message: 'x', w: 2 }, { authorization: 'Bearer a-secret' });
     await page.row('x').waitFor();
     await page.openNode('s2');
     await page.locator('#delayMs-s2:enabled').waitFor();

@@ -4,7 +4,7 @@ import axe from 'axe-core';
 import type { Page } from 'playwright-core';
 
 const TAGS = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'best-practice'];
-const LOOKS = [
+const APPEARANCES = [
   { colorScheme: 'light', width: 1280 },
   { colorScheme: 'dark', width: 360 },
 ] as const;
@@ -15,8 +15,8 @@ const BRIGHTNESS = 'Number(/\\d+/.exec(getComputedStyle(document.body).backgroun
  * Asserts that the current view has no axe violations and no horizontal overflow, in light mode on
  * a desktop and dark mode on a phone.
  */
-export async function suitsReaders(page: Page, state?: string): Promise<void> {
-  for (const { colorScheme, width } of LOOKS) {
+export async function assertAccessible(page: Page, state?: string): Promise<void> {
+  for (const { colorScheme, width } of APPEARANCES) {
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize({ width, height: 740 });
     const what = `${colorScheme} ${state}`;

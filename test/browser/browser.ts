@@ -13,7 +13,7 @@ import {
   type Request,
 } from 'playwright-core';
 import { atEnd } from '../support/at-end.ts';
-import { answersOf } from '../support/described.ts';
+import { responseValidator } from '../support/described.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { logPage } from './page.ts';
 
@@ -25,7 +25,7 @@ const CHROMIUM = process.env.CHROMIUM ?? INSTALLED.find(existsSync) ?? '/usr/bin
 export const skip = existsSync(CHROMIUM) ? false : `no browser installed: ${CHROMIUM} is missing`;
 
 /** The header that marks a response as mocked by a test. */
-export const PLAYED = 'x-played';
+export const MOCKED = 'x-played';
 
 /** The functions that close each test's pages. */
 const closers = new WeakMap<TestContext, (() => Promise<void>)[]>();
@@ -34,7 +34,7 @@ const closers = new WeakMap<TestContext, (() => Promise<void>)[]>();
  * Defines a test whose pages are closed before its nodes stop. Hooks run in registration order, and
  * a page that outlived its master would log errors.
  */
-export function itSees(name: string, body: (t: TestContext) => Promise<void>): void {
+export function browserTest(name: string, body: (t: TestContext) => Promise<void>): void {
   it(name, async (t) => {
     closers.set(t, []);
     try {
@@ -66,14 +66,14 @@ atEnd(quit);
  * web UI retries; or the master stalled on a busy machine, and the web UI probed a node that joined
  * after loading, which its CSP blocks.
  */
-const NOT_OURS = /ERR_NETWORK_CHANGED|\/health.{1,40}violates/;
+const IGNORED_ERRORS = /ERR_NETWORK_CHANGED|\/health.{1,40}violates/;
 
 interface OpenOptions extends BrowserContextOptions {
   readonly tolerated?: RegExp;
   /** Wait until the web UI shows this mode. */
   readonly mode?: string;
   /** Open a new tab in the browser context of this page. */
-  readonly beside?: Page | undefined;
+  readonly sameBrowserAs?: Page | undefined;
 }
 
 /**
@@ -86,60 +86,63 @@ export async function open(
   node: { readonly url: string },
   options: OpenOptions = {},
 ) {
-  const { tolerated, mode, beside, ...contextOptions } = options;
+  const { tolerated, mode, sameBrowserAs, ...contextOptions } = options;
   const context =
-    beside?.context() ??
+    sameBrowserAs?.context() ??
     (await (await launch()).newContext({ locale: 'en-GB', ...contextOptions }));
   context.setDefaultTimeout(DEADLINE_MS);
   const page = logPage(await context.newPage());
-  const complaints: string[] = [];
-  const asked: string[] = [];
+  const errors: string[] = [];
+  const requests: string[] = [];
   const hosts = new Set<string>();
   page.on('console', (message) => {
     if (message.type() !== 'error' && message.type() !== 'warning') return;
-    complaints.push(`${message.text()} (${message.location().url})`);
+    errors.push(`${message.text()} (${message.location().url})`);
   });
-  page.on('pageerror', (error) => complaints.push(String(error)));
+  page.on('pageerror', (error) => errors.push(String(error)));
   page.on('request', (request) => {
     const { protocol, hostname, pathname } = new URL(request.url());
     if (protocol !== 'data:') hosts.add(hostname);
-    asked.push(`${request.method()} ${pathname}`);
+    requests.push(`${request.method()} ${pathname}`);
   });
-  const held: Promise<void>[] = [];
+  const checks: Promise<void>[] = [];
   page.on('requestfinished', (request) => {
-    held.push(hold(request).catch((error) => void complaints.push(String(error))));
+    checks.push(checkAgainstOpenApi(request).catch((error) => void errors.push(String(error))));
   });
   closers.get(t)?.push(async () => {
-    await Promise.all(held);
+    await Promise.all(checks);
     await context.close();
-    const serious = complaints.filter(
-      (text) => !NOT_OURS.test(text) && tolerated?.test(text) !== true,
+    const unexpected = errors.filter(
+      (text) => !IGNORED_ERRORS.test(text) && tolerated?.test(text) !== true,
     );
-    assert.deepEqual(serious, [], 'the page logged errors');
+    assert.deepEqual(unexpected, [], 'the page logged errors');
     assert.deepEqual([...hosts], [new URL(node.url).hostname], 'a request left the cluster');
   });
   await page.goto(node.url);
   if (mode !== undefined) await page.untilMode(mode);
-  return Object.assign(page, { complaints, asked });
+  return Object.assign(page, { complaints: errors, asked: requests });
 }
 
 /**
  * Checks a finished response against the OpenAPI description. Event streams never finish and are
  * not checked.
  */
-async function hold(request: Request): Promise<void> {
+async function checkAgainstOpenApi(request: Request): Promise<void> {
   const { protocol, port, pathname, search } = new URL(request.url());
   if (protocol === 'data:') return;
-  const holdAnswer = answersOf(Number(port));
+  const checkResponse = responseValidator(Number(port));
   // Responses are unavailable once the page has navigated away or closed.
-  const answer = await answerTo(request).catch(() => null);
-  if (answer === null) return;
-  const { status, headers, body } = answer;
-  if (headers.some(([name]) => name === PLAYED)) return;
-  holdAnswer({ method: request.method(), target: `${pathname}${search}`, status, headers }, body);
+  const response = await responseOf(request).catch(() => null);
+  if (response === null) return;
+  const { status, headers, body } = response;
+  if (headers.some(([name]) => name === MOCKED)) return;
+  checkResponse(
+    { method: request.method(), target: `${pathname}${search}`, status, headers },
+    body,
+  );
 }
 
-async function answerTo(request: Request) {
+async function responseOf(request: Request) {
   const response = await request.response();
   if (response === null) return null;
   // For a 304, `allHeaders` returns only a few headers; the rest come from the cached response.

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { startCluster } from '../support/cluster.ts';
 import { waitFor } from '../support/wait.ts';
-import { itSees, open, skip } from './browser.ts';
+import { browserTest, open, skip } from './browser.ts';
 import { startByPath } from './proxy.ts';
 
 /** The web app's script. It deletes `randomUUID`, which is unavailable without HTTPS. */
@@ -42,7 +42,7 @@ describe('the client in a browser', () => {
   });
 
   describe('behind a proxy', { skip }, () => {
-    itSees('appends, reads, tails, and warns about an unreachable node', async (t) => {
+    browserTest('appends, reads, tails, and warns about an unreachable node', async (t) => {
       const { master, s1 } = await startCluster(t);
       const html = `<!doctype html><link rel="icon" href="data:,"><script type="module">${await bundled()}</script>`;
       const { url } = await startByPath(t, { master, s1 }, html);

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { describe } from 'node:test';
 import type { Route } from 'playwright-core';
-import { appended, messages } from '../support/client.ts';
+import { messages, mustAppend } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { itSees, open, skip } from './browser.ts';
+import { browserTest, open, skip } from './browser.ts';
 
 const LONG = 'long '.repeat(5000);
 
@@ -17,7 +17,7 @@ async function inShell(command: string): Promise<string> {
 }
 
 describe('the append form', { skip }, () => {
-  itSees(
+  browserTest(
     'accepts any message, shows an equivalent curl command, and retries idempotently',
     async (t) => {
       const { master } = await startCluster(t, { master: { DEFAULT_W: 2 } });
@@ -27,11 +27,11 @@ describe('the append form', { skip }, () => {
       assert.deepEqual(options, ['w=3 all nodes', 'w=2 majority', 'w=1 master only']);
       assert.equal(await page.inputValue('#w'), 'majority');
 
-      const wanted: string[] = [];
+      const expected: string[] = [];
       const appended = async (text: string) => {
-        wanted.push(text);
-        await waitFor(`message ${wanted.length}`, async () => {
-          return (await messages(master)).length === wanted.length;
+        expected.push(text);
+        await waitFor(`message ${expected.length}`, async () => {
+          return (await messages(master)).length === expected.length;
         });
         assert.equal(await page.inputValue('#text'), '');
       };
@@ -57,8 +57,8 @@ describe('the append form', { skip }, () => {
       await page.button('Copy the command').first().click();
       const command = (await page.evaluate('navigator.clipboard.readText()')) as string;
       assert.match(await inShell(command), /"acked":\["master","s1","s2"\]/);
-      wanted.push(`it's "$HOME"\n\\`);
-      assert.deepEqual(await messages(master), wanted);
+      expected.push(`it's "$HOME"\n\\`);
+      assert.deepEqual(await messages(master), expected);
 
       // An append without a response can be retried, and is stored once.
       const lose = async (text: string, act: (route: Route) => Promise<unknown>) => {
@@ -76,18 +76,18 @@ describe('the append form', { skip }, () => {
       await kept.getByText('was already in the log; not appended twice').waitFor();
       const lost = await lose('request lost', (route) => route.abort());
       await lost.getByText('was not in the log; appended now').waitFor();
-      assert.deepEqual(await messages(master), [...wanted, 'response lost', 'request lost']);
+      assert.deepEqual(await messages(master), [...expected, 'response lost', 'request lost']);
     },
   );
 
-  itSees(
+  browserTest(
     'rejects a conditional append after another write, then expects the new length',
     async (t) => {
       const { master } = await startCluster(t, { count: 1 });
       const page = await open(t, master, { mode: 'ok', tolerated: /412/ });
       await page.click('#more-open');
       await page.check('#expected');
-      await appended(master, { message: 'theirs' });
+      await mustAppend(master, { message: 'theirs' });
       await page.getByText('Only if the log still has 0 messages').waitFor();
       await page.submit('mine');
       await page.getByText('another length: the length of the log is 1').waitFor();

@@ -1,17 +1,17 @@
 /** A native `EventSource` on the log, while its node is killed and restarts empty. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { appended, health, put } from '../support/client.ts';
+import { health, mustAppend, put } from '../support/client.ts';
 import { startCluster, startSecondary } from '../support/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
-import { itSees, open, skip } from './browser.ts';
+import { browserTest, open, skip } from './browser.ts';
 
 /** Values of `EventSource.readyState`. A closed source never reconnects. */
 const [CONNECTING, OPEN] = [0, 1];
 
 describe("a browser's EventSource", { skip }, () => {
-  itSees(
+  browserTest(
     'resumes on a restarted, empty secondary once it catches up, without gaps or duplicates',
     async (t) => {
       const { master, s1 } = await startCluster(t);
@@ -36,19 +36,19 @@ describe("a browser's EventSource", { skip }, () => {
         assert.deepEqual(await seen(), expected);
       };
 
-      for (const seq of range(1, 20)) await appended(master, { message: `m${seq}` });
+      for (const seq of range(1, 20)) await mustAppend(master, { message: `m${seq}` });
       await until(20);
       await s1.stop('SIGKILL');
       await untilState(CONNECTING);
-      const late = { FAULT_INJECTION: true, FAULT_DELAY_MS: 600_000 };
-      const again = await startSecondary(t, { NODE_ID: 's1', PORT: s1.port, ...late });
+      const delayed = { FAULT_INJECTION: true, FAULT_DELAY_MS: 600_000 };
+      const restarted = await startSecondary(t, { NODE_ID: 's1', PORT: s1.port, ...delayed });
       await untilState(OPEN);
-      await appended(master, { messages: range(21, 30).map((seq) => `m${seq}`), w: 2 });
+      await mustAppend(master, { messages: range(21, 30).map((seq) => `m${seq}`), w: 2 });
       await until(20);
-      assert.equal((await health(again)).length, 0);
-      await put(`${again.url}/faults`, { delayMs: 50 });
+      assert.equal((await health(restarted)).length, 0);
+      await put(`${restarted.url}/faults`, { delayMs: 50 });
       await until(30);
-      await appended(master, { message: 'm31', w: 3 });
+      await mustAppend(master, { message: 'm31', w: 3 });
       await until(31);
     },
   );

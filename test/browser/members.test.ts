@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
-import { appended, health, request } from '../support/client.ts';
+import { health, mustAppend, request } from '../support/client.ts';
 import { type Member, startMembers } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
-import { itSees, open, skip } from './browser.ts';
+import { browserTest, open, skip } from './browser.ts';
 import type { LogPage } from './page.ts';
 
 /** Requests fail while a node is down. */
@@ -18,7 +18,7 @@ const EVERYWHERE = ['visible', 'visible', 'visible'];
  * A browser slows a small machine down, and slow nodes must not be treated as down. A killed node
  * is detected much sooner, by its refused connections.
  */
-const PATIENT = { ELECTION_TIMEOUT_MS: 10_000, HEARTBEAT_TIMEOUT_MS: 5000 };
+const LONG_TIMEOUTS = { ELECTION_TIMEOUT_MS: 10_000, HEARTBEAT_TIMEOUT_MS: 5000 };
 
 /** Waits until the web UI marks this node, and no other, as the master. */
 async function untilMaster(page: LogPage, id: string): Promise<void> {
@@ -27,15 +27,15 @@ async function untilMaster(page: LogPage, id: string): Promise<void> {
 }
 
 async function cluster(t: TestContext, environment = {}) {
-  const members = await startMembers(t, 3, { ...PATIENT, ...environment });
-  const master = await members.whole();
+  const members = await startMembers(t, 3, { ...LONG_TIMEOUTS, ...environment });
+  const master = await members.waitUntilHealthy();
   const [one, two] = members.others(master) as [Member, Member];
-  await appended(master, { messages: ['m1', 'm2'], w: 'all' });
+  await mustAppend(master, { messages: ['m1', 'm2'], w: 'all' });
   return { members, master, one, two };
 }
 
 describe('the web UI with elections', { skip, concurrency: 2 }, () => {
-  itSees('shows an automatic failover and switches to the new master', async (t) => {
+  browserTest('shows an automatic failover and switches to the new master', async (t) => {
     const { members, master, one } = await cluster(t);
     const pages = await Promise.all([master, one].map((member) => open(t, member, TOLERATED)));
     // A secondary's web UI shows the same as the master's.
@@ -46,13 +46,13 @@ describe('the web UI with elections', { skip, concurrency: 2 }, () => {
     }
     await master.kill();
     const next = await members.master();
-    const said = new RegExp(`Failover from ${master.id} to ${next.id} after .* without a master`);
+    const notice = new RegExp(`Failover from ${master.id} to ${next.id} after .* without a master`);
     for (const page of pages) {
       await page.untilMode('degraded');
       await untilMaster(page, next.id);
-      await page.untilHead(master.id, /Unhealthy.*was in sync/);
-      await page.untilSaid(said);
-      await page.until('#history', said);
+      await page.untilHeader(master.id, /Unhealthy.*was in sync/);
+      await page.untilStatus(notice);
+      await page.until('#history', notice);
     }
     const [page] = pages as [(typeof pages)[0]];
     await page.compose('by the new master', 'majority', 'acked');
@@ -65,18 +65,18 @@ describe('the web UI with elections', { skip, concurrency: 2 }, () => {
     await untilMaster(page, next.id);
   });
 
-  itSees('transfers leadership with a button and switches to the new master', async (t) => {
+  browserTest('transfers leadership with a button and switches to the new master', async (t) => {
     const { master, one } = await cluster(t);
     const page = await open(t, master, { mode: 'ok' });
     const panel = await page.openNode(one.id);
     await panel.getByRole('button', { name: 'Transfer leadership' }).click();
     await untilMaster(page, one.id);
-    await page.untilSaid(`Failover from ${master.id} to ${one.id}`);
+    await page.untilStatus(`Failover from ${master.id} to ${one.id}`);
     await page.untilMode('ok');
     await page.compose('after the handover', 'all', 'acked');
   });
 
-  itSees(
+  browserTest(
     'shows curl commands instead of using CLUSTER_TOKEN, and marks uncommitted messages',
     async (t) => {
       const { members, master, one, two } = await cluster(t, { CLUSTER_TOKEN: 'a-token-of-nodes' });
@@ -95,11 +95,11 @@ describe('the web UI with elections', { skip, concurrency: 2 }, () => {
           return body.delayMs === 10_000;
         });
       }
-      await appended(master, { message: 'm3', w: 1 });
+      await mustAppend(master, { message: 'm3', w: 1 });
       const states = members.list.map((member) => (member === master ? 'uncommitted' : 'buffered'));
       await page.untilStates('m3', ...states);
       await page.untilStates('m2', ...EVERYWHERE);
-      await page.untilSaid('2 committed');
+      await page.untilStatus('2 committed');
     },
   );
 });

@@ -4,8 +4,8 @@ import type { Page } from 'playwright-core';
 export type LogPage = ReturnType<typeof logPage>;
 
 export function logPage(page: Page) {
-  const until = (place: string, hasText: string | RegExp = '') =>
-    page.locator(place, { hasText }).last().waitFor();
+  const until = (selector: string, hasText: string | RegExp = '') =>
+    page.locator(selector, { hasText }).last().waitFor();
   /** Waits for an append from this tab, in the given state if there is one. */
   const untilAppend = (text: string, state?: string) =>
     until(state === undefined ? '#log [data-state]' : `#log [data-state="${state}"]`, text);
@@ -21,12 +21,14 @@ export function logPage(page: Page) {
     submit,
     untilMode: (mode: string) => until(`#mode[data-mode="${mode}"]`),
     /** Waits until the cluster status contains this text. */
-    untilSaid: (words: string | RegExp) => until('#mode', words),
+    untilStatus: (text: string | RegExp) => until('#mode', text),
     /** Waits until a node's column header contains this text. */
-    untilHead: (id: string, words: string | RegExp) => until(`th[data-node="${id}"]`, words),
+    untilHeader: (id: string, text: string | RegExp) => until(`th[data-node="${id}"]`, text),
     /** Waits until a message has these states on the nodes, in column order. */
     untilStates(text: string, ...states: string[]) {
-      const shown = states.map((one, i) => `:has(td:nth-child(${i + 4}) [data-shown="${one}"])`);
+      const shown = states.map(
+        (state, i) => `:has(td:nth-child(${i + 4}) [data-shown="${state}"])`,
+      );
       return until(`#rows tr${shown.join('')}`, text);
     },
     row: (hasText: string | RegExp) => page.locator('#rows tr:not(.space)', { hasText }),

@@ -1,13 +1,13 @@
 /** The web UI behind a reverse proxy that adds a path prefix. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { appended } from '../support/client.ts';
+import { mustAppend } from '../support/client.ts';
 import { startCluster } from '../support/cluster.ts';
-import { itSees, open, skip } from './browser.ts';
+import { browserTest, open, skip } from './browser.ts';
 import { startByPath } from './proxy.ts';
 
 describe('the web UI behind a proxy', { skip }, () => {
-  itSees(
+  browserTest(
     "keeps its path prefix, also with another node's web UI open in a second tab",
     async (t) => {
       const { master, s1 } = await startCluster(t);
@@ -20,10 +20,10 @@ describe('the web UI behind a proxy', { skip }, () => {
         new RegExp(`curl ${url}/master/messages`),
       );
 
-      const beside = await open(t, { url: `${url}/s1/` }, { beside: page });
-      await beside.untilStates('behind a proxy', 'visible');
-      await appended(master, { message: 'more', w: 'all' });
-      await beside.untilStates('more', 'visible');
+      const otherTab = await open(t, { url: `${url}/s1/` }, { sameBrowserAs: page });
+      await otherTab.untilStates('behind a proxy', 'visible');
+      await mustAppend(master, { message: 'more', w: 'all' });
+      await otherTab.untilStates('more', 'visible');
       await page.untilStates('more', 'visible', 'visible', 'visible');
     },
   );

@@ -4,34 +4,39 @@
  */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { appended } from '../support/client.ts';
+import { mustAppend } from '../support/client.ts';
 import { startCluster, startSecondary } from '../support/local.ts';
-import { suitsReaders } from './axe.ts';
-import { itSees, open, skip } from './browser.ts';
+import { assertAccessible } from './axe.ts';
+import { browserTest, open, skip } from './browser.ts';
 
-const AWAY = { tolerated: /ERR_|Failed to load|Content Security Policy/ };
+const NODE_DOWN = { tolerated: /ERR_|Failed to load|Content Security Policy/ };
 
 describe('the web UI of a secondary', { skip, concurrency: 2 }, () => {
-  itSees("shows the local log if the master's URL is unknown", async (t) => {
+  browserTest("shows the local log if the master's URL is unknown", async (t) => {
     const { master, s1 } = await startCluster(t);
-    await appended(master, { messages: ['a', 'b'] });
-    const page = await open(t, s1, { mode: 'secondary', ...AWAY, hasTouch: true, bypassCSP: true });
-    await page.untilSaid('Node s1 is a secondary');
-    await appended(master, { message: '<b>live</b>' });
+    await mustAppend(master, { messages: ['a', 'b'] });
+    const page = await open(t, s1, {
+      mode: 'secondary',
+      ...NODE_DOWN,
+      hasTouch: true,
+      bypassCSP: true,
+    });
+    await page.untilStatus('Node s1 is a secondary');
+    await mustAppend(master, { message: '<b>live</b>' });
     await page.untilStates('<b>live</b>', 'visible');
     assert.equal(await page.isDisabled('#append'), true);
-    await suitsReaders(page);
+    await assertAccessible(page);
     await s1.stop('SIGKILL');
     await page.untilMode('no-contact');
-    await page.untilHead('s1', /Unhealthy.*was in sync/);
+    await page.untilHeader('s1', /Unhealthy.*was in sync/);
     await page.untilStates('<b>live</b>', 'stale');
   });
 
-  itSees('reports that no master has replicated to it, and prompts for a token', async (t) => {
+  browserTest('reports that no master has replicated to it, and prompts for a token', async (t) => {
     const alone = await startSecondary(t, { NODE_ID: 's9', API_TOKEN: 'a-secret' });
     const page = await open(t, alone);
     await page.untilMode('no-master');
-    await page.untilSaid(/s9 is waiting for a master.*No master has replicated to it yet/s);
+    await page.untilStatus(/s9 is waiting for a master.*No master has replicated to it yet/s);
     await page.getByLabel('API token').fill('a-secret');
     await page.button('Use token').click();
     await page.getByText('The log is not available yet.').waitFor();

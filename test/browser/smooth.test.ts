@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { appended } from '../support/client.ts';
+import { mustAppend } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { itSees, open, skip } from './browser.ts';
+import { browserTest, open, skip } from './browser.ts';
 
 const MESSAGES = 10_000;
 /** The most DOM elements that a hundredfold increase in messages may add. */
@@ -22,19 +22,19 @@ const COUNT_FRAMES = `{
 }`;
 
 describe('the web UI under a load of 10,000 messages', { skip }, () => {
-  itSees('keeps rendering frames and does not grow the DOM', async (t) => {
+  browserTest('keeps rendering frames and does not grow the DOM', async (t) => {
     const { master } = await startCluster(t, { master: { FAULT_INJECTION: true } });
     const page = await open(t, master, { mode: 'ok' });
     await page.evaluate(COUNT_FRAMES);
     const frames = async () => Number(await page.evaluate('drawn'));
     const batch = Array.from({ length: 100 }, (_, i) => `message ${i}`);
-    await appended(master, { messages: batch });
+    await mustAppend(master, { messages: batch });
     const everywhere = ['visible', 'visible', 'visible'];
     await page.untilStates('100', ...everywhere);
     const few = Number(await page.evaluate(ELEMENTS));
     const atFirst = await frames();
     for (let sent = batch.length; sent < MESSAGES; sent += batch.length) {
-      await appended(master, { messages: batch, w: 1 });
+      await mustAppend(master, { messages: batch, w: 1 });
     }
     await page.untilStates('10,000', ...everywhere);
     await page.fill('#text', 'burst');

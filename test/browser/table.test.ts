@@ -1,18 +1,18 @@
 /** The message table: following the tail, navigation and search. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { appended } from '../support/client.ts';
+import { mustAppend } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
-import { itSees, open, skip } from './browser.ts';
+import { browserTest, open, skip } from './browser.ts';
 
 /** More messages than a search reads in one request. */
 const LENGTH = 12_000;
 const LONG = `${'x'.repeat(99_991)} and more`;
 
 describe('the message table', { skip, concurrency: 2 }, () => {
-  itSees('follows the tail, jumps to a seq or time, and searches the whole log', async (t) => {
+  browserTest('follows the tail, jumps to a seq or time, and searches the whole log', async (t) => {
     const { master } = await startCluster(t);
     const texts = range(1, LENGTH).map((seq) =>
       seq % 5000 === 700
@@ -20,11 +20,11 @@ describe('the message table', { skip, concurrency: 2 }, () => {
         : `m${seq}.`,
     );
     for (const at of [0, LENGTH / 2]) {
-      await appended(master, { messages: texts.slice(at, at + LENGTH / 2) });
+      await mustAppend(master, { messages: texts.slice(at, at + LENGTH / 2) });
     }
     const page = await open(t, master, { tolerated: /400/ });
     await page.row('m12000.').waitFor();
-    await appended(master, { message: 'live' });
+    await mustAppend(master, { message: 'live' });
     await page.row('live').waitFor();
 
     const go = (place: string) => page.enter('#place', place);
@@ -32,7 +32,7 @@ describe('the message table', { skip, concurrency: 2 }, () => {
     await page.row('m4000.').waitFor();
     assert.equal(await page.row('live').count(), 0);
     // New messages do not move the rows in view.
-    await appended(master, { message: 'later' });
+    await mustAppend(master, { message: 'later' });
     await page.button('Jump to latest, 12,002').waitFor();
     await page.row('m4000.').waitFor();
     await go('1m');
@@ -71,33 +71,36 @@ describe('the message table', { skip, concurrency: 2 }, () => {
     await page.row('later').waitFor();
   });
 
-  itSees('renders messages as plain text, and opens the full message on request', async (t) => {
-    const { master } = await startCluster(t);
-    const html = '<img src=x onerror="document.title=1"> & "quotes"';
-    await appended(master, { messages: ['', html, '{"order":17,"paid":true}', 'שלום', LONG] });
-    const permissions = ['clipboard-read', 'clipboard-write'];
-    const page = await open(t, master, { mode: 'ok', permissions });
-    await page.row('empty').waitFor();
-    await page.row(html).waitFor();
-    assert.equal(await page.locator('main img').count(), 0);
-    const whole = page.locator('#panel pre');
-    await page.row('"paid"').click();
-    await waitFor('the JSON to be indented', async () => {
-      return (await whole.textContent()) === '{\n  "order": 17,\n  "paid": true\n}';
-    });
-    // With the keyboard: move up and down from the last row, open it, and return the focus on
-    // close.
-    await page.locator('#rows button[tabindex="0"]').focus();
-    await page.keyboard.press('ArrowUp');
-    await page.keyboard.press('ArrowDown');
-    await page.keyboard.press('Enter');
-    await whole.filter({ hasText: 'and more' }).waitFor();
-    await page.getByText('100,000 characters').waitFor();
-    await page.button('Copy message 5').click();
-    await page.getByText('Copied', { exact: true }).waitFor();
-    assert.equal(await page.evaluate('navigator.clipboard.readText()'), LONG);
-    await page.keyboard.press('Escape');
-    await page.locator('#panel').waitFor({ state: 'hidden' });
-    assert.match(String(await page.evaluate('document.activeElement.textContent')), /^xxx/);
-  });
+  browserTest(
+    'renders messages as plain text, and opens the full message on request',
+    async (t) => {
+      const { master } = await startCluster(t);
+      const html = '<img src=x onerror="document.title=1"> & "quotes"';
+      await mustAppend(master, { messages: ['', html, '{"order":17,"paid":true}', 'שלום', LONG] });
+      const permissions = ['clipboard-read', 'clipboard-write'];
+      const page = await open(t, master, { mode: 'ok', permissions });
+      await page.row('empty').waitFor();
+      await page.row(html).waitFor();
+      assert.equal(await page.locator('main img').count(), 0);
+      const whole = page.locator('#panel pre');
+      await page.row('"paid"').click();
+      await waitFor('the JSON to be indented', async () => {
+        return (await whole.textContent()) === '{\n  "order": 17,\n  "paid": true\n}';
+      });
+      // With the keyboard: move up and down from the last row, open it, and return the focus on
+      // close.
+      await page.locator('#rows button[tabindex="0"]').focus();
+      await page.keyboard.press('ArrowUp');
+      await page.keyboard.press('ArrowDown');
+      await page.keyboard.press('Enter');
+      await whole.filter({ hasText: 'and more' }).waitFor();
+      await page.getByText('100,000 characters').waitFor();
+      await page.button('Copy message 5').click();
+      await page.getByText('Copied', { exact: true }).waitFor();
+      assert.equal(await page.evaluate('navigator.clipboard.readText()'), LONG);
+      await page.keyboard.press('Escape');
+      await page.locator('#panel').waitFor({ state: 'hidden' });
+      assert.match(String(await page.evaluate('document.activeElement.textContent')), /^xxx/);
+    },
+  );
 });

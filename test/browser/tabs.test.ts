@@ -1,16 +1,16 @@
 /** Many tabs in one browser, which allows only six connections per node. */
 import { describe, type TestContext } from 'node:test';
 import type { Request } from 'playwright-core';
-import { appended } from '../support/client.ts';
+import { mustAppend } from '../support/client.ts';
 import { startCluster, startDegraded, startSecondary } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { itSees, open, skip } from './browser.ts';
+import { browserTest, open, skip } from './browser.ts';
 import type { LogPage } from './page.ts';
 
 /** Opens more tabs than the browser has connections per node. */
 async function openTabs(t: TestContext, node: { url: string }, tolerated = /^$/) {
   const pages: LogPage[] = [];
-  while (pages.length < 7) pages.push(await open(t, node, { beside: pages[0], tolerated }));
+  while (pages.length < 7) pages.push(await open(t, node, { sameBrowserAs: pages[0], tolerated }));
   return pages as [LogPage, ...LogPage[]];
 }
 
@@ -21,7 +21,7 @@ async function setState(page: LogPage, state: 'frozen' | 'active'): Promise<void
 }
 
 describe('seven tabs of the web UI', { skip }, () => {
-  itSees(
+  browserTest(
     'all append and stay live, also after the streaming tab is closed or frozen',
     async (t) => {
       const { master, startSecond } = await startDegraded(t);
@@ -29,17 +29,17 @@ describe('seven tabs of the web UI', { skip }, () => {
       // Each tab has a waiting append, and a further append still succeeds.
       for (const page of pages) await page.compose('waiting', 'all', 'waiting');
       await pages[0].compose('passes', 'majority', 'acked');
-      for (const page of pages) await page.untilSaid('8 messages');
+      for (const page of pages) await page.untilStatus('8 messages');
 
       await (pages.pop() as LogPage).close();
-      await appended(master, { message: 'after a tab was closed', w: 2 });
-      for (const page of pages) await page.untilSaid('9 messages');
+      await mustAppend(master, { message: 'after a tab was closed', w: 2 });
+      for (const page of pages) await page.untilStatus('9 messages');
       const frozen = pages.pop() as LogPage;
       await setState(frozen, 'frozen');
-      await appended(master, { message: 'after a tab was frozen', w: 2 });
-      for (const page of pages) await page.untilSaid('10 messages');
+      await mustAppend(master, { message: 'after a tab was frozen', w: 2 });
+      for (const page of pages) await page.untilStatus('10 messages');
       await setState(frozen, 'active');
-      await frozen.untilSaid('10 messages');
+      await frozen.untilStatus('10 messages');
 
       await startSecond();
       for (const page of pages)
@@ -47,7 +47,7 @@ describe('seven tabs of the web UI', { skip }, () => {
     },
   );
 
-  itSees(
+  browserTest(
     'keep one health stream, in the visible tab, and close it when that tab freezes',
     async (t) => {
       const pages = await openTabs(t, (await startCluster(t)).master);
@@ -68,10 +68,10 @@ describe('seven tabs of the web UI', { skip }, () => {
     },
   );
 
-  itSees('all stay live on a secondary, and detect its failure and restart', async (t) => {
+  browserTest('all stay live on a secondary, and detect its failure and restart', async (t) => {
     const { master, s1 } = await startDegraded(t);
     const pages = await openTabs(t, s1, /ERR_/);
-    await appended(master, { message: 'for all', w: 2 });
+    await mustAppend(master, { message: 'for all', w: 2 });
     for (const page of pages) await page.until('#rows', 'for all');
     await s1.stop('SIGKILL');
     for (const page of pages) await page.untilMode('no-contact');
@@ -79,13 +79,13 @@ describe('seven tabs of the web UI', { skip }, () => {
     for (const page of pages) await page.untilMode('secondary');
   });
 
-  itSees('fall back to polling without BroadcastChannel', async (t) => {
+  browserTest('fall back to polling without BroadcastChannel', async (t) => {
     const { master } = await startDegraded(t);
     const page = await open(t, master);
     await page.addInitScript('delete globalThis.BroadcastChannel');
     await page.reload();
     await page.untilMode('degraded');
-    await appended(master, { message: 'a', w: 2 });
-    await page.untilSaid('1 message');
+    await mustAppend(master, { message: 'a', w: 2 });
+    await page.untilStatus('1 message');
   });
 });

@@ -3,18 +3,18 @@ import { describe } from 'node:test';
 import { messages, request } from '../support/client.ts';
 import { startCluster, startSecondary } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { itSees, open, skip } from './browser.ts';
+import { browserTest, open, skip } from './browser.ts';
 
 const TEXTS = ['Msg1', 'Msg2', 'Msg3', 'Msg4'];
-const TOUR_MS = 40_000;
+const SELF_CHECK_MS = 40_000;
 /**
  * A browser slows a small machine down. If slow nodes became Suspected, appends would be rejected.
  */
-const CALM = { HEARTBEAT_TIMEOUT_MS: 5000 };
-const WITH_FAULTS = { master: { FAULT_INJECTION: true, ...CALM } };
+const LONG_TIMEOUTS = { HEARTBEAT_TIMEOUT_MS: 5000 };
+const WITH_FAULTS = { master: { FAULT_INJECTION: true, ...LONG_TIMEOUTS } };
 
 describe('the self-check in the web UI', { skip, concurrency: 3 }, () => {
-  itSees('passes all 9 steps on one screen and restores the faults', async (t) => {
+  browserTest('passes all 9 steps on one screen and restores the faults', async (t) => {
     const { master, s2 } = await startCluster(t, WITH_FAULTS);
     const faults = `${master.url}/secondaries/s2/faults`;
     const page = await open(t, master, { mode: 'ok', viewport: { width: 1280, height: 800 } });
@@ -26,34 +26,34 @@ describe('the self-check in the web UI', { skip, concurrency: 3 }, () => {
       return top >= 0 && bottom <= innerHeight;
     })`;
     assert.equal(await page.evaluate(isSeen), true, 'everything fits on the screen');
-    await page.getByText('Passed: all 9 steps.').waitFor({ timeout: TOUR_MS });
+    await page.getByText('Passed: all 9 steps.').waitFor({ timeout: SELF_CHECK_MS });
     assert.equal(await page.locator('.step[data-state="passed"]').count(), 9);
     assert.deepEqual(await messages(s2), TEXTS);
     assert.equal((await request(faults)).body.delayMs, 0);
   });
 
-  itSees('restores the faults when cancelled or when the tab is closed', async (t) => {
+  browserTest('restores the faults when cancelled or when the tab is closed', async (t) => {
     const { master } = await startCluster(t, WITH_FAULTS);
     const faults = `${master.url}/secondaries/s2/faults`;
-    const isLate = async () => (await request(faults)).body.delayMs > 0;
+    const isDelayed = async () => (await request(faults)).body.delayMs > 0;
     const page = await open(t, master, { mode: 'ok' });
     const focused = () => page.evaluate('document.activeElement.id');
     await page.focus('#self-check-start');
     await page.keyboard.press('Enter');
-    await waitFor('s2 to be delayed', isLate);
+    await waitFor('s2 to be delayed', isDelayed);
     assert.equal(await focused(), 'self-check-stop');
     await page.keyboard.press('Escape');
     await page.getByText('Cancelled.').waitFor();
     await waitFor('the focus to return', async () => (await focused()) === 'self-check-start');
-    await waitFor('the delay of s2 to be removed', async () => !(await isLate()));
+    await waitFor('the delay of s2 to be removed', async () => !(await isDelayed()));
     await page.click('#self-check-start');
-    await waitFor('s2 to be delayed again', isLate);
+    await waitFor('s2 to be delayed again', isDelayed);
     await page.goto('about:blank');
-    await waitFor('the delay of s2 to be removed', async () => !(await isLate()));
+    await waitFor('the delay of s2 to be removed', async () => !(await isDelayed()));
   });
 
-  itSees('prompts the user to stop and start a node without fault injection', async (t) => {
-    const { master, s2 } = await startCluster(t, { master: CALM });
+  browserTest('prompts the user to stop and start a node without fault injection', async (t) => {
+    const { master, s2 } = await startCluster(t, { master: LONG_TIMEOUTS });
     const page = await open(t, master, { mode: 'ok' });
     await (await page.openNode('s2'))
       .getByText('Start the nodes with FAULT_INJECTION=true')
@@ -62,9 +62,9 @@ describe('the self-check in the web UI', { skip, concurrency: 3 }, () => {
     await page.getByText('Now stop s2: press Ctrl-C in its terminal').waitFor();
     await s2.stop();
     await page.getByText('Now start s2: run its command in its terminal').waitFor();
-    const again = await startSecondary(t, { NODE_ID: 's2', PORT: s2.port });
-    await page.getByText('Passed: all 9 steps.').waitFor({ timeout: TOUR_MS });
-    assert.deepEqual(await messages(again), TEXTS);
+    const restarted = await startSecondary(t, { NODE_ID: 's2', PORT: s2.port });
+    await page.getByText('Passed: all 9 steps.').waitFor({ timeout: SELF_CHECK_MS });
+    assert.deepEqual(await messages(restarted), TEXTS);
     assert.ok(!page.asked.some((line) => line.includes('/faults')));
   });
 });

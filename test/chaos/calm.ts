@@ -4,11 +4,11 @@
  * operator would repair them.
  */
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
-import type { Hands } from './hands.ts';
+import type { NodeControl } from './hands.ts';
 import { type Health, healthOf } from './http.ts';
 
 /** Aborts the run because a deadline was missed. `name` becomes the name of the finding. */
-export class Broken extends Error {
+export class LivenessError extends Error {
   constructor(name: string, detail: string) {
     super(detail);
     this.name = name;
@@ -16,37 +16,40 @@ export class Broken extends Error {
 }
 
 /** Waits for a condition. On timeout, throws a `LivenessError` that includes `lastState()`. */
-async function within(
+async function waitOrFail(
   name: string,
-  isThere: () => boolean | Promise<boolean>,
-  last: () => unknown,
+  condition: () => boolean | Promise<boolean>,
+  lastState: () => unknown,
 ): Promise<void> {
-  await waitFor(name, isThere).catch(() => {
-    throw new Broken(name, `after ${DEADLINE_MS} ms without faults: ${JSON.stringify(last())}`);
+  await waitFor(name, condition).catch(() => {
+    throw new LivenessError(
+      name,
+      `after ${DEADLINE_MS} ms without faults: ${JSON.stringify(lastState())}`,
+    );
   });
 }
 
-export class Calm {
+export class Quiescence {
   /** The longest time until all appends had completed and all nodes had converged, in ms. */
   longestMs = 0;
-  readonly #hands: Hands;
+  readonly #control: NodeControl;
   readonly #count: (repair: string) => void;
 
   /** @param count called for each repair */
-  constructor(hands: Hands, count: (repair: string) => void) {
-    this.#hands = hands;
+  constructor(control: NodeControl, count: (repair: string) => void) {
+    this.#control = control;
     this.#count = count;
   }
 
   /** Pauses the writers, then waits for pending appends to complete and all nodes to converge. */
-  async rest(): Promise<void> {
-    const { run } = this.#hands;
+  async settle(): Promise<void> {
+    const { run } = this.#control;
     const from = run.now();
     run.isPaused = true;
     try {
-      await this.agree();
-      await this.#answers();
-      await this.agree();
+      await this.waitForConvergence();
+      await this.#waitForAppends();
+      await this.waitForConvergence();
       run.history.agreements.push(run.now());
       this.longestMs = Math.max(this.longestMs, Math.round(run.now() - from));
     } finally {
@@ -55,21 +58,21 @@ export class Calm {
   }
 
   /** Waits until exactly one master reports `ok` and every secondary has the same log. */
-  agree(): Promise<void> {
-    const { cluster } = this.#hands;
+  waitForConvergence(): Promise<void> {
+    const { cluster } = this.#control;
     let healths: (Health | null)[] = [];
-    const isAgreed = async () => {
+    const isConverged = async () => {
       healths = await Promise.all(cluster.nodes.map((node) => healthOf(cluster.url(node))));
-      await this.#operate(healths);
-      return agree(healths) && !this.#hands.isRecovering;
+      await this.#repair(healths);
+      return hasConverged(healths) && !this.#control.isRecovering;
     };
-    return within('no agreement', isAgreed, () => healths);
+    return waitOrFail('no agreement', isConverged, () => healths);
   }
 
-  #answers(): Promise<void> {
-    const { run } = this.#hands;
+  #waitForAppends(): Promise<void> {
+    const { run } = this.#control;
     const open = () => run.history.appends.filter(({ key, outcome }) => key && outcome === 'open');
-    return within('unfinished append', () => run.underWay === 0, open);
+    return waitOrFail('unfinished append', () => run.inFlight === 0, open);
   }
 
   /**
@@ -77,19 +80,20 @@ export class Calm {
    * and a secondary with a foreign log. The latter was unreachable while all other nodes lost their
    * memory, so it still stores the old log and rejects the new one.
    */
-  async #operate(healths: readonly (Health | null)[]): Promise<void> {
-    const master = healths.find((one) => one?.role === 'master');
+  async #repair(healths: readonly (Health | null)[]): Promise<void> {
+    const master = healths.find((health) => health?.role === 'master');
     if (master?.role !== 'master' || master.status === 'recovering') return;
-    const isMemory = this.#hands.cluster.mode === 'memory';
+    const isMemory = this.#control.cluster.mode === 'memory';
     const foreign = healths.find((health) => isMemory && isForeign(health, master));
     if (master.fenced !== undefined) await this.#restart(master.nodeId, 'fenced master restarted');
     else if (foreign) await this.#restart(foreign.nodeId, 'foreign log dropped');
   }
 
-  async #restart(node: string, why: string): Promise<void> {
-    this.#count(why);
-    if (this.#hands.cluster.mode === 'memory') await this.#hands.memories.forget(node, true);
-    const start = await this.#hands.end(node, 'SIGKILL');
+  async #restart(node: string, reason: string): Promise<void> {
+    this.#count(reason);
+    if (this.#control.cluster.mode === 'memory')
+      await this.#control.faultBudget.tryLoseState(node, true);
+    const start = await this.#control.stop(node, 'SIGKILL');
     await start();
   }
 }
@@ -99,13 +103,13 @@ function isForeign(health: Health | null, { logId }: Health): boolean {
 }
 
 /** Whether no append is waiting and every node has the whole log and is complete. */
-function agree(healths: readonly (Health | null)[]): boolean {
-  const [master, another] = healths.filter((one) => one?.role === 'master');
+function hasConverged(healths: readonly (Health | null)[]): boolean {
+  const [master, another] = healths.filter((health) => health?.role === 'master');
   if (master?.role !== 'master' || master.status !== 'ok' || another) return false;
   const { logId, length, waiting, secondaries } = master;
   return (
     waiting === 0 &&
     secondaries.every(({ lag, complete }) => lag === 0 && complete) &&
-    healths.every((one) => one?.length === length && one.logId === logId)
+    healths.every((health) => health?.length === length && health.logId === logId)
   );
 }

@@ -15,9 +15,9 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { Dice } from '../lib/support.ts';
 import { choiceIn, integerIn, isOn } from '../support/settings.ts';
-import { Broken } from './calm.ts';
+import { LivenessError } from './calm.ts';
 import { check, finalLog } from './checker.ts';
-import { ClientRun } from './clients.ts';
+import { Workload } from './clients.ts';
 import { DockerCluster } from './docker-cluster.ts';
 import { emptyHistory } from './history.ts';
 import { sleep } from './http.ts';
@@ -26,7 +26,7 @@ import { LocalCluster } from './local-cluster.ts';
 import { Nemesis } from './nemesis.ts';
 import { read, wholeLog } from './readers.ts';
 import { type Outcome, progress, report, table } from './report.ts';
-import { caughtUp, follow, followAll } from './tails.ts';
+import { caughtUp, follow, followWithClient } from './tails.ts';
 import { trim, write } from './writers.ts';
 
 const WRITERS = 12;
@@ -56,7 +56,7 @@ async function run(
     ? await new DockerCluster(kind, mode, nodes).open()
     : await new LocalCluster(kind, mode, nodes).open(seededRandom(Math.imul(seed, 1000) + 1));
   const history = emptyHistory(mode, cluster.nodes, kind.master, cluster.members);
-  const clients = new ClientRun(history, cluster);
+  const clients = new Workload(history, cluster);
   const nemesis = new Nemesis(clients, dice(2), faults);
   const pauses = monitorEventLoopDelay();
   pauses.enable();
@@ -70,7 +70,7 @@ async function run(
         follow(clients, [node], dice(150 + index), false),
         follow(clients, cluster.nodes, dice(170 + index), true),
       ]),
-      followAll(clients, cluster.nodes),
+      followWithClient(clients, cluster.nodes),
       // In-memory runs do not trim, so that the checker sees the whole final log.
       ...(mode === 'disk' ? [trim(clients, dice(190))] : []),
     ];
@@ -78,9 +78,9 @@ async function run(
       write(clients, `c${index + 1}`, dice(200 + index)),
     );
     try {
-      await nemesis.torment(performance.now() + seconds * 1000);
+      await nemesis.runUntil(performance.now() + seconds * 1000);
       clients.isClosing = true;
-      await nemesis.calm.rest();
+      await nemesis.quiescence.settle();
       await Promise.race([Promise.all(writers), sleep(5000)]);
       for (const node of cluster.nodes) history.final.set(node, await wholeLog(cluster, node));
       await caughtUp(clients, finalLog(history));
@@ -91,8 +91,10 @@ async function run(
     }
   } catch (error) {
     const { name, message, stack = message } = error as Error;
-    const isBroken = error instanceof Broken;
-    const finding = isBroken ? { name, detail: message } : { name: 'failed run', detail: stack };
+    const isLivenessError = error instanceof LivenessError;
+    const finding = isLivenessError
+      ? { name, detail: message }
+      : { name: 'failed run', detail: stack };
     history.findings.push(finding);
   } finally {
     clearInterval(ticker);
@@ -102,9 +104,9 @@ async function run(
   history.findings.push(...cluster.findings());
   return {
     history,
-    answers: clients.answers,
+    statusCounts: clients.statusCounts,
     pauseMs: Math.round(pauses.max / 1e6),
-    calmMs: nemesis.calm.longestMs,
+    convergenceMs: nemesis.quiescence.longestMs,
     counts: nemesis.counts,
     findings: check(history),
     logs: cluster.lastLines(40),
@@ -119,12 +121,12 @@ const elections = kind === ELECTED ? 'ELECTIONS=1 ' : '';
 console.log(`chaos: ${elections}SEED=${seed} SECONDS=${seconds} MODE=${modes} NODES=${nodes}`);
 const outcomes: Outcome[] = [];
 for (const mode of modes) outcomes.push(await run(settings, mode, seconds / modes.length));
-const bad = outcomes.filter(({ findings }) => findings.length > 0);
+const failed = outcomes.filter(({ findings }) => findings.length > 0);
 console.log(`\n${table(outcomes)}`);
 // Print violations last, so that they are visible in the tail of the output.
-for (const outcome of bad) report(outcome);
+for (const outcome of failed) report(outcome);
 console.log(`${outcomes.reduce((sum, { findings }) => sum + findings.length, 0)} violations`);
-if (bad.length > 0) {
+if (failed.length > 0) {
   const options = [
     `make chaos ${elections}SEED=${seed} SECONDS=${seconds} NODES=${nodes}`,
     modes.length === 1 && `MODE=${modes[0]}`,
@@ -132,6 +134,6 @@ if (bad.length > 0) {
     isInDocker && 'WHERE=docker',
     RETAIN_MESSAGES !== '' && `RETAIN_MESSAGES=${RETAIN_MESSAGES}`,
   ];
-  console.error(`replay: ${options.filter((one) => one !== false).join(' ')}`);
+  console.error(`replay: ${options.filter((option) => option !== false).join(' ')}`);
   process.exitCode = 1;
 }

@@ -4,12 +4,12 @@ import { describe, it } from 'node:test';
 import { check, coverage } from './checker.ts';
 import {
   type Append,
-  answeredUpTo,
+  acknowledgedUpTo,
   emptyHistory,
   type History,
   type Read,
   type Receipt,
-  type Told,
+  type TailEvent,
   TRIMMED,
 } from './history.ts';
 import type { Mode } from './kinds.ts';
@@ -24,7 +24,7 @@ const TWO = [MASTER, 's1'];
 const FOUR = { pending: ['s2', 's3'] };
 
 /** Builds a history on a clock that advances with every step. */
-class Story {
+class HistoryBuilder {
   readonly history: History;
   now = 0;
   #incarnation = 1;
@@ -43,7 +43,7 @@ class Story {
 
   /** An append that the nodes in `acked` have acknowledged. */
   append(texts: string | string[], seq: number, acked = ALL, changes: Partial<Receipt> = {}): this {
-    return this.sent(texts).answer([texts].flat()[0] as string, seq, acked, changes);
+    return this.sent(texts).respond([texts].flat()[0] as string, seq, acked, changes);
   }
 
   /** An append without a response yet. */
@@ -61,7 +61,7 @@ class Story {
   }
 
   /** The response to the append with this text. */
-  answer(text: string, seq: number, acked = ALL, changes: Partial<Receipt> = {}): this {
+  respond(text: string, seq: number, acked = ALL, changes: Partial<Receipt> = {}): this {
     const append = this.history.appends.find(({ texts }) => texts[0] === text) as Append;
     const pending = ALL.filter((node) => !acked.includes(node));
     const by = { node: this.#master, incarnation: this.#incarnation, epoch: this.#epoch };
@@ -72,7 +72,7 @@ class Story {
   }
 
   /** A retry of an acknowledged append, whose response takes `ms`. */
-  repeat(what: string, ms: number): this {
+  retry(what: string, ms: number): this {
     const [since, sentAt] = [this.now, this.tick()];
     this.history.knowns.push({ what, since, sentAt, at: sentAt + ms });
     return this;
@@ -111,7 +111,7 @@ class Story {
   /** A tail that receives these entries and resets. */
   tail(...events: (readonly [seq: number, text: string] | Reset)[]): this {
     const log: string[] = [];
-    const told = events.map((event: readonly [number, string] | Reset): Told => {
+    const received = events.map((event: readonly [number, string] | Reset): TailEvent => {
       const at = this.tick();
       if ('reset' in event) {
         const { reset, reason = 'cut' } = event;
@@ -123,7 +123,7 @@ class Story {
       log.push(text);
       return { at, seq, text };
     });
-    this.history.tails.push({ reader: 'a tail', isCommitted: false, told, log });
+    this.history.tails.push({ reader: 'a tail', isCommitted: false, told: received, log });
     return this;
   }
 
@@ -170,7 +170,7 @@ class Story {
   }
 
   /** More nodes lose their memory at once than the fault model allows. */
-  void(): this {
+  breachFaultModel(): this {
     this.history.voids.push(this.tick());
     return this;
   }
@@ -204,36 +204,42 @@ class Story {
   }
 
   /** The distinct names of the checker's findings. */
-  found(): string[] {
+  findingNames(): string[] {
     return [...new Set(check(this.history).map(({ name }) => name))];
   }
 }
 
-const inMemory = () => new Story('memory', MASTER);
-const onDisk = () => new Story('disk', MASTER);
-const ofMembers = () => new Story('disk', null);
+const inMemory = () => new HistoryBuilder('memory', MASTER);
+const onDisk = () => new HistoryBuilder('disk', MASTER);
+const withElections = () => new HistoryBuilder('disk', null);
 
-type Stories = Readonly<Record<string, (story: Story) => Story>>;
+type Cases = Readonly<Record<string, (builder: HistoryBuilder) => HistoryBuilder>>;
 
 /**
  * Declares a test for each case. Unless `expected` is given, the title up to its colon is the name
  * of the expected finding.
  */
-function judge(about: string, begin: () => Story, stories: Stories, found?: string[]): void {
+function checkCases(
+  about: string,
+  newBuilder: () => HistoryBuilder,
+  cases: Cases,
+  expected?: string[],
+): void {
   describe(`the checker ${about}`, () => {
-    for (const [title, tell] of Object.entries(stories)) {
+    for (const [title, build] of Object.entries(cases)) {
       it(title, () => {
-        assert.deepEqual(tell(begin()).found(), found ?? [title.split(':')[0]]);
+        assert.deepEqual(build(newBuilder()).findingNames(), expected ?? [title.split(':')[0]]);
       });
     }
   });
 }
 
 /** `b` has replaced `x`, which only the master had stored. */
-const lost = (s: Story) => s.append('a', 1).append('x', 2, ALONE).recovery().append('b', 2);
-const abc = (s: Story) => s.append(['a', 'b', 'c'], 1);
+const lost = (s: HistoryBuilder) =>
+  s.append('a', 1).append('x', 2, ALONE).recovery().append('b', 2);
+const abc = (s: HistoryBuilder) => s.append(['a', 'b', 'c'], 1);
 
-const BAD: Stories = {
+const BAD: Cases = {
   'lost write: an entry that a majority stored is missing': (s) =>
     s.append('a', 1, TWO).recovery().final(),
   'lost write: another message has its seq': (s) =>
@@ -242,7 +248,7 @@ const BAD: Stories = {
     s.once('x').append('a', 1).append('b', 2).committed('s1', 'x').trim(2).final(TRIMMED, 'b'),
   'changed seq: a message is not at its acknowledged seq': (s) => s.append('a', 2).final('a'),
   'changed seq: two receipts differ': (s) =>
-    s.sent('a').append('x', 1).answer('a', 1).answer('a', 2).final('x', 'a'),
+    s.sent('a').append('x', 1).respond('a', 1).respond('a', 2).final('x', 'a'),
   'duplicate: a message is in the log twice': (s) => s.append('a', 1).final('a', 'a'),
   'phantom: a message was never sent': (s) => s.append('a', 1).final('a', 'b'),
   'phantom: a message was rejected': (s) => s.once('a', 'refused').final('a'),
@@ -253,8 +259,8 @@ const BAD: Stories = {
     s
       .sent('a')
       .sent('b', { firstSentAt: 25 })
-      .answer('a', 2, ALL, { takenAt: 22 })
-      .answer('b', 1)
+      .respond('a', 2, ALL, { takenAt: 22 })
+      .respond('b', 1)
       .final('b', 'a'),
   'unfinished append: an append is still pending at the end': (s) => s.sent('a').final('a'),
   'no convergence: a node is missing an entry': (s) => s.append('a', 1).final('a').finalOf('s2'),
@@ -263,7 +269,7 @@ const BAD: Stories = {
   'bad receipt: a node is listed twice': (s) =>
     s.append('a', 1, [...TWO, 's1'], { pending: [] }).final('a'),
   'bad receipt: fewer acks than w requires': (s) =>
-    s.sent('a', { w: 'majority' }).answer('a', 1, ALONE).final('a'),
+    s.sent('a', { w: 'majority' }).respond('a', 1, ALONE).final('a'),
   'bad receipt: a listed node is not in the cluster': (s) =>
     s.append('a', 1, ALL, { pending: ['s9'] }).final('a'),
   'bad receipt: count differs from the batch size': (s) =>
@@ -277,7 +283,7 @@ const BAD: Stories = {
   'stale read: it misses an earlier acknowledged append': (s) =>
     s.append('a', 1).linearizable(MASTER).final('a'),
   'stale read: it returns less than the previous read': (s) =>
-    s.sent('a').linearizable('s1', 'a').linearizable('s2').answer('a', 1).final('a'),
+    s.sent('a').linearizable('s1', 'a').linearizable('s2').respond('a', 1).final('a'),
   'early read: it returns a message before that was sent': (s) =>
     s.committed('s1', 'a').append('a', 1).final('a'),
   'retained entry omitted: a list omits a retained entry': (s) =>
@@ -305,13 +311,15 @@ const BAD: Stories = {
   'needless reset: of committed entries, within the fault model': (s) =>
     lost(s).committedTail([1, 'a'], [2, 'x'], { reset: 2 }, [2, 'b']),
   'needless reset: of committed entries, long after a breach of the fault model': (s) =>
-    abc(s.void().agreement()).recovery().committedTail([1, 'a'], [2, 'b'], { reset: 2 }, [2, 'b']),
+    abc(s.breachFaultModel().agreement())
+      .recovery()
+      .committedTail([1, 'a'], [2, 'b'], { reset: 2 }, [2, 'b']),
   'defect: recorded during the run': (s) => s.recorded('defect'),
   'no agreement: an aborted run has no final logs': (s) =>
     s.append('a', 1).recorded('no agreement'),
 };
-judge('reports, with a fixed master', inMemory, BAD);
-judge('reports, with a fixed master on disk', onDisk, {
+checkCases('reports, with a fixed master', inMemory, BAD);
+checkCases('reports, with a fixed master on disk', onDisk, {
   'lost write: regardless of which nodes were killed': (s) =>
     s.append('a', 1, ALONE).kill('s1').kill('s2').recovery().final(),
   'needless reset: to another log': (s) =>
@@ -321,8 +329,8 @@ judge('reports, with a fixed master on disk', onDisk, {
       .tail([1, 'a'], { reset: 1, reason: 'other-log' }, [1, 'a'])
       .final('a'),
 });
-judge('reports, with elections', ofMembers, BAD);
-judge('reports, across membership changes', ofMembers, {
+checkCases('reports, with elections', withElections, BAD);
+checkCases('reports, across membership changes', withElections, {
   'lost write: a majority of a smaller membership stored it': (s) =>
     s.members(MASTER).append('a', 1, ALONE, { pending: [] }).recovery().final(),
   'bad receipt: it lists a member that was added later': (s) =>
@@ -334,13 +342,13 @@ judge('reports, across membership changes', ofMembers, {
     s
       .members(...ALL, 's3')
       .sent('a', { w: 'majority' })
-      .answer('a', 1, TWO, FOUR)
+      .respond('a', 1, TWO, FOUR)
       .final('a'),
 });
 
-judge('reports, for guarantees that only a fixed master gives', inMemory, {
+checkCases('reports, for guarantees that only a fixed master gives', inMemory, {
   'delayed response: a retry waits for other appends of its bulk request': (s) =>
-    s.append('a', 1).repeat('a', 3000).final('a'),
+    s.append('a', 1).retry('a', 3000).final('a'),
   'false ack: a node listed in acked does not return the message': (s) =>
     s.append('a', 1, TWO).read('s1', []).final('a'),
   'non-monotone read: a node returns less than before': (s) =>
@@ -355,7 +363,7 @@ judge('reports, for guarantees that only a fixed master gives', inMemory, {
   'lost write: its node was killed before it stored the message': (s) =>
     s.kill('s1').append('a', 1, TWO).recovery().final(),
   'lost write: its node was killed while the client waited, and the cluster converged since': (s) =>
-    s.sent('a').kill('s1').agreement().answer('a', 1, TWO).recovery().final(),
+    s.sent('a').kill('s1').agreement().respond('a', 1, TWO).recovery().final(),
   'lost write: its node was unreachable, but not during a recovery': (s) =>
     s.append('a', 1, TWO).outage('s1').recovery().final(),
   'lost write: a later master returned it': (s) =>
@@ -364,16 +372,16 @@ judge('reports, for guarantees that only a fixed master gives', inMemory, {
     s.append('a', 1).kill('s1').recovery().final(),
 });
 
-judge('reports any loss of an entry that a majority stored', inMemory, {
+checkCases('reports any loss of an entry that a majority stored', inMemory, {
   'lost write: its node was unreachable during the recovery': (s) =>
     s.append('a', 1, TWO).recovery('s1').final(),
   'lost write: nodes were killed one after the other': (s) =>
     s.append('a', 1, TWO).kill('s1').recovery().final(),
   'lost write: the fault model was breached earlier, and the cluster converged since': (s) =>
-    s.void().agreement().append('a', 1, TWO).kill('s1').recovery().final(),
+    s.breachFaultModel().agreement().append('a', 1, TWO).kill('s1').recovery().final(),
 });
 
-const GOOD: Stories = {
+const GOOD: Cases = {
   'for a valid history': (s) =>
     s
       .append('a', 1)
@@ -387,11 +395,11 @@ const GOOD: Stories = {
     s
       .append('a', 1)
       .sent('c', { w: 'majority' })
-      .answer('c', 3, ALONE, { status: 202 })
+      .respond('c', 3, ALONE, { status: 202 })
       .sent('b')
       .recovery()
-      .answer('b', 2)
-      .answer('c', 3)
+      .respond('b', 2)
+      .respond('c', 3)
       .final('a', 'b', 'c'),
   'for appends without a response, whether or not they are in the log': (s) =>
     s.once('a').once('b').final('b'),
@@ -419,12 +427,12 @@ const GOOD: Stories = {
       .tail({ reset: 2, reason: 'trimmed' }, [2, 'b'])
       .final(TRIMMED, 'b'),
 };
-judge('reports nothing', inMemory, GOOD, []);
-judge('reports nothing, with elections', ofMembers, GOOD, []);
+checkCases('reports nothing', inMemory, GOOD, []);
+checkCases('reports nothing, with elections', withElections, GOOD, []);
 
-judge(
+checkCases(
   'allows, with elections',
-  ofMembers,
+  withElections,
   {
     'the loss of an entry that less than a majority stored': (s) => lost(s).final('a', 'b'),
     'the loss of an entry that two of four members stored': (s) =>
@@ -446,23 +454,23 @@ judge(
   [],
 );
 
-judge(
+checkCases(
   'allows, with a fixed master',
   inMemory,
   {
     'a late response to a retry if a node that stored the entry was killed': (s) =>
-      s.append('a', 1).kill('s1').repeat('a', 3000).final('a'),
+      s.append('a', 1).kill('s1').retry('a', 3000).final('a'),
     'the loss of an entry that only the killed master stored': (s) =>
       s.append('a', 1, ALONE).recovery().final(),
     'the loss of an entry after too many nodes lost their memory': (s) =>
-      s.agreement().append('a', 1, TWO).kill('s1').void().recovery().final(),
+      s.agreement().append('a', 1, TWO).kill('s1').breachFaultModel().recovery().final(),
     'the loss of an entry that only unreachable nodes stored, outside the fault model': (s) =>
-      s.append('a', 1, TWO).void().recovery('s1').final(),
+      s.append('a', 1, TWO).breachFaultModel().recovery('s1').final(),
     'a reset of committed entries outside the fault model': (s) =>
       s
         .agreement()
         .append('a', 1)
-        .void()
+        .breachFaultModel()
         .recovery()
         .committedTail([1, 'a'], { reset: 1 }, [1, 'b']),
   },
@@ -479,9 +487,9 @@ describe('the coverage of a run', () => {
 
 describe('acknowledgedUpTo', () => {
   it('stops before any entry that a pending append may have written', () => {
-    const story = ofMembers().append('a', 1).append('b', 2);
-    assert.equal(answeredUpTo(story.history), 2);
-    assert.equal(answeredUpTo(story.sent('c').append('d', 4).history), 2);
-    assert.equal(answeredUpTo(ofMembers().append('a', 1, ALONE).history), 0);
+    const builder = withElections().append('a', 1).append('b', 2);
+    assert.equal(acknowledgedUpTo(builder.history), 2);
+    assert.equal(acknowledgedUpTo(builder.sent('c').append('d', 4).history), 2);
+    assert.equal(acknowledgedUpTo(withElections().append('a', 1, ALONE).history), 0);
   });
 });

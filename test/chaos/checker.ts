@@ -5,46 +5,46 @@
 import { type Finding, type History, TRIMMED } from './history.ts';
 import * as logRules from './log-rules.ts';
 import * as orderRules from './order-rules.ts';
-import { Promises } from './promise.ts';
+import { Durability } from './promise.ts';
 import * as readRules from './read-rules.ts';
 
 /** All violations in a run. */
 export function check(history: History): Finding[] {
-  const promises = new Promises(history);
-  const inAnyCase = [
+  const durability = new Durability(history);
+  const findings = [
     ...history.findings,
-    ...readRules.changedTexts(history, promises),
-    ...orderRules.shrunkReads(promises),
-    ...orderRules.untrueReceipts(history, promises),
-    ...orderRules.heldUp(history),
-    ...logRules.twoMasters(history, promises),
-    ...orderRules.staleReads(history, promises),
+    ...readRules.changedTexts(history, durability),
+    ...orderRules.nonMonotonicReads(durability),
+    ...orderRules.falseAcks(history, durability),
+    ...orderRules.delayedResponses(history),
+    ...logRules.twoMasters(history, durability),
+    ...orderRules.staleReads(history, durability),
     ...readRules.brokenTails(history),
-    ...readRules.needlessResets(history, promises),
-    ...readRules.untrueTrims(history),
+    ...readRules.needlessResets(history, durability),
+    ...readRules.unrequestedTrims(history),
   ];
   // An aborted run has no final logs to check against.
-  if (history.final.size === 0) return inAnyCase;
+  if (history.final.size === 0) return findings;
   const kept = finalLog(history);
-  const log = withTrimmed(kept, history, promises);
+  const log = withTrimmed(kept, history, durability);
   const seqOf = new Map<string, number>();
   for (const [index, text] of log.entries()) {
     // For `TRIMMED`, keep the last seq.
     if (text === TRIMMED || !seqOf.has(text)) seqOf.set(text, index + 1);
   }
   return [
-    ...inAnyCase,
+    ...findings,
     ...logRules.disagreements(history.final, kept),
     ...logRules.duplicates(log),
     ...logRules.phantoms(history, log),
     ...history.appends.flatMap((append) => [
       ...logRules.badReceipts(history, append),
-      ...logRules.lossesAndChanges(append, promises, log, seqOf),
+      ...logRules.lossesAndChanges(append, durability, log, seqOf),
       ...logRules.brokenBatches(append, seqOf),
     ]),
-    ...readRules.changedCommits(promises, log),
-    ...orderRules.earlyReads(history, promises, seqOf),
-    ...readRules.untrueTails(history, log),
+    ...readRules.changedCommits(durability, log),
+    ...orderRules.earlyReads(history, durability, seqOf),
+    ...readRules.divergedTails(history, log),
     ...logRules.unfinished(history),
     ...orderRules.reorders(history, seqOf),
   ];
@@ -59,7 +59,7 @@ export function finalLog({ final }: History): readonly string[] {
 function withTrimmed(
   kept: readonly string[],
   { tails, isRetained }: History,
-  promises: Promises,
+  durability: Durability,
 ): readonly string[] {
   const end = kept.lastIndexOf(TRIMMED) + 1;
   // With retention, an append whose key was trimmed along with its entry may be in the log twice.
@@ -68,12 +68,13 @@ function withTrimmed(
   const learn = (text: string, seq: number) => {
     if (seq <= end && log[seq - 1] === TRIMMED) log[seq - 1] = text;
   };
-  for (const { from, texts } of promises.committedReads()) {
+  for (const { from, texts } of durability.committedReads()) {
     for (const [index, text] of texts.entries()) learn(text, from + index);
   }
   for (const { told } of tails.filter(({ isCommitted }) => isCommitted)) {
-    for (const one of told) {
-      if (one.reset === undefined && promises.isKept(one.at)) learn(one.text, one.seq);
+    for (const event of told) {
+      if (event.reset === undefined && durability.isWithinFaultModel(event.at))
+        learn(event.text, event.seq);
     }
   }
   return log;
@@ -94,12 +95,12 @@ export function coverage(history: History): {
   strictAcrossMasters: number;
   lostAsAllowed: number;
 } {
-  const promises = new Promises(history);
-  const log = withTrimmed(finalLog(history), history, promises);
+  const durability = new Durability(history);
+  const log = withTrimmed(finalLog(history), history, durability);
   const known = new Set(log);
   const newest = Math.max(...epochsIn(history));
   const acknowledged = history.appends.filter((append) => append.outcome === 'acknowledged');
-  const strict = acknowledged.flatMap((append) => promises.strictReceipt(append) ?? []);
+  const strict = acknowledged.flatMap((append) => durability.strictReceipt(append) ?? []);
   return {
     acknowledged: acknowledged.length,
     strict: strict.length,

@@ -1,14 +1,14 @@
 /** State shared by the clients of a run: the cluster, the current phase and the history. */
 import type { Cluster } from './cluster.ts';
-import { Groups } from './groups.ts';
+import { Coalescer } from './groups.ts';
 import type { History } from './history.ts';
 
-export class ClientRun {
+export class Workload {
   readonly history: History;
   readonly cluster: Cluster;
   /** The nodes that can be master. Appends and linearizable reads are sent to these. */
   readonly candidates: readonly string[];
-  readonly groups = new Groups(this);
+  readonly coalescer = new Coalescer(this);
   /** Set during quiescence: pending appends continue, but no new append starts. */
   isPaused = false;
   /** Writers finish their pending appends and then stop. */
@@ -16,9 +16,9 @@ export class ClientRun {
   /** All clients stop immediately. */
   isOver = false;
   /** The number of pending appends. */
-  underWay = 0;
+  inFlight = 0;
   /** The number of append attempts by HTTP status; `none` if there was no response. */
-  readonly answers = new Map<string, number>();
+  readonly statusCounts = new Map<string, number>();
   /** Interns every sent text, so that recorded reads do not keep copies. */
   readonly texts = new Map<string, string>();
 
@@ -32,7 +32,7 @@ export class ClientRun {
     return performance.now();
   }
 
-  countAnswer(kind: string): void {
-    this.answers.set(kind, (this.answers.get(kind) ?? 0) + 1);
+  countStatus(kind: string): void {
+    this.statusCounts.set(kind, (this.statusCounts.get(kind) ?? 0) + 1);
   }
 }

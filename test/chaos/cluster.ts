@@ -3,7 +3,7 @@ import type { Dice } from '../lib/support.ts';
 import type { LogLine } from '../support/cluster.ts';
 import { freePort } from '../support/port.ts';
 import type { Finding } from './history.ts';
-import type { Kind, Mode } from './kinds.ts';
+import type { ClusterKind, Mode } from './kinds.ts';
 
 /** The connections that one node opens to another, including their responses. */
 export interface Link {
@@ -11,12 +11,12 @@ export interface Link {
   readonly to: string;
 }
 
-export function nameOf({ from, to }: Link): string {
+export function linkName({ from, to }: Link): string {
   return `${from} to ${to}`;
 }
 
 export abstract class Cluster {
-  readonly kind: Kind;
+  readonly kind: ClusterKind;
   readonly mode: Mode;
   readonly nodes: readonly string[];
   /** The initial members. The membership never shrinks below their number. */
@@ -27,10 +27,10 @@ export abstract class Cluster {
   abstract readonly linkFaults: readonly string[];
   /** The port of each node's current incarnation. */
   protected readonly ports = new Map<string, number>();
-  readonly #ends: Finding[] = [];
+  readonly #badExits: Finding[] = [];
 
   /** @param count the number of initial members */
-  constructor(kind: Kind, mode: Mode, count: number) {
+  constructor(kind: ClusterKind, mode: Mode, count: number) {
     this.kind = kind;
     this.mode = mode;
     this.nodes = kind.nodes(count + kind.readers);
@@ -48,13 +48,13 @@ export abstract class Cluster {
   /** Starts the node, and waits until it listens. */
   abstract start(node: string): Promise<void>;
   /** Stops the node with this signal. On SIGTERM an elected master transfers leadership. */
-  abstract end(node: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void>;
+  abstract stop(node: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void>;
   /** Suspends the node's process. */
   abstract freeze(node: string): Promise<void>;
   abstract thaw(node: string): Promise<void>;
   /** Replaces the node's disk with an empty one. The node must be down. */
   abstract wipe(node: string): Promise<void>;
-  abstract disturb(links: readonly Link[], fault: string, dice: Dice): Promise<void>;
+  abstract breakLinks(links: readonly Link[], fault: string, dice: Dice): Promise<void>;
   abstract heal(links: readonly Link[]): Promise<void>;
 
   /** Stops the remaining nodes gracefully and releases all resources. */
@@ -68,7 +68,7 @@ export abstract class Cluster {
       .flatMap((node) => this.logOf(node))
       .filter(({ event }) => event === 'defect' || event === 'handler-failed')
       .map((line) => ({ name: 'defect', detail: JSON.stringify(line) }));
-    return [...this.#ends, ...defects];
+    return [...this.#badExits, ...defects];
   }
 
   /** The last lines of each node's log, for the failure report. */
@@ -77,7 +77,7 @@ export abstract class Cluster {
     return lines.map((line) => JSON.stringify(line)).join('\n');
   }
 
-  protected async findPorts(): Promise<void> {
+  protected async allocatePorts(): Promise<void> {
     for (const node of this.nodes) this.ports.set(node, await freePort());
   }
 
@@ -86,8 +86,8 @@ export abstract class Cluster {
   }
 
   /** Records an unexpected exit or exit code. */
-  protected endedBadly(node: string, how: string): void {
+  protected recordBadExit(node: string, how: string): void {
     const detail = `${node}, incarnation ${this.incarnation(node)}, ${how}`;
-    this.#ends.push({ name: 'unexpected exit', detail });
+    this.#badExits.push({ name: 'unexpected exit', detail });
   }
 }

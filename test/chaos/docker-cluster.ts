@@ -11,7 +11,7 @@ import { ROOT } from '../docs/pages.ts';
 import type { LogLine } from '../support/cluster.ts';
 import { waitFor } from '../support/wait.ts';
 import { Cluster, type Link } from './cluster.ts';
-import { compose, docker, insist, run } from './engine.ts';
+import { compose, docker, retryUntilEffective, run } from './engine.ts';
 import { call } from './http.ts';
 import { TOKEN } from './kinds.ts';
 
@@ -29,7 +29,7 @@ export class DockerCluster extends Cluster {
 
   /** Builds the image and creates the containers without starting them. */
   async open(): Promise<this> {
-    await this.findPorts();
+    await this.allocatePorts();
     const links = this.links.map(({ from, to }) => [networkOf(from, to), { internal: true }]);
     const services = Object.fromEntries(this.nodes.map((node) => [node, this.#serviceOf(node)]));
     const networks = { clients: {}, ...Object.fromEntries(links) };
@@ -47,30 +47,30 @@ export class DockerCluster extends Cluster {
 
   async start(node: string): Promise<void> {
     this.#incarnations.set(node, this.incarnation(node) + 1);
-    await bring(node, 'Running', true, 'start');
-    const ask = () => call(`${this.url(node)}/livez`, { timeoutMs: 500 }).catch(() => null);
-    await waitFor(`${node} to serve`, async () => (await ask())?.status === 200);
+    await ensureState(node, 'Running', true, 'start');
+    const probe = () => call(`${this.url(node)}/livez`, { timeoutMs: 500 }).catch(() => null);
+    await waitFor(`${node} to serve`, async () => (await probe())?.status === 200);
   }
 
-  async end(node: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
+  async stop(node: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     if (!(await inspect(node, 'State.Running'))) {
-      this.endedBadly(node, `exited on its own with ${await inspect(node, 'State.ExitCode')}`);
+      this.recordBadExit(node, `exited on its own with ${await inspect(node, 'State.ExitCode')}`);
     } else if (signal === 'SIGKILL') {
-      await bring(node, 'Running', false, 'kill');
+      await ensureState(node, 'Running', false, 'kill');
       await docker('wait', containerOf(node));
     } else {
-      await bring(node, 'Running', false, 'stop', '--time', '15');
+      await ensureState(node, 'Running', false, 'stop', '--time', '15');
       const code = await inspect(node, 'State.ExitCode');
-      if (code !== 0) this.endedBadly(node, `exited with ${code} after SIGTERM`);
+      if (code !== 0) this.recordBadExit(node, `exited with ${code} after SIGTERM`);
     }
   }
 
   freeze(node: string): Promise<void> {
-    return bring(node, 'Paused', true, 'pause');
+    return ensureState(node, 'Paused', true, 'pause');
   }
 
   thaw(node: string): Promise<void> {
-    return bring(node, 'Paused', false, 'unpause');
+    return ensureState(node, 'Paused', false, 'unpause');
   }
 
   async wipe(node: string): Promise<void> {
@@ -79,7 +79,7 @@ export class DockerCluster extends Cluster {
     mkdirSync(directory);
   }
 
-  disturb(links: readonly Link[]): Promise<void> {
+  breakLinks(links: readonly Link[]): Promise<void> {
     return connect(links, false);
   }
 
@@ -90,7 +90,7 @@ export class DockerCluster extends Cluster {
   async close(): Promise<void> {
     try {
       for (const node of this.nodes)
-        if (this.incarnation(node) > 0) await this.end(node, 'SIGTERM');
+        if (this.incarnation(node) > 0) await this.stop(node, 'SIGTERM');
       for (const node of this.nodes) this.#logs.set(node, await logsOf(node));
     } finally {
       process.off('exit', this.#remove);
@@ -149,20 +149,26 @@ async function inspect(node: string, field: string) {
 }
 
 /** Retries a Docker command until the node's container is in the wanted state. */
-function bring(node: string, state: 'Running' | 'Paused', wanted: boolean, ...command: string[]) {
-  const isThere = async () => (await inspect(node, `State.${state}`)) === wanted;
-  return insist(() => docker(...command, containerOf(node)), isThere);
+function ensureState(
+  node: string,
+  state: 'Running' | 'Paused',
+  wanted: boolean,
+  ...command: string[]
+) {
+  const isInState = async () => (await inspect(node, `State.${state}`)) === wanted;
+  return retryUntilEffective(() => docker(...command, containerOf(node)), isInState);
 }
 
 /** Connects the first node of each pair to the pair's network, or disconnects it. */
 async function connect(links: readonly Link[], wanted: boolean): Promise<void> {
   for (const pair of new Set(links.map(({ from, to }) => [from, to].sort().join()))) {
-    const [one, other] = pair.split(',') as [string, string];
-    const network = `${PROJECT}_${networkOf(one, other)}`;
-    const command = wanted ? ['connect', '--alias', aliasOf(one)] : ['disconnect'];
-    await insist(
-      () => docker('network', ...command, network, containerOf(one)),
-      async () => Object.hasOwn(await inspect(one, 'NetworkSettings.Networks'), network) === wanted,
+    const [node, other] = pair.split(',') as [string, string];
+    const network = `${PROJECT}_${networkOf(node, other)}`;
+    const command = wanted ? ['connect', '--alias', aliasOf(node)] : ['disconnect'];
+    await retryUntilEffective(
+      () => docker('network', ...command, network, containerOf(node)),
+      async () =>
+        Object.hasOwn(await inspect(node, 'NetworkSettings.Networks'), network) === wanted,
     );
   }
 }
@@ -181,8 +187,8 @@ function containerOf(node: string): string {
   return `${PROJECT}-${node}`;
 }
 
-function networkOf(one: string, other: string): string {
-  return `link-${[one, other].sort().join('-')}`;
+function networkOf(node: string, other: string): string {
+  return `link-${[node, other].sort().join('-')}`;
 }
 
 /**

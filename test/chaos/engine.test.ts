@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it, mock } from 'node:test';
-import { insist } from './engine.ts';
+import { retryUntilEffective } from './engine.ts';
 
 /** A command that fails the first `failures` times. */
-function stubborn(failures: number) {
+function flakyCommand(failures: number) {
   const command = mock.fn(async () => assert(calls() >= failures, `failed ${calls() + 1} times`));
   const calls = (): number => command.mock.callCount();
   return { command, calls };
@@ -19,15 +19,17 @@ describe('container engine commands', () => {
   ];
   for (const [what, failures, effectAt, expected] of table) {
     it(what, async () => {
-      const { command, calls } = stubborn(failures);
-      await insist(command, async () => calls() === effectAt);
+      const { command, calls } = flakyCommand(failures);
+      await retryUntilEffective(command, async () => calls() === effectAt);
       assert.equal(calls(), expected);
     });
   }
 
   it('reject with the last error if they never take effect', async () => {
-    const { command, calls } = stubborn(1000);
-    const error = await insist(command, async () => false, 150).catch((thrown) => thrown);
+    const { command, calls } = flakyCommand(1000);
+    const error = await retryUntilEffective(command, async () => false, 150).catch(
+      (thrown) => thrown,
+    );
     assert.deepEqual([error.message, calls() > 1], [`failed ${calls()} times`, true]);
   });
 });

@@ -9,7 +9,7 @@ import '../support/plain-output.ts';
 import { sleep } from './http.ts';
 
 /** How long a command is retried, in ms. */
-const EFFECT_MS = 20_000;
+const RETRY_DEADLINE_MS = 20_000;
 const PAUSE_MS = 100;
 /** Runs a command of any program; rejects if it fails. */
 export const run = promisify(execFile);
@@ -29,10 +29,10 @@ export function compose(...args: string[]): [program: string, args: string[]] {
  * Retries `command` until it succeeds or `hasEffect` shows that it took effect despite failing.
  * Rejects with the last error after `deadlineMs`.
  */
-export async function insist(
+export async function retryUntilEffective(
   command: () => Promise<unknown>,
   hasEffect: () => Promise<boolean>,
-  deadlineMs = EFFECT_MS,
+  deadlineMs = RETRY_DEADLINE_MS,
 ): Promise<void> {
   const end = performance.now() + deadlineMs;
   for (;;) {

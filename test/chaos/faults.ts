@@ -6,9 +6,9 @@
  */
 import type { Dice } from '../lib/support.ts';
 import { waitFor } from '../support/wait.ts';
-import { type Cluster, nameOf } from './cluster.ts';
-import type { Hands } from './hands.ts';
-import { call, type Health, healthOf, operate, sleep } from './http.ts';
+import { type Cluster, linkName } from './cluster.ts';
+import type { NodeControl } from './hands.ts';
+import { adminCall, call, type Health, healthOf, sleep } from './http.ts';
 import { LocalCluster } from './local-cluster.ts';
 
 /** Deadline for an old master to be fenced while other faults continue, in ms. */
@@ -19,17 +19,17 @@ const CHANGE_MS = 60_000;
 const INJECTION_END_MS = 60_000;
 
 /** Ends a fault. */
-export type End = () => Promise<unknown>;
+export type Heal = () => Promise<unknown>;
 
 export interface Fault {
   readonly name: string;
   /** The relative probability of this fault. */
   readonly weight: number;
   /** The resource that the fault locks. Only one fault at a time may use a resource of a node. */
-  readonly place: 'process' | 'links' | 'frames' | 'disk' | 'names';
+  readonly resource: 'process' | 'links' | 'frames' | 'disk' | 'names';
   /** `one`: the master half of the time, otherwise another node. `most`: a random subset. */
-  readonly hits: 'one' | 'master' | 'secondary' | 'member' | 'reader' | 'most' | 'all';
-  readonly isFor: (hands: Hands) => boolean;
+  readonly target: 'one' | 'master' | 'secondary' | 'member' | 'reader' | 'most' | 'all';
+  readonly appliesTo: (control: NodeControl) => boolean;
   readonly begin: Begin;
   /** One variant is picked at random and appended to the name. */
   readonly variants: (cluster: Cluster) => readonly string[];
@@ -37,28 +37,29 @@ export interface Fault {
 
 export type Nodes = readonly [string, ...string[]];
 /** Starts a fault. Resolves to null if the nodes' state does not allow it. */
-type Begin = (hands: Hands, nodes: Nodes, how: How) => Promise<End | null>;
+type Begin = (control: NodeControl, nodes: Nodes, how: FaultParams) => Promise<Heal | null>;
 
 /** The random choices made when a fault is planned. */
-export interface How {
+export interface FaultParams {
   readonly variant: string;
   readonly dice: Dice;
 }
 
 const always = () => true;
-const isFixed = ({ run }: Hands) => run.history.master !== null;
-const isElected = (hands: Hands) => !isFixed(hands);
-const isOnDisk = ({ cluster }: Hands) => cluster.mode === 'disk';
-const isFixedOnDisk = (hands: Hands) => isFixed(hands) && isOnDisk(hands);
+const isFixed = ({ run }: NodeControl) => run.history.master !== null;
+const isElected = (control: NodeControl) => !isFixed(control);
+const isOnDisk = ({ cluster }: NodeControl) => cluster.mode === 'disk';
+const isFixedOnDisk = (control: NodeControl) => isFixed(control) && isOnDisk(control);
 /** Disk and DNS faults can only be simulated for local processes. */
-const hasMachines = ({ cluster }: Hands) => cluster instanceof LocalCluster;
-const local = ({ cluster }: Hands) => cluster as LocalCluster;
-const hasDisks = (hands: Hands) => isOnDisk(hands) && hasMachines(hands);
+const isLocal = ({ cluster }: NodeControl) => cluster instanceof LocalCluster;
+const local = ({ cluster }: NodeControl) => cluster as LocalCluster;
+const hasLocalDisks = (control: NodeControl) => isOnDisk(control) && isLocal(control);
 /** Only with elections: a fixed master's secondaries are configured, not stored on its disk. */
-const hasCopies = (hands: Hands) => isElected(hands) && hasDisks(hands);
+const canCopyDisks = (control: NodeControl) => isElected(control) && hasLocalDisks(control);
 /** Whether this run may exceed the fault model. In memory only, since disks would survive it. */
-const isWild = (hands: Hands) => !isOnDisk(hands) && hands.isReckless;
-const hasSpares = (hands: Hands) => isWild(hands) && hasMachines(hands);
+const mayBreachInMemory = (control: NodeControl) =>
+  !isOnDisk(control) && control.mayExceedFaultModel;
+const canRunSecondMaster = (control: NodeControl) => mayBreachInMemory(control) && isLocal(control);
 
 /*
  *   name            effect                                       losses that it allows
@@ -82,112 +83,118 @@ const hasSpares = (hands: Hands) => isWild(hands) && hasMachines(hands);
  *   copied disk     a second cluster starts on copies of a disk  none
  */
 export const FAULTS: readonly Fault[] = [
-  fault('kill', 4, 'process', 'one', always, ending('SIGKILL')),
-  fault('stop', 2, 'process', 'one', always, ending('SIGTERM')),
-  fault('kill all', 1, 'process', 'all', isFixedOnDisk, ending('SIGKILL')),
-  fault('kill all', 0.5, 'process', 'all', isElected, ending('SIGKILL')),
-  fault('kill all', 0.2, 'process', 'all', isWild, ending('SIGKILL')),
+  fault('kill', 4, 'process', 'one', always, stopWith('SIGKILL')),
+  fault('stop', 2, 'process', 'one', always, stopWith('SIGTERM')),
+  fault('kill all', 1, 'process', 'all', isFixedOnDisk, stopWith('SIGKILL')),
+  fault('kill all', 0.5, 'process', 'all', isElected, stopWith('SIGKILL')),
+  fault('kill all', 0.2, 'process', 'all', mayBreachInMemory, stopWith('SIGKILL')),
   fault('freeze', 3, 'process', 'one', always, freeze),
   fault('link', 5, 'links', 'one', always, breakLinks, linkFaults),
-  fault('no name server', 2, 'names', 'most', hasMachines, loseNames),
-  fault('second master', 1, 'process', 'master', hasSpares, usurp),
+  fault('no name server', 2, 'names', 'most', isLocal, breakDns),
+  fault('second master', 1, 'process', 'master', canRunSecondMaster, startSecondMaster),
   fault('injected', 2, 'frames', 'secondary', isFixed, inject, () => Object.keys(INJECTED)),
   fault('hand over', 2, 'process', 'master', isElected, handOver),
   fault('wipe', 2, 'process', 'one', isElected, wipe),
   fault('add', 4, 'process', 'reader', isElected, changeMembers),
   fault('remove', 3, 'process', 'member', isElected, changeMembers),
-  fault('disk full', 2, 'disk', 'one', hasDisks, fillDisks),
-  fault('all disks full', 1, 'disk', 'all', hasDisks, fillDisks),
-  fault('failed sync', 2, 'process', 'one', hasDisks, failSync),
-  fault('copied disk', 1, 'disk', 'member', hasCopies, copyDisk),
+  fault('disk full', 2, 'disk', 'one', hasLocalDisks, fillDisks),
+  fault('all disks full', 1, 'disk', 'all', hasLocalDisks, fillDisks),
+  fault('failed sync', 2, 'process', 'one', hasLocalDisks, failSync),
+  fault('copied disk', 1, 'disk', 'member', canCopyDisks, copyDisk),
 ];
 
 /** Builds one row of the table. */
 function fault(
   name: string,
   weight: number,
-  place: Fault['place'],
-  hits: Fault['hits'],
-  isFor: Fault['isFor'],
+  resource: Fault['resource'],
+  target: Fault['target'],
+  appliesTo: Fault['appliesTo'],
   begin: Begin,
   variants: Fault['variants'] = () => [''],
 ): Fault {
-  return { name, weight, place, hits, isFor, begin, variants };
+  return { name, weight, resource, target, appliesTo, begin, variants };
 }
 
 // --- processes -------------------------------------------------------------------------------
 
-function ending(signal: 'SIGKILL' | 'SIGTERM'): Begin {
-  return async (hands, nodes) => {
-    const isForced = hands.isReckless || nodes.length > 1;
-    for (const node of isOnDisk(hands) ? [] : nodes) {
-      if (!(await hands.memories.forget(node, isForced))) return null;
+function stopWith(signal: 'SIGKILL' | 'SIGTERM'): Begin {
+  return async (control, nodes) => {
+    const isForced = control.mayExceedFaultModel || nodes.length > 1;
+    for (const node of isOnDisk(control) ? [] : nodes) {
+      if (!(await control.faultBudget.tryLoseState(node, isForced))) return null;
     }
-    const starts = await Promise.all(nodes.map((node) => hands.end(node, signal)));
+    const starts = await Promise.all(nodes.map((node) => control.stop(node, signal)));
     return () => Promise.all(starts.map((start) => start()));
   };
 }
 
-async function freeze(hands: Hands, [node]: Nodes): Promise<End> {
-  const { cluster } = hands;
-  const isUp = hands.outage(node, 'frozen');
+async function freeze(control: NodeControl, [node]: Nodes): Promise<Heal> {
+  const { cluster } = control;
+  const endOutage = control.outage(node, 'frozen');
   await cluster.freeze(node);
   return async () => {
     await cluster.thaw(node);
-    isUp();
+    endOutage();
   };
 }
 
-async function handOver({ cluster }: Hands, [node]: Nodes): Promise<End | null> {
-  const answer = await operate(`${cluster.url(node)}/handover`, 'POST');
-  return answer?.status === 200 ? async () => {} : null;
+async function handOver({ cluster }: NodeControl, [node]: Nodes): Promise<Heal | null> {
+  const response = await adminCall(`${cluster.url(node)}/handover`, 'POST');
+  return response?.status === 200 ? async () => {} : null;
 }
 
-async function wipe(hands: Hands, [node]: Nodes): Promise<End | null> {
-  if (!(await hands.memories.forget(node, false))) return null;
-  const start = await hands.end(node, 'SIGKILL');
-  await hands.cluster.wipe(node);
+async function wipe(control: NodeControl, [node]: Nodes): Promise<Heal | null> {
+  if (!(await control.faultBudget.tryLoseState(node, false))) return null;
+  const start = await control.stop(node, 'SIGKILL');
+  await control.cluster.wipe(node);
   return start;
 }
 
 /** Promotes a read replica to a member, or demotes a member to a read replica. */
-async function changeMembers(hands: Hands, [node]: Nodes, { dice }: How): Promise<End | null> {
-  const { cluster, memories } = hands;
+async function changeMembers(
+  control: NodeControl,
+  [node]: Nodes,
+  { dice }: FaultParams,
+): Promise<Heal | null> {
+  const { cluster, faultBudget: memories } = control;
   const method = memories.members.includes(node) ? 'DELETE' : 'PUT';
-  const done = await memories.change(node);
+  const done = await memories.beginMembershipChange(node);
   if (done === null) return null;
   /**
    * Retried until confirmed, as an operator would: the master may die before the change commits.
    */
-  const isCertain = async () => {
-    const master = await hands.master();
+  const isCommitted = async () => {
+    const master = await control.master();
     if (master === null) return false;
-    const answer = await operate(`${cluster.url(master)}/members/${node}`, method);
-    if (answer?.body?.type === '/problems/is-master') await handOver(hands, [master]);
-    return answer?.status === 200;
+    const response = await adminCall(`${cluster.url(master)}/members/${node}`, method);
+    if (response?.body?.type === '/problems/is-master') await handOver(control, [master]);
+    return response?.status === 200;
   };
   const loseDisk = async () => {
-    const start = await wipe(hands, [node]);
+    const start = await wipe(control, [node]);
     await sleep(dice.integer(0, 1000));
     await start?.();
   };
   const isLost = dice.chance(0.5);
   await Promise.all([
-    waitFor(`${method} ${node}`, isCertain, CHANGE_MS).then(done),
+    waitFor(`${method} ${node}`, isCommitted, CHANGE_MS).then(done),
     isLost && loseDisk(),
   ]);
   return async () => {};
 }
 
 /** Starts a second master while the first is frozen. Once resumed, the first must be fenced. */
-async function usurp(hands: Hands, [master]: Nodes): Promise<End | null> {
+async function startSecondMaster(control: NodeControl, [master]: Nodes): Promise<Heal | null> {
   // A master that resumes in the middle of its recovery would legitimately be the newer one.
-  if (hands.isRecovering) return null;
-  hands.memories.void();
-  const { url, thaw, kill } = await hands.takeOver(master, () => local(hands).usurp(master));
+  if (control.isRecovering) return null;
+  control.faultBudget.recordBreach();
+  const { url, thaw, kill } = await control.startMaster(master, () =>
+    local(control).startSecondMaster(master),
+  );
   return async () => {
     thaw();
-    await seeFenced(hands, url, master);
+    await expectFenced(control, url, master);
     await kill();
   };
 }
@@ -197,14 +204,18 @@ async function usurp(hands: Hands, [master]: Nodes): Promise<End | null> {
  * new master: either all other nodes lost their memory and started a new log, or it reaches no
  * secondary.
  */
-async function seeFenced({ cluster, run }: Hands, url: string, master: string): Promise<void> {
+async function expectFenced(
+  { cluster, run }: NodeControl,
+  url: string,
+  master: string,
+): Promise<void> {
   const seen: (Health | null)[] = [];
   const isFenced = async () => {
     const health = await healthOf(url);
     seen.push(health);
     if (health?.role !== 'master' || health.status !== 'read-only') return false;
-    const present = await healthOf(cluster.url(master));
-    const hasAnotherLog = (present?.logId ?? health.logId) !== health.logId;
+    const current = await healthOf(cluster.url(master));
+    const hasAnotherLog = (current?.logId ?? health.logId) !== health.logId;
     return health.fenced !== undefined || hasAnotherLog;
   };
   await waitFor('the old master to be fenced', isFenced, FENCE_MS).catch(() => {
@@ -221,48 +232,50 @@ async function seeFenced({ cluster, run }: Hands, url: string, master: string): 
 
 /** Weights the link faults so that half are partitions (closed or black-holed connections). */
 function linkFaults({ linkFaults: all }: Cluster): readonly string[] {
-  const partitions = all.filter((one) => one === 'cut' || one === 'half-open');
+  const partitions = all.filter((name) => name === 'cut' || name === 'half-open');
   return [...all, ...partitions, ...partitions];
 }
 
 /** Breaks a node's outbound links, inbound links or both, to some or all of its peers. */
 async function breakLinks(
-  hands: Hands,
+  control: NodeControl,
   [node]: Nodes,
-  { variant, dice }: How,
-): Promise<End | null> {
-  const { cluster, broken, spared } = hands;
+  { variant, dice }: FaultParams,
+): Promise<Heal | null> {
+  const { cluster, brokenLinks: broken, spared } = control;
   const isAll = dice.chance(0.4);
   const peers = cluster.nodes.filter(() => isAll || dice.chance(0.5));
-  const way = hasMachines(hands) ? dice.pick(['both', 'both', 'from', 'to'] as const) : 'both';
-  const own = cluster.links.filter(({ from, to }) => {
+  const direction = isLocal(control) ? dice.pick(['both', 'both', 'from', 'to'] as const) : 'both';
+  const nodeLinks = cluster.links.filter(({ from, to }) => {
     return (from === node && to !== spared) || (to === node && from !== spared);
   });
-  const wanted = own.filter((link) => {
+  const wanted = nodeLinks.filter((link) => {
     const peer = link.from === node ? link.to : link.from;
-    return peers.includes(peer) && (way === 'both' || link[way] === node);
+    return peers.includes(peer) && (direction === 'both' || link[direction] === node);
   });
   // With a fixed master, links have one direction and a node may have one peer, so `wanted` can be
   // empty.
-  const links = (wanted.length > 0 ? wanted : own).filter((link) => !broken.has(nameOf(link)));
+  const links = (wanted.length > 0 ? wanted : nodeLinks).filter(
+    (link) => !broken.has(linkName(link)),
+  );
   if (links.length === 0) return null;
-  const healed = links.map(({ to }) => hands.outage(to, `link ${variant}`));
-  for (const link of links) broken.add(nameOf(link));
-  await cluster.disturb(links, variant, dice);
+  const outages = links.map(({ to }) => control.outage(to, `link ${variant}`));
+  for (const link of links) broken.add(linkName(link));
+  await cluster.breakLinks(links, variant, dice);
   return async () => {
     await cluster.heal(links);
-    for (const link of links) broken.delete(nameOf(link));
-    for (const isUp of healed) isUp();
+    for (const link of links) broken.delete(linkName(link));
+    for (const endOutage of outages) endOutage();
   };
 }
 
-async function loseNames(hands: Hands, nodes: Nodes): Promise<End> {
-  const calls = hands.cluster.links.filter(({ from }) => nodes.includes(from));
-  const found = calls.map(({ to }) => hands.outage(to, 'DNS failure'));
-  for (const node of nodes) local(hands).machines.fail(node, 'nameless');
+async function breakDns(control: NodeControl, nodes: Nodes): Promise<Heal> {
+  const links = control.cluster.links.filter(({ from }) => nodes.includes(from));
+  const outages = links.map(({ to }) => control.outage(to, 'DNS failure'));
+  for (const node of nodes) local(control).machines.fail(node, 'nameless');
   return async () => {
-    for (const node of nodes) local(hands).machines.mend(node, 'nameless');
-    for (const isUp of found) isUp();
+    for (const node of nodes) local(control).machines.repair(node, 'nameless');
+    for (const endOutage of outages) endOutage();
   };
 }
 
@@ -274,10 +287,10 @@ const INJECTED: Readonly<Record<string, (dice: Dice) => object>> = {
 };
 
 async function inject(
-  { cluster }: Hands,
+  { cluster }: NodeControl,
   [node]: Nodes,
-  { variant, dice }: How,
-): Promise<End | null> {
+  { variant, dice }: FaultParams,
+): Promise<Heal | null> {
   /** Sets the injected faults. False if the node is down, frozen or partitioned. */
   const put = (body: object) =>
     call(`${cluster.url(node)}/faults`, { method: 'PUT', body, timeoutMs: 1000 }).then(
@@ -294,23 +307,23 @@ async function inject(
 
 // --- disks -----------------------------------------------------------------------------------
 
-async function fillDisks(hands: Hands, nodes: Nodes, { dice }: How): Promise<End> {
-  const room = dice.pick([0, 0, 300, 3000]);
-  for (const node of nodes) local(hands).machines.fail(node, 'full', room);
+async function fillDisks(control: NodeControl, nodes: Nodes, { dice }: FaultParams): Promise<Heal> {
+  const freeBytes = dice.pick([0, 0, 300, 3000]);
+  for (const node of nodes) local(control).machines.fail(node, 'full', freeBytes);
   return async () => {
-    for (const node of nodes) local(hands).machines.mend(node, 'full');
+    for (const node of nodes) local(control).machines.repair(node, 'full');
   };
 }
 
-async function failSync(hands: Hands, [node]: Nodes): Promise<End | null> {
-  if (!(await local(hands).failSync(node))) return null;
-  return () => hands.start(node);
+async function failSync(control: NodeControl, [node]: Nodes): Promise<Heal | null> {
+  if (!(await local(control).failSync(node))) return null;
+  return () => control.start(node);
 }
 
 /**
  * Starts a second cluster on copies of the disk. It has the same node ids and tokens, and its
  * stored member list may point to nodes of this cluster.
  */
-async function copyDisk(hands: Hands, [node]: Nodes): Promise<End> {
-  return local(hands).copy(node);
+async function copyDisk(control: NodeControl, [node]: Nodes): Promise<Heal> {
+  return local(control).copy(node);
 }

@@ -5,12 +5,12 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { Dice } from '../lib/support.ts';
-import type { ClientRun } from './clients.ts';
+import type { Workload } from './clients.ts';
 import type { Append, WriteConcern } from './history.ts';
-import { type Answer, ask, wholeAnswer } from './http.ts';
+import { callWith, type JsonResponse, readJson } from './http.ts';
 
 /** The result of one append attempt. */
-export interface Told extends Answer {
+export interface AttemptResult extends JsonResponse {
   /** The node that received the request. */
   readonly node: string;
   readonly incarnation: number;
@@ -19,50 +19,50 @@ export interface Told extends Answer {
 }
 
 /** The fields of an append that go into a bulk request. */
-type Member = Pick<Append, 'key' | 'texts' | 'w'>;
+type AppendRequest = Pick<Append, 'key' | 'texts' | 'w'>;
 
 /** An append that is queued or waiting for its result. */
-interface Waiting {
-  readonly append: Member;
-  readonly resolve: (result: Told) => void;
+interface PendingAppend {
+  readonly append: AppendRequest;
+  readonly resolve: (result: AttemptResult) => void;
   readonly reject: (reason: unknown) => void;
 }
 
-export class Groups {
-  readonly #run: ClientRun;
-  readonly #due = new Map<WriteConcern, Waiting[]>();
+export class Coalescer {
+  readonly #run: Workload;
+  readonly #queues = new Map<WriteConcern, PendingAppend[]>();
 
-  constructor(run: ClientRun) {
+  constructor(run: Workload) {
     this.#run = run;
   }
 
   /** Rejects if the response is aborted before it includes this append's result. */
-  append(append: Member, dice: Dice): Promise<Told> {
+  append(append: AppendRequest, dice: Dice): Promise<AttemptResult> {
     return new Promise((resolve, reject) => {
-      const due = this.#due.get(append.w) ?? [];
-      due.push({ append, resolve, reject });
-      if (due.length > 1) return;
-      this.#due.set(append.w, due);
+      const queue = this.#queues.get(append.w) ?? [];
+      queue.push({ append, resolve, reject });
+      if (queue.length > 1) return;
+      this.#queues.set(append.w, queue);
       const send = () => {
-        this.#due.delete(append.w);
-        this.#send(due, append.w, dice);
+        this.#queues.delete(append.w);
+        this.#send(queue, append.w, dice);
       };
       setTimeout(send, dice.integer(0, 50));
     });
   }
 
-  async #send(group: readonly Waiting[], w: WriteConcern, dice: Dice): Promise<void> {
-    const { node, incarnation, url, ...how } = drawCall(this.#run, dice);
+  async #send(group: readonly PendingAppend[], w: WriteConcern, dice: Dice): Promise<void> {
+    const { node, incarnation, url, ...callOptions } = randomTarget(this.#run, dice);
     const messages = group.map(({ append }) => append.texts[0]);
     const keys = group.map(({ append }) => append.key);
-    const options = { method: 'POST', ...how, body: { messages, keys, w } };
+    const options = { method: 'POST', ...callOptions, body: { messages, keys, w } };
     const read = async (response: IncomingMessage) => {
-      const by = { node, incarnation, takenAt: this.#run.now() };
-      if (response.statusCode === 200) return this.#read(response, group, by);
-      const answer = await wholeAnswer(response);
-      for (const { resolve } of group) resolve({ ...answer, ...by });
+      const origin = { node, incarnation, takenAt: this.#run.now() };
+      if (response.statusCode === 200) return this.#read(response, group, origin);
+      const result = await readJson(response);
+      for (const { resolve } of group) resolve({ ...result, ...origin });
     };
-    const end = await ask(`${url}/appends`, options, read).catch((error: unknown) => error);
+    const end = await callWith(`${url}/appends`, options, read).catch((error: unknown) => error);
     // No effect on appends that are already resolved.
     for (const { reject } of group) reject(end);
   }
@@ -70,8 +70,8 @@ export class Groups {
   /** Resolves each append as soon as its response line arrives. */
   async #read(
     response: IncomingMessage,
-    group: readonly Waiting[],
-    by: Omit<Told, keyof Answer>,
+    group: readonly PendingAppend[],
+    origin: Omit<AttemptResult, keyof JsonResponse>,
   ): Promise<void> {
     const { headers } = response;
     const seqs = new Map<number, number>();
@@ -83,33 +83,33 @@ export class Groups {
       for (const line of lines) {
         const { at, count, status, body } = JSON.parse(line);
         for (let index = at; index < at + count; index += 1) {
-          const own = 'seq' in body ? { ...body, seq: body.seq + index - at } : body;
+          const itemBody = 'seq' in body ? { ...body, seq: body.seq + index - at } : body;
           reported.push(index);
-          if (status < 300 && !body.duplicate) seqs.set(index, own.seq);
-          group[index]?.resolve({ status, headers, body: own, ...by });
+          if (status < 300 && !body.duplicate) seqs.set(index, itemBody.seq);
+          group[index]?.resolve({ status, headers, body: itemBody, ...origin });
         }
       }
     }
     const inOrder = [...seqs].sort(([a], [b]) => a - b).map(([, seq]) => seq);
     const isInOrder = inOrder.every((seq, index) => seq > (inOrder[index - 1] ?? 0));
     if (!isInOrder)
-      this.#found('reorder', `new appends of one bulk request got the seqs ${inOrder}`);
+      this.#record('reorder', `new appends of one bulk request got the seqs ${inOrder}`);
     const isWhole =
       rest === '' && reported.sort((a, b) => a - b).join() === [...group.keys()].join();
     if (!isWhole)
-      this.#found(
+      this.#record(
         'bad response',
         `results for ${group.length} appends: ${reported}, followed by '${rest}'`,
       );
   }
 
-  #found(name: string, detail: string): void {
+  #record(name: string, detail: string): void {
     this.#run.history.findings.push({ name, detail });
   }
 }
 
 /** Picks a random node, `Prefer: wait` header and timeout. */
-export function drawCall({ cluster, candidates }: ClientRun, dice: Dice) {
+export function randomTarget({ cluster, candidates }: Workload, dice: Dice) {
   const node = dice.pick(candidates);
   const headers: Record<string, string> = dice.chance(0.2)
     ? { prefer: `wait=${dice.integer(0, 2)}` }

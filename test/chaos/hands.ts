@@ -1,26 +1,26 @@
 /** Node operations shared by all faults. Records kills, outages and recoveries in the history. */
-import type { ClientRun } from './clients.ts';
+import type { Workload } from './clients.ts';
 import type { Cluster } from './cluster.ts';
 import type { Interval, Recovery } from './history.ts';
 import { healthOf, sleep } from './http.ts';
-import { Memories } from './memories.ts';
+import { FaultBudget } from './memories.ts';
 
-export class Hands {
+export class NodeControl {
   readonly cluster: Cluster;
-  readonly run: ClientRun;
-  readonly memories: Memories;
+  readonly run: Workload;
+  readonly faultBudget: FaultBudget;
   /** Whether faults may exceed what the durability guarantee tolerates. */
-  readonly isReckless: boolean;
+  readonly mayExceedFaultModel: boolean;
   /** A node that is currently exempt from process and link faults. */
   spared: string | null = null;
   /** The names of the currently broken links. */
-  readonly broken = new Set<string>();
+  readonly brokenLinks = new Set<string>();
 
-  constructor(run: ClientRun, isReckless: boolean) {
+  constructor(run: Workload, mayExceedFaultModel: boolean) {
     this.cluster = run.cluster;
     this.run = run;
-    this.isReckless = isReckless;
-    this.memories = new Memories(run);
+    this.mayExceedFaultModel = mayExceedFaultModel;
+    this.faultBudget = new FaultBudget(run);
   }
 
   /** The current master, or null if no master responds. */
@@ -35,24 +35,24 @@ export class Hands {
   }
 
   /** Stops a node. Resolves to a function that restarts it. */
-  async end(node: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<() => Promise<void>> {
-    const isUp = this.outage(node, 'down');
+  async stop(node: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<() => Promise<void>> {
+    const endOutage = this.outage(node, 'down');
     const kill = this.#interval(node, 'kill');
     this.run.history.kills.push(kill);
-    await this.cluster.end(node, signal);
+    await this.cluster.stop(node, signal);
     kill.to = this.run.now();
     const { master, recoveries } = this.run.history;
     if (node === master && this.isRecovering) (recoveries.at(-1) as Recovery).to = kill.to;
     return async () => {
       await this.start(node);
-      isUp();
+      endOutage();
     };
   }
 
   /** Restarts a stopped node. */
   async start(node: string): Promise<void> {
     const start = () => this.cluster.start(node);
-    if (node === this.run.history.master) await this.takeOver(node, start);
+    if (node === this.run.history.master) await this.startMaster(node, start);
     else await start();
   }
 
@@ -62,16 +62,16 @@ export class Hands {
   }
 
   /** Starts a new incarnation of a fixed master and records the interval of its recovery. */
-  async takeOver<Started>(master: string, start: () => Promise<Started>): Promise<Started> {
+  async startMaster<Started>(master: string, start: () => Promise<Started>): Promise<Started> {
     const incarnation = this.cluster.incarnation(master) + 1;
     const recovery = { incarnation, from: this.run.now(), to: Number.POSITIVE_INFINITY };
     this.run.history.recoveries.push(recovery);
     const started = await start();
-    this.#watch(master, recovery);
+    this.#watchRecovery(master, recovery);
     return started;
   }
 
-  async #watch(master: string, recovery: Recovery): Promise<void> {
+  async #watchRecovery(master: string, recovery: Recovery): Promise<void> {
     const isWaiting = () =>
       this.cluster.incarnation(master) === recovery.incarnation &&
       recovery.to === Number.POSITIVE_INFINITY;

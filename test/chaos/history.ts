@@ -3,7 +3,7 @@
  * faults. It is plain data, so that tests can build histories and a failing one can be written to a
  * file. All times are in ms, from one clock.
  */
-import type { Answer } from './http.ts';
+import type { JsonResponse } from './http.ts';
 import { type Mode, RETAIN_MESSAGES } from './kinds.ts';
 
 export type WriteConcern = number | 'majority' | 'all';
@@ -46,7 +46,7 @@ export interface Append {
  * An attempt that needs an immediate response, even if other appends in its bulk request wait: a
  * retry of an acknowledged append, or a rejected append.
  */
-export interface Known {
+export interface ImmediateAttempt {
   readonly what: string;
   /** Since when the master has known the result, unless it restarted. */
   readonly since: number;
@@ -79,13 +79,13 @@ export interface Tail {
   /** Whether the tail receives committed entries only. */
   readonly isCommitted: boolean;
   /** The received events, in order. */
-  readonly told: Told[];
+  readonly told: TailEvent[];
   /** The log reconstructed from the events, with resets applied. */
   readonly log: readonly string[];
 }
 
 /** One event of a tail: an entry, or a reset that invalidates the entries from `reset` on. */
-export type Told = { readonly at: number } & (
+export type TailEvent = { readonly at: number } & (
   | { readonly seq: number; readonly text: string; readonly reset?: undefined }
   | { readonly reset: number; readonly reason: 'cut' | 'other-log' | 'trimmed' }
 );
@@ -138,7 +138,7 @@ export interface History {
   /** Whether retention is on. Nodes may then trim entries whose appends are still being retried. */
   readonly isRetained: boolean;
   readonly appends: Append[];
-  readonly knowns: Known[];
+  readonly knowns: ImmediateAttempt[];
   readonly reads: Read[];
   readonly tails: Tail[];
   readonly trims: Trim[];
@@ -191,7 +191,7 @@ export function emptyHistory(
 export const TRIMMED = '(trimmed)';
 
 /** The log in a response, padded with `TRIMMED` from seq 1 up to its `Log-Start`. */
-export function wholeLogOf({ headers, body }: Answer): string[] {
+export function wholeLogOf({ headers, body }: JsonResponse): string[] {
   const trimmed = new Array<string>(Number(headers['log-start']) - 1).fill(TRIMMED);
   return [...trimmed, ...(body as string[])];
 }
@@ -202,8 +202,8 @@ export function wholeLogOf({ headers, body }: Answer): string[] {
  */
 export function differsAt(texts: readonly string[], log: readonly string[], from = 1): number {
   return texts.findIndex((text, index) => {
-    const there = log[from - 1 + index];
-    return text !== there && text !== TRIMMED && there !== TRIMMED;
+    const inLog = log[from - 1 + index];
+    return text !== inLog && text !== TRIMMED && inLog !== TRIMMED;
   });
 }
 
@@ -214,7 +214,7 @@ export function requiredNodes(w: WriteConcern, nodes: number): number {
 }
 
 /** Whether a majority of the members at that time had acknowledged the entry. */
-export function isHeldByMajority({ acked, pending }: Receipt): boolean {
+export function isAckedByMajority({ acked, pending }: Receipt): boolean {
   return acked.length > pending.length;
 }
 
@@ -222,13 +222,13 @@ export function isHeldByMajority({ acked, pending }: Receipt): boolean {
  * The highest seq up to which no append is still being retried. Every pending append was first sent
  * after a majority had stored this entry, so it comes later in the log.
  */
-export function answeredUpTo(history: History): number {
+export function acknowledgedUpTo(history: History): number {
   const open = history.appends.filter(({ key, outcome }) => key !== null && outcome === 'open');
   const since = Math.min(...open.map(({ firstSentAt }) => firstSentAt));
   return history.appends
     .flatMap(({ receipts }) => receipts)
-    .filter((receipt) => receipt.at < since && isHeldByMajority(receipt))
-    .reduce((most, { seq, count }) => Math.max(most, seq + count - 1), 0);
+    .filter((receipt) => receipt.at < since && isAckedByMajority(receipt))
+    .reduce((max, { seq, count }) => Math.max(max, seq + count - 1), 0);
 }
 
 /** Quotes and abbreviates a message for a report. */

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Health, ReplicatedLogClient } from '../../src/client.ts';
 import { TOKEN } from './kinds.ts';
 
-export interface Answer {
+export interface JsonResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   // biome-ignore lint/suspicious/noExplicitAny: callers look into bodies of every shape
@@ -23,23 +23,23 @@ export interface CallOptions {
 const agent = new Agent({ keepAlive: true, maxSockets: 256 });
 
 /** Sends a request. Rejects unless the full response arrives within `timeoutMs` (default 2 s). */
-export function call(url: string, options: CallOptions = {}): Promise<Answer> {
-  return ask(url, options, wholeAnswer);
+export function call(url: string, options: CallOptions = {}): Promise<JsonResponse> {
+  return callWith(url, options, readJson);
 }
 
 /** Like `call`, with a custom function that reads the response. */
-export async function ask<Result>(
+export async function callWith<Result>(
   url: string,
   options: CallOptions,
   read: (response: IncomingMessage) => Promise<Result>,
 ): Promise<Result> {
   const { method = 'GET', headers = {}, body, timeoutMs = 2000 } = options;
   const bytes = Buffer.from(body === undefined ? '' : JSON.stringify(body));
-  const about =
+  const contentHeaders =
     body === undefined
       ? {}
       : { 'content-type': 'application/json', 'content-length': bytes.length };
-  const req = request(url, { method, agent, headers: { ...about, ...headers } });
+  const req = request(url, { method, agent, headers: { ...contentHeaders, ...headers } });
   // An error after the headers have arrived also surfaces on the response stream.
   req.on('error', () => {});
   const timer = setTimeout(
@@ -55,7 +55,7 @@ export async function ask<Result>(
   }
 }
 
-export async function wholeAnswer(response: IncomingMessage): Promise<Answer> {
+export async function readJson(response: IncomingMessage): Promise<JsonResponse> {
   const text = Buffer.concat(await response.toArray()).toString();
   const { statusCode: status = 0, headers } = response;
   return { status, headers, body: text === '' ? null : JSON.parse(text) };
@@ -73,12 +73,12 @@ export function healthOf(url: string): Promise<Health | null> {
 }
 
 /** Sends an authenticated operator request. Null if there is no response. */
-export function operate(
+export function adminCall(
   url: string,
   method: string,
   body?: object,
   timeoutMs = 4500,
-): Promise<Answer | null> {
+): Promise<JsonResponse | null> {
   const headers = { authorization: `Bearer ${TOKEN}` };
   return call(url, { method, headers, body, timeoutMs }).catch(() => null);
 }

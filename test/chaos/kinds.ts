@@ -30,7 +30,7 @@ const MASTER_TIMES = {
   MAX_MESSAGE_BYTES,
 } as const;
 
-export interface Kind {
+export interface ClusterKind {
   readonly modes: readonly Mode[];
   /** The minimum cluster size. */
   readonly nodesMin: number;
@@ -55,7 +55,7 @@ export interface Kind {
 }
 
 /** The first node is always the master. */
-export const FIXED: Kind = {
+export const FIXED: ClusterKind = {
   modes: ['memory', 'disk'],
   nodesMin: 2,
   readers: 0,
@@ -65,13 +65,13 @@ export const FIXED: Kind = {
   links: ([from, ...secondaries]) => secondaries.map((to) => ({ from: from as string, to })),
   launch(node, [master, ...secondaries], urlOf) {
     if (node !== master) return { entry: 'secondary', environment: { FAULT_INJECTION: 'true' } };
-    const SECONDARIES = secondaries.map((each) => `${each}=${urlOf(each)}`).join();
+    const SECONDARIES = secondaries.map((id) => `${id}=${urlOf(id)}`).join();
     return { entry: 'master', environment: { ...MASTER_TIMES, SECONDARIES } };
   },
 };
 
 /** Members elect the master; read replicas may be promoted. */
-export const ELECTED: Kind = {
+export const ELECTED: ClusterKind = {
   modes: ['disk'],
   nodesMin: 3,
   readers: 2,
@@ -84,7 +84,7 @@ export const ELECTED: Kind = {
     const environment = {
       ...MASTER_TIMES,
       ELECTION_TIMEOUT_MS: 1000,
-      MEMBERS: members.map((each) => `${each}=${urlOf(each)}`).join(),
+      MEMBERS: members.map((id) => `${id}=${urlOf(id)}`).join(),
       // For nodes that are not in `MEMBERS`.
       JOIN: urlOf(members[0] as string),
       ADVERTISE_URL: urlOf(node),

@@ -7,10 +7,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Dice } from '../lib/support.ts';
 import { type LogLine, NodeProcess } from '../support/cluster.ts';
 import { freePort } from '../support/port.ts';
-import { Cluster, type Link, nameOf } from './cluster.ts';
+import { Cluster, type Link, linkName } from './cluster.ts';
 import { TOKEN } from './kinds.ts';
 import { Machines } from './machines.ts';
-import { drawStrength, FaultyProxy, LINK_FAULTS, type LinkFault } from './proxy.ts';
+import { FaultyProxy, LINK_FAULTS, type LinkFault, randomStrength } from './proxy.ts';
 
 /** The exit code after a failed sync. */
 const EXIT_IO = 74;
@@ -21,69 +21,69 @@ const SYNC_MS = 1000;
 export class LocalCluster extends Cluster {
   readonly linkFaults = LINK_FAULTS;
   readonly machines = new Machines();
-  readonly #runs = new Map<string, NodeProcess[]>();
+  readonly #incarnations = new Map<string, NodeProcess[]>();
   /** Processes that were stopped on purpose. Any other exit is a defect. */
-  readonly #ended = new Set<NodeProcess>();
+  readonly #expectedExits = new Set<NodeProcess>();
   readonly #proxies = new Map<string, FaultyProxy>();
 
   /**
    * Allocates ports and starts the proxies, but no nodes. `random` decides where data is corrupted.
    */
   async open(random: () => number): Promise<this> {
-    await this.findPorts();
+    await this.allocatePorts();
     for (const link of this.links) {
       const proxy = new FaultyProxy(this.port(link.to), random);
-      this.#proxies.set(nameOf(link), await proxy.listen());
+      this.#proxies.set(linkName(link), await proxy.listen());
     }
     return this;
   }
 
   incarnation(node: string): number {
-    return this.#runs.get(node)?.length ?? 0;
+    return this.#incarnations.get(node)?.length ?? 0;
   }
 
   async start(node: string): Promise<void> {
     const { machines } = this;
     machines.losePower(node);
     for (const proxy of this.#proxiesTo(node)) await proxy.listen();
-    const calls = this.links.filter(({ from }) => from === node);
-    const detours = calls.map((link) => [this.port(link.to), this.#proxy(link).port]);
+    const outbound = this.links.filter(({ from }) => from === node);
+    const redirects = outbound.map((link) => [this.port(link.to), this.#proxy(link).port]);
     const { entry, environment } = this.kind.launch(node, this.members, (to) => this.url(to));
-    const run = new NodeProcess(entry, {
+    const child = new NodeProcess(entry, {
       ...environment,
       NODE_ID: node,
       PORT: this.port(node),
       CLUSTER_TOKEN: TOKEN,
       ...(this.mode === 'disk' ? { DATA_DIR: machines.directory(node) } : {}),
-      NODE_OPTIONS: `--import=${machines.moduleOf(node, Object.fromEntries(detours))}`,
+      NODE_OPTIONS: `--import=${machines.preloadUrl(node, Object.fromEntries(redirects))}`,
     });
-    this.#runs.set(node, [...(this.#runs.get(node) ?? []), run]);
-    run.exited().then((code) => {
-      const how = `exited on its own with ${code}: ${run.stderr.slice(-2000)}`;
-      if (!this.#ended.has(run)) this.endedBadly(node, how);
+    this.#incarnations.set(node, [...(this.#incarnations.get(node) ?? []), child]);
+    child.exited().then((code) => {
+      const how = `exited on its own with ${code}: ${child.stderr.slice(-2000)}`;
+      if (!this.#expectedExits.has(child)) this.recordBadExit(node, how);
     });
-    await run.listening();
+    await child.listening();
   }
 
-  async end(node: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
-    const run = this.#run(node);
-    const isServing = run.events('listening').length > 0;
-    const ending = this.#end(run, signal);
+  async stop(node: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
+    const child = this.#current(node);
+    const isServing = child.events('listening').length > 0;
+    const ending = this.#stopProcess(child, signal);
     // Peers immediately probe whether a killed node is down, and only a refused connection proves
     // it.
-    if (signal === 'SIGKILL') for (const proxy of this.#proxiesTo(node)) proxy.refuse();
+    if (signal === 'SIGKILL') for (const proxy of this.#proxiesTo(node)) proxy.refuseConnections();
     const code = await ending;
     if (signal === 'SIGTERM' && isServing && code !== 0) {
-      this.endedBadly(node, `exited with ${code} after SIGTERM`);
+      this.recordBadExit(node, `exited with ${code} after SIGTERM`);
     }
   }
 
   async freeze(node: string): Promise<void> {
-    this.#run(node).pause();
+    this.#current(node).pause();
   }
 
   async thaw(node: string): Promise<void> {
-    this.#run(node).wake();
+    this.#current(node).resume();
   }
 
   async wipe(node: string): Promise<void> {
@@ -92,30 +92,30 @@ export class LocalCluster extends Cluster {
 
   /** Fails the node's next sync, which makes it exit. False if it did not sync in time. */
   async failSync(node: string): Promise<boolean> {
-    const run = this.#run(node);
-    if (!run.isRunning) return false;
-    this.#ended.add(run);
+    const child = this.#current(node);
+    if (!child.isRunning) return false;
+    this.#expectedExits.add(child);
     this.machines.fail(node, 'sync');
-    const inTime = await Promise.race([run.exited(), sleep(SYNC_MS, undefined, { ref: false })]);
-    if (inTime === undefined && this.machines.mend(node, 'sync')) {
-      this.#ended.delete(run);
+    const inTime = await Promise.race([child.exited(), sleep(SYNC_MS, undefined, { ref: false })]);
+    if (inTime === undefined && this.machines.repair(node, 'sync')) {
+      this.#expectedExits.delete(child);
       return false;
     }
-    const code = await run.exited();
-    if (code !== EXIT_IO) this.endedBadly(node, `exited with ${code} after a failed sync`);
+    const code = await child.exited();
+    if (code !== EXIT_IO) this.recordBadExit(node, `exited with ${code} after a failed sync`);
     return true;
   }
 
   /**
    * Freezes an in-memory master and starts a replacement on a new port, as if on another machine.
    */
-  async usurp(node: string) {
-    const deposed = this.#run(node);
+  async startSecondMaster(node: string) {
+    const deposed = this.#current(node);
     const url = this.url(node);
     deposed.pause();
     this.ports.set(node, await freePort());
     await this.start(node);
-    return { url, thaw: () => deposed.wake(), kill: () => this.#end(deposed, 'SIGKILL') };
+    return { url, thaw: () => deposed.resume(), kill: () => this.#stopProcess(deposed, 'SIGKILL') };
   }
 
   /**
@@ -126,18 +126,18 @@ export class LocalCluster extends Cluster {
     const ports = new Map<string, number>();
     for (const member of this.members) ports.set(member, await freePort());
     const urlOf = (to: string) => `http://127.0.0.1:${ports.get(to) ?? this.port(to)}`;
-    const runs = this.members.map((member) => {
+    const children = this.members.map((member) => {
       const { entry, environment } = this.kind.launch(member, this.members, urlOf);
-      const own = { NODE_ID: member, PORT: ports.get(member) as number, CLUSTER_TOKEN: TOKEN };
+      const identity = { NODE_ID: member, PORT: ports.get(member) as number, CLUSTER_TOKEN: TOKEN };
       const DATA_DIR = this.machines.copy(node, member);
-      return new NodeProcess(entry, { ...environment, ...own, DATA_DIR });
+      return new NodeProcess(entry, { ...environment, ...identity, DATA_DIR });
     });
-    return () => Promise.all(runs.map((run) => run.stop('SIGKILL')));
+    return () => Promise.all(children.map((child) => child.stop('SIGKILL')));
   }
 
-  async disturb(links: readonly Link[], fault: string, dice: Dice): Promise<void> {
-    const strength = drawStrength(dice);
-    for (const link of links) this.#proxy(link).disturb(fault as LinkFault, strength);
+  async breakLinks(links: readonly Link[], fault: string, dice: Dice): Promise<void> {
+    const strength = randomStrength(dice);
+    for (const link of links) this.#proxy(link).inject(fault as LinkFault, strength);
   }
 
   async heal(links: readonly Link[]): Promise<void> {
@@ -145,27 +145,27 @@ export class LocalCluster extends Cluster {
   }
 
   async close(): Promise<void> {
-    for (const node of this.#runs.keys()) {
-      const run = this.#run(node);
-      const isServing = run.events('listening').length > 0;
-      if (run.isRunning) await this.end(node, isServing ? 'SIGTERM' : 'SIGKILL');
+    for (const node of this.#incarnations.keys()) {
+      const child = this.#current(node);
+      const isServing = child.events('listening').length > 0;
+      if (child.isRunning) await this.stop(node, isServing ? 'SIGTERM' : 'SIGKILL');
     }
     this.machines.remove();
     for (const proxy of this.#proxies.values()) await proxy.close();
   }
 
   logOf(node: string): readonly LogLine[] {
-    return (this.#runs.get(node) ?? []).flatMap(({ log }) => log);
+    return (this.#incarnations.get(node) ?? []).flatMap(({ log }) => log);
   }
 
   /** The process of the node's current or last incarnation. */
-  #run(node: string): NodeProcess {
-    return this.#runs.get(node)?.at(-1) as NodeProcess;
+  #current(node: string): NodeProcess {
+    return this.#incarnations.get(node)?.at(-1) as NodeProcess;
   }
 
-  #end(run: NodeProcess, signal: 'SIGKILL' | 'SIGTERM'): Promise<number | null> {
-    this.#ended.add(run);
-    return run.stop(signal);
+  #stopProcess(child: NodeProcess, signal: 'SIGKILL' | 'SIGTERM'): Promise<number | null> {
+    this.#expectedExits.add(child);
+    return child.stop(signal);
   }
 
   #proxiesTo(node: string): FaultyProxy[] {
@@ -173,6 +173,6 @@ export class LocalCluster extends Cluster {
   }
 
   #proxy(link: Link): FaultyProxy {
-    return this.#proxies.get(nameOf(link)) as FaultyProxy;
+    return this.#proxies.get(linkName(link)) as FaultyProxy;
   }
 }

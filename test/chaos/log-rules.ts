@@ -8,7 +8,7 @@ import {
   requiredNodes,
   TRIMMED,
 } from './history.ts';
-import type { Promises } from './promise.ts';
+import type { Durability } from './promise.ts';
 
 /** All nodes end with the same log. */
 export function disagreements(final: History['final'], log: readonly string[]): Finding[] {
@@ -35,19 +35,19 @@ export function duplicates(log: readonly string[]): Finding[] {
 
 /** Every entry in the log or in a tail was sent by a writer and was not rejected. */
 export function phantoms({ appends, tails }: History, log: readonly string[]): Finding[] {
-  const isRefused = new Map<string, boolean>([[TRIMMED, false]]);
+  const isRejected = new Map<string, boolean>([[TRIMMED, false]]);
   for (const { texts, outcome } of appends) {
-    for (const text of texts) isRefused.set(text, outcome === 'refused');
+    for (const text of texts) isRejected.set(text, outcome === 'refused');
   }
   const shown = [
     ...log.map((text, index) => ({ text, seq: index + 1, where: 'the log' })),
     ...tails.flatMap(({ reader, told }) =>
-      told.flatMap((one) => (one.reset === undefined ? [{ ...one, where: reader }] : [])),
+      told.flatMap((event) => (event.reset === undefined ? [{ ...event, where: reader }] : [])),
     ),
   ];
   return shown.flatMap(({ text, seq, where }) => {
-    if (isRefused.get(text) === false) return [];
-    const what = isRefused.has(text) ? 'was rejected' : 'was never sent';
+    if (isRejected.get(text) === false) return [];
+    const what = isRejected.has(text) ? 'was rejected' : 'was never sent';
     return [
       { name: 'phantom', detail: `${where} has ${brief(text)} at seq ${seq}, which ${what}` },
     ];
@@ -58,14 +58,14 @@ export function phantoms({ appends, tails }: History, log: readonly string[]): F
 export function badReceipts({ lists }: History, append: Append): Finding[] {
   return append.receipts.flatMap((receipt) => {
     const { acked, pending, status, count, at } = receipt;
-    const named = [...acked, ...pending];
-    const required = requiredNodes(append.w, named.length);
+    const listed = [...acked, ...pending];
+    const required = requiredNodes(append.w, listed.length);
     const isList = lists.some(({ from, members }) => {
-      const isAlike = named.length === members.length;
-      return from <= at && isAlike && members.every((member) => named.includes(member));
+      const isAlike = listed.length === members.length;
+      return from <= at && isAlike && members.every((member) => listed.includes(member));
     });
     const problems: string[] = [];
-    if (new Set(named).size !== named.length) problems.push('lists a node twice');
+    if (new Set(listed).size !== listed.length) problems.push('lists a node twice');
     if (!isList) problems.push('matches no member list');
     if (status !== 202 && status < 300 && acked.length < required) {
       problems.push(`has ${acked.length} acks for w=${append.w}`);
@@ -83,16 +83,16 @@ export function badReceipts({ lists }: History, append: Append): Finding[] {
  * that were elected without seeing each other may share an epoch. But a majority that has accepted
  * the second rejects the first, so the committed entries of each master are contiguous.
  */
-export function twoMasters({ appends }: History, promises: Promises): Finding[] {
-  const given = appends.flatMap((append) =>
+export function twoMasters({ appends }: History, durability: Durability): Finding[] {
+  const assigned = appends.flatMap((append) =>
     append.receipts
-      .filter((receipt) => receipt.status === 201 && promises.isCommitted(append, receipt))
+      .filter((receipt) => receipt.status === 201 && durability.isCommitted(append, receipt))
       .map((receipt) => ({ ...receipt, text: append.texts[0] })),
   );
-  given.sort((a, b) => a.epoch - b.epoch || a.seq - b.seq);
+  assigned.sort((a, b) => a.epoch - b.epoch || a.seq - b.seq);
   const masters = new Set<string>();
-  return given.flatMap(({ epoch, node, text }, index) => {
-    const before = given[index - 1];
+  return assigned.flatMap(({ epoch, node, text }, index) => {
+    const before = assigned[index - 1];
     const master = `${epoch} ${node}`;
     const isBack = masters.has(master) && before?.node !== node;
     masters.add(master);
@@ -105,20 +105,20 @@ export function twoMasters({ appends }: History, promises: Promises): Finding[] 
 /** Every append that had to survive is in the log, with the acknowledged seq and text. */
 export function lossesAndChanges(
   append: Append,
-  promises: Promises,
+  durability: Durability,
   log: readonly string[],
   seqOf: ReadonlyMap<string, number>,
 ): Finding[] {
-  const receipt = promises.strictReceipt(append);
+  const receipt = durability.strictReceipt(append);
   if (receipt === null) return [];
   return append.texts.flatMap((text, index) => {
     const { epoch, incarnation, acked, at } = receipt;
     const seq = receipt.seq + index;
-    const there = log[seq - 1];
-    if (there === text || there === TRIMMED) return [];
+    const actual = log[seq - 1];
+    if (actual === text || actual === TRIMMED) return [];
     const name = seqOf.has(text) ? 'changed seq' : 'lost write';
     const when = `in epoch ${epoch} of incarnation ${incarnation} at ${Math.round(at)} ms`;
-    const now = `it is at ${seqOf.get(text) ?? 'no seq'}, and the acknowledged seq has ${brief(there)}`;
+    const now = `it is at ${seqOf.get(text) ?? 'no seq'}, and the acknowledged seq has ${brief(actual)}`;
     return [
       { name, detail: `${brief(text)}, acknowledged at seq ${seq} by ${acked} ${when}: ${now}` },
     ];

@@ -27,15 +27,15 @@ function systemError(code, syscall) {
 const { writeSync, unlinkSync } = fs;
 
 /** Free bytes on the disk; null if unlimited. */
-function roomLeft() {
+function freeBytes() {
   return fs.existsSync(full) ? Number(fs.readFileSync(full, 'utf8')) : null;
 }
 
 /** Updates the free bytes, unless the fault has ended: the deleted file must not be recreated. */
-function leave(room) {
+function setFreeBytes(free) {
   try {
     const fd = fs.openSync(full, 'r+');
-    writeSync(fd, String(room).padEnd(20), 0);
+    writeSync(fd, String(free).padEnd(20), 0);
     fs.closeSync(fd);
   } catch (error) {
     if (error.code !== 'ENOENT') throw error;
@@ -43,19 +43,19 @@ function leave(room) {
 }
 
 fs.writeSync = function writeOnDisk(fd, bytes, offset, length, position) {
-  const room = fs.fstatSync(fd).isFile() ? roomLeft() : null;
-  if (room === null) return writeSync(fd, bytes, offset, length, position);
-  if (room === 0) throw systemError('ENOSPC', 'write');
-  const written = writeSync(fd, bytes, offset, Math.min(length, room), position);
-  leave(room - written);
+  const free = fs.fstatSync(fd).isFile() ? freeBytes() : null;
+  if (free === null) return writeSync(fd, bytes, offset, length, position);
+  if (free === 0) throw systemError('ENOSPC', 'write');
+  const written = writeSync(fd, bytes, offset, Math.min(length, free), position);
+  setFreeBytes(free - written);
   return written;
 };
 
 fs.unlinkSync = function unlinkOnDisk(path) {
-  const room = roomLeft();
-  const freed = room === null ? 0 : fs.statSync(path).size;
+  const free = freeBytes();
+  const freed = free === null ? 0 : fs.statSync(path).size;
   unlinkSync(path);
-  if (room !== null) leave(room + freed);
+  if (free !== null) setFreeBytes(free + freed);
 };
 
 // --- failed sync: the OS reports the error once, then treats the dirty pages as written ---
@@ -69,7 +69,7 @@ for (const name of fs.existsSync(DATA_DIR) ? fs.readdirSync(DATA_DIR) : []) {
 }
 
 /** Deletes a one-shot trigger file; returns whether it existed. */
-function isAsked(path) {
+function consumeTrigger(path) {
   if (!fs.existsSync(path)) return false;
   try {
     unlinkSync(path);
@@ -84,7 +84,7 @@ function isAsked(path) {
 function beginSync(fd) {
   const stats = fs.fstatSync(fd);
   const { ino, size } = stats;
-  if (!stats.isFile() || !isAsked(sync)) return () => synced.set(ino, size);
+  if (!stats.isFile() || !consumeTrigger(sync)) return () => synced.set(ino, size);
   const path = fs.readlinkSync(`/proc/self/fd/${fd}`);
   fs.writeFileSync(unwritten, JSON.stringify({ path, ino, size: synced.get(ino) ?? 0 }));
   throw systemError('EIO', 'fdatasync');
@@ -118,8 +118,8 @@ const { connect } = Socket.prototype;
 Socket.prototype.connect = function connectOnMachine(...args) {
   // `net.connect` passes its arguments as one array.
   const [options] = Array.isArray(args[0]) ? args[0] : args;
-  const detour = query.get(String(options?.port));
-  if (detour !== null) options.port = Number(detour);
+  const redirect = query.get(String(options?.port));
+  if (redirect !== null) options.port = Number(redirect);
   if (fs.existsSync(nameless)) {
     options.host = 'a-node.invalid';
     options.lookup = (_name, _options, done) => done(systemError('EAI_AGAIN', 'getaddrinfo'));

@@ -7,15 +7,15 @@ import { newDirectory } from '../support/directory.ts';
 import { run } from './engine.ts';
 
 /** Runs a program with the given state files; returns its output and the state directory. */
-async function play(
+async function runWithFaults(
   t: TestContext,
   state: Readonly<Record<string, string>>,
   program: string,
-  detours = '',
+  redirects = '',
 ) {
   const directory = newDirectory(t);
   for (const [name, text] of Object.entries(state)) writeFileSync(join(directory, name), text);
-  const machine = new URL(`machine.mjs?state=${directory}${detours}`, import.meta.url).href;
+  const machine = new URL(`machine.mjs?state=${directory}${redirects}`, import.meta.url).href;
   const source = `import * as fs from 'node:fs';
     const codeOf = (call) => { try { return call() ?? 'done'; } catch ({ code }) { return code; } };
     const path = '${directory}/file';
@@ -26,7 +26,7 @@ async function play(
 
 describe('simulated OS failures', () => {
   it('return ENOSPC once the free bytes are used, until a file is deleted', async (t) => {
-    const { printed } = await play(
+    const { printed } = await runWithFaults(
       t,
       { full: '3' },
       `const fd = fs.openSync(path, 'w');
@@ -39,7 +39,7 @@ describe('simulated OS failures', () => {
   });
 
   it('fail one sync with EIO and record the synced size', async (t) => {
-    const { printed, directory } = await play(
+    const { printed, directory } = await runWithFaults(
       t,
       {},
       `const fd = fs.openSync(path, 'w');
@@ -63,12 +63,12 @@ describe('simulated OS failures', () => {
       const response = await fetch('http://127.0.0.1:' + port, { headers: { connection: 'close' } });
       console.log(await response.text());
     }`;
-    const { printed } = await play(t, {}, program, `&${ports[0]}=${ports[2]}`);
+    const { printed } = await runWithFaults(t, {}, program, `&${ports[0]}=${ports[2]}`);
     assert.deepEqual(printed, ['proxy', 'other']);
   });
 
   it('fail connections with EAI_AGAIN while DNS is down', async (t) => {
-    const { printed } = await play(
+    const { printed } = await runWithFaults(
       t,
       { nameless: '' },
       `await fetch('http://127.0.0.1:8081').catch(({ cause }) => console.log(cause.code));`,

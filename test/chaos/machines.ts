@@ -29,8 +29,8 @@ export class Machines {
   }
 
   /** The module to preload into a node. `redirects` maps each peer's port to a proxy port. */
-  moduleOf(node: string, detours: Readonly<Record<string, string>>): URL {
-    const state = new URLSearchParams({ state: this.directory(`${node}.machine`), ...detours });
+  preloadUrl(node: string, redirects: Readonly<Record<string, string>>): URL {
+    const state = new URLSearchParams({ state: this.directory(`${node}.machine`), ...redirects });
     return new URL(`machine.mjs?${state}`, import.meta.url);
   }
 
@@ -38,14 +38,14 @@ export class Machines {
    * Starts a fault. `full`: the disk has only `bytes` free. `sync`: the next sync fails, so the
    * node exits. `nameless`: DNS lookups fail.
    */
-  fail(node: string, how: 'full' | 'sync' | 'nameless', bytes = 0): void {
-    fs.writeFileSync(this.#stateOf(node, how), String(bytes));
+  fail(node: string, fault: 'full' | 'sync' | 'nameless', bytes = 0): void {
+    fs.writeFileSync(this.#stateOf(node, fault), String(bytes));
   }
 
   /** Ends a fault. False if a one-shot fault has already fired. */
-  mend(node: string, how: 'full' | 'sync' | 'nameless'): boolean {
+  repair(node: string, fault: 'full' | 'sync' | 'nameless'): boolean {
     try {
-      fs.unlinkSync(this.#stateOf(node, how));
+      fs.unlinkSync(this.#stateOf(node, fault));
       return true;
     } catch {
       return false;
@@ -59,13 +59,13 @@ export class Machines {
    */
   losePower(node: string): void {
     const unwritten = this.#stateOf(node, 'unwritten');
-    const remembered = this.#stateOf(node, 'remembered');
-    if (fs.existsSync(remembered)) {
-      const { path, ino, size } = JSON.parse(fs.readFileSync(remembered, 'utf8'));
+    const cached = this.#stateOf(node, 'remembered');
+    if (fs.existsSync(cached)) {
+      const { path, ino, size } = JSON.parse(fs.readFileSync(cached, 'utf8'));
       if (fs.existsSync(path) && fs.statSync(path).ino === ino) fs.truncateSync(path, size);
-      fs.rmSync(remembered);
+      fs.rmSync(cached);
     }
-    if (fs.existsSync(unwritten)) fs.renameSync(unwritten, remembered);
+    if (fs.existsSync(unwritten)) fs.renameSync(unwritten, cached);
   }
 
   /** Removes all files of all nodes. */

@@ -3,11 +3,11 @@
  * memory or disk at once. A killed or wiped node counts as lost until its next incarnation reports
  * that it is complete. During a membership change the limit applies to both member lists.
  */
-import type { ClientRun } from './clients.ts';
+import type { Workload } from './clients.ts';
 import { healthOf } from './http.ts';
 
-export class Memories {
-  readonly #run: ClientRun;
+export class FaultBudget {
+  readonly #run: Workload;
   /** The current member list, followed by the next one while a change is unconfirmed. */
   #lists: readonly (readonly string[])[];
   /** By node: the last incarnation that reported being complete. */
@@ -17,7 +17,7 @@ export class Memories {
    */
   readonly #lostIn = new Map<string, number>();
 
-  constructor(run: ClientRun) {
+  constructor(run: Workload) {
     this.#run = run;
     this.#lists = [run.cluster.members];
   }
@@ -31,12 +31,12 @@ export class Memories {
    * change is confirmed. Returns null, forbidding the change, if another one is in progress or too
    * few members or disks would remain.
    */
-  async change(node: string): Promise<(() => void) | null> {
-    await this.#look();
+  async beginMembershipChange(node: string): Promise<(() => void) | null> {
+    await this.#refresh();
     const { members } = this;
     const { cluster, history, now } = this.#run;
     const isMember = members.includes(node);
-    const next = isMember ? members.filter((one) => one !== node) : [...members, node];
+    const next = isMember ? members.filter((member) => member !== node) : [...members, node];
     if (this.#lists.length > 1 || next.length < cluster.members.length) return null;
     // The new list will refer to the read replica's current disk.
     if (!isMember) this.#completeIn.set(node, cluster.incarnation(node));
@@ -53,27 +53,27 @@ export class Memories {
    * if that would exceed the fault model. With `isForced` it records a breach instead and returns
    * true.
    */
-  async forget(node: string, isForced: boolean): Promise<boolean> {
-    await this.#look();
+  async tryLoseState(node: string, isForced: boolean): Promise<boolean> {
+    await this.#refresh();
     // No await between the check and the update: another node may be about to be killed too.
     const isWithin = this.#lists.every((members) => {
       return !members.includes(node) || this.#isWithin(members, node);
     });
     if (!isWithin && !isForced) return false;
-    if (!isWithin) this.void();
+    if (!isWithin) this.recordBreach();
     this.#lostIn.set(node, this.#run.cluster.incarnation(node));
     return true;
   }
 
   /** Records that the faults exceeded the fault model. */
-  void(): void {
+  recordBreach(): void {
     this.#run.history.voids.push(this.#run.now());
   }
 
   /** Whether enough of these members are complete, even if `without` loses its state. */
   #isWithin(members: readonly string[], without?: string): boolean {
-    const forgetful = members.filter((one) => one === without || !this.#isComplete(one));
-    return forgetful.length <= this.#run.cluster.kind.lostMax(members.length);
+    const incomplete = members.filter((member) => member === without || !this.#isComplete(member));
+    return incomplete.length <= this.#run.cluster.kind.lostMax(members.length);
   }
 
   #isComplete(node: string): boolean {
@@ -81,14 +81,14 @@ export class Memories {
     return this.#completeIn.get(node) === incarnation && this.#lostIn.get(node) !== incarnation;
   }
 
-  async #look(): Promise<void> {
+  async #refresh(): Promise<void> {
     const { cluster } = this.#run;
-    const look = async (node: string) => {
+    const refresh = async (node: string) => {
       const incarnation = cluster.incarnation(node);
       const health = await healthOf(cluster.url(node));
       const isSame = incarnation === cluster.incarnation(node);
       if (health?.complete && isSame) this.#completeIn.set(node, incarnation);
     };
-    await Promise.all(cluster.nodes.filter((node) => !this.#isComplete(node)).map(look));
+    await Promise.all(cluster.nodes.filter((node) => !this.#isComplete(node)).map(refresh));
   }
 }

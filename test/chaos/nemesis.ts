@@ -6,10 +6,10 @@
 import { Dice } from '../lib/support.ts';
 import { stop } from '../support/settings.ts';
 import { waitFor } from '../support/wait.ts';
-import { Calm } from './calm.ts';
-import type { ClientRun } from './clients.ts';
-import { FAULTS, type Fault, type How, type Nodes } from './faults.ts';
-import { Hands } from './hands.ts';
+import { Quiescence } from './calm.ts';
+import type { Workload } from './clients.ts';
+import { FAULTS, type Fault, type FaultParams, type Nodes } from './faults.ts';
+import { NodeControl } from './hands.ts';
 import { sleep } from './http.ts';
 
 /** How many new appends to wait for between storms, and for at most how many ms. */
@@ -18,7 +18,7 @@ const [NEW_APPENDS, NEW_APPENDS_MS] = [30, 5000];
 /**
  * One fault of a storm. All random choices are made up front, so that they do not depend on timing.
  */
-interface Plan extends How {
+interface Plan extends FaultParams {
   readonly fault: Fault;
   readonly name: string;
   readonly forMs: number;
@@ -29,66 +29,66 @@ interface Plan extends How {
 export class Nemesis {
   /** How often each fault was injected. */
   readonly counts = new Map<string, number>();
-  readonly calm: Calm;
-  readonly #hands: Hands;
+  readonly quiescence: Quiescence;
+  readonly #control: NodeControl;
   readonly #dice: Dice;
   /** The weighted faults to pick from. */
   readonly #choices: readonly Pick<Plan, 'fault' | 'variant' | 'name'>[];
   /** The node resources that active faults have locked. */
-  readonly #held = new Set<string>();
+  readonly #locks = new Set<string>();
 
   /** @param wanted name prefixes of the faults to use; empty for all */
-  constructor(run: ClientRun, dice: Dice, wanted: readonly string[]) {
+  constructor(run: Workload, dice: Dice, wanted: readonly string[]) {
     // One run in three exceeds the fault model: it kills any nodes and starts second masters.
-    this.#hands = new Hands(run, dice.chance(1 / 3));
+    this.#control = new NodeControl(run, dice.chance(1 / 3));
     this.#dice = dice;
     const isWanted = ({ name }: { name: string }) =>
       wanted.length === 0 || wanted.some((start) => name.startsWith(start));
-    this.#choices = choicesFor(this.#hands).filter(isWanted);
+    this.#choices = choicesFor(this.#control).filter(isWanted);
     if (this.#choices.length === 0)
       stop(`no fault for this cluster has a name that starts with ${wanted}`);
-    this.calm = new Calm(this.#hands, (what) => this.#count(what));
+    this.quiescence = new Quiescence(this.#control, (what) => this.#count(what));
   }
 
   /** Starts all nodes, the first one last: it may be a master that recovers from the others. */
   async start(): Promise<void> {
-    const { cluster } = this.#hands;
+    const { cluster } = this.#control;
     const [first, ...others] = cluster.nodes as [string, ...string[]];
     await Promise.all(others.map((node) => cluster.start(node)));
     await cluster.start(first);
-    await this.calm.agree();
+    await this.quiescence.waitForConvergence();
   }
 
   /** Alternates storms and quiet periods until `endAt`. */
-  async torment(endAt: number): Promise<void> {
+  async runUntil(endAt: number): Promise<void> {
     while (performance.now() < endAt) {
-      await this.#letAppend();
+      await this.#waitForAppends();
       await this.#storm(endAt);
-      await this.calm.rest();
+      await this.quiescence.settle();
     }
   }
 
   /** Gives each storm new entries to lose, even on a slow machine. */
-  async #letAppend(): Promise<void> {
-    const { answers } = this.#hands.run;
-    const made = () => answers.get('201') ?? 0;
-    const wanted = made() + NEW_APPENDS;
-    await waitFor('new appends', () => made() >= wanted, NEW_APPENDS_MS).catch(() => {});
+  async #waitForAppends(): Promise<void> {
+    const { statusCounts } = this.#control.run;
+    const appended = () => statusCounts.get('201') ?? 0;
+    const wanted = appended() + NEW_APPENDS;
+    await waitFor('new appends', () => appended() >= wanted, NEW_APPENDS_MS).catch(() => {});
   }
 
   async #storm(endAt: number): Promise<void> {
-    const under: Promise<void>[] = [];
+    const active: Promise<void>[] = [];
     const failures: unknown[] = [];
-    this.#hands.spared = this.#drawSpared();
+    this.#control.spared = this.#pickSpared();
     for (let left = this.#dice.integer(6, 16); left > 0 && performance.now() < endAt; left -= 1) {
-      const plan = this.#draw();
+      const plan = this.#plan();
       // A fault on all nodes would be skipped while other faults have locked some of them.
-      if (plan.fault.hits === 'all') await Promise.all(under);
-      under.push(this.#play(plan).catch((error) => void failures.push(error)));
+      if (plan.fault.target === 'all') await Promise.all(active);
+      active.push(this.#inject(plan).catch((error) => void failures.push(error)));
       await sleep(plan.pauseMs);
     }
     // Wait for all faults before throwing, so that none outlives the run.
-    await Promise.all(under);
+    await Promise.all(active);
     if (failures.length > 0) throw failures[0];
   }
 
@@ -96,41 +96,45 @@ export class Nemesis {
    * An in-memory run that exceeds the fault model usually spares one secondary. Otherwise nearly
    * every loss would be allowed, leaving little to check.
    */
-  #drawSpared(): string | null {
-    const { cluster, isReckless } = this.#hands;
+  #pickSpared(): string | null {
+    const { cluster, mayExceedFaultModel: isReckless } = this.#control;
     const node = this.#dice.pick(cluster.nodes.slice(1));
     return this.#dice.chance(0.85) && isReckless && cluster.mode === 'memory' ? node : null;
   }
 
-  #draw(): Plan {
+  #plan(): Plan {
     const dice = this.#dice;
     const { fault, variant, name } = dice.pick(this.#choices);
     const forMs = dice.chance(0.3) ? dice.integer(0, 100) : dice.integer(100, 3500);
     const pauseMs = dice.integer(100, 1500);
-    const own = new Dice(dice.integer(0, 2 ** 31 - 1));
-    return { fault, variant, name, forMs, pauseMs, dice: own };
+    const faultDice = new Dice(dice.integer(0, 2 ** 31 - 1));
+    return { fault, variant, name, forMs, pauseMs, dice: faultDice };
   }
 
   /** Starts one fault and later ends it. Skips it if its resources are locked. */
-  async #play({ fault, name, forMs, ...how }: Plan): Promise<void> {
-    const master = await this.#hands.master();
-    const nodes = this.#nodesOf(fault, master, how.dice);
-    const holds = nodes.map((node) => `${fault.place} ${node}`);
-    if (nodes.length === 0 || holds.some((one) => this.#held.has(one))) return;
-    for (const one of holds) this.#held.add(one);
+  async #inject({ fault, name, forMs, ...params }: Plan): Promise<void> {
+    const master = await this.#control.master();
+    const nodes = this.#nodesOf(fault, master, params.dice);
+    const locks = nodes.map((node) => `${fault.resource} ${node}`);
+    if (nodes.length === 0 || locks.some((lock) => this.#locks.has(lock))) return;
+    for (const lock of locks) this.#locks.add(lock);
     try {
-      const end = await fault.begin(this.#hands, nodes as Nodes, how);
+      const end = await fault.begin(this.#control, nodes as Nodes, params);
       if (end === null) return;
-      this.#count(fault.hits === 'one' && nodes[0] === master ? `${name} master` : name);
+      this.#count(fault.target === 'one' && nodes[0] === master ? `${name} master` : name);
       await sleep(forMs);
       await end();
     } finally {
-      for (const one of holds) this.#held.delete(one);
+      for (const lock of locks) this.#locks.delete(lock);
     }
   }
 
-  #nodesOf({ hits, place }: Fault, master: string | null, dice: Dice): readonly string[] {
-    const { cluster, spared, memories } = this.#hands;
+  #nodesOf(
+    { target: hits, resource: place }: Fault,
+    master: string | null,
+    dice: Dice,
+  ): readonly string[] {
+    const { cluster, spared, faultBudget: memories } = this.#control;
     if (hits === 'all') return cluster.nodes;
     if (hits === 'most') return cluster.nodes.filter(() => dice.chance(0.7));
     if (hits === 'member') return [dice.pick(memories.members)];
@@ -152,9 +156,9 @@ export class Nemesis {
 }
 
 /** Every variant of every applicable fault, repeated in proportion to its weight. */
-function choicesFor(hands: Hands) {
-  return FAULTS.filter(({ isFor }) => isFor(hands)).flatMap((fault) => {
-    const variants = fault.variants(hands.cluster);
+function choicesFor(control: NodeControl) {
+  return FAULTS.filter(({ appliesTo: isFor }) => isFor(control)).flatMap((fault) => {
+    const variants = fault.variants(control.cluster);
     const times = Math.round((fault.weight * 60) / variants.length);
     return variants.flatMap((variant) => {
       const name = `${fault.name} ${variant}`.trim();

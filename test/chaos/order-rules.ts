@@ -8,7 +8,7 @@
  * enough that this order agrees with real time.
  */
 import { brief, type Finding, type History, type Read } from './history.ts';
-import type { Promises } from './promise.ts';
+import type { Durability } from './promise.ts';
 
 /** A fact or a claim. Only points with the same scope are compared. */
 interface Point {
@@ -45,26 +45,32 @@ function sendsIn({ appends }: History, seqOf: ReadonlyMap<string, number>): Poin
 
 /** If an append returned before another was sent, it comes first in the log. */
 export function reorders(history: History, seqOf: ReadonlyMap<string, number>): Finding[] {
-  const answers = history.appends.flatMap(({ texts, receipts }) => {
+  const responses = history.appends.flatMap(({ texts, receipts }) => {
     const seq = seqOf.get(texts[0] as string);
     // An entry that was lost before its acknowledgement may get the same seq again in a later epoch.
     const last = receipts.findLast((receipt) => receipt.seq === seq);
-    const answer = receipts.find((one) => one.seq === seq && one.epoch === last?.epoch);
-    if (answer === undefined) return [];
-    const { takenAt = answer.at } = answer;
-    return [{ seq: answer.seq, at: takenAt, what: `${brief(texts[0])} got its seq` }];
+    const first = receipts.find((receipt) => receipt.seq === seq && receipt.epoch === last?.epoch);
+    if (first === undefined) return [];
+    const { takenAt = first.at } = first;
+    return [{ seq: first.seq, at: takenAt, what: `${brief(texts[0])} got its seq` }];
   });
-  return contradictions('reorder', answers, sendsIn(history, seqOf));
+  return contradictions('reorder', responses, sendsIn(history, seqOf));
 }
 
 /** The limit for a response that should be immediate, in ms. It allows for slow machines. */
-const HELD_UP_MS = 2000;
+const DELAY_MAX_MS = 2000;
 
 /**
  * An append whose result is already known gets its response immediately, even if others in its bulk
  * request wait. This holds unless the master restarted or was frozen, or a node was killed.
  */
-export function heldUp({ knowns, kills, outages, recoveries, master }: History): Finding[] {
+export function delayedResponses({
+  knowns,
+  kills,
+  outages,
+  recoveries,
+  master,
+}: History): Finding[] {
   // With elections, the master may have changed.
   if (master === null) return [];
   const stops = outages.filter(({ node }) => node === master);
@@ -72,7 +78,7 @@ export function heldUp({ knowns, kills, outages, recoveries, master }: History):
     const isExcused =
       [...kills, ...recoveries].some(({ from, to }) => from <= at && to >= since) ||
       stops.some(({ from, to }) => from <= at && to >= sentAt);
-    if (isExcused || at - sentAt <= HELD_UP_MS) return [];
+    if (isExcused || at - sentAt <= DELAY_MAX_MS) return [];
     return [
       {
         name: 'delayed response',
@@ -83,8 +89,8 @@ export function heldUp({ knowns, kills, outages, recoveries, master }: History):
 }
 
 /** Within one incarnation and epoch, neither a node's log nor its committed prefix shrinks. */
-export function shrunkReads(promises: Promises): Finding[] {
-  const points = promises
+export function nonMonotonicReads(durability: Durability): Finding[] {
+  const points = durability
     .readsByEpoch()
     .map(({ node, incarnation, epoch, concern, sentAt, at, length }) => {
       const scope = `${node} ${incarnation} ${epoch} ${concern === 'local'}`;
@@ -103,10 +109,10 @@ export function shrunkReads(promises: Promises): Finding[] {
 /**
  * A node listed in `acked` returns the entry to every later read in the same incarnation and epoch.
  */
-export function untrueReceipts({ appends, kills }: History, promises: Promises): Finding[] {
+export function falseAcks({ appends, kills }: History, durability: Durability): Finding[] {
   const endsOf = (node: string, isCounted: (kill: History['kills'][number]) => boolean) =>
     kills.filter((kill) => kill.node === node && isCounted(kill)).length;
-  const named = appends.flatMap(({ receipts, firstSentAt }) =>
+  const acks = appends.flatMap(({ receipts, firstSentAt }) =>
     receipts.flatMap(({ acked, epoch, seq, count, at }) =>
       acked.map((node) => ({
         scope: `${node} ${epoch} ${endsOf(node, ({ to }) => to <= firstSentAt)}`,
@@ -116,7 +122,7 @@ export function untrueReceipts({ appends, kills }: History, promises: Promises):
       })),
     ),
   );
-  const shown = promises
+  const shown = durability
     .readsByEpoch()
     .filter(({ concern }) => concern === 'local')
     .map(({ node, epoch, length, sentAt, at }) => ({
@@ -125,7 +131,7 @@ export function untrueReceipts({ appends, kills }: History, promises: Promises):
       at: sentAt,
       what: `a read of ${node} started`,
     }));
-  return contradictions('false ack', named, shown);
+  return contradictions('false ack', acks, shown);
 }
 
 const endOf = ({ node, at, length }: Read): Point => ({
@@ -138,10 +144,10 @@ const endOf = ({ node, at, length }: Read): Point => ({
  * A linearizable read includes everything that a majority had acknowledged, or that another
  * linearizable read had returned, before it was sent.
  */
-export function staleReads({ appends, reads }: History, promises: Promises): Finding[] {
+export function staleReads({ appends, reads }: History, durability: Durability): Finding[] {
   const acknowledged = appends.flatMap((append) =>
     append.receipts
-      .filter((receipt) => promises.isCommitted(append, receipt))
+      .filter((receipt) => durability.isCommitted(append, receipt))
       .map(({ at, seq, count }) => ({
         at,
         seq: seq + count - 1,
@@ -149,7 +155,7 @@ export function staleReads({ appends, reads }: History, promises: Promises): Fin
       })),
   );
   const linearizable = reads.filter(({ concern }) => concern === 'linearizable');
-  const shown = linearizable.filter(({ at }) => promises.isKept(at)).map(endOf);
+  const shown = linearizable.filter(({ at }) => durability.isWithinFaultModel(at)).map(endOf);
   const claims = linearizable.map((read) => ({ ...endOf(read), at: read.sentAt }));
   return contradictions('stale read', [...acknowledged, ...shown], claims);
 }
@@ -157,9 +163,9 @@ export function staleReads({ appends, reads }: History, promises: Promises): Fin
 /** No read returns as committed an append that was sent after the read ended. */
 export function earlyReads(
   history: History,
-  promises: Promises,
+  durability: Durability,
   seqOf: ReadonlyMap<string, number>,
 ): Finding[] {
   const sends = sendsIn(history, seqOf).map((send) => ({ ...send, seq: send.seq - 1 }));
-  return contradictions('early read', promises.committedReads().map(endOf), sends);
+  return contradictions('early read', durability.committedReads().map(endOf), sends);
 }

@@ -18,13 +18,13 @@
 import {
   type Append,
   type History,
-  isHeldByMajority,
+  isAckedByMajority,
   type Read,
   type Receipt,
   type Recovery,
 } from './history.ts';
 
-export class Promises {
+export class Durability {
   readonly #history: History;
   /** By master incarnation after the first: the last seq that it must recover. */
   readonly #watermarks = new Map<number, number>();
@@ -47,24 +47,24 @@ export class Promises {
 
   /** The append's first receipt that the final log must match; null if the append may be lost. */
   strictReceipt(append: Append): Receipt | null {
-    const holding = append.receipts.filter(({ acked }) => acked.length > 0);
+    const stored = append.receipts.filter(({ acked }) => acked.length > 0);
     const { mode, master } = this.#history;
     const isStrict = (receipt: Receipt) =>
       this.isCommitted(append, receipt) ||
       (master !== null && (mode === 'disk' || this.#survives(append, receipt)));
-    return holding.find(isStrict) ?? null;
+    return stored.find(isStrict) ?? null;
   }
 
   /** Whether the majority guarantee covers this receipt. */
   isCommitted({ firstSentAt }: Append, receipt: Receipt): boolean {
-    return isHeldByMajority(receipt) && this.isKept(firstSentAt);
+    return isAckedByMajority(receipt) && this.isWithinFaultModel(firstSentAt);
   }
 
   /**
    * Whether the faults stayed within the fault model for entries committed at `at`, from the last
    * convergence before `at` up to `until`.
    */
-  isKept(at: number, until = Number.POSITIVE_INFINITY): boolean {
+  isWithinFaultModel(at: number, until = Number.POSITIVE_INFINITY): boolean {
     const { agreements, voids } = this.#history;
     const since = agreements.findLast((moment) => moment <= at) ?? 0;
     return !voids.some((moment) => moment >= since && moment <= until);
@@ -72,7 +72,9 @@ export class Promises {
 
   /** The majority and linearizable reads that the guarantee covers. */
   committedReads(): Read[] {
-    return this.#history.reads.filter(({ concern, at }) => concern !== 'local' && this.isKept(at));
+    return this.#history.reads.filter(
+      ({ concern, at }) => concern !== 'local' && this.isWithinFaultModel(at),
+    );
   }
 
   /**
@@ -87,7 +89,7 @@ export class Promises {
   /**
    * Whether a node may have truncated entries by this time, because a new master had a shorter log.
    */
-  mayHaveCut(at: number): boolean {
+  mayHaveTruncated(at: number): boolean {
     const { master, recoveries } = this.#history;
     return master === null || recoveries.some(({ from }) => from < at);
   }
@@ -107,17 +109,17 @@ export class Promises {
     const secondaries = nodes.filter((node) => node !== master);
     const memories = secondaries.map((node) => {
       const missed = recoveries.filter(
-        (one) =>
-          one.incarnation <= incarnation &&
+        (recovery) =>
+          recovery.incarnation <= incarnation &&
           outages.some(
-            ({ from, to, ...of }) => of.node === node && from <= one.to && to >= one.from,
+            ({ from, to, ...of }) => of.node === node && from <= recovery.to && to >= recovery.from,
           ),
       );
       const deaths = kills.filter((kill) => kill.node === node && kill.from <= to);
       const diedAt = Math.max(-1, ...deaths.map((kill) => kill.to));
       return { node, missedBy: missed.at(-1)?.incarnation ?? 0, diedAt };
     });
-    const held = appends.flatMap((append) =>
+    const receipts = appends.flatMap((append) =>
       append.receipts.filter(
         (receipt) =>
           receipt.incarnation < incarnation &&
@@ -125,11 +127,11 @@ export class Promises {
             ({ node, missedBy, diedAt }) =>
               receipt.acked.includes(node) &&
               receipt.incarnation >= missedBy &&
-              this.#heldSince(append, receipt) > diedAt,
+              this.#storedSince(append, receipt) > diedAt,
           ),
       ),
     );
-    return held.reduce((most, { seq, count }) => Math.max(most, seq + count - 1), 0);
+    return receipts.reduce((max, { seq, count }) => Math.max(max, seq + count - 1), 0);
   }
 
   /**
@@ -137,7 +139,7 @@ export class Promises {
    * acknowledged and died while the client waited for other nodes. The master learns of that only
    * from the node's next incarnation, which it has seen by the next convergence.
    */
-  #heldSince({ firstSentAt }: Append, { at }: Receipt): number {
+  #storedSince({ firstSentAt }: Append, { at }: Receipt): number {
     return Math.max(firstSentAt, this.#history.agreements.findLast((moment) => moment <= at) ?? 0);
   }
 }

@@ -30,11 +30,15 @@ async function echo(t: TestContext): Promise<{ proxy: FaultyProxy; seen: () => s
 }
 
 /** Opens a connection, checks that it works, and then injects a fault. */
-async function disturbed(t: TestContext, fault: LinkFault, strength: Partial<Strength> = {}) {
+async function connectWithFault(
+  t: TestContext,
+  fault: LinkFault,
+  strength: Partial<Strength> = {},
+) {
   const { proxy, seen } = await echo(t);
   const client = openRaw(t, proxy);
   assert.equal(await client.send('before.').until('before.'), 'before.');
-  proxy.disturb(fault, strength);
+  proxy.inject(fault, strength);
   return { proxy, seen, client };
 }
 
@@ -48,7 +52,7 @@ describe('the faulty proxy', () => {
   });
 
   it('delays both directions', async (t) => {
-    const { client } = await disturbed(t, 'delay', { delayMs: 50 });
+    const { client } = await connectWithFault(t, 'delay', { delayMs: 50 });
     const sentAt = performance.now();
     assert.equal(await client.send('late').until('late'), 'before.late');
     assert(performance.now() - sentAt > 95, 'the round trip is delayed twice');
@@ -56,7 +60,7 @@ describe('the faulty proxy', () => {
 
   for (const fault of ['cut', 'reset'] as const) {
     it(`closes existing and new connections: ${fault}`, async (t) => {
-      const { proxy, client } = await disturbed(t, fault);
+      const { proxy, client } = await connectWithFault(t, fault);
       const another = openRaw(t, proxy);
       await waitFor('both connections to close', () => client.isClosed && another.isClosed);
       assert.equal(client.error, fault === 'reset' ? 'ECONNRESET' : undefined);
@@ -73,7 +77,7 @@ describe('the faulty proxy', () => {
   });
 
   it('accepts connections and drops their data: half-open', async (t) => {
-    const { proxy, seen, client } = await disturbed(t, 'half-open');
+    const { proxy, seen, client } = await connectWithFault(t, 'half-open');
     const another = openRaw(t, proxy);
     await once(another.socket, 'connect');
     client.socket.write('lost');
@@ -86,14 +90,14 @@ describe('the faulty proxy', () => {
   });
 
   it('forwards one direction only', async (t) => {
-    const there = await disturbed(t, 'one-way-there');
+    const there = await connectWithFault(t, 'one-way-there');
     there.client.socket.write('heard');
     await waitFor('the data to arrive', () => there.seen() === 'before.heard');
     there.proxy.heal();
     await waitFor('the connection to close', () => there.client.isClosed);
     assert.equal(there.client.received, 'before.', 'the response is dropped');
 
-    const back = await disturbed(t, 'one-way-back');
+    const back = await connectWithFault(t, 'one-way-back');
     back.client.socket.write('unheard');
     back.proxy.heal();
     await waitFor('the connection to close', () => back.client.isClosed);
@@ -101,7 +105,7 @@ describe('the faulty proxy', () => {
   });
 
   it('trickles data without losing any', async (t) => {
-    const { client } = await disturbed(t, 'drip', { dripBytes: 2 });
+    const { client } = await connectWithFault(t, 'drip', { dripBytes: 2 });
     let drops = 0;
     client.socket.on('data', () => {
       drops += 1;
@@ -114,7 +118,7 @@ describe('the faulty proxy', () => {
   });
 
   it('inserts or substitutes bytes that are invalid UTF-8', async (t) => {
-    const { proxy, client } = await disturbed(t, 'garbage', { garbageRate: 1 });
+    const { proxy, client } = await connectWithFault(t, 'garbage', { garbageRate: 1 });
     const chunks: Buffer[] = [];
     client.socket.on('data', (chunk: Buffer) => chunks.push(chunk)).write('0123456789');
     await waitFor('garbage', () => Buffer.concat(chunks).includes(0xff));
@@ -124,7 +128,7 @@ describe('the faulty proxy', () => {
   });
 
   it('forwards new connections unchanged after heal', async (t) => {
-    const { proxy } = await disturbed(t, 'garbage', { garbageRate: 1 });
+    const { proxy } = await connectWithFault(t, 'garbage', { garbageRate: 1 });
     proxy.heal();
     assert.equal(await openRaw(t, proxy).send('clean').until('clean'), 'clean');
     assert.equal(proxy.connections, 1);

@@ -40,7 +40,7 @@ const DEFAULT_STRENGTH: Strength = { delayMs: 200, dripBytes: 3, garbageRate: 0.
 const DRIP_INTERVAL_MS = 5;
 
 /** Random fault parameters. */
-export function drawStrength(dice: Dice): Strength {
+export function randomStrength(dice: Dice): Strength {
   return {
     delayMs: dice.integer(50, 1200),
     dripBytes: dice.integer(1, 40),
@@ -80,7 +80,7 @@ export class FaultyProxy {
   }
 
   /** Refuses connections until the next `listen`, like a host whose process has exited. */
-  refuse(): void {
+  refuseConnections(): void {
     this.#server.close();
   }
 
@@ -93,12 +93,12 @@ export class FaultyProxy {
    * Sends new connections to another port, as when an address is reassigned to another machine.
    * Existing connections are not affected.
    */
-  leadTo(port: number): void {
+  retarget(port: number): void {
     this.#targetPort = port;
   }
 
   /** Injects a fault, replacing the current one. */
-  disturb(fault: LinkFault, strength: Partial<Strength> = {}): void {
+  inject(fault: LinkFault, strength: Partial<Strength> = {}): void {
     this.#fault = fault;
     this.#strength = { ...DEFAULT_STRENGTH, ...strength };
     if (fault === 'cut' || fault === 'reset') for (const pair of this.#pairs) this.#end(...pair);
@@ -126,8 +126,8 @@ export class FaultyProxy {
     far.on('error', () => reset(near));
     const pair: Pair = [near, far];
     this.#pairs.add(pair);
-    this.#join(near, far, 'there');
-    this.#join(far, near, 'back');
+    this.#pipe(near, far, 'there');
+    this.#pipe(far, near, 'back');
     const end = () => {
       this.#pairs.delete(pair);
       near.destroy();
@@ -138,42 +138,47 @@ export class FaultyProxy {
   }
 
   /** Forwards the bytes of one direction, in order. */
-  #join(from: Socket, to: Socket, direction: Direction): void {
-    let carried = Promise.resolve();
+  #pipe(from: Socket, to: Socket, direction: Direction): void {
+    let queue = Promise.resolve();
     let waiting = 0;
-    const carry = (work: () => void | Promise<void>) => {
+    const enqueue = (work: () => void | Promise<void>) => {
       waiting += 1;
       if (waiting > 64) from.pause();
-      carried = carried.then(work).finally(() => {
+      queue = queue.then(work).finally(() => {
         waiting -= 1;
         if (waiting <= 64 && !from.destroyed) from.resume();
       });
     };
     from.on('data', (chunk: Buffer) => {
       const arrivedAt = performance.now();
-      carry(() => this.#pass(chunk, arrivedAt, to, direction));
+      enqueue(() => this.#forward(chunk, arrivedAt, to, direction));
     });
-    const passEnd = () => {
-      if (!this.#swallows(direction) && !to.destroyed) to.end();
+    const forwardEnd = () => {
+      if (!this.#drops(direction) && !to.destroyed) to.end();
     };
-    from.on('end', () => carry(passEnd));
+    from.on('end', () => enqueue(forwardEnd));
   }
 
   /** Forwards one chunk, applying the current fault. */
-  async #pass(chunk: Buffer, arrivedAt: number, to: Socket, direction: Direction): Promise<void> {
-    if (this.#swallows(direction)) return;
+  async #forward(
+    chunk: Buffer,
+    arrivedAt: number,
+    to: Socket,
+    direction: Direction,
+  ): Promise<void> {
+    if (this.#drops(direction)) return;
     if (this.#fault === 'delay') {
       await sleep(Math.max(0, arrivedAt + this.#strength.delayMs - performance.now()));
     }
     if (this.#fault === 'drip') {
       await this.#drip(chunk, to);
     } else if (!to.destroyed) {
-      const isSpoiled = this.#fault === 'garbage' && this.#random() < this.#strength.garbageRate;
-      await write(to, isSpoiled ? this.#spoiled(chunk) : chunk);
+      const isCorrupted = this.#fault === 'garbage' && this.#random() < this.#strength.garbageRate;
+      await write(to, isCorrupted ? this.#corrupt(chunk) : chunk);
     }
   }
 
-  #swallows(direction: Direction): boolean {
+  #drops(direction: Direction): boolean {
     const fault = this.#fault;
     if (fault === 'half-open') return true;
     return direction === 'there' ? fault === 'one-way-back' : fault === 'one-way-there';
@@ -191,7 +196,7 @@ export class FaultyProxy {
   }
 
   /** Inserts garbage into the chunk, or overwrites part of it, at a random position. */
-  #spoiled(chunk: Buffer): Buffer {
+  #corrupt(chunk: Buffer): Buffer {
     const at = Math.floor(this.#random() * chunk.length);
     const skipped = this.#random() < 0.5 ? 0 : GARBAGE.length;
     return Buffer.concat([chunk.subarray(0, at), GARBAGE, chunk.subarray(at + skipped)]);

@@ -8,14 +8,14 @@ import {
   type Tail,
   TRIMMED,
 } from './history.ts';
-import type { Promises } from './promise.ts';
+import type { Durability } from './promise.ts';
 
 /**
  * Within one incarnation and epoch, the text at a seq never changes. (A new epoch may truncate a
  * divergent suffix.) Within one epoch of one master, all nodes return the same texts.
  */
-export function changedTexts({ master }: History, promises: Promises): Finding[] {
-  const inOrder = promises.readsByEpoch().sort((a, b) => a.at - b.at);
+export function changedTexts({ master }: History, durability: Durability): Finding[] {
+  const inOrder = durability.readsByEpoch().sort((a, b) => a.at - b.at);
   const epochOf = ({ logId, epoch }: Read) => `${logId}, epoch ${epoch}`;
   // Two incarnations of an in-memory master may have used the same epoch, one after the other.
   const masters = new Map<string, Set<number>>();
@@ -47,8 +47,8 @@ export function changedTexts({ master }: History, promises: Promises): Finding[]
 }
 
 /** Every entry that was read as committed is in the final log. */
-export function changedCommits(promises: Promises, log: readonly string[]): Finding[] {
-  return promises.committedReads().flatMap(({ node, concern, from, texts }) => {
+export function changedCommits(durability: Durability, log: readonly string[]): Finding[] {
+  return durability.committedReads().flatMap(({ node, concern, from, texts }) => {
     const index = differsAt(texts, log, from);
     if (index < 0) return [];
     const seq = from + index;
@@ -58,20 +58,20 @@ export function changedCommits(promises: Promises, log: readonly string[]): Find
 }
 
 /** No read or tail reports an entry as trimmed unless a client requested that trim. */
-export function untrueTrims({ reads, tails, trims, isRetained }: History): Finding[] {
-  const left = [
+export function unrequestedTrims({ reads, tails, trims, isRetained }: History): Finding[] {
+  const omitted = [
     ...reads.map(({ node, at, texts }) => ({ who: node, at, seq: texts.lastIndexOf(TRIMMED) + 1 })),
     ...tails.flatMap(({ reader, told }) =>
-      told.flatMap((one) =>
-        one.reset !== undefined && one.reason === 'trimmed'
-          ? [{ who: reader, at: one.at, seq: one.reset - 1 }]
+      told.flatMap((event) =>
+        event.reset !== undefined && event.reason === 'trimmed'
+          ? [{ who: reader, at: event.at, seq: event.reset - 1 }]
           : [],
       ),
     ),
   ];
-  return left.flatMap(({ who, at, seq }) => {
-    const mayGo = trims.some(({ sentAt, before }) => sentAt <= at && seq < before);
-    if (seq === 0 || mayGo || isRetained) return [];
+  return omitted.flatMap(({ who, at, seq }) => {
+    const isRequested = trims.some(({ sentAt, before }) => sentAt <= at && seq < before);
+    if (seq === 0 || isRequested || isRetained) return [];
     const detail = `${who} omits seq ${seq} as trimmed, but no client trimmed it`;
     return [{ name: 'retained entry omitted', detail }];
   });
@@ -81,13 +81,14 @@ export function untrueTrims({ reads, tails, trims, isRetained }: History): Findi
 export function brokenTails({ tails }: History): Finding[] {
   return tails.flatMap(({ reader, told }) => {
     let last = 0;
-    return told.flatMap((one) => {
+    return told.flatMap((event) => {
       const before = last;
-      const isReset = one.reset !== undefined;
-      last = isReset ? one.reset - 1 : one.seq;
-      const isBack = isReset && one.reset >= 1 && (one.reset <= before || one.reason === 'trimmed');
-      if (isReset ? isBack : one.seq === before + 1) return [];
-      const what = isReset ? `is reset to ${one.reset}` : `has seq ${one.seq}`;
+      const isReset = event.reset !== undefined;
+      last = isReset ? event.reset - 1 : event.seq;
+      const isBack =
+        isReset && event.reset >= 1 && (event.reset <= before || event.reason === 'trimmed');
+      if (isReset ? isBack : event.seq === before + 1) return [];
+      const what = isReset ? `is reset to ${event.reset}` : `has seq ${event.seq}`;
       return [{ name: 'broken tail', detail: `${reader} ${what} after ${before}` }];
     });
   });
@@ -97,14 +98,15 @@ export function brokenTails({ tails }: History): Finding[] {
  * A tail is reset only if a new master may have had a shorter log. A committed tail is reset only
  * if the faults exceeded the fault model.
  */
-export function needlessResets({ tails, mode }: History, promises: Promises): Finding[] {
+export function needlessResets({ tails, mode }: History, durability: Durability): Finding[] {
   return tails.flatMap((tail) =>
-    tail.told.flatMap((one) => {
-      if (one.reset === undefined || one.reason === 'trimmed') return [];
-      const { at, reset, reason } = one;
+    tail.told.flatMap((event) => {
+      if (event.reset === undefined || event.reason === 'trimmed') return [];
+      const { at, reset, reason } = event;
       // On disk the log id never changes, so truncation is the only valid reason.
-      const isPossible = promises.mayHaveCut(at) && (mode === 'memory' || reason === 'cut');
-      const isKept = tail.isCommitted && promises.isKept(toldAt(tail, reset) ?? at, at);
+      const isPossible = durability.mayHaveTruncated(at) && (mode === 'memory' || reason === 'cut');
+      const isKept =
+        tail.isCommitted && durability.isWithinFaultModel(receivedAt(tail, reset) ?? at, at);
       if (isPossible && !isKept) return [];
       const detail = `${tail.reader} is reset to ${reset} (${reason}) at ${Math.round(at)} ms`;
       return [{ name: 'needless reset', detail }];
@@ -113,8 +115,8 @@ export function needlessResets({ tails, mode }: History, promises: Promises): Fi
 }
 
 /** When a tail first received this seq or a later one. */
-function toldAt({ told }: Tail, seq: number): number | undefined {
-  return told.find((one) => one.reset === undefined && one.seq >= seq)?.at;
+function receivedAt({ told }: Tail, seq: number): number | undefined {
+  return told.find((event) => event.reset === undefined && event.seq >= seq)?.at;
 }
 
 /**
@@ -122,15 +124,15 @@ function toldAt({ told }: Tail, seq: number): number | undefined {
  * Once the faults have ended, the tail has received the whole log. (Durability is checked through
  * the receipts.)
  */
-export function untrueTails({ tails }: History, log: readonly string[]): Finding[] {
-  return tails.flatMap(({ reader, log: told }) => {
-    const at = differsAt(told, log);
-    if (at < 0 && told.length === log.length) return [];
+export function divergedTails({ tails }: History, log: readonly string[]): Finding[] {
+  return tails.flatMap(({ reader, log: received }) => {
+    const at = differsAt(received, log);
+    if (at < 0 && received.length === log.length) return [];
     if (at < 0) {
-      const detail = `${reader} received ${told.length} of ${log.length} messages`;
+      const detail = `${reader} received ${received.length} of ${log.length} messages`;
       return [{ name: 'tail left behind', detail }];
     }
-    const detail = `${reader} received ${brief(told[at])} at seq ${at + 1}, but the log has ${brief(log[at])}`;
+    const detail = `${reader} received ${brief(received[at])} at seq ${at + 1}, but the log has ${brief(log[at])}`;
     return [{ name: 'changed text', detail: `${detail}; no reset invalidated it` }];
   });
 }

@@ -1,15 +1,15 @@
 /** Clients that poll each node's log page by page, and start over when it may have changed. */
 import type { Dice } from '../lib/support.ts';
-import type { ClientRun } from './clients.ts';
+import type { Workload } from './clients.ts';
 import type { Cluster } from './cluster.ts';
 import { type Read, type ReadConcern, wholeLogOf } from './history.ts';
-import { type Answer, call, sleep } from './http.ts';
+import { call, type JsonResponse, sleep } from './http.ts';
 
 const PAGE_MESSAGES = 1000;
 
 /** Polls one node until the run ends, for its whole log or for committed entries only. */
 export async function read(
-  run: ClientRun,
+  run: Workload,
   node: string,
   dice: Dice,
   isCommitted: boolean,
@@ -42,7 +42,7 @@ export async function read(
 }
 
 async function readPage(
-  { history, cluster, texts: sent, now }: ClientRun,
+  { history, cluster, texts: sent, now }: Workload,
   node: string,
   from: number,
   concern: ReadConcern,
@@ -54,13 +54,13 @@ async function readPage(
   if (from > 1) query.set('from', String(from));
   try {
     const headers = { prefer: 'wait=1' };
-    const answer = await call(`${cluster.url(node)}/messages?${query}`, { headers });
-    if (answer.status === 410) return { start: answer.body.start };
-    if (answer.status !== 200 || cluster.incarnation(node) !== incarnation) return null;
-    const read = from > 1 ? (answer.body as string[]) : wholeLogOf(answer);
+    const response = await call(`${cluster.url(node)}/messages?${query}`, { headers });
+    if (response.status === 410) return { start: response.body.start };
+    if (response.status !== 200 || cluster.incarnation(node) !== incarnation) return null;
+    const read = from > 1 ? (response.body as string[]) : wholeLogOf(response);
     const texts = read.map((text) => sent.get(text) ?? text);
-    const length = Number(answer.headers[concern === 'local' ? 'log-length' : 'log-committed']);
-    const where = { concern, node, incarnation, ...logOf(answer) };
+    const length = Number(response.headers[concern === 'local' ? 'log-length' : 'log-committed']);
+    const where = { concern, node, incarnation, ...logOf(response) };
     const page = { ...where, sentAt, at: now(), length, from, texts };
     history.reads.push(page);
     return page;
@@ -70,7 +70,7 @@ async function readPage(
 }
 
 /** The log id and epoch of a response. */
-export function logOf({ headers }: Pick<Answer, 'headers'>): Pick<Read, 'logId' | 'epoch'> {
+export function logOf({ headers }: Pick<JsonResponse, 'headers'>): Pick<Read, 'logId' | 'epoch'> {
   const name = headers['log-id'] as string | undefined;
   return {
     logId: name === undefined ? null : decodeURIComponent(name),

@@ -10,12 +10,12 @@ const PRINTED_MAX = 5;
 
 export interface Outcome {
   readonly history: History;
-  readonly answers: ReadonlyMap<string, number>;
+  readonly statusCounts: ReadonlyMap<string, number>;
   readonly counts: ReadonlyMap<string, number>;
   /** The longest event loop delay of the test process, in ms. It reveals a busy or slow machine. */
   readonly pauseMs: number;
   /** The longest time to converge after a storm, in ms. */
-  readonly calmMs: number;
+  readonly convergenceMs: number;
   readonly findings: readonly Finding[];
   readonly logs: string;
 }
@@ -53,15 +53,15 @@ export function table(outcomes: readonly Outcome[]): string {
   ].join('\n');
 }
 
-function figuresOf({ history, answers, counts, ...outcome }: Outcome): [string, number][] {
+function figuresOf({ history, statusCounts, counts, ...outcome }: Outcome): [string, number][] {
   const { reads, tails, trims, agreements } = history;
   const { acknowledged, strict, strictAcrossMasters, lostAsAllowed } = coverage(history);
-  const told = tails.flatMap((tail) => tail.told);
+  const events = tails.flatMap((tail) => tail.told);
   const counted = (what: string, numbers: ReadonlyMap<string, number>) =>
     [...numbers].sort().map(([name, count]): [string, number] => [`${what}: ${name}`, count]);
   return [
     ['appends acknowledged', acknowledged],
-    ['  sent in bulk requests', history.appends.filter(hasTravelled).length],
+    ['  sent in bulk requests', history.appends.filter(wasCoalesced).length],
     ['  required to survive', strict],
     ['  required to survive a new master', strictAcrossMasters],
     ['  lost as the guarantees allow', lostAsAllowed],
@@ -69,18 +69,18 @@ function figuresOf({ history, answers, counts, ...outcome }: Outcome): [string, 
     ['masters that acknowledged them', epochsIn(history).size],
     ['pages read', reads.length],
     ['  of them linearizable', reads.filter(({ concern }) => concern === 'linearizable').length],
-    ['events received by tails', told.length],
-    ['  of them resets', told.filter(({ reset }) => reset !== undefined).length],
+    ['events received by tails', events.length],
+    ['  of them resets', events.filter(({ reset }) => reset !== undefined).length],
     ['completed trims', trims.filter(({ isDone }) => isDone).length],
     ['convergences', agreements.length],
-    ['longest convergence, ms', outcome.calmMs],
+    ['longest convergence, ms', outcome.convergenceMs],
     ['longest event loop delay, ms', outcome.pauseMs],
-    ...counted('append responses', answers),
+    ...counted('append responses', statusCounts),
     ...counted('fault', counts),
   ];
 }
 
-function hasTravelled({ receipts, outcome }: Append): boolean {
+function wasCoalesced({ receipts, outcome }: Append): boolean {
   return outcome === 'acknowledged' && receipts.some(({ takenAt }) => takenAt !== undefined);
 }
 

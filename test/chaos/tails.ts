@@ -6,26 +6,26 @@ import { type LogReset, ReplicatedLogClient } from '../../src/client.ts';
 import type { Dice } from '../lib/support.ts';
 import { EventReader } from '../support/events.ts';
 import { waitFor } from '../support/wait.ts';
-import type { ClientRun } from './clients.ts';
+import type { Workload } from './clients.ts';
 import { differsAt, type Tail, TRIMMED } from './history.ts';
-import { type Answer, call, sleep } from './http.ts';
+import { call, type JsonResponse, sleep } from './http.ts';
 import { logOf } from './readers.ts';
 
-interface Following extends Tail {
+interface OpenTail extends Tail {
   readonly log: string[];
   /** The id of the last event. */
   lastId: string;
 }
 
-function begin({ history }: ClientRun, reader: string, isCommitted: boolean): Following {
-  const tail: Following = { reader, isCommitted, told: [], log: [], lastId: '0' };
+function begin({ history }: Workload, reader: string, isCommitted: boolean): OpenTail {
+  const tail: OpenTail = { reader, isCommitted, told: [], log: [], lastId: '0' };
   history.tails.push(tail);
   return tail;
 }
 
 /** Tails the log until the run ends, reconnecting repeatedly to a random one of these nodes. */
 export async function follow(
-  run: ClientRun,
+  run: Workload,
   nodes: readonly string[],
   dice: Dice,
   isCommitted: boolean,
@@ -39,7 +39,7 @@ export async function follow(
   }
 }
 
-async function connect(run: ClientRun, node: string, tail: Following, forMs: number) {
+async function connect(run: Workload, node: string, tail: OpenTail, forMs: number) {
   const { cluster, history, now } = run;
   const [incarnation, sentAt] = [cluster.incarnation(node), now()];
   const url = `${cluster.url(node)}/messages`;
@@ -54,8 +54,8 @@ async function connect(run: ClientRun, node: string, tail: Following, forMs: num
     return;
   }
   const next = tail.log.length;
-  for (const event of reader.events) take(run, tail, event.id, event.type, JSON.parse(event.data));
-  const { logId, epoch } = logOf(reader as Pick<Answer, 'headers'>);
+  for (const event of reader.events) apply(run, tail, event.id, event.type, JSON.parse(event.data));
+  const { logId, epoch } = logOf(reader as Pick<JsonResponse, 'headers'>);
   const isOneEpoch = Number(after?.headers['log-epoch'] ?? Number.NaN) === epoch;
   if (cluster.incarnation(node) !== incarnation || !isOneEpoch || reader.resets.length > 0) return;
   // The epoch has not changed, so the entries that existed at connect time belong to the epoch in
@@ -68,7 +68,7 @@ async function connect(run: ClientRun, node: string, tail: Following, forMs: num
 }
 
 /** Tails the log with the client, which fails over between nodes automatically. */
-export async function followAll(run: ClientRun, names: readonly string[]): Promise<void> {
+export async function followWithClient(run: Workload, names: readonly string[]): Promise<void> {
   const tail = begin(run, 'the tail of a client', false);
   const end = new AbortController();
   const nodes = names.map((node) => run.cluster.url(node));
@@ -79,9 +79,9 @@ export async function followAll(run: ClientRun, names: readonly string[]): Promi
     end.abort();
   })();
   try {
-    const onReset = (reset: LogReset) => take(run, tail, '', 'reset', reset);
+    const onReset = (reset: LogReset) => apply(run, tail, '', 'reset', reset);
     for await (const entry of client.tail({ from: 1, onReset }))
-      take(run, tail, entry.id, 'message', entry);
+      apply(run, tail, entry.id, 'message', entry);
   } catch (error) {
     const detail = `${tail.reader} ended: ${error}`;
     if (!run.isOver) run.history.findings.push({ name: 'failed tail', detail });
@@ -90,14 +90,14 @@ export async function followAll(run: ClientRun, names: readonly string[]): Promi
 }
 
 /** Waits until every tail has this log. A timeout is ignored: the checker reports lagging tails. */
-export async function caughtUp({ history }: ClientRun, log: readonly string[]): Promise<void> {
-  const isThere = (tail: Tail) => tail.log.length === log.length && differsAt(tail.log, log) < 0;
-  await waitFor('every tail', () => history.tails.every(isThere)).catch(() => {});
+export async function caughtUp({ history }: Workload, log: readonly string[]): Promise<void> {
+  const isCaughtUp = (tail: Tail) => tail.log.length === log.length && differsAt(tail.log, log) < 0;
+  await waitFor('every tail', () => history.tails.every(isCaughtUp)).catch(() => {});
 }
 
 /** Applies an event to the tail. */
 // biome-ignore lint/suspicious/noExplicitAny: event data, already validated against the OpenAPI schema
-function take({ texts, now }: ClientRun, tail: Following, id: string, type: string, data: any) {
+function apply({ texts, now }: Workload, tail: OpenTail, id: string, type: string, data: any) {
   const { told, log } = tail;
   tail.lastId = id;
   if (type === 'reset') {

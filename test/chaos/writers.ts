@@ -4,62 +4,62 @@
  * A separate client trims the log.
  */
 import type { Dice } from '../lib/support.ts';
-import type { ClientRun } from './clients.ts';
-import { drawCall, type Told } from './groups.ts';
+import type { Workload } from './clients.ts';
+import { type AttemptResult, randomTarget } from './groups.ts';
 import {
   type Append,
-  answeredUpTo,
+  acknowledgedUpTo,
   brief,
   type Receipt,
   type Trim,
   type WriteConcern,
 } from './history.ts';
-import { type Answer, call, sleep } from './http.ts';
+import { call, type JsonResponse, sleep } from './http.ts';
 import { MAX_MESSAGE_BYTES } from './kinds.ts';
 
 /** Appends in a loop, one or several at a time, until the run is closing. */
-export async function write(run: ClientRun, client: string, dice: Dice): Promise<void> {
+export async function write(run: Workload, client: string, dice: Dice): Promise<void> {
   for (let number = 1; !run.isClosing; number += 1) {
     while (run.isPaused && !run.isClosing) await sleep(10);
     if (run.isClosing) return;
-    const w = drawW(run, dice);
+    const w = randomW(run, dice);
     const count = dice.chance(0.4) ? dice.integer(2, 8) : 1;
     const names = Array.from({ length: count }, (_, index) => `${client}-${number}-${index}`);
-    const appends = names.map((name) => append(run, drawAppend(run, name, w, dice), dice));
-    await Promise.all(appends.concat(dice.chance(0.1) ? appendTooMuch(run, w, dice) : []));
+    const appends = names.map((name) => append(run, randomAppend(run, name, w, dice), dice));
+    await Promise.all(appends.concat(dice.chance(0.1) ? appendOversized(run, w, dice) : []));
     await sleep(dice.integer(0, 20));
   }
 }
 
-async function append(run: ClientRun, append: Append, dice: Dice): Promise<void> {
+async function append(run: Workload, append: Append, dice: Dice): Promise<void> {
   run.history.appends.push(append);
   for (const text of append.texts) run.texts.set(text, text);
-  run.underWay += 1;
+  run.inFlight += 1;
   if (append.key === null) await tryOnce(run, append, dice);
   else await tryUntilAcknowledged(run, append, dice);
-  run.underWay -= 1;
+  run.inFlight -= 1;
 }
 
 /**
  * Sends an append that must be rejected, next to others that wait. It is not recorded as an append,
  * so the checker reports a phantom if it reaches the log.
  */
-async function appendTooMuch(run: ClientRun, w: WriteConcern, dice: Dice): Promise<void> {
+async function appendOversized(run: Workload, w: WriteConcern, dice: Dice): Promise<void> {
   const { history, now } = run;
   const sentAt = now();
-  const one = { key: 'too-large', texts: ['x'.repeat(MAX_MESSAGE_BYTES + 1)], w };
-  const { status } = await run.groups.append(one, dice).catch(() => ({ status: 0 }));
+  const oversized = { key: 'too-large', texts: ['x'.repeat(MAX_MESSAGE_BYTES + 1)], w };
+  const { status } = await run.coalescer.append(oversized, dice).catch(() => ({ status: 0 }));
   history.knowns.push({ what: 'a rejected append', since: sentAt, sentAt, at: now() });
   const detail = `HTTP ${status} for an oversized message`;
   if (isDone(status) || status === 202) history.findings.push({ name: 'bad response', detail });
 }
 
-function drawW({ cluster }: ClientRun, dice: Dice): WriteConcern {
+function randomW({ cluster }: Workload, dice: Dice): WriteConcern {
   if (dice.chance(0.6)) return dice.integer(1, cluster.members.length);
   return dice.pick(['majority', 'majority', 'all']);
 }
 
-function drawAppend({ now }: ClientRun, name: string, w: WriteConcern, dice: Dice): Append {
+function randomAppend({ now }: Workload, name: string, w: WriteConcern, dice: Dice): Append {
   const count = dice.chance(0.05) ? dice.integer(2, 20) : 1;
   const filler = dice.chance(0.05) ? ` ${dice.text(2000)}` : '';
   const texts = Array.from({ length: count }, (_, index) => {
@@ -76,17 +76,17 @@ function drawAppend({ now }: ClientRun, name: string, w: WriteConcern, dice: Dic
 }
 
 /** Retries at random nodes until acknowledged. One ack in ten is ignored, to test deduplication. */
-async function tryUntilAcknowledged(run: ClientRun, append: Append, dice: Dice): Promise<void> {
+async function tryUntilAcknowledged(run: Workload, append: Append, dice: Dice): Promise<void> {
   while (!run.isOver) {
-    const answer = await attempt(run, append, dice);
-    const status = answer?.status ?? 0;
+    const response = await attempt(run, append, dice);
+    const status = response?.status ?? 0;
     const isTrimmed = status === 410 && run.history.isRetained;
     if ((isDone(status) && dice.chance(0.9)) || isTrimmed) {
       append.outcome = 'acknowledged';
       return;
     }
     if (isImpossible(status)) {
-      const detail = `HTTP ${status} for a valid append: ${JSON.stringify(answer?.body)}`;
+      const detail = `HTTP ${status} for a valid append: ${JSON.stringify(response?.body)}`;
       run.history.findings.push({ name: 'bad response', detail });
     }
     await sleep(dice.integer(10, 200));
@@ -94,11 +94,12 @@ async function tryUntilAcknowledged(run: ClientRun, append: Append, dice: Dice):
 }
 
 /** Without a key, a retry would append a duplicate. */
-async function tryOnce(run: ClientRun, append: Append, dice: Dice): Promise<void> {
-  const answer = await attempt(run, append, dice);
-  if (answer === null) return;
-  if (isDone(answer.status)) append.outcome = 'acknowledged';
-  else if (answer.status >= 400 && answer.body?.appended === undefined) append.outcome = 'refused';
+async function tryOnce(run: Workload, append: Append, dice: Dice): Promise<void> {
+  const response = await attempt(run, append, dice);
+  if (response === null) return;
+  if (isDone(response.status)) append.outcome = 'acknowledged';
+  else if (response.status >= 400 && response.body?.appended === undefined)
+    append.outcome = 'refused';
 }
 
 function isDone(status: number): boolean {
@@ -110,19 +111,21 @@ function isImpossible(status: number): boolean {
   return status >= 300 && ![503, 504, 507].includes(status);
 }
 
-async function attempt(run: ClientRun, append: Append, dice: Dice): Promise<Answer | null> {
-  const mayShare = append.key !== null && append.texts.length === 1;
-  const isShared = mayShare && dice.chance(0.7);
+async function attempt(run: Workload, append: Append, dice: Dice): Promise<JsonResponse | null> {
+  const mayCoalesce = append.key !== null && append.texts.length === 1;
+  const isCoalesced = mayCoalesce && dice.chance(0.7);
   const acknowledged = append.receipts.find(({ status }) => isDone(status));
   const sentAt = run.now();
   try {
-    const answer = await (isShared ? run.groups.append(append, dice) : alone(run, append, dice));
-    const receipt = receiptOf(answer, run.now());
+    const response = await (isCoalesced
+      ? run.coalescer.append(append, dice)
+      : sendAlone(run, append, dice));
+    const receipt = receiptOf(response, run.now());
     if (receipt !== null) append.receipts.push(receipt);
-    run.countAnswer(String(answer.status));
-    return answer;
+    run.countStatus(String(response.status));
+    return response;
   } catch {
-    run.countAnswer('none');
+    run.countStatus('none');
     return null; // No response: the append may or may not be in the log.
   } finally {
     const known = { what: `the retry of ${brief(append.texts[0])}`, sentAt, at: run.now() };
@@ -130,20 +133,24 @@ async function attempt(run: ClientRun, append: Append, dice: Dice): Promise<Answ
   }
 }
 
-async function alone(run: ClientRun, { key, texts, w }: Append, dice: Dice): Promise<Told> {
-  const { url, timeoutMs, headers, ...by } = drawCall(run, dice);
+async function sendAlone(
+  run: Workload,
+  { key, texts, w }: Append,
+  dice: Dice,
+): Promise<AttemptResult> {
+  const { url, timeoutMs, headers, ...origin } = randomTarget(run, dice);
   if (key !== null) headers['idempotency-key'] = `"${key}"`;
   const body = texts.length === 1 ? { message: texts[0], w } : { messages: texts, w };
-  const answer = await call(`${url}/messages`, { method: 'POST', headers, body, timeoutMs });
-  return { ...answer, ...by };
+  const response = await call(`${url}/messages`, { method: 'POST', headers, body, timeoutMs });
+  return { ...response, ...origin };
 }
 
-function receiptOf({ status, body, ...asked }: Told, at: number): Receipt | null {
+function receiptOf({ status, body, ...origin }: AttemptResult, at: number): Receipt | null {
   if (typeof body?.seq !== 'number' || !Array.isArray(body.acked)) return null;
   const { seq, epoch, acked, pending, count = 1 } = body;
-  const { incarnation, takenAt } = asked;
+  const { incarnation, takenAt } = origin;
   // The request may have been forwarded. The master is first in `acked`.
-  const [node = asked.node] = acked;
+  const [node = origin.node] = acked;
   return { status, seq, epoch, count, acked, pending, at, takenAt, node, incarnation };
 }
 
@@ -151,10 +158,10 @@ function receiptOf({ status, body, ...asked }: Told, at: number): Receipt | null
  * Trims the log repeatedly. Entries of appends that are still being retried are kept, because
  * trimming also drops their keys.
  */
-export async function trim(run: ClientRun, dice: Dice): Promise<void> {
+export async function trim(run: Workload, dice: Dice): Promise<void> {
   while (!run.isClosing) {
     await sleep(dice.integer(50, 500));
-    const keptFrom = answeredUpTo(run.history) + 1;
+    const keptFrom = acknowledgedUpTo(run.history) + 1;
     const before = dice.integer(Math.ceil(keptFrom / 2), keptFrom);
     const trim: Trim = { sentAt: run.now(), before, isDone: false };
     run.history.trims.push(trim);

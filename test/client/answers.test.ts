@@ -8,22 +8,22 @@ import { NoAnswerError, ProblemError, ReplicatedLogClient } from '../../src/clie
 import { freePort } from '../support/port.ts';
 import { waitFor } from '../support/wait.ts';
 import {
-  type Answering,
   accept,
   clientOf,
   fakeNode,
-  IMPATIENT,
+  type Handler,
   inTurn,
   json,
   RECEIPT,
-  refusing,
+  rejectWith,
+  SHORT_TIMEOUT,
 } from './support.ts';
 
-const refusals: Record<string, Answering> = {
-  'a 503': refusing(503, 'recovering'),
-  'a 503 with appended: true': refusing(503, 'shutting-down', { ...RECEIPT, appended: true }),
-  'a 503 from a fenced master': refusing(503, 'fenced', { ...RECEIPT, appended: true }),
-  'a 500': refusing(500, 'internal-error'),
+const failures: Record<string, Handler> = {
+  'a 503': rejectWith(503, 'recovering'),
+  'a 503 with appended: true': rejectWith(503, 'shutting-down', { ...RECEIPT, appended: true }),
+  'a 503 from a fenced master': rejectWith(503, 'fenced', { ...RECEIPT, appended: true }),
+  'a 500': rejectWith(500, 'internal-error'),
   'an HTML 502 from a proxy': (res) =>
     res.writeHead(502, { 'content-type': 'text/html' }).end('<h1>'),
   'an HTML 502 that never ends': (res) => {
@@ -42,9 +42,9 @@ const refusals: Record<string, Answering> = {
 };
 
 describe('append() retries with the same key after', () => {
-  for (const [name, answer] of Object.entries(refusals)) {
+  for (const [name, respond] of Object.entries(failures)) {
     it(name, async (t) => {
-      const { client, seen } = await fakeNode(t, inTurn(answer, accept), IMPATIENT);
+      const { client, seen } = await fakeNode(t, inTurn(respond, accept), SHORT_TIMEOUT);
       const receipt = await client.append('hello', { w: 1 });
       assert.deepEqual([receipt.seq, receipt.count, receipt.status], [1, 1, 'acknowledged']);
       const keys = seen.map(({ headers }) => headers['idempotency-key']);
@@ -60,8 +60,8 @@ describe('append() retries with the same key after', () => {
 describe('append()', () => {
   it('waits at least Retry-After before it retries', async (t) => {
     const later = { 'retry-after': '1' };
-    const refuse = inTurn(refusing(503, 'overloaded', {}, later), accept);
-    const { client, seen } = await fakeNode(t, refuse);
+    const respond = inTurn(rejectWith(503, 'overloaded', {}, later), accept);
+    const { client, seen } = await fakeNode(t, respond);
     await client.append('hello');
     const [one, other] = seen.map(({ at }) => at) as [number, number];
     assert(other - one >= 999, `${other - one} ms`);
@@ -74,7 +74,7 @@ describe('append()', () => {
       [422, 'idempotency-key-reused'],
       [507, 'log-full'],
     ] as const) {
-      const { client, seen } = await fakeNode(t, refusing(status, name, { n: 3 }));
+      const { client, seen } = await fakeNode(t, rejectWith(status, name, { n: 3 }));
       await assert.rejects(client.append('hello'), (error) => {
         assert(error instanceof ProblemError);
         assert.deepEqual([error.status, error.problem], [status, name]);
@@ -105,7 +105,7 @@ describe('append()', () => {
   });
 
   it("rejects with the abort reason of the call's or the client's signal", async (t) => {
-    const node = await fakeNode(t, refusing(503, 'read-only'));
+    const node = await fakeNode(t, rejectWith(503, 'read-only'));
     const all = new AbortController();
     const client = clientOf([node], { signal: all.signal });
     const [one, reason] = [new AbortController(), new Error('enough')];
@@ -153,7 +153,7 @@ describe('append()', () => {
     const { url } = await fakeNode(t, (res, { headers }) =>
       headers.authorization === 'Bearer "secret"'
         ? accept(res)
-        : refusing(401, 'unauthorized')(res),
+        : rejectWith(401, 'unauthorized')(res),
     );
     assert.equal((await clientOf([{ url }], { token: 'secret' }).append('x')).seq, 1);
   });
@@ -216,8 +216,8 @@ describe('read()', () => {
     const client = clientOf([dead]);
     await assert.rejects(client.read(), NoAnswerError);
     await assert.rejects(client.health(), NoAnswerError);
-    const late = await fakeNode(t, refusing(503, 'not-caught-up'));
-    await assert.rejects(clientOf([late, dead]).read({ minSeq: 5, waitMs: 0 }), {
+    const lagging = await fakeNode(t, rejectWith(503, 'not-caught-up'));
+    await assert.rejects(clientOf([lagging, dead]).read({ minSeq: 5, waitMs: 0 }), {
       problem: 'not-caught-up',
     });
   });

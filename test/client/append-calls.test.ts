@@ -6,7 +6,16 @@ import { messages, setFaults } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
-import { accept, clientOf, fakeNode, inTurn, json, problem, RECEIPT, refusing } from './support.ts';
+import {
+  accept,
+  clientOf,
+  fakeNode,
+  inTurn,
+  json,
+  problem,
+  RECEIPT,
+  rejectWith,
+} from './support.ts';
 
 describe('append() copies its arguments', () => {
   it('uses the write concern of the call when the options object is reused', async (t) => {
@@ -56,7 +65,9 @@ describe('onSent', () => {
     const appends = [client.append('a'), client.append('b', { onSent }), client.append('c')];
     const outcomes = await Promise.allSettled(appends);
     assert.deepEqual(
-      outcomes.map((one) => (one.status === 'fulfilled' ? one.value.seq : one.reason.message)),
+      outcomes.map((outcome) =>
+        outcome.status === 'fulfilled' ? outcome.value.seq : outcome.reason.message,
+      ),
       [1, 'mine', 3],
     );
   });
@@ -112,7 +123,7 @@ describe('a failing append', () => {
 
   it('is rejected by onRetry in its own async context, while a later call keeps retrying', async (t) => {
     const context = new AsyncLocalStorage<string>();
-    const recovering = refusing(503, 'recovering');
+    const recovering = rejectWith(503, 'recovering');
     const contexts: unknown[] = [];
     let later: Promise<unknown> | undefined;
     const onRetry = () => {
@@ -175,7 +186,7 @@ describe('drain()', () => {
   it('bounds the appends of a loop that does not await them', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const client = clientOf([master]);
-    let [unsettled, most] = [0, 0];
+    let [unsettled, peak] = [0, 0];
     const texts = range(1, 5000).map(String);
     for (const text of texts) {
       await client.drain(100);
@@ -185,10 +196,10 @@ describe('drain()', () => {
       });
       // The handlers of settled appends run first.
       await Promise.resolve();
-      most = Math.max(most, unsettled);
+      peak = Math.max(peak, unsettled);
     }
     await client.drain();
-    assert(most <= 101, `${most} were unsettled`);
+    assert(peak <= 101, `${peak} were unsettled`);
     assert.deepEqual(await messages(master), texts);
   });
 });

@@ -16,7 +16,7 @@ import {
   type ReplicatedLogClient,
 } from '../../src/client.ts';
 import { Dice, seeds } from '../lib/support.ts';
-import { type At, messages, setFaults } from '../support/client.ts';
+import { type HasUrl, messages, setFaults } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 import { startMembers } from '../support/members.ts';
 import { range } from '../support/range.ts';
@@ -182,7 +182,7 @@ function check(
   }
 }
 
-async function clientBehindProxy(t: TestContext, seed: number, target: () => At) {
+async function clientBehindProxy(t: TestContext, seed: number, target: () => HasUrl) {
   const faultDice = new Dice(-seed);
   const network = { faultRate: 0 };
   const fault = () => (faultDice.chance(network.faultRate) ? faultDice.pick(FAULTS) : null);
@@ -218,7 +218,7 @@ describe('random appends are stored once, in call order, with their own options'
     it(`behind a load balancer, through a failover (seed ${seed})`, async (t) => {
       const dice = new Dice(seed);
       const members = await startMembers(t, 3, { MAX_MESSAGE_BYTES: MESSAGE_BYTES_MAX });
-      const master = await members.whole();
+      const master = await members.waitUntilHealthy();
       const balancer = new Dice(seed);
       const { client } = await clientBehindProxy(t, seed, () => balancer.pick(members.awake));
       const calls = await drive(client, dice, [2, 'majority'], async (step) => {

@@ -4,9 +4,9 @@ import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Retry } from '../../src/client.ts';
 import { AppendQueue } from '../../src/lib/client/append/append-queue.ts';
-import { Caller } from '../../src/lib/client/caller.ts';
-import { Nodes } from '../../src/lib/client/nodes.ts';
-import { append, is, messages, post, setFaults } from '../support/client.ts';
+import { Transport } from '../../src/lib/client/caller.ts';
+import { NodePool } from '../../src/lib/client/nodes.ts';
+import { append, assertStatus, messages, post, setFaults } from '../support/client.ts';
 import { startCluster, startRecovered } from '../support/local.ts';
 import { range } from '../support/range.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
@@ -118,8 +118,8 @@ describe('unawaited appends keep their call order', () => {
     const client = clientOf([proxy], { onRetry: () => assert.fail('a split needs no backoff') });
     const texts = range(1, 1000).map((index) => (index === 500 ? 'x'.repeat(30_000) : `${index}`));
     const outcomes = await Promise.allSettled(texts.map((text) => client.append(text)));
-    const failed = outcomes.flatMap((one, index) =>
-      one.status === 'rejected' ? [[index, one.reason.status]] : [],
+    const failed = outcomes.flatMap((outcome, index) =>
+      outcome.status === 'rejected' ? [[index, outcome.reason.status]] : [],
     );
     assert.deepEqual(failed, [[499, 413]]);
     assert.deepEqual(await messages(master), texts.toSpliced(499, 1));
@@ -132,15 +132,15 @@ describe('Log-After-Key', () => {
     const master = await startRecovered(t, []);
     const after = { 'log-after-key': '"first"' };
     const bulk = { messages: ['c', 'd'], keys: ['c', 'd'] };
-    await is('412 out-of-order', append(master, { message: 'b' }, after));
-    await is('412 out-of-order', post(`${master.url}/appends`, bulk, after));
-    await is(
+    await assertStatus('412 out-of-order', append(master, { message: 'b' }, after));
+    await assertStatus('412 out-of-order', post(`${master.url}/appends`, bulk, after));
+    await assertStatus(
       '400 bad-idempotency-key',
       append(master, { message: 'b' }, { 'log-after-key': 'k'.repeat(256) }),
     );
-    await is('201 ok', append(master, { message: 'a' }, { 'idempotency-key': 'first' }));
-    await is('201 ok', append(master, { message: 'b' }, after));
-    await is('200 ok', post(`${master.url}/appends`, bulk, after));
+    await assertStatus('201 ok', append(master, { message: 'a' }, { 'idempotency-key': 'first' }));
+    await assertStatus('201 ok', append(master, { message: 'b' }, after));
+    await assertStatus('200 ok', post(`${master.url}/appends`, bulk, after));
     assert.deepEqual(await messages(master), ['a', 'b', 'c', 'd']);
   });
 });
@@ -152,13 +152,13 @@ describe('the append queue', () => {
       await startLossyProxy(t, { target: () => master.url }),
       await startLossyProxy(t, { target: () => master.url }),
     ];
-    const caller = new Caller({
+    const transport = new Transport({
       ...QUICK,
       token: undefined,
       tailCheckMs: DEADLINE_MS,
       onRetry: () => {},
     });
-    const nodes = new Nodes([first.url], caller, undefined);
+    const nodes = new NodePool([first.url], transport, undefined);
     let [url, lookups] = [first.url, 0];
     t.mock.method(nodes, 'master', async () => {
       lookups += 1;
@@ -166,7 +166,7 @@ describe('the append queue', () => {
       assert(url === first.url || lookups < 100, 'the queue spins');
       return { url, isKnown: true, epoch: null };
     });
-    const queue = new AppendQueue(caller, nodes, undefined, () => {});
+    const queue = new AppendQueue(transport, nodes, undefined, () => {});
     await setFaults(s1, { errorRate: 1 });
     for (let requests = -1; requests !== first.requests.length; ) {
       requests = first.requests.length;

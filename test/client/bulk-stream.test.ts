@@ -14,7 +14,8 @@ import { clientOf } from './support.ts';
 const MESSAGES = range(1, 200).map((n) => `m${n}`);
 
 /** Whether all request bodies have ended, including those of bulk streams. */
-const haveEnded = (requests: readonly IncomingMessage[]) => requests.every((one) => one.complete);
+const haveEnded = (requests: readonly IncomingMessage[]) =>
+  requests.every((request) => request.complete);
 
 describe('a client that appends continuously', () => {
   it('switches to a bulk stream, and closes it when idle', async (t) => {
@@ -23,7 +24,7 @@ describe('a client that appends continuously', () => {
     const client = clientOf([proxy]);
     const sent: string[] = [];
     // No pause between appends, because the client would treat it as an idle period.
-    for (let inCall = 0; inCall < 20; ) {
+    for (let streamedInARow = 0; streamedInARow < 20; ) {
       assert(sent.length < 10_000, 'the client never switched to a bulk stream');
       const { length: before } = proxy.requests;
       let isSent = false;
@@ -35,7 +36,7 @@ describe('a client that appends continuously', () => {
         [seq, w, isDuplicate, isSent],
         [sent.push(`${sent.length}`), 2, false, true],
       );
-      inCall = proxy.requests.length === before ? inCall + 1 : 0;
+      streamedInARow = proxy.requests.length === before ? streamedInARow + 1 : 0;
     }
     assert.deepEqual(await messages(master), sent);
     await waitFor('the bulk stream to close', () => haveEnded(proxy.requests));
@@ -43,7 +44,7 @@ describe('a client that appends continuously', () => {
 
   it('falls back to plain requests behind a proxy that buffers request bodies', async (t) => {
     const { master } = await startCluster(t);
-    const proxy = await startProxy(t, master, { holds: true });
+    const proxy = await startProxy(t, master, { buffersRequest: true });
     const client = clientOf([proxy]);
     for (const message of MESSAGES) await client.append(message);
     assert.deepEqual(await messages(master), MESSAGES);
@@ -58,7 +59,7 @@ describe('a client that appends continuously', () => {
     for (const [index, message] of MESSAGES.entries()) {
       const appending = client.append(message);
       if (index % 40 === 39) {
-        proxy.disturb('cut');
+        proxy.inject('cut');
         proxy.heal();
       }
       await appending;

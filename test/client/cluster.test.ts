@@ -12,9 +12,9 @@ import {
 } from '../support/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
-import { checkAnswers, clientOf, collected, RecordedTail, seqsOf } from './support.ts';
+import { clientOf, collected, RecordedTail, seqsOf, validateResponses } from './support.ts';
 
-checkAnswers();
+validateResponses();
 
 describe('a client of real nodes', () => {
   it('discovers the master, then appends, reads, and reports acks and health', async (t) => {
@@ -37,8 +37,11 @@ describe('a client of real nodes', () => {
     assert.deepEqual([messages, length, epoch], [['a', 'b', 'c "quoted" ß 😀'], 3, 1]);
     assert.deepEqual((await client.read({ from: 2, limit: 1 })).messages, ['b']);
     assert.equal((await client.get(2)).message, 'b');
-    const held = await client.get(2, { w: 'all' });
-    assert.deepEqual([held.message, held.status, held.acked.length], ['b', 'acknowledged', 3]);
+    const withAcks = await client.get(2, { w: 'all' });
+    assert.deepEqual(
+      [withAcks.message, withAcks.status, withAcks.acked.length],
+      ['b', 'acknowledged', 3],
+    );
     const entries = await collected(client.readAll({ afterMyWrites: true }));
     assert.deepEqual(seqsOf(entries), [1, 2, 3]);
     assert.equal((await collected(client.readAll({ from: 2, limit: 1 }))).length, 1);
@@ -57,8 +60,8 @@ describe('a client of real nodes', () => {
     await assert.rejects(client.get(9, { w: 1 }), { problem: 'not-found' });
     await assert.rejects(client.tail({ from: 0.5 }).next(), { problem: 'bad-range' });
     await assert.rejects(client.read({ minSeq: 9, waitMs: 0 }), { problem: 'not-caught-up' });
-    for (const readers of [secondaries, [...secondaries, ...secondaries]]) {
-      await assert.rejects(clientOf(readers).append('c'), { problem: 'method-not-allowed' });
+    for (const urls of [secondaries, [...secondaries, ...secondaries]]) {
+      await assert.rejects(clientOf(urls).append('c'), { problem: 'method-not-allowed' });
     }
   });
 
@@ -73,24 +76,24 @@ describe('a client of real nodes', () => {
     const client = clientOf(all, { token: API_TOKEN });
     await client.append('a');
     assert.deepEqual((await client.read()).messages, ['a']);
-    const stranger = clientOf(all);
-    await assert.rejects(stranger.append('b'), { problem: 'unauthorized', status: 401 });
-    await assert.rejects(stranger.read(), { problem: 'unauthorized' });
-    await assert.rejects(stranger.tail().next(), { problem: 'unauthorized' });
-    assert.equal((await stranger.health()).length, 1);
+    const anonymous = clientOf(all);
+    await assert.rejects(anonymous.append('b'), { problem: 'unauthorized', status: 401 });
+    await assert.rejects(anonymous.read(), { problem: 'unauthorized' });
+    await assert.rejects(anonymous.tail().next(), { problem: 'unauthorized' });
+    assert.equal((await anonymous.health()).length, 1);
   });
 
   it('reads its own writes on a node that lags', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1 });
-    const late = { delayMs: 600_000 };
-    await setFaults(s1, late);
+    const delayed = { delayMs: 600_000 };
+    await setFaults(s1, delayed);
     const client = clientOf([s1, master]);
     await client.append('mine', { w: 1 });
     assert.deepEqual((await client.read()).messages, []);
     const reading = client.read({ afterMyWrites: true });
     await setFaults(s1, { delayMs: 0 });
     assert.deepEqual((await reading).messages, ['mine']);
-    await setFaults(s1, late);
+    await setFaults(s1, delayed);
     await client.append('also mine', { w: 1 });
     // With `waitMs: 0` the secondary rejects at once, so the read fails over to the master.
     const now = await client.read({ afterMyWrites: true, waitMs: 0 });
@@ -110,7 +113,7 @@ describe('a client of real nodes', () => {
       async () => (await client.health(s1.url)).length === 11,
     );
     await master.stop('SIGKILL');
-    s2.wake();
+    s2.resume();
     const ports = secondaries.map(({ port }) => port);
     await startMaster(t, ports, { ...FAST, PORT: master.port });
     const receipts = await Promise.all(appends);
@@ -150,7 +153,7 @@ describe('a client of real nodes', () => {
     const tail = new RecordedTail(t, reader);
     await writer.append(['a', 'b']);
     await tail.until(2);
-    link.disturb('cut');
+    link.inject('cut');
     await writer.append(['c', 'd'], { w: 2 });
     // The first node times out waiting for `minSeq`, and the second serves the read.
     const other = clientOf([s1, s2]);

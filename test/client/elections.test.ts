@@ -12,17 +12,17 @@ import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import { RecordedTail } from './support.ts';
 
-const PAUSES = { backoffBaseMs: 10, backoffMaxMs: 200 };
+const BACKOFF = { backoffBaseMs: 10, backoffMaxMs: 200 };
 /**
  * For leadership transfers, which are slow on a busy machine. A slow node must not be taken for a
  * failed one.
  */
-const UNHURRIED = { ELECTION_TIMEOUT_MS: 5000, HEARTBEAT_TIMEOUT_MS: 5000 };
+const LONG_TIMEOUTS = { ELECTION_TIMEOUT_MS: 5000, HEARTBEAT_TIMEOUT_MS: 5000 };
 
 /** A client whose calls are aborted when the test ends, even if it fails. */
 function clientOf(t: TestContext, nodes: readonly string[]): ReplicatedLogClient {
   const { signal } = t;
-  return new ReplicatedLogClient({ nodes, signal, timeoutMs: 2000, tailCheckMs: 500, ...PAUSES });
+  return new ReplicatedLogClient({ nodes, signal, timeoutMs: 2000, tailCheckMs: 500, ...BACKOFF });
 }
 
 /** Appends unique messages from three concurrent loops until it is stopped. */
@@ -46,7 +46,7 @@ class Writer {
   }
 
   /** Waits until new appends are acknowledged, which shows that the current master is reached. */
-  async goesOn(): Promise<void> {
+  async waitForProgress(): Promise<void> {
     const before = this.acknowledged.length;
     await waitFor('new appends to be acknowledged', () => this.acknowledged.length > before + 10);
   }
@@ -62,7 +62,7 @@ class Writer {
  * Records a tail. A `local` tail drops truncated entries. A `majority` tail has no `onReset`, so
  * any reset fails the test.
  */
-function follower(t: TestContext, client: ReplicatedLogClient, readConcern: 'local' | 'majority') {
+function startTail(t: TestContext, client: ReplicatedLogClient, readConcern: 'local' | 'majority') {
   const onReset = ({ from }: LogReset) => void tail.entries.splice(from - 1);
   const options = readConcern === 'local' ? { readConcern, onReset } : { readConcern };
   const tail: RecordedTail = new RecordedTail(t, client, options);
@@ -73,22 +73,22 @@ function follower(t: TestContext, client: ReplicatedLogClient, readConcern: 'loc
 async function runAppends(
   t: TestContext,
   environment: Environment,
-  disturb: (members: Members, goOn: () => Promise<unknown>) => Promise<void>,
+  injectFaults: (members: Members, waitForProgress: () => Promise<unknown>) => Promise<void>,
 ): Promise<void> {
   const members = await startMembers(t, 3, environment);
   const clients = [clientOf(t, members.urls), clientOf(t, [...members.urls].reverse())] as const;
-  const followers = clients.flatMap((client) => [
-    follower(t, client, 'local'),
-    follower(t, client, 'majority'),
+  const tails = clients.flatMap((client) => [
+    startTail(t, client, 'local'),
+    startTail(t, client, 'majority'),
   ]);
   const writers = clients.map((client, index) => new Writer(`w${index}`, client));
-  const goOn = () => Promise.all(writers.map((writer) => writer.goesOn()));
-  await goOn();
-  await disturb(members, goOn);
-  await goOn();
+  const waitForProgress = () => Promise.all(writers.map((writer) => writer.waitForProgress()));
+  await waitForProgress();
+  await injectFaults(members, waitForProgress);
+  await waitForProgress();
   await Promise.all(writers.map((writer) => writer.stop()));
-  await members.whole();
-  await checkLogs(members, writers, followers);
+  await members.waitUntilHealthy();
+  await checkLogs(members, writers, tails);
 }
 
 /**
@@ -98,7 +98,7 @@ async function runAppends(
 async function checkLogs(
   members: Members,
   writers: readonly Writer[],
-  followers: readonly RecordedTail[],
+  tails: readonly RecordedTail[],
 ): Promise<void> {
   const acknowledged = writers.flatMap((writer) => writer.acknowledged);
   const last = Math.max(...acknowledged.map(({ receipt }) => receipt.seq));
@@ -111,7 +111,7 @@ async function checkLogs(
   for (const other of others) assert.deepEqual(other, log);
   assert.equal(new Set(log).size, log.length, 'no message is duplicated');
   for (const { text, receipt } of acknowledged) assert.equal(log[receipt.seq - 1], text);
-  for (const tail of followers) {
+  for (const tail of tails) {
     await waitFor(
       `a tail to reach seq ${last}`,
       () => tail.error !== undefined || tail.entries.length >= last,
@@ -125,36 +125,36 @@ async function checkLogs(
 
 describe('appends are stored exactly once across', () => {
   it('two master crashes', async (t) => {
-    await runAppends(t, {}, async (members, goOn) => {
+    await runAppends(t, {}, async (members, waitForProgress) => {
       for (const _ of range(1, 2)) {
         const master = await members.master();
         await master.kill();
-        await goOn();
+        await waitForProgress();
         await master.restart();
-        await members.whole();
+        await members.waitUntilHealthy();
       }
     });
   });
 
   it('a master that hangs and resumes', async (t) => {
-    await runAppends(t, {}, async (members, goOn) => {
+    await runAppends(t, {}, async (members, waitForProgress) => {
       const master = await members.master();
       master.pause();
-      await goOn();
-      master.wake();
-      await goOn();
+      await waitForProgress();
+      master.resume();
+      await waitForProgress();
     });
   });
 
   it('leadership transfers and a graceful shutdown of the master', async (t) => {
-    await runAppends(t, UNHURRIED, async (members, goOn) => {
+    await runAppends(t, LONG_TIMEOUTS, async (members, waitForProgress) => {
       for (const _ of range(1, 3)) {
         await members.changeMaster();
-        await goOn();
+        await waitForProgress();
       }
-      const master = await members.whole();
+      const master = await members.waitUntilHealthy();
       assert.equal(await master.stop(), 0);
-      await goOn();
+      await waitForProgress();
       await master.restart();
     });
   });
@@ -162,13 +162,13 @@ describe('appends are stored exactly once across', () => {
 
 describe('a client of real members', () => {
   it('sends get() with w to the new master after a leadership transfer', async (t) => {
-    const members = await startMembers(t, 3, UNHURRIED);
+    const members = await startMembers(t, 3, LONG_TIMEOUTS);
     const client = clientOf(t, members.urls);
     await client.append('one');
     const [other] = members.others(await members.master()) as [Member];
     assert.equal((await client.get(1, { w: 2 })).message, 'one');
     await members.changeMaster(other);
-    const held = await client.get(1, { w: 'all' });
-    assert.deepEqual([held.message, held.acked.length], ['one', 3]);
+    const withAcks = await client.get(1, { w: 'all' });
+    assert.deepEqual([withAcks.message, withAcks.acked.length], ['one', 3]);
   });
 });

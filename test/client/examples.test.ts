@@ -81,8 +81,8 @@ const CHECKS: Record<string, (t: TestContext, cluster: Cluster<RunningNode>) => 
 const PYTHON_CHECKS: typeof CHECKS = {
   'log.py': async (t, { master, secondaries }) => {
     const program = `${IMPORT}; next(Log(sys.argv[2]).follow(query="since=x"))`;
-    const refused = new CommandRun(t, ['python3', '-Bc', program, EXAMPLES, master.url], {});
-    assert.match((await refused.ended).errors, /HTTPError: HTTP Error 400/);
+    const rejected = new CommandRun(t, ['python3', '-Bc', program, EXAMPLES, master.url], {});
+    assert.match((await rejected.ended).errors, /HTTPError: HTTP Error 400/);
     // The first node is a secondary, which rejects appends.
     const nodes = { master: secondaries[0] as RunningNode, secondaries: [master] };
     const followed = start(t, 'log.py', nodes, ['follow']);
@@ -126,8 +126,8 @@ describe('the example', () => {
 
   it('prints the node and the error while the cluster is down, and keeps retrying', async (t) => {
     const port = await freePort();
-    const nobody = { master: { url: `http://127.0.0.1:${port}` }, secondaries: [] };
-    const example = start(t, 'read-your-writes.ts', nobody);
+    const unreachable = { master: { url: `http://127.0.0.1:${port}` }, secondaries: [] };
+    const example = start(t, 'read-your-writes.ts', unreachable);
     const trying = new RegExp(
       `^Still trying http://127.0.0.1:${port}: no response from .*ECONNREFUSED`,
     );

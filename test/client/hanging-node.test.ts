@@ -7,7 +7,15 @@ import { HEDGE_MS } from '../../src/lib/client/hedge.ts';
 import { FaultyProxy } from '../chaos/proxy.ts';
 import { startRecovered } from '../support/local.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
-import { clientOf, collected, fakeNode, json, RecordedTail, refusing, seqsOf } from './support.ts';
+import {
+  clientOf,
+  collected,
+  fakeNode,
+  json,
+  RecordedTail,
+  rejectWith,
+  seqsOf,
+} from './support.ts';
 
 const POSITION = { 'log-length': '1', 'log-epoch': '1', 'log-committed': '1' };
 const readConcern = 'linearizable';
@@ -75,7 +83,7 @@ describe('when the first node hangs', { concurrency: true }, () => {
       await hangingNode(t),
       await fakeNode(t, (res) => res.destroy()),
       await hangingNode(t),
-      await fakeNode(t, refusing(403, 'forbidden')),
+      await fakeNode(t, rejectWith(403, 'forbidden')),
       await healthyNode(t),
     ];
     assert.equal((await clientWithoutTimeouts(nodes).read()).length, 2);
@@ -119,7 +127,7 @@ describe('an open tail', { concurrency: true }, () => {
     const hanging = { url: `http://127.0.0.1:${link.port}` };
     const client = clientWithoutTimeouts([hanging, master]);
     const tail = await new RecordedTail(t, client).until(2);
-    link.disturb('half-open');
+    link.inject('half-open');
     return { master, hanging, client, tail };
   }
 
@@ -138,7 +146,7 @@ describe('an open tail', { concurrency: true }, () => {
   });
 
   it('stays at a node that responds, although a waiting read was served elsewhere', async (t) => {
-    const own = await fakeNode(t, (res, { method, headers }) => {
+    const current = await fakeNode(t, (res, { method, headers }) => {
       if (method === 'HEAD') res.writeHead(200, POSITION).end();
       else if (headers.accept === 'text/event-stream') {
         res.writeHead(200, POSITION).write('id: 1\ndata: {"seq":1,"message":"a"}\n\n');
@@ -147,11 +155,11 @@ describe('an open tail', { concurrency: true }, () => {
     const other = await fakeNode(t, (res) =>
       json(res, 200, ['a', 'b'], { ...POSITION, 'log-length': '2' }),
     );
-    const client = clientWithoutTimeouts([own, other]);
+    const client = clientWithoutTimeouts([current, other]);
     await new RecordedTail(t, client).until(1);
     await waitFor('two checks of the node', async () => {
       await client.read({ minSeq: 2 });
-      return own.seen.filter(({ method }) => method === 'HEAD').length >= 2;
+      return current.seen.filter(({ method }) => method === 'HEAD').length >= 2;
     });
     assert(other.seen.every(({ headers }) => headers.accept !== 'text/event-stream'));
   });
@@ -165,7 +173,7 @@ describe('a node that is only slow', { concurrency: true }, () => {
   ] as const) {
     it(`still serves a get that the next node rejects with ${status}`, async (t) => {
       const [slow, last] = [await hangingNode(t), await hangingNode(t)];
-      const rejecting = await fakeNode(t, refusing(status, problem));
+      const rejecting = await fakeNode(t, rejectWith(status, problem));
       const entry = clientWithoutTimeouts([slow, rejecting, last]).get(1);
       await waitFor('the last hedge', () => last.open.size === 1 && slow.open.size === 1);
       for (const res of slow.open) json(res, 200, { seq: 1, message: 'a' });
@@ -175,7 +183,7 @@ describe('a node that is only slow', { concurrency: true }, () => {
 
   it('fails with the error that a read without hedging would return', async (t) => {
     const [slow, last] = [await hangingNode(t), await hangingNode(t)];
-    const rejecting = await fakeNode(t, refusing(401, 'unauthorized'));
+    const rejecting = await fakeNode(t, rejectWith(401, 'unauthorized'));
     const reading = clientWithoutTimeouts([slow, rejecting, last]).read();
     await waitFor('the last hedge', () => last.open.size === 1 && slow.open.size === 1);
     for (const res of slow.open) res.destroy();
@@ -185,10 +193,10 @@ describe('a node that is only slow', { concurrency: true }, () => {
   it('is preferred for members if it is the master and the other nodes have no list', async (t) => {
     const list = { epoch: 1, version: 0, members: [{ id: 'master' }], readers: [] };
     const health = { status: 'ok', nodeId: 'master', epoch: 1, length: 0 };
-    const held: ServerResponse[] = [];
+    const parked: ServerResponse[] = [];
     const master = await fakeNode(t, (res, { url }) => {
       if (url === '/health') json(res, 200, { ...health, secondaries: [] });
-      else held.push(res);
+      else parked.push(res);
     });
     let isHedged = false;
     const secondary = await fakeNode(t, (res, { url }) => {
@@ -196,9 +204,9 @@ describe('a node that is only slow', { concurrency: true }, () => {
       json(res, 200, url === '/health' ? { ...health, nodeId: 's1' } : { ...list, members: [] });
     });
     const members = clientWithoutTimeouts([secondary, master]).members();
-    await waitFor('the hedge', () => isHedged && held.length > 0);
+    await waitFor('the hedge', () => isHedged && parked.length > 0);
     await secondary.client.health();
-    for (const res of held) json(res, 200, list);
+    for (const res of parked) json(res, 200, list);
     assert.deepEqual(await members, list);
   });
 });

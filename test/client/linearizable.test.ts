@@ -4,14 +4,14 @@ import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../src/client.ts';
 import {
-  type Answering,
   clientOf,
   collected,
   type FakeNode,
   fakeNode,
+  type Handler,
   inTurn,
   json,
-  refusing,
+  rejectWith,
 } from './support.ts';
 
 const readConcern = 'linearizable';
@@ -22,18 +22,18 @@ const READS: Record<
   string,
   {
     read: (client: ReplicatedLogClient, waitMs: number) => Promise<unknown>;
-    answer: (res: ServerResponse) => void;
+    respond: (res: ServerResponse) => void;
     path: string;
   }
 > = {
   'a page': {
     read: (client, waitMs) => client.read({ readConcern, waitMs }),
-    answer: (res) => json(res, 200, ['a', 'b'], LOG),
+    respond: (res) => json(res, 200, ['a', 'b'], LOG),
     path: '/messages?readConcern=linearizable',
   },
   lines: {
     read: (client, waitMs) => collected(client.readAll({ readConcern, waitMs })),
-    answer: (res) => {
+    respond: (res) => {
       res.writeHead(200, { 'content-type': 'application/x-ndjson', ...LOG });
       res.end('{"seq":1,"message":"a"}\n{"seq":2,"message":"b"}\n');
     },
@@ -41,18 +41,18 @@ const READS: Record<
   },
   'an entry': {
     read: (client, waitMs) => client.get(2, { readConcern, waitMs }),
-    answer: (res) => json(res, 200, { seq: 2, message: 'b' }),
+    respond: (res) => json(res, 200, { seq: 2, message: 'b' }),
     path: '/messages/2?readConcern=linearizable',
   },
 };
 
-const unconfirmed = refusing(503, 'not-linearizable', {}, { 'retry-after': '60' });
+const unconfirmed = rejectWith(503, 'not-linearizable', {}, { 'retry-after': '60' });
 
 /** A secondary of a fixed master. */
-const cannot = refusing(400, 'bad-request');
+const unsupported = rejectWith(400, 'bad-request');
 
-function nodesOf(t: TestContext, ...answers: Answering[]) {
-  return Promise.all(answers.map((answer) => fakeNode(t, answer)));
+function nodesOf(t: TestContext, ...handlers: Handler[]) {
+  return Promise.all(handlers.map((respond) => fakeNode(t, respond)));
 }
 
 describe('a linearizable read', () => {
@@ -67,16 +67,16 @@ describe('a linearizable read', () => {
   it('retries a restarting master while the secondaries return 400', async (t) => {
     const nodes = await nodesOf(
       t,
-      (res, _, asked) => (asked < 3 ? res.destroy() : json(res, 200, ['a', 'b'], LOG)),
-      cannot,
+      (res, _, index) => (index < 3 ? res.destroy() : json(res, 200, ['a', 'b'], LOG)),
+      unsupported,
     );
     assert.equal((await clientOf(nodes).read({ readConcern, waitMs: 20_000 })).length, 2);
   });
 
-  for (const [name, { read, answer, path }] of Object.entries(READS)) {
+  for (const [name, { read, respond, path }] of Object.entries(READS)) {
     it(`of ${name} fails over, and gives each node an equal share of waitMs`, async (t) => {
       const dead = (res: ServerResponse) => res.socket?.resetAndDestroy();
-      const nodes = await nodesOf(t, unconfirmed, dead, answer);
+      const nodes = await nodesOf(t, unconfirmed, dead, respond);
       await read(clientOf(nodes), 9000);
       assert.deepEqual(
         nodes.map(({ seen }) => seen.map(({ url, headers }) => [url, headers.prefer])),
@@ -85,7 +85,7 @@ describe('a linearizable read', () => {
     });
 
     it(`of ${name} is retried until waitMs has passed`, async (t) => {
-      const nodes = await nodesOf(t, unconfirmed, inTurn(...Array(3).fill(unconfirmed), answer));
+      const nodes = await nodesOf(t, unconfirmed, inTurn(...Array(3).fill(unconfirmed), respond));
       await read(clientOf(nodes), 20_000);
       assert.equal(nodes[1]?.seen.length, 4);
       const never = await nodesOf(t, unconfirmed, unconfirmed);
@@ -95,9 +95,9 @@ describe('a linearizable read', () => {
     });
 
     it(`of ${name} skips a secondary of a fixed master`, async (t) => {
-      const nodes = await nodesOf(t, cannot, answer);
+      const nodes = await nodesOf(t, unsupported, respond);
       await read(clientOf(nodes), 20_000);
-      const none = await nodesOf(t, cannot, cannot);
+      const none = await nodesOf(t, unsupported, unsupported);
       await assert.rejects(read(clientOf(none), 20_000), { problem: 'bad-request' });
       assert.equal(none[1]?.seen.length, 1);
     });

@@ -12,11 +12,11 @@ import {
   clientOf,
   type FakeNode,
   fakeNode,
-  IMPATIENT,
   json,
   problem,
   RECEIPT,
-  refusing,
+  rejectWith,
+  SHORT_TIMEOUT,
 } from './support.ts';
 
 /** What a fake member reports in `/health`, and how it responds to an append. */
@@ -24,7 +24,7 @@ interface Fake {
   role?: string;
   status?: string;
   /** The id and epoch of the master that it reports; null for none. */
-  names: readonly [id: string, epoch: number] | null;
+  master: readonly [id: string, epoch: number] | null;
   onAppend?: (res: ServerResponse, index: number) => void;
   /** Whether `/health` hangs. */
   hangs?: boolean;
@@ -32,12 +32,12 @@ interface Fake {
 
 const MEMBERS = ['a', 'b', 'c'].map((id) => ({ id, url: `http://${id}.invalid:8080` }));
 
-function masterOf(names: Fake['names']): object | null {
+function masterOf(names: Fake['master']): object | null {
   return names && { id: names[0], url: `http://${names[0]}.invalid:8080`, epoch: names[1] };
 }
 
 /** Rejects with 421 and a master hint, or with 503 if the member knows of no master. */
-function refuse(res: ServerResponse, names: Fake['names']): void {
+function rejectAppend(res: ServerResponse, names: Fake['master']): void {
   if (names === null) {
     json(res, 503, problem(503, 'no-master', { reason: null }), { 'retry-after': '60' });
   } else json(res, 421, problem(421, 'not-master', { master: masterOf(names) }));
@@ -47,7 +47,7 @@ function refuse(res: ServerResponse, names: Fake['names']): void {
 function fakeMember(t: TestContext, id: string, fake: Fake): Promise<FakeNode> {
   let appends = 0;
   return fakeNode(t, async (res, { url, method }) => {
-    const { role = 'secondary', status = 'ok', names } = fake;
+    const { role = 'secondary', status = 'ok', master: names } = fake;
     if (url === '/health') {
       if (fake.hangs) return;
       const body = { status, nodeId: id, role, master: masterOf(names), members: MEMBERS };
@@ -56,7 +56,7 @@ function fakeMember(t: TestContext, id: string, fake: Fake): Promise<FakeNode> {
     } else if (method === 'POST') {
       if (fake.onAppend !== undefined) fake.onAppend(res, appends++);
       else if (role === 'master') accept(res);
-      else refuse(res, names);
+      else rejectAppend(res, names);
     }
   });
 }
@@ -82,7 +82,7 @@ async function clientOfMembers(t: TestContext, fakes: Fake[], options = {}) {
 
 /** Members whose master is b, at epoch 1. */
 function followersOfB(): [Fake, Fake, Fake] {
-  return [{ names: ['b', 1] }, { role: 'master', names: ['b', 1] }, { names: ['b', 1] }];
+  return [{ master: ['b', 1] }, { role: 'master', master: ['b', 1] }, { master: ['b', 1] }];
 }
 
 describe('a client of a cluster with elections', () => {
@@ -93,12 +93,12 @@ describe('a client of a cluster with elections', () => {
     await client.append('one');
     Object.assign(fakes[1], { role: 'secondary', names: ['c', 2] });
     fakes[2].onAppend = accept;
-    const asked = nodes.flatMap(({ seen }) => seen).length;
+    const requests = nodes.flatMap(({ seen }) => seen).length;
     await client.append('two', { key: 'k' });
     assert.deepEqual([appendsAt(nodes[1]).at(-1), appendsAt(nodes[2])], ['k', ['k']]);
     assert.equal(
       nodes.flatMap(({ seen }) => seen).length,
-      asked + 2,
+      requests + 2,
       'no health requests were sent',
     );
   });
@@ -108,8 +108,8 @@ describe('a client of a cluster with elections', () => {
     const { client } = await clientOfMembers(t, fakes);
     // The master transfers leadership but never responds.
     fakes[1].onAppend = () => {
-      fakes[0].names = ['a', 2];
-      fakes[2].names = ['a', 2];
+      fakes[0].master = ['a', 2];
+      fakes[2].master = ['a', 2];
     };
     assert.deepEqual(await client.handOver({ to: 'a' }), { master: 'a', epoch: 2 });
   });
@@ -123,21 +123,21 @@ describe('a client of a cluster with elections', () => {
     fakes[2].onAppend = (res) => json(res, 200, { master: 'a', epoch: 3 });
     const successor = await client.handOver({ to: 'a', clusterToken: 'secret' });
     assert.deepEqual(successor, { master: 'a', epoch: 3 });
-    const asked = nodes.map(({ seen }) => seen.filter(({ url }) => url === '/handover'));
+    const requests = nodes.map(({ seen }) => seen.filter(({ url }) => url === '/handover'));
     assert.deepEqual(
-      asked.map((requests) => requests.map(({ body }) => body)),
+      requests.map((requests) => requests.map(({ body }) => body)),
       [[], ['{"to":"a"}'], ['{"to":"a"}']],
     );
-    assert.equal(asked[2]?.[0]?.headers.authorization, 'Bearer secret');
+    assert.equal(requests[2]?.[0]?.headers.authorization, 'Bearer secret');
   });
 
   it('follows a hint to a configured URL whose node id is still unknown', async (t) => {
-    const late = await fakeMember(t, 'c', { names: ['c', 2], hangs: true, onAppend: accept });
-    const named = { id: 'c', url: `${late.url}/`, epoch: 2 };
+    const late = await fakeMember(t, 'c', { master: ['c', 2], hangs: true, onAppend: accept });
+    const hint = { id: 'c', url: `${late.url}/`, epoch: 2 };
     const first = await fakeMember(t, 'a', {
       role: 'master',
-      names: ['a', 1],
-      onAppend: refusing(421, 'not-master', { master: named }),
+      master: ['a', 1],
+      onAppend: rejectWith(421, 'not-master', { master: hint }),
     });
     const client = clientOf([first, late]);
     await client.append('one', { key: 'k' });
@@ -147,25 +147,25 @@ describe('a client of a cluster with elections', () => {
   it('retries with the same key until a new master is elected, after any kind of failure', async (t) => {
     const appended = { ...RECEIPT, appended: true };
     const retry = { 'retry-after': '60' };
-    const answers: Record<string, (res: ServerResponse) => void> = {
-      'no master': (res) => refuse(res, null),
-      'maybe appended': refusing(504, 'maybe-appended', {}, retry),
-      fenced: refusing(503, 'fenced', appended, retry),
-      stopping: refusing(503, 'shutting-down', appended, retry),
+    const failures: Record<string, (res: ServerResponse) => void> = {
+      'no master': (res) => rejectAppend(res, null),
+      'maybe appended': rejectWith(504, 'maybe-appended', {}, retry),
+      fenced: rejectWith(503, 'fenced', appended, retry),
+      stopping: rejectWith(503, 'shutting-down', appended, retry),
       reset: (res) => res.socket?.resetAndDestroy(),
       silence: () => {},
     };
-    for (const [name, answer] of Object.entries(answers)) {
+    for (const [name, respond] of Object.entries(failures)) {
       const fakes = followersOfB();
       const { client, nodes } = await clientOfMembers(t, fakes);
       fakes[1].onAppend = (res) => {
         for (const fake of fakes) Object.assign(fake, { role: 'secondary', names: null });
-        answer(res);
+        respond(res);
       };
       const appending = client.append('one', { key: 'k' });
       const searched = () => (nodes[0] as FakeNode).seen.length > 2;
       await waitFor(`a search after ${name}`, searched);
-      for (const fake of fakes) fake.names = ['c', 2];
+      for (const fake of fakes) fake.master = ['c', 2];
       fakes[2].role = 'master';
       const receipt = await appending;
       assert.deepEqual([name, receipt.key, appendsAt(nodes[2])], [name, 'k', ['k']]);
@@ -173,11 +173,11 @@ describe('a client of a cluster with elections', () => {
   });
 
   it('backs off at most 250 ms during an election', async (t) => {
-    const fakes: Fake[] = [{ names: null }, { names: null }, { names: null, hangs: true }];
+    const fakes: Fake[] = [{ master: null }, { master: null }, { master: null, hangs: true }];
     const pauses: number[] = [];
     const onRetry = ({ pauseMs }: Retry) => pauses.push(pauseMs);
     const hour = 3_600_000;
-    const long = { ...IMPATIENT, backoffBaseMs: hour, backoffMaxMs: hour, onRetry };
+    const long = { ...SHORT_TIMEOUT, backoffBaseMs: hour, backoffMaxMs: hour, onRetry };
     const { client } = await clientOfMembers(t, fakes, long);
     const appending = client.append('one', { signal: AbortSignal.timeout(DEADLINE_MS) });
     await waitFor('several attempts', () => pauses.length > 1);
@@ -190,8 +190,8 @@ describe('a client of a cluster with elections', () => {
     const fakes = followersOfB();
     // With a short timeout, the client would soon conclude that the master is not among its nodes.
     const { client, nodes } = await clientOfMembers(t, fakes, { backoffBaseMs: 20 });
-    fakes[1].onAppend = (res) => refuse(res, ['c', 1]);
-    fakes[2].onAppend = (res) => refuse(res, ['b', 1]);
+    fakes[1].onAppend = (res) => rejectAppend(res, ['c', 1]);
+    fakes[2].onAppend = (res) => rejectAppend(res, ['b', 1]);
     const appending = client.append('one', { signal: AbortSignal.timeout(DEADLINE_MS) });
     await waitFor('several appends', () => appendsAt(nodes[1]).length > 3);
     assert(
@@ -209,7 +209,7 @@ describe('a client of a cluster with elections', () => {
     fakes[1].onAppend = () => {
       fakes[1].hangs = true;
       Object.assign(fakes[0], { role: 'master', names: ['a', 2] });
-      fakes[2].names = ['a', 2];
+      fakes[2].master = ['a', 2];
     };
     const signal = AbortSignal.timeout(DEADLINE_MS);
     const texts = ['one', 'two', 'three'];
@@ -220,30 +220,30 @@ describe('a client of a cluster with elections', () => {
   });
 
   it('throws 421 after 2 * timeoutMs if the master is not among its nodes', async (t) => {
-    const strange: Fake = { names: ['z', 4] };
-    const { client } = await clientOfMembers(t, [strange, strange, strange], IMPATIENT);
+    const unlisted: Fake = { master: ['z', 4] };
+    const { client } = await clientOfMembers(t, [unlisted, unlisted, unlisted], SHORT_TIMEOUT);
     const begin = performance.now();
     await assert.rejects(client.append('one'), {
       problem: 'not-master',
       status: 421,
       fields: { master: masterOf(['z', 4]) },
     });
-    assert(performance.now() - begin >= 2 * IMPATIENT.timeoutMs);
-    const behind = await clientOfMembers(t, [strange]);
-    const appending = behind.client.append('one', { signal: AbortSignal.timeout(DEADLINE_MS) });
-    await waitFor('several rejections', () => appendsAt(behind.nodes[0]).length > 2);
+    assert(performance.now() - begin >= 2 * SHORT_TIMEOUT.timeoutMs);
+    const balanced = await clientOfMembers(t, [unlisted]);
+    const appending = balanced.client.append('one', { signal: AbortSignal.timeout(DEADLINE_MS) });
+    await waitFor('several rejections', () => appendsAt(balanced.nodes[0]).length > 2);
     // Simulates a load balancer that now routes to the master.
-    strange.role = 'master';
+    unlisted.role = 'master';
     await appending;
   });
 
   it('does not retry a 421 without a master hint', async (t) => {
-    const { client } = await fakeNode(t, refusing(421, 'not-master'));
+    const { client } = await fakeNode(t, rejectWith(421, 'not-master'));
     await assert.rejects(client.append('one'), { problem: 'not-master' });
   });
 
   it('returns the role, the master and the members from health()', async (t) => {
-    const candidate: Fake = { role: 'candidate', status: 'recovering', names: null };
+    const candidate: Fake = { role: 'candidate', status: 'recovering', master: null };
     const { client, nodes } = await clientOfMembers(t, [candidate, ...followersOfB().slice(1)]);
     const [a, b, c] = await Promise.all(nodes.map(({ url }) => client.health(url)));
     assert(a?.role === 'candidate' && b?.role === 'master' && c?.role === 'secondary');

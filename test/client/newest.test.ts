@@ -5,9 +5,9 @@ import { ProblemError } from '../../src/client.ts';
 import { request } from '../support/client.ts';
 import { startMaster } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { checkAnswers, clientOf, collected, fakeNode, refusing, seqsOf } from './support.ts';
+import { clientOf, collected, fakeNode, rejectWith, seqsOf, validateResponses } from './support.ts';
 
-checkAnswers();
+validateResponses();
 
 /** Starts a single master with these messages, and a client of it. */
 async function startWith(t: TestContext, messages: readonly string[]) {
@@ -34,8 +34,8 @@ describe('an append with expectedLength', () => {
     const racing = Array.from({ length: 20 }, (_, i) =>
       client.append(`${i}`, { expectedLength: 0 }),
     );
-    const ends = await Promise.allSettled(racing);
-    const lost = ends.filter(({ status }) => status === 'rejected');
+    const outcomes = await Promise.allSettled(racing);
+    const lost = outcomes.filter(({ status }) => status === 'rejected');
     assert.equal(lost.length, 19);
     for (const { reason } of lost as PromiseRejectedResult[]) {
       assert(reason instanceof ProblemError && reason.problem === 'length-differs');
@@ -54,18 +54,18 @@ describe('the option last', () => {
     const entries = await collected(client.readAll({ last: 2, readConcern: 'majority' }));
     assert.deepEqual(seqsOf(entries), [2, 3]);
     assert.deepEqual(await collected(client.readAll({ last: 0 })), []);
-    const refused = { problem: 'bad-range', status: 400 };
-    await assert.rejects(client.read({ from: 1, last: 1 }), refused);
-    await assert.rejects(client.read({ last: -1 }), refused);
-    await assert.rejects(client.tail({ from: 1, last: 1 }).next(), refused);
+    const badRange = { problem: 'bad-range', status: 400 };
+    await assert.rejects(client.read({ from: 1, last: 1 }), badRange);
+    await assert.rejects(client.read({ last: -1 }), badRange);
+    await assert.rejects(client.tail({ from: 1, last: 1 }).next(), badRange);
   });
 
   it("fails over from a node that is catching up, after that node's share of waitMs", async (t) => {
-    const filling = await fakeNode(t, refusing(503, 'not-caught-up', { length: 1, minSeq: 3 }));
+    const lagging = await fakeNode(t, rejectWith(503, 'not-caught-up', { length: 1, minSeq: 3 }));
     const { master } = await startWith(t, ['a', 'b', 'c']);
-    const { messages } = await clientOf([filling, master]).read({ last: 2 });
+    const { messages } = await clientOf([lagging, master]).read({ last: 2 });
     assert.deepEqual(messages, ['b', 'c']);
-    assert.match(`${filling.seen[0]?.headers.prefer}`, /^wait=3$/);
+    assert.match(`${lagging.seen[0]?.headers.prefer}`, /^wait=3$/);
   });
 
   it('starts a tail with the last N messages, or with the next one for 0', async (t) => {
@@ -120,7 +120,7 @@ describe('the time of a message', () => {
     const { value } = await tail.next();
     assert.deepEqual([value?.seq, value?.time], [3, third]);
     await tail.return();
-    const shown = await request(`${master.url}/messages?since=${third.replace('Z', '+00:00')}`);
-    assert.deepEqual(shown.body, ['c'], 'an unencoded + in the zone is accepted');
+    const response = await request(`${master.url}/messages?since=${third.replace('Z', '+00:00')}`);
+    assert.deepEqual(response.body, ['c'], 'an unencoded + in the zone is accepted');
   });
 });

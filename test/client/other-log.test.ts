@@ -7,9 +7,9 @@ import { ReplicatedLogClient } from '../../src/client.ts';
 import { append, replicate } from '../support/client.ts';
 import { startRecovered, startSecondary } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { checkAnswers, collected, fakeNode, json, RECEIPT } from './support.ts';
+import { collected, fakeNode, json, RECEIPT, validateResponses } from './support.ts';
 
-checkAnswers();
+validateResponses();
 
 it('reads its own writes only from nodes with the same log id', async (t) => {
   const [old, master] = await Promise.all([startSecondary(t), startRecovered(t, [])]);
@@ -24,22 +24,25 @@ it('reads its own writes only from nodes with the same log id', async (t) => {
     'the client is not pinned before its first append',
   );
   assert.equal((await client.append('new 2')).seq, 2);
-  for (const afterwards of ['at once', 'again']) {
-    assert.equal((await client.get(2)).message, 'new 2', afterwards);
-    assert.equal((await client.get(2, { w: 1 })).message, 'new 2', afterwards);
+  for (const round of ['at once', 'again']) {
+    assert.equal((await client.get(2)).message, 'new 2', round);
+    assert.equal((await client.get(2, { w: 1 })).message, 'new 2', round);
     assert.deepEqual((await client.read({ afterMyWrites: true })).messages, ['new 1', 'new 2']);
     const [entry, ...more] = await collected(client.readAll({ afterMyWrites: true, from: 2 }));
     assert.deepEqual([entry?.seq, entry?.message, more], [2, 'new 2', []]);
   }
 
   await master.stop();
-  const isOther = { name: 'NoAnswerError', message: /has a different log \(before\); expected / };
+  const otherLogError = {
+    name: 'NoAnswerError',
+    message: /has a different log \(before\); expected /,
+  };
   assert.deepEqual(
     (await client.read()).messages,
     ['old 1', 'old 2'],
     'a plain read accepts any log',
   );
-  await assert.rejects(client.get(2), isOther);
+  await assert.rejects(client.get(2), otherLogError);
   assert.equal((await client.get(2)).message, 'old 2', 'the error has unpinned the log');
 });
 
@@ -53,8 +56,8 @@ const CALLS: Record<string, (client: ReplicatedLogClient) => Promise<unknown>> =
   'all entries': (client) => collected(client.readAll({ afterMyWrites: true, waitMs: 0 })),
 };
 
-for (const [what, call] of Object.entries(CALLS)) {
-  it(`throws once when the log is replaced, then unpins it, on reading ${what}`, async (t) => {
+for (const [name, call] of Object.entries(CALLS)) {
+  it(`throws once when the log is replaced, then unpins it, on reading ${name}`, async (t) => {
     const [before, after] = await Promise.all([startRecovered(t, []), startRecovered(t, [])]);
     const client = new ReplicatedLogClient({ nodes: [before.url, after.url], backoffBaseMs: 10 });
     await client.append(['a', 'b', 'c']);

@@ -100,7 +100,7 @@ print([next(tail)["seq"], next(tail)["seq"], log.append("d")["seq"]])`,
     const master = await startRecovered(t, []);
     const address = 'a node must be http://host:port; got';
     const key = 'a key must be 1 to 255 printable ASCII characters; got';
-    const refusals = {
+    const expectedErrors = {
       'Log()': 'a Log needs the address of a node, such as http://127.0.0.1:8080',
       'Log("http://127.0.0.1:80a0")': `${address} 'http://127.0.0.1:80a0'`,
       'Log("127.0.0.1:99999")': `${address} 'http://127.0.0.1:99999'`,
@@ -111,12 +111,12 @@ print([next(tail)["seq"], next(tail)["seq"], log.append("d")["seq"]])`,
       'Log(url).append("a", key="заказ-17")': `${key} 'заказ-17'`,
     };
     const program = `url = nodes[0]
-for call in ${JSON.stringify(Object.keys(refusals))} + ['next(Log(url).follow(after="yesterday"))']:
+for call in ${JSON.stringify(Object.keys(expectedErrors))} + ['next(Log(url).follow(after="yesterday"))']:
     try: print("no error", eval(call))
     except (OSError, ValueError) as error: print(error)
 print(Log(url.upper() + "/messages", "").read("since=2026-12-24 18:00:00Z"))`;
     const lines = (await python(t, [master], program).succeeded()).trimEnd().split('\n');
-    assert.deepEqual(lines.slice(0, 8), Object.values(refusals));
+    assert.deepEqual(lines.slice(0, 8), Object.values(expectedErrors));
     assert.match(lines[8] ?? '', /^HTTP Error 400: The range is not valid: Last-Event-ID must/);
     assert.equal(lines[9], '[]');
   });
@@ -169,7 +169,7 @@ Log(*nodes).append("a", w=2)`,
       else if (index === 5) res.writeHead(500).end();
       return index > 5;
     };
-    const before = await startProxy(t, master, { passes });
+    const before = await startProxy(t, master, { shouldRelay: passes });
     assert.equal(await python(t, [before], APPEND).succeeded(), '1\n');
     assert.ok(keysOf(before.requests).length >= 7);
     assert.equal(new Set(keysOf(before.requests)).size, 1);
@@ -182,7 +182,7 @@ Log(*nodes).append("a", w=2)`,
       res.writeHead(index === 0 ? 502 : 404).end();
       return false;
     };
-    const before = await startProxy(t, master, { passes });
+    const before = await startProxy(t, master, { shouldRelay: passes });
     const { errors } = await python(t, [before], APPEND).ended;
     const key = JSON.parse(String(keysOf(before.requests)[0]));
     assert.match(errors, new RegExp(`HTTP Error 404: Not Found; .*key='${key}'`));
@@ -252,7 +252,7 @@ except TimeoutError as error: print(error)`,
     const master = await startRecovered(t, []);
     // Requests to a proxy use absolute URLs.
     const { server: proxy, url, requests } = await startProxy(t, { url: '' });
-    const asked = () => requests.map(({ method, url }) => `${method} ${url}`);
+    const sent = () => requests.map(({ method, url }) => `${method} ${url}`);
     proxy.on('connect', (req, client: Socket) => {
       requests.push(req);
       const [host, port] = String(req.url).split(':');
@@ -262,13 +262,13 @@ except TimeoutError as error: print(error)`,
     });
     const env = { http_proxy: url, HTTP_PROXY: url, all_proxy: url };
     assert.equal(await python(t, [master], APPEND, env).succeeded(), '1\n');
-    assert.deepEqual(asked(), []);
-    const told = python(t, [master], `print(Log(*nodes, proxy="${url}").append("b")["seq"])`);
-    assert.equal(await told.succeeded(), '2\n');
+    assert.deepEqual(sent(), []);
+    const expected = python(t, [master], `print(Log(*nodes, proxy="${url}").append("b")["seq"])`);
+    assert.equal(await expected.succeeded(), '2\n');
     const secure = master.url.replace('http:', 'https:');
     await python(t, [{ url: secure }], `Log(*nodes, proxy="${url}").read()`).ended;
     const tunnel = `CONNECT 127.0.0.1:${master.port}`;
-    assert.deepEqual(asked(), [`POST ${master.url}/messages`, tunnel]);
+    assert.deepEqual(sent(), [`POST ${master.url}/messages`, tunnel]);
   });
 
   it('resumes a tail at another node and after a reset, without gaps or duplicates', async (t) => {
@@ -276,23 +276,23 @@ except TimeoutError as error: print(error)`,
     await append(master, { messages: ['a', 'b', 'c', 'd'], w: 2 });
     // Each response is interrupted after one and a half events. One of the two proxies drops
     // `Last-Event-ID`.
-    const breaking = (node: { readonly url: string }, isDeaf: boolean) =>
+    const flakyProxy = (node: { readonly url: string }, dropsEventId: boolean) =>
       fakeNode(t, (res, { url, headers }) => {
-        const id = isDeaf ? {} : { 'last-event-id': String(headers['last-event-id']) };
-        const asked = { accept: 'text/event-stream', ...id };
-        request(node.url + url, { headers: asked }, (answer) => {
-          answer.once('data', (chunk) => {
+        const id = dropsEventId ? {} : { 'last-event-id': String(headers['last-event-id']) };
+        const sent = { accept: 'text/event-stream', ...id };
+        request(node.url + url, { headers: sent }, (response) => {
+          response.once('data', (chunk) => {
             const events = String(chunk).split(/(?<=\n\n)/);
-            res.writeHead(200, answer.headers);
+            res.writeHead(200, response.headers);
             res.write(`${events[0]}${events[1]?.slice(0, -9) ?? ''}`, () => res.destroy());
-            answer.destroy();
+            response.destroy();
           });
-          answer.on('error', () => {});
+          response.on('error', () => {});
         }).end();
       });
     const nodes = [
-      await breaking(secondaries[0] as RunningNode, false),
-      await breaking(master, true),
+      await flakyProxy(secondaries[0] as RunningNode, false),
+      await flakyProxy(master, true),
     ];
     const other = await startRecovered(t, []);
     await append(other, { messages: ['e', 'f'] });
@@ -307,8 +307,8 @@ for entry in log.follow():
     if entry.get("message") == "f": break`,
     );
     const lines = ['1 a', '2 b', '3 c', '4 d', 'None None other-log', '1 e', '2 f'];
-    const told = lines.map((line) => (line.startsWith('None') ? line : `${line} None`));
-    assert.deepEqual((await run.succeeded()).trimEnd().split('\n'), told);
+    const expected = lines.map((line) => (line.startsWith('None') ? line : `${line} None`));
+    assert.deepEqual((await run.succeeded()).trimEnd().split('\n'), expected);
   });
 
   it('receives a reset again if its event was interrupted', async (t) => {
@@ -350,11 +350,11 @@ for entry in log.follow():
   });
 
   it('warns about a node that accepts connections but hangs, and tries the next node', async (t) => {
-    const silent = await fakeNode(t, () => {});
+    const hanging = await fakeNode(t, () => {});
     const master = await startRecovered(t, []);
-    const run = python(t, [silent, master], APPEND);
+    const run = python(t, [hanging, master], APPEND);
     assert.equal(await run.succeeded(), '1\n');
-    assert.match(run.errors, new RegExp(`Warning: .*${silent.url}: timed out`));
+    assert.match(run.errors, new RegExp(`Warning: .*${hanging.url}: timed out`));
   });
 
   it('fails a read and a tail over from a hanging node after a short timeout', async (t) => {

@@ -6,32 +6,32 @@ import { describe, it } from 'node:test';
 import { ProblemError, type Retry } from '../../src/client.ts';
 import { serve } from '../lib/replication/serve.ts';
 import {
-  type Answering,
   accept,
   clientOf,
   fakeNode,
+  type Handler,
   inTurn,
   json,
   RECEIPT,
-  refusing,
+  rejectWith,
   seqsOf,
 } from './support.ts';
 
 describe('onRetry', () => {
   it('is called before each backoff of an append, and a response resets the failure count', async (t) => {
-    const told: Retry[] = [];
-    const recovering = refusing(503, 'recovering');
+    const retries: Retry[] = [];
+    const recovering = rejectWith(503, 'recovering');
     // A 202 makes the client poll again, but is not a failure.
-    const pending: Answering = (res) => json(res, 202, { ...RECEIPT, pending: ['s1'] });
-    const answer = inTurn(recovering, recovering, pending, (res) => res.destroy(), accept);
-    const onRetry = (retry: Retry) => told.push(retry);
-    const { client, url } = await fakeNode(t, answer, { onRetry });
+    const pending: Handler = (res) => json(res, 202, { ...RECEIPT, pending: ['s1'] });
+    const respond = inTurn(recovering, recovering, pending, (res) => res.destroy(), accept);
+    const onRetry = (retry: Retry) => retries.push(retry);
+    const { client, url } = await fakeNode(t, respond, { onRetry });
     await client.append('hello');
     assert.deepEqual(
-      told.map(({ failures }) => failures),
+      retries.map(({ failures }) => failures),
       [1, 2, 1],
     );
-    const [first, second, third] = told as [Retry, Retry, Retry];
+    const [first, second, third] = retries as [Retry, Retry, Retry];
     assert.deepEqual(first.nodes, [url]);
     assert(first.error instanceof ProblemError && first.error.problem === 'recovering');
     assert.match(third.error.message, /^no response from http/);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { startRecovered } from '../support/local.ts';
-import { clientOf, collected, fakeNode, inTurn, json, refusing, seqsOf } from './support.ts';
+import { clientOf, collected, fakeNode, inTurn, json, rejectWith, seqsOf } from './support.ts';
 
 const FUTURE = Date.UTC(2200, 0);
 
@@ -11,7 +11,7 @@ const FUTURE = Date.UTC(2200, 0);
 async function clientWithFailover(t: TestContext) {
   const master = await startRecovered(t, []);
   await clientOf([master]).append(['a', 'b', 'c']);
-  return clientOf([await fakeNode(t, refusing(503, 'shutting-down')), master]);
+  return clientOf([await fakeNode(t, rejectWith(503, 'shutting-down')), master]);
 }
 
 describe('options that change after the call', () => {
@@ -61,7 +61,7 @@ describe('options that change after the call', () => {
       'POST /handover Bearer first {"to":"b"}': (client, options) => client.handOver(options),
     };
     for (const [expected, call] of Object.entries(calls)) {
-      const failures = expected.includes('/handover') ? [] : [refusing(503, 'no-master')];
+      const failures = expected.includes('/handover') ? [] : [rejectWith(503, 'no-master')];
       const { client, seen } = await fakeNode(
         t,
         inTurn(...failures, (res) =>

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it, mock } from 'node:test';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
-import { accept, fakeNode, json, RECEIPT, refusing } from './support.ts';
+import { accept, fakeNode, json, RECEIPT, rejectWith } from './support.ts';
 
 /** Longer than the stall threshold, in ms. */
 const LONG_MS = 3500;
@@ -11,10 +11,10 @@ const warnings: Error[] = [];
 /** How far the test has advanced the clock, in ms. */
 let skippedMs = 0;
 
-const refuse = refusing(503, 'recovering');
+const reject = rejectWith(503, 'recovering');
 
 /** The warnings that mention a URL. */
-function about(url: string): string[] {
+function warningsAbout(url: string): string[] {
   return warnings.map(({ message }) => message).filter((message) => message.includes(url));
 }
 
@@ -34,23 +34,23 @@ describe('a stalled call', { timeout: DEADLINE_MS }, () => {
 
   it('warns once per outage, however many calls are waiting', async (t) => {
     let isUp = false;
-    const { client, seen, url } = await fakeNode(t, (res) => (isUp ? accept(res) : refuse(res)));
+    const { client, seen, url } = await fakeNode(t, (res) => (isUp ? accept(res) : reject(res)));
     for (const count of [1, 2]) {
       isUp = false;
       const first = seen.length;
       const appends = [1, 2, 3].map(() => client.append('hello'));
       await waitFor('retries', () => seen.length > first + 6);
-      assert.equal(about(url).length, count - 1);
+      assert.equal(warningsAbout(url).length, count - 1);
       skippedMs += LONG_MS;
-      await waitFor('a warning', () => about(url).length >= count);
+      await waitFor('a warning', () => warningsAbout(url).length >= count);
       skippedMs += LONG_MS;
       const later = client.append('later');
       await waitFor('more retries', () => seen.length > first + 20);
       isUp = true;
       await Promise.all([...appends, later]);
-      assert.equal(about(url).length, count);
+      assert.equal(warningsAbout(url).length, count);
     }
-    assert.match(about(url)[0] ?? '', /^append\(\) keeps retrying .*: 503 recovering/);
+    assert.match(warningsAbout(url)[0] ?? '', /^append\(\) keeps retrying .*: 503 recovering/);
   });
 
   it('warns about a node that never responds', async (t) => {
@@ -60,8 +60,8 @@ describe('a stalled call', { timeout: DEADLINE_MS }, () => {
     tail.next().catch(() => {});
     await waitFor('the request', () => seen.length > 0);
     skippedMs += LONG_MS;
-    await waitFor('a warning', () => about(url).length > 0);
-    assert.match(about(url)[0] ?? '', /^tail\(\) .*: no response yet from http/);
+    await waitFor('a warning', () => warningsAbout(url).length > 0);
+    assert.match(warningsAbout(url)[0] ?? '', /^tail\(\) .*: no response yet from http/);
   });
 
   it('names the nodes that have not acknowledged an append', async (t) => {
@@ -79,8 +79,8 @@ describe('a stalled call', { timeout: DEADLINE_MS }, () => {
 
   it('does not warn with onRetry, with waitMs, for an idle tail, or after an abort', async (t) => {
     const { signal } = t;
-    const listening = await fakeNode(t, refuse, { onRetry: () => {} });
-    const left = await fakeNode(t, refuse);
+    const withOnRetry = await fakeNode(t, reject, { onRetry: () => {} });
+    const aborted = await fakeNode(t, reject);
     const idle = await fakeNode(t, (res) => {
       const headers = { 'log-length': 1, 'log-epoch': 1, 'log-start': 1, 'log-committed': 1 };
       res.writeHead(200, { 'content-type': 'text/event-stream', ...headers });
@@ -89,24 +89,24 @@ describe('a stalled call', { timeout: DEADLINE_MS }, () => {
     const bounded = await fakeNode(t, (res, _, index) => {
       if (index === 0) json(res, 202, { ...RECEIPT, w: 2, pending: ['s2'] });
     });
-    const silent = await fakeNode(t, refuse);
+    const stalled = await fakeNode(t, reject);
     const tail = idle.client.tail({ signal });
     assert.equal((await tail.next()).value?.seq, 1);
     const end = new AbortController();
     const calls = [
-      left.client.append('hello', { signal: end.signal }),
-      listening.client.append('hello', { signal }),
+      aborted.client.append('hello', { signal: end.signal }),
+      withOnRetry.client.append('hello', { signal }),
       tail.next(),
       bounded.client.append('hello', { signal, waitMs: 60_000 }),
-      silent.client.append('hello', { signal }),
+      stalled.client.append('hello', { signal }),
     ].map((call) => call.catch(() => {}));
     await waitFor('a second request at each node', () => {
-      return [left, listening, bounded, silent].every(({ seen }) => seen.length > 1);
+      return [aborted, withOnRetry, bounded, stalled].every(({ seen }) => seen.length > 1);
     });
     end.abort();
     await calls[0];
     skippedMs += LONG_MS;
-    await waitFor('the warning of the last call', () => about(silent.url).length > 0);
+    await waitFor('the warning of the last call', () => warningsAbout(stalled.url).length > 0);
     assert.equal(warnings.length, 1);
   });
 });

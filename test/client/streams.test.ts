@@ -10,21 +10,21 @@ import { startCluster } from '../support/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import {
-  checkAnswers,
   clientOf,
   collected,
   type FakeNode,
   fakeNode,
-  IMPATIENT,
   json,
   problem,
   QUICK,
   RecordedTail,
-  refusing,
+  rejectWith,
+  SHORT_TIMEOUT,
   seqsOf,
+  validateResponses,
 } from './support.ts';
 
-checkAnswers();
+validateResponses();
 
 const line = (seq: number) => `{"seq":${seq},"message":"m${seq}"}\n`;
 const event = (seq: number) => `id: ${seq}\ndata: ${line(seq)}\n`;
@@ -42,7 +42,7 @@ describe('readAll()', () => {
     const first = await fakeNode(t, (res) => {
       lines(res, 4).write(line(1) + line(2) + line(3).slice(0, 9), () => res.destroy());
     });
-    const behind = await fakeNode(t, refusing(503, 'not-caught-up'));
+    const behind = await fakeNode(t, rejectWith(503, 'not-caught-up'));
     const last = await fakeNode(t, (res) => lines(res, 9).end(line(3) + line(4)));
     const client = clientOf([first, behind, last]);
     const entries = await collected(client.readAll({ waitMs: 0 }));
@@ -80,22 +80,22 @@ describe('readAll()', () => {
   });
 
   it('fails over from a node that stalls mid-response', async (t) => {
-    const silent = await fakeNode(t, (res) => lines(res, 2).write(line(1)));
+    const stalling = await fakeNode(t, (res) => lines(res, 2).write(line(1)));
     const good = await fakeNode(t, (res) => lines(res, 2).end(line(2)));
-    const client = clientOf([silent, good], IMPATIENT);
+    const client = clientOf([stalling, good], SHORT_TIMEOUT);
     assert.deepEqual(seqsOf(await collected(client.readAll())), [1, 2]);
   });
 
   it('does not time out on a slow consumer, and allows an early break', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
-    const client = clientOf([master], IMPATIENT);
+    const client = clientOf([master], SHORT_TIMEOUT);
     for (const _ of range(1, 4)) await client.append(Array(2000).fill('x'.repeat(500)), { w: 1 });
     const seqs: number[] = [];
     for await (const { seq } of client.readAll()) {
       seqs.push(seq);
       if (seq > 1) continue;
       const begin = performance.now();
-      const isLate = () => performance.now() - begin > IMPATIENT.timeoutMs + 100;
+      const isLate = () => performance.now() - begin > SHORT_TIMEOUT.timeoutMs + 100;
       await waitFor('more than timeoutMs to pass', isLate);
     }
     assert.deepEqual(seqs, range(1, 8000));
@@ -200,7 +200,7 @@ describe('a tail reset', () => {
   });
 
   it('is retried if it is invalid, and an error from onReset ends the tail', async (t) => {
-    const strange = [
+    const invalid = [
       resetEvent(9),
       resetEvent(0),
       resetEvent(1, 'M', 'whim'),
@@ -208,7 +208,7 @@ describe('a tail reset', () => {
       'event: reset\ndata: {"from":1,"reason":"cut"}\n\n',
     ];
     const { client, seen } = await fakeNode(t, (res, _, index) => {
-      const next = strange[index - 1];
+      const next = invalid[index - 1];
       if (index === 0) events(res).end(fullEvent(1) + fullEvent(2));
       else if (next !== undefined) events(res).end(next);
       else events(res).write(resetEvent(2));
@@ -217,7 +217,7 @@ describe('a tail reset', () => {
       throw new Error(`reset from ${from}`);
     };
     await assert.rejects(collected(client.tail({ onReset })), /reset from 2/);
-    assert.equal(seen.length, strange.length + 2);
+    assert.equal(seen.length, invalid.length + 2);
   });
 
   it('cannot resume from an invalid after: TypeError without a request', async (t) => {
@@ -230,7 +230,7 @@ describe('a tail reset', () => {
 });
 
 /** The position headers of a fake node. */
-interface Shown {
+interface FakePosition {
   readonly length: number;
   readonly epoch?: number;
   readonly logId?: string;
@@ -240,11 +240,11 @@ interface Shown {
  * A node whose position advances through `positions` with each HEAD request. Its tails get only the
  * entries of the first position.
  */
-async function showing(t: TestContext, ...shown: [Shown, ...Shown[]]) {
-  let asked = 0;
+async function nodeAt(t: TestContext, ...positions: [FakePosition, ...FakePosition[]]) {
+  let headCount = 0;
   return fakeNode(t, (res, { method, headers }) => {
-    const now = shown[Math.min(asked, shown.length - 1)] as Shown;
-    if (method === 'HEAD') asked += 1;
+    const now = positions[Math.min(headCount, positions.length - 1)] as FakePosition;
+    if (method === 'HEAD') headCount += 1;
     const { length, epoch = 1, logId = 'L' } = now;
     const log = length === 0 ? {} : { 'log-id': logId };
     const position = { 'log-length': length, 'log-epoch': epoch, ...log };
@@ -252,7 +252,7 @@ async function showing(t: TestContext, ...shown: [Shown, ...Shown[]]) {
     if (method === 'HEAD') res.end();
     else {
       const after = Number(headers['last-event-id']);
-      const more = range(after + 1, shown[0].length).map(event);
+      const more = range(after + 1, positions[0].length).map(event);
       res.write(`:\n\n${more.join('')}`);
     }
   });
@@ -266,9 +266,9 @@ describe('an idle tail', () => {
     new RecordedTail(t, clientOf(nodes, { tailCheckMs, ...times }));
 
   it('moves to a node that is ahead, without gaps or duplicates', async (t) => {
-    const stuck = await showing(t, { length: 2 });
+    const stuck = await nodeAt(t, { length: 2 });
     const dead = await fakeNode(t, (res) => res.destroy());
-    const other = await showing(t, { length: 5 });
+    const other = await nodeAt(t, { length: 5 });
     const tail = start(t, [stuck, dead, other]);
     await tail.until(5);
     assert.deepEqual(tail.seqs, range(1, 5));
@@ -287,22 +287,22 @@ describe('an idle tail', () => {
       res.writeHead(200, { 'content-type': 'text/event-stream', ...position });
       res.write(event(1) + event(2));
     });
-    const other = await showing(t, { length: 3 });
-    const tail = await start(t, [hung, other], IMPATIENT).until(3);
+    const other = await nodeAt(t, { length: 3 });
+    const tail = await start(t, [hung, other], SHORT_TIMEOUT).until(3);
     assert.deepEqual(tail.seqs, [1, 2, 3]);
     const tailing = other.seen.find(({ method }) => method === 'GET');
     assert.equal(tailing?.headers['last-event-id'], '2');
   });
 
   it('leaves a node that has lost its log', async (t) => {
-    const empty = await showing(t, { length: 0, epoch: 0 });
-    const tail = start(t, [empty, await showing(t, { length: 2, epoch: 3 })]);
+    const empty = await nodeAt(t, { length: 0, epoch: 0 });
+    const tail = start(t, [empty, await nodeAt(t, { length: 2, epoch: 3 })]);
     await tail.until(2);
   });
 
   it('polls one node per interval, and stays while none is ahead', async (t) => {
-    const quiet = await showing(t, { length: 2 });
-    const others = [await showing(t, { length: 2 }), await showing(t, { length: 1 })];
+    const quiet = await nodeAt(t, { length: 2 });
+    const others = [await nodeAt(t, { length: 2 }), await nodeAt(t, { length: 1 })];
     const tail = start(t, [quiet, ...others]);
     const asked = () => others.flatMap(({ seen }) => seen).sort((a, b) => a.at - b.at);
     await waitFor('several intervals', () => asked().length > 5);
@@ -315,8 +315,11 @@ describe('an idle tail', () => {
   });
 
   const growing = (logId: string, epoch: number) =>
-    range(1, 99).map((length) => ({ length, logId, epoch })) as [Shown];
-  const left: Record<string, [own: [Shown, ...Shown[]], theirs: [Shown, ...Shown[]]]> = {
+    range(1, 99).map((length) => ({ length, logId, epoch })) as [FakePosition];
+  const movesCases: Record<
+    string,
+    [own: [FakePosition, ...FakePosition[]], theirs: [FakePosition, ...FakePosition[]]]
+  > = {
     'a shorter log from a newer epoch': [[{ length: 5 }], [{ length: 3, epoch: 2 }]],
     'a different log that grows while the current one does not': [
       [{ length: 5, epoch: 7 }],
@@ -327,9 +330,9 @@ describe('an idle tail', () => {
       [{ length: 1, logId: 'M' }],
     ],
   };
-  for (const [what, [own, theirs]] of Object.entries(left)) {
-    it(`moves, with its last event id, to a node that has ${what}`, async (t) => {
-      const nodes = [await showing(t, ...own), await showing(t, ...theirs)] as const;
+  for (const [name, [current, other]] of Object.entries(movesCases)) {
+    it(`moves, with its last event id, to a node that has ${name}`, async (t) => {
+      const nodes = [await nodeAt(t, ...current), await nodeAt(t, ...other)] as const;
       await start(t, nodes).until(5);
       const tailing = () => nodes[1].seen.find(({ method }) => method === 'GET');
       await waitFor('the tail to move', () => tailing() !== undefined);
@@ -337,7 +340,10 @@ describe('an idle tail', () => {
     });
   }
 
-  const kept: Record<string, [own: [Shown, ...Shown[]], theirs: [Shown, ...Shown[]]]> = {
+  const staysCases: Record<
+    string,
+    [own: [FakePosition, ...FakePosition[]], theirs: [FakePosition, ...FakePosition[]]]
+  > = {
     'a longer log from an older epoch': [[{ length: 2, epoch: 2 }], [{ length: 9, epoch: 1 }]],
     'a different log that does not grow': [[{ length: 2 }], [{ length: 9, epoch: 3, logId: 'M' }]],
     'the same length, which the tail has not received yet': [
@@ -345,13 +351,13 @@ describe('an idle tail', () => {
       [{ length: 9 }],
     ],
     'a length that the current node reaches an interval later': [
-      range(1, 10).map((length) => ({ length: 2 * length })) as [Shown],
-      range(2, 10).map((length) => ({ length: 2 * length })) as [Shown],
+      range(1, 10).map((length) => ({ length: 2 * length })) as [FakePosition],
+      range(2, 10).map((length) => ({ length: 2 * length })) as [FakePosition],
     ],
   };
-  for (const [what, [own, theirs]] of Object.entries(kept)) {
-    it(`stays when another node has ${what}`, async (t) => {
-      const nodes = [await showing(t, ...own), await showing(t, ...theirs)] as const;
+  for (const [name, [current, other]] of Object.entries(staysCases)) {
+    it(`stays when another node has ${name}`, async (t) => {
+      const nodes = [await nodeAt(t, ...current), await nodeAt(t, ...other)] as const;
       start(t, nodes);
       await waitFor('several polls', () => nodes[1].seen.length > 6);
       assert(!methodsOf(nodes[1]).includes('GET'), methodsOf(nodes[1]));

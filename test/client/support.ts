@@ -3,17 +3,17 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { TestContext } from 'node:test';
 import { ReplicatedLogClient, type TailEntry, type TailOptions } from '../../src/client.ts';
 import { listen } from '../lib/http/listen.ts';
-import { describedFetch } from '../support/described-fetch.ts';
+import { validatingFetch } from '../support/described-fetch.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
-const ask = globalThis.fetch;
+const realFetch = globalThis.fetch;
 
 /**
  * Validates every response to the clients of a test file against `openapi.yaml`. Each file that
  * uses real nodes calls it.
  */
-export function checkAnswers(): void {
-  globalThis.fetch = describedFetch(ask);
+export function validateResponses(): void {
+  globalThis.fetch = validatingFetch(realFetch);
 }
 
 /**
@@ -26,10 +26,10 @@ export const QUICK = { timeoutMs: DEADLINE_MS, backoffBaseMs: 5, backoffMaxMs: 5
  * For a node that never responds. The test waits for this timeout, and the other nodes must respond
  * within it.
  */
-export const IMPATIENT = { ...QUICK, timeoutMs: 1500 };
+export const SHORT_TIMEOUT = { ...QUICK, timeoutMs: 1500 };
 
 /** A request that a fake node has received. */
-export interface Seen {
+export interface RecordedRequest {
   readonly method: string;
   readonly url: string;
   readonly headers: IncomingMessage['headers'];
@@ -39,7 +39,7 @@ export interface Seen {
 
 export interface FakeNode {
   readonly url: string;
-  readonly seen: Seen[];
+  readonly seen: RecordedRequest[];
   /** A client of only this node. */
   readonly client: ReplicatedLogClient;
 }
@@ -48,7 +48,7 @@ export interface FakeNode {
  * Handles the request with this index (from 0) at a fake node. If it sends no response, the client
  * keeps waiting.
  */
-export type Answering = (res: ServerResponse, seen: Seen, index: number) => void;
+export type Handler = (res: ServerResponse, seen: RecordedRequest, index: number) => void;
 
 /** A client of these nodes. */
 export function clientOf(nodes: readonly { readonly url: string }[], options = {}) {
@@ -59,8 +59,8 @@ export function clientOf(nodes: readonly { readonly url: string }[], options = {
  * A server on loopback that is closed after the test; `options` configure its client. It rejects
  * `/appends`, so clients and forwarding members send it single appends.
  */
-export async function fakeNode(t: TestContext, answer: Answering, options = {}): Promise<FakeNode> {
-  const seen: Seen[] = [];
+export async function fakeNode(t: TestContext, respond: Handler, options = {}): Promise<FakeNode> {
+  const seen: RecordedRequest[] = [];
   const server = createServer(async (req, res) => {
     let body = '';
     req.on('error', () => {});
@@ -69,7 +69,7 @@ export async function fakeNode(t: TestContext, answer: Answering, options = {}):
     for await (const chunk of req) body += chunk;
     const { method = '', url = '', headers } = req;
     seen.push({ method, url, headers, body, at: performance.now() });
-    answer(res, seen.at(-1) as Seen, seen.length - 1);
+    respond(res, seen.at(-1) as RecordedRequest, seen.length - 1);
   });
   const url = `http://127.0.0.1:${await listen(t, server)}`;
   return { url, seen, client: clientOf([{ url }], options) };
@@ -87,13 +87,13 @@ export function problem(status: number, name: string, fields: object = {}): obje
 }
 
 /** A handler that responds with a problem. */
-export function refusing(status: number, name: string, fields = {}, headers = {}) {
+export function rejectWith(status: number, name: string, fields = {}, headers = {}) {
   return (res: ServerResponse) => json(res, status, problem(status, name, fields), headers);
 }
 
 /** Uses these handlers in order, and repeats the last one. */
-export function inTurn(...answers: Answering[]): Answering {
-  return (res, seen, index) => answers[Math.min(index, answers.length - 1)]?.(res, seen, index);
+export function inTurn(...handlers: Handler[]): Handler {
+  return (res, seen, index) => handlers[Math.min(index, handlers.length - 1)]?.(res, seen, index);
 }
 
 /** Responds with a receipt. */

@@ -4,9 +4,9 @@ import { it } from 'node:test';
 import { type LogReset, LogResetError, type TailEntry, TrimmedError } from '../../src/client.ts';
 import { request } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
-import { checkAnswers, clientOf, collected } from './support.ts';
+import { clientOf, collected, validateResponses } from './support.ts';
 
-checkAnswers();
+validateResponses();
 
 const isTrimmedAt = (start: number) => (error: unknown) =>
   error instanceof TrimmedError && error.start === start && error.status === 410;
@@ -36,7 +36,7 @@ it('reads and tails from the new start, and reports trimmed seqs with a TrimmedE
   };
   assert.equal(await first(client.tail()), 4);
   const resets: LogReset[] = [];
-  assert.equal(await first(client.tail({ from: 2, onReset: (one) => resets.push(one) })), 4);
+  assert.equal(await first(client.tail({ from: 2, onReset: (reset) => resets.push(reset) })), 4);
   assert.deepEqual(
     resets.map(({ from, reason }) => [from, reason]),
     [[4, 'trimmed']],

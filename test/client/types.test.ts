@@ -64,8 +64,8 @@ it('a Page can be constructed without logId, and logId is assignable to string |
   const { client } = await fakeNode(t, (res) => json(res, 200, ['a'], headers));
   const clients: Pick<ReplicatedLogClient, 'read'>[] = [new FakeClient(), client];
   const logs: (string | null)[] = [];
-  for (const one of clients) {
-    const { logId, messages } = await one.read();
+  for (const reader of clients) {
+    const { logId, messages } = await reader.read();
     assert.deepEqual(messages, ['a']);
     logs.push(logId);
   }

@@ -7,7 +7,7 @@ import { messages } from '../support/client.ts';
 import { startMembers } from '../support/members.ts';
 import { freePort } from '../support/port.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
-import { type Answering, accept, clientOf, fakeNode, json, refusing } from './support.ts';
+import { accept, clientOf, fakeNode, type Handler, json, rejectWith } from './support.ts';
 
 /** No request times out during a test, so only a change of the route can complete a call. */
 const NO_TIMEOUT = { timeoutMs: 10 * DEADLINE_MS };
@@ -15,13 +15,13 @@ const NO_ELECTION = { ELECTION_TIMEOUT_MS: 5000, HEARTBEAT_TIMEOUT_MS: 5000 };
 
 const FAULTS: Record<string, (link: FaultyProxy) => unknown> = {
   'refuses connections': (link) => link.close(),
-  'drops packets': (link) => link.disturb('half-open'),
+  'drops packets': (link) => link.inject('half-open'),
 };
 
 /** Three members, and a client that reaches the master through `link`. */
 async function startWithLink(t: TestContext) {
   const members = await startMembers(t, 3, NO_ELECTION);
-  const master = await members.whole();
+  const master = await members.waitUntilHealthy();
   const link = await new FaultyProxy(master.port).listen();
   t.after(() => link.close());
   const direct = `http://127.0.0.1:${link.port}`;
@@ -63,20 +63,20 @@ const MASTER = { ...MEMBERS[1], epoch: 1 };
 const HEALTH = { status: 'ok', master: MASTER, members: MEMBERS, epoch: 1, length: 0 };
 
 /** A member that follows b, and responds to every request but `/health` with `respond`. */
-function follower(t: TestContext, nodeId: string, respond: Answering) {
+function follower(t: TestContext, nodeId: string, respond: Handler) {
   return fakeNode(t, (res, seen, index) => {
     if (seen.url === '/health') json(res, 200, { ...HEALTH, nodeId, role: 'secondary' });
     else respond(res, seen, index);
   });
 }
 
-const forwarding: Answering = (res, { method }) =>
-  method === 'POST' ? accept(res) : refusing(404, 'not-found')(res);
+const forwarding: Handler = (res, { method }) =>
+  method === 'POST' ? accept(res) : rejectWith(404, 'not-found')(res);
 
 describe('a client that cannot reach the master', () => {
   const unableToForward = {
-    'do not forward': refusing(421, 'not-master', { master: MASTER }),
-    'cannot reach it either': refusing(503, 'no-master'),
+    'do not forward': rejectWith(421, 'not-master', { master: MASTER }),
+    'cannot reach it either': rejectWith(503, 'no-master'),
   };
   for (const [why, respond] of Object.entries(unableToForward)) {
     it(`sends no append to members that ${why}, and retries quickly`, async (t) => {

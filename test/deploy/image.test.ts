@@ -9,7 +9,7 @@ import { COMMANDS } from '../../src/lib/cli/main.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { listen } from '../lib/http/listen.ts';
 import { serveSecondary } from '../lib/replication/secondary-server.ts';
-import { is, request } from '../support/client.ts';
+import { assertStatus, request } from '../support/client.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { startMaster, startSecondary } from '../support/local.ts';
@@ -95,7 +95,7 @@ describe('the image', () => {
     it('is healthy while no master has contacted it, and /readyz stays 503', async (t) => {
       const node = await startSecondary(t);
       assert.equal(await healthCheck(t, node.port), 0);
-      await is('503 not-ready', request(`${node.url}/readyz`));
+      await assertStatus('503 not-ready', request(`${node.url}/readyz`));
     });
 
     it('is healthy on a read-only file system too', async (t) => {
@@ -107,7 +107,7 @@ describe('the image', () => {
       const node = await serveSecondary(t);
       const port = Number(new URL(node.url).port);
       const check = healthCheck(t, port);
-      await waitFor('the check to watch the node', () => node.asked.includes('/health'));
+      await waitFor('the check to watch the node', () => node.requestedPaths.includes('/health'));
       node.feed(1, 1, ['a'], { epochs: [{ epoch: 1, writer: '', firstSeq: 1 }], committed: 2 });
       assert.equal(await check, 1);
       assert.equal(await healthCheck(t, port), 1);
@@ -120,9 +120,9 @@ describe('the image', () => {
       const port = Number(new URL(node.url).port);
       const directory = newDirectory(t);
       const polls = async () => {
-        const before = node.asked.length;
+        const before = node.requestedPaths.length;
         assert.equal(await healthCheck(t, port, directory), 0);
-        return node.asked.slice(before).filter((path) => path === '/health').length;
+        return node.requestedPaths.slice(before).filter((path) => path === '/health').length;
       };
       const marker = join(directory, `replicated-log-isolated-${port}`);
       fs.writeFileSync(marker, 'an earlier bootId');

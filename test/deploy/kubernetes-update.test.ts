@@ -5,7 +5,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { missing, RELEASED, RELEASES } from '../support/old-release.ts';
+import { missingHistory, RELEASED, RELEASES } from '../support/old-release.ts';
 import {
   containersOf,
   deploy,
@@ -45,7 +45,7 @@ const CHANGEABLE = [
   'minReadySeconds',
 ];
 
-describe('deploy/kubernetes over that of the last release', { skip: missing }, () => {
+describe('deploy/kubernetes over that of the last release', { skip: missingHistory }, () => {
   it('says which StatefulSets cannot be changed into those of today', () => {
     const kept = ({ spec }: Resource) =>
       Object.fromEntries(Object.entries(spec).filter(([field]) => !CHANGEABLE.includes(field)));

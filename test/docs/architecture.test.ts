@@ -24,9 +24,9 @@ interface Imports {
  * The module of a file under `src/`: its folder in `lib/`, or the file itself if it is an entry
  * point.
  */
-function roomOf(file: string): string {
-  const [first = '', room = ''] = file.split('/');
-  return first === 'lib' ? room : first;
+function moduleOf(file: string): string {
+  const [first = '', moduleName = ''] = file.split('/');
+  return first === 'lib' ? moduleName : first;
 }
 
 /** The imports of each source file. `isType` marks a type-only import. */
@@ -36,8 +36,8 @@ function importsInSources(): Map<string, { readonly file: string; readonly isTyp
   return new Map(
     scripts.map((file) => {
       const imports = readFileSync(join(SOURCES, file), 'utf8').matchAll(IMPORT);
-      const all = [...imports].map(([, type, path, called]) => ({
-        file: normalize(join(dirname(file), path ?? called ?? '')),
+      const all = [...imports].map(([, type, path, dynamicPath]) => ({
+        file: normalize(join(dirname(file), path ?? dynamicPath ?? '')),
         // A declaration file contains only types.
         isType: type !== undefined || file.endsWith('.d.ts'),
       }));
@@ -46,26 +46,26 @@ function importsInSources(): Map<string, { readonly file: string; readonly isTyp
   );
 }
 
-function importsOfRooms(): Map<string, Imports> {
-  const rooms = new Map<string, Imports>();
+function importsByModule(): Map<string, Imports> {
+  const modules = new Map<string, Imports>();
   for (const [importer, imported] of FILES) {
-    const room = roomOf(importer);
-    const imports = rooms.get(room) ?? { values: new Set(), types: new Set() };
-    rooms.set(room, imports);
+    const moduleName = moduleOf(importer);
+    const imports = modules.get(moduleName) ?? { values: new Set(), types: new Set() };
+    modules.set(moduleName, imports);
     for (const { file, isType } of imported) {
-      const other = roomOf(file);
-      if (other !== room) imports[isType ? 'types' : 'values'].add(other);
+      const other = moduleOf(file);
+      if (other !== moduleName) imports[isType ? 'types' : 'values'].add(other);
     }
   }
-  for (const { values, types } of rooms.values()) for (const value of values) types.delete(value);
-  return rooms;
+  for (const { values, types } of modules.values()) for (const value of values) types.delete(value);
+  return modules;
 }
 
 /** The code spans in a table cell. */
 const namesIn = (cell = '') => [...cell.matchAll(/`([^`]+)`/g)].map(([, name = '']) => name);
 
 /** The transitive closure of `next`, starting at `from`. */
-function reachedFrom(from: string, next: (at: string) => Iterable<string>): Set<string> {
+function reachableFrom(from: string, next: (at: string) => Iterable<string>): Set<string> {
   const found = new Set<string>(next(from));
   for (const at of found) for (const other of next(at)) found.add(other);
   return found;
@@ -74,7 +74,7 @@ function reachedFrom(from: string, next: (at: string) => Iterable<string>): Set<
 const FILES = importsInSources();
 
 describe(PAGE, () => {
-  const rooms = importsOfRooms();
+  const modules = importsByModule();
 
   it('lists every file and folder of the core', () => {
     const listed = rowsUnder(PAGE, 'The core').flatMap(([names]) => namesIn(names));
@@ -87,12 +87,13 @@ describe(PAGE, () => {
     const listed = rowsUnder(PAGE, 'The folders').flatMap(([names]) =>
       namesIn(names).map((name) => name.replace('/', '')),
     );
-    assert.deepEqual(listed.toSorted(), [...rooms.keys()].sort());
-    for (const [room, { values, types }] of rooms) {
-      const above = listed.slice(0, listed.indexOf(room));
-      for (const other of [...values, ...types]) assert(above.includes(other), `${room}: ${other}`);
+    assert.deepEqual(listed.toSorted(), [...modules.keys()].sort());
+    for (const [moduleName, { values, types }] of modules) {
+      const above = listed.slice(0, listed.indexOf(moduleName));
+      for (const other of [...values, ...types])
+        assert(above.includes(other), `${moduleName}: ${other}`);
     }
-    assert.deepEqual(rooms.get('ui')?.values, new Set());
+    assert.deepEqual(modules.get('ui')?.values, new Set());
   });
 
   it('the core imports no Node module and no package', () => {
@@ -106,9 +107,9 @@ describe(PAGE, () => {
   });
 
   it('the sources have no import cycle, including type-only imports', () => {
-    const next = (file: string) => (FILES.get(file) ?? []).map((one) => one.file);
+    const next = (file: string) => (FILES.get(file) ?? []).map((imported) => imported.file);
     for (const file of FILES.keys())
-      assert(!reachedFrom(file, next).has(file), `${file} is part of an import cycle`);
+      assert(!reachableFrom(file, next).has(file), `${file} is part of an import cycle`);
   });
 
   it('every source file starts with a doc comment', () => {

@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { examplesOf } from './examples.ts';
 import { PAGES, textOf } from './pages.ts';
-import { isTyped, typePage } from './typed-page.ts';
+import { isRunnable, runPage } from './typed-page.ts';
 import type { ShellName } from './typed-shell.ts';
 
 /**
@@ -21,9 +21,9 @@ const SHELLS: Readonly<Record<string, ShellName>> = {
 describe('the examples of', { concurrency: true }, () => {
   for (const page of PAGES) {
     const text = textOf(page);
-    if (!examplesOf(text).some(isTyped)) continue;
+    if (!examplesOf(text).some(isRunnable)) continue;
     it(`${page} run as pasted`, { timeout: 30 * DEADLINE_MS }, async (t) => {
-      await typePage(t, text, SHELLS[page] ?? 'sh', ({ line }, type) =>
+      await runPage(t, text, SHELLS[page] ?? 'sh', ({ line }, type) =>
         t.test(`line ${line}`, type),
       );
     });

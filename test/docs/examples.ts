@@ -23,21 +23,21 @@ export interface Example {
 }
 
 /** A fenced block, an indented block, or a table row. */
-const PIECE =
+const BLOCK =
   /^```(?<language>\w*)\n(?<fenced>[\s\S]*?)^```\n|(?<=\n\n)(?<indented>(?: {4}.*\n|\n(?= {4}))+)|^\|(?<row>.*)\|\n/gm;
 /** Consecutive `$` commands, followed by the output of the last one, if it is shown. */
-const TYPED = /((?:^\$ (?:.*\\\n)*.*\n+)+)((?:(?!\$ ).*\n)*)/gm;
+const PROMPTED = /((?:^\$ (?:.*\\\n)*.*\n+)+)((?:(?!\$ ).*\n)*)/gm;
 /** The code spans at the start of a cell, after an optional bold title. */
-const CODES = /^(?:\*\*[^*]+\*\* <br> )?((?:`[^`]+`(?: <br> )?)+)/;
+const LEADING_CODE_SPANS = /^(?:\*\*[^*]+\*\* <br> )?((?:`[^`]+`(?: <br> )?)+)/;
 /** Distinguishes a command from other code spans. */
 const COMMAND =
   /^(?:[A-Z\d_]+=\S* )*(?:curl|docker|fault|kubectl|make|node|npm|npx|post|replicated-log) /;
 
-const codesOf = (cell = '') => [...cell.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code);
+const codeSpansOf = (cell = '') => [...cell.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code);
 
 /** Splits a transcript into examples, each of which ends with the output that is shown. */
-function examplesTyped(code: string, firstLine: number): Example[] {
-  return [...`${code}\n`.matchAll(TYPED)].map(
+function transcriptExamples(code: string, firstLine: number): Example[] {
+  return [...`${code}\n`.matchAll(PROMPTED)].map(
     ({ 0: _, 1: commands = '', 2: output = '', index }) => ({
       line: firstLine + code.slice(0, index).split('\n').length - 1,
       language: 'sh',
@@ -53,30 +53,30 @@ export function examplesOf(text: string): Example[] {
   const examples: Example[] = [];
   /** The end offset of the previous block, and its example. */
   let [end, above]: [number, Example | null] = [0, null];
-  let head: string[] = [];
-  for (const { 0: piece, index, groups = {} } of text.matchAll(PIECE)) {
+  let header: string[] = [];
+  for (const { 0: block, index, groups = {} } of text.matchAll(BLOCK)) {
     const { language = 'sh', fenced, indented, row } = groups;
     const between = text.slice(end, index);
     const line = text.slice(0, index).split('\n').length;
     let example: Example | null = null;
     if (row !== undefined) {
       const cells = row.split(/(?<!\\)\|/).map((cell) => cell.trim().replaceAll('\\|', '|'));
-      if (between !== '') head = cells;
+      if (between !== '') header = cells;
       const commands = cells
-        .map((cell) => codesOf(CODES.exec(cell)?.[1]))
+        .map((cell) => codeSpansOf(LEADING_CODE_SPANS.exec(cell)?.[1]))
         .find(([first = '']) => COMMAND.test(first));
-      const parts = codesOf(cells[head.indexOf('you see')]);
+      const parts = codeSpansOf(cells[header.indexOf('you see')]);
       if (commands) example = { line, language, text: commands.join('\n'), shown: [], parts };
     } else if (indented !== undefined || ['sh', 'console', 'js', 'python'].includes(language)) {
       const code = (fenced ?? indented?.replaceAll(/^ {4}/gm, '') ?? '').trim();
       const kind = language === 'sh' && code.startsWith('import ') ? 'js' : language;
-      if (code.startsWith('$ ')) examples.push(...examplesTyped(code, line));
+      if (code.startsWith('$ ')) examples.push(...transcriptExamples(code, line));
       else example = { line, language: kind, text: code, shown: [], parts: [] };
     } else if (above !== null && between === '\n') {
       above.shown = (fenced ?? '').trimEnd().split('\n');
     }
     if (example !== null) examples.push(example);
-    [end, above] = [index + piece.length, example];
+    [end, above] = [index + block.length, example];
   }
   return examples;
 }

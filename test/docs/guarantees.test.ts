@@ -19,7 +19,7 @@ const TEST_CALL = /^ *(?:it|itSees|test)\(\s*(['"`])((?:(?!\1).)*)\1/gm;
 const VARIABLE = /\$\{[^}]*\}/;
 /** Code that can fail a test: an assertion, or a wait with a deadline. */
 const CAN_FAIL = /\bassert\b|\bwaitFor\(|\buntil\w*\(|\.waitFor\(/;
-const IS_LEFT_OUT = /\.(?:skip|todo)\(|\b(?:skip|todo): *(?:true|['"`])/;
+const SKIPPED = /\.(?:skip|todo)\(|\b(?:skip|todo): *(?:true|['"`])/;
 
 /** Whether the name in a test's source, which may contain placeholders, can expand to `name`. */
 function isNamed(source: string, name: string): boolean {
@@ -43,9 +43,9 @@ describe('the guarantees', () => {
       const [page = '', anchor = ''] = section.split('#');
       assert(anchorsOf(page).includes(anchor), `${section} does not exist`);
     }
-    const promised = anchorsOf(PAGE).slice(1, -1);
+    const guaranteeSections = anchorsOf(PAGE).slice(1, -1);
     assert.equal(anchorsOf(PAGE).at(-1), 'what-is-not-promised');
-    for (const anchor of promised)
+    for (const anchor of guaranteeSections)
       assert(`${PAGE}#${anchor}` in GUARANTEES, `${anchor} has no tested guarantee`);
   });
 
@@ -57,8 +57,8 @@ describe('the guarantees', () => {
     for (const [, test] of proofs) assert.match(test, /^test\/[^:]+\.test\.ts: ./);
   });
 
-  for (const [promise, test] of proofs) {
-    it(`have a test that runs and can fail: ${promise}`, () => {
+  for (const [guarantee, test] of proofs) {
+    it(`have a test that runs and can fail: ${guarantee}`, () => {
       const [, file = '', name = ''] = /^([^:]+): (.+)$/.exec(test) ?? [];
       const source = textOf(file);
       const [found = '', ...others] = testsNamed(source, name);
@@ -68,7 +68,7 @@ describe('the guarantees', () => {
       );
       assert.match(found, CAN_FAIL);
       assert.doesNotMatch(source.replace(/\bt\.skip\(/g, ''), /\b(?:describe|it)\.(?:skip|todo)\(/);
-      assert.doesNotMatch(found, IS_LEFT_OUT);
+      assert.doesNotMatch(found, SKIPPED);
     });
   }
 });

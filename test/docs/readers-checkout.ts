@@ -12,13 +12,13 @@ import type { Example } from './examples.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
-interface Master {
+interface MasterHealth {
   readonly status: string;
   readonly waiting: number;
   readonly secondaries: readonly object[];
 }
 
-export class ReadersCheckout extends Checkout {
+export class DocsCheckout extends Checkout {
   readonly #port: number;
 
   /** @param port the port of the cluster's master */
@@ -50,7 +50,7 @@ export class ReadersCheckout extends Checkout {
   }
 
   /** Adapts an example to this checkout's ports and its installed CLI. */
-  here(example: Example): Example {
+  localize(example: Example): Example {
     const here = (text: string) =>
       text
         .replaceAll('npx --yes ./replicated-log-*.tgz', 'replicated-log')
@@ -70,12 +70,12 @@ export class ReadersCheckout extends Checkout {
   }
 
   /** Resolves when an append is blocked on the master. */
-  async someoneWaits(): Promise<void> {
+  async untilAppendWaits(): Promise<void> {
     await waitFor('an append to wait', async () => ((await this.#master())?.waiting ?? 0) > 0);
   }
 
   /** Resolves when the master reports `ok` with two secondaries. */
-  async isWhole(): Promise<void> {
+  async untilHealthy(): Promise<void> {
     await waitFor(
       'a healthy master with two secondaries',
       async () => {
@@ -87,12 +87,12 @@ export class ReadersCheckout extends Checkout {
   }
 
   /** The `/health` response of the current master, if there is one. */
-  async #master(): Promise<Master | undefined> {
-    const answers = [0, 1, 2].map(async (index) => {
-      const answer = await fetch(`http://127.0.0.1:${this.#port + index}/health`);
-      return (await answer.json()) as Master;
+  async #master(): Promise<MasterHealth | undefined> {
+    const responses = [0, 1, 2].map(async (index) => {
+      const response = await fetch(`http://127.0.0.1:${this.#port + index}/health`);
+      return (await response.json()) as MasterHealth;
     });
-    const all = await Promise.all(answers.map((answer) => answer.catch(() => null)));
-    return all.find((one) => one?.secondaries !== undefined) ?? undefined;
+    const all = await Promise.all(responses.map((response) => response.catch(() => null)));
+    return all.find((health) => health?.secondaries !== undefined) ?? undefined;
   }
 }

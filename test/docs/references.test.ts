@@ -13,13 +13,13 @@ import { DOCUMENT } from '../openapi/document.ts';
 import { examplesOf } from './examples.ts';
 import { PAGES, rowsUnder, textOf } from './pages.ts';
 import { PAGES_WITH_TABLES, pageWithTables } from './tables.ts';
-import { isTyped } from './typed-page.ts';
+import { isRunnable } from './typed-page.ts';
 
 const PROTOCOL = textOf('docs/protocol.md');
 const IN_SOURCES: Readonly<Record<string, unknown>> = { ...limits, LOG_UNREAD_BYTES_MAX };
 const UNITS = { '': 1, ms: 1, s: 1000, KiB: 1024, MiB: 1024 ** 2 };
 /** Limits that appear in sentences instead of the table. */
-const SAID: readonly (readonly [RegExp, number])[] = [
+const LIMITS_IN_PROSE: readonly (readonly [RegExp, number])[] = [
   [/A batch of 1 to ([\d,]+) messages/, limits.BATCH_MESSAGES_MAX],
   [/\(1 to (\d+) printable ASCII/, KEY_LENGTH_MAX],
   [/`linearizable` wait for (\d+) s/, limits.READ_WAIT_MS / 1000],
@@ -68,7 +68,7 @@ describe('docs/protocol.md', () => {
       const value = Number(digits.replaceAll(',', '')) * UNITS[unit as keyof typeof UNITS];
       assert.equal(value, IN_SOURCES[name], name);
     }
-    for (const [sentence, value] of SAID) {
+    for (const [sentence, value] of LIMITS_IN_PROSE) {
       assert.equal(Number(sentence.exec(PROTOCOL)?.[1]?.replace(',', '')), value, `${sentence}`);
     }
   });
@@ -130,7 +130,7 @@ describe('docs/tutorial.md', () => {
     );
     for (const step of steps.slice(0, -1)) {
       const examples = examplesOf(step);
-      assert(examples.every(isTyped), `the tests skip a command of step ${step}`);
+      assert(examples.every(isRunnable), `the tests skip a command of step ${step}`);
       assert(
         examples.some(({ shown }) => shown.length > 0),
         `no output in step ${step}`,
@@ -161,7 +161,7 @@ describe('README.md', () => {
     const rows = rowsUnder('README.md', 'Performance');
     assert.equal(rows.length, 4);
     for (const [name, rate = '', ratio = '', ...times] of rows) {
-      const line = measured.find((one) => one.includes(`| ${rate} | ${ratio} (`));
+      const line = measured.find((candidate) => candidate.includes(`| ${rate} | ${ratio} (`));
       assert(line !== undefined, `${name}: ${rate} and ${ratio} are not in docs/benchmark.md`);
       const [, , , , , p50 = '', p99 = ''] = line.split('|').map((cell) => cell.trim());
       assert.deepEqual(times, [rounded(p50), rounded(p99)], name);
@@ -174,7 +174,7 @@ describe('README.md', () => {
     const [, start = ''] = textOf('README.md').split('\n## ');
     const examples = examplesOf(start);
     assert.match(examples[0]?.text ?? '', /^make up\n/);
-    assert(examples.every((example) => isTyped(example) && example.shown.length > 0));
+    assert(examples.every((example) => isRunnable(example) && example.shown.length > 0));
     assert(start.includes('`make acceptance`'));
   });
 

@@ -1,6 +1,6 @@
 /** The documentation tables that are generated from the sources. `npm run tables` writes them. */
 import { TIMER_MS_MAX } from '../../src/lib/http/limits.ts';
-import { meaningOf, type Setting, shownFallback } from '../../src/lib/runtime/setting.ts';
+import { formatDefault, formatHelp, type Setting } from '../../src/lib/runtime/setting.ts';
 import { SECTIONS } from '../../src/lib/runtime/settings.ts';
 import { textOf } from './pages.ts';
 
@@ -9,7 +9,10 @@ type Row = readonly (string | number)[];
 /** The table rows of the settings, grouped by section heading. */
 const rowsOf = (row: (name: string, setting: Setting<unknown>) => Row[]) =>
   Object.entries(SECTIONS).map(([title, settings]) => {
-    return [title, Object.entries(settings).flatMap(([name, one]) => row(name, one))] as const;
+    return [
+      title,
+      Object.entries(settings).flatMap(([name, setting]) => row(name, setting)),
+    ] as const;
   });
 
 /**
@@ -19,13 +22,13 @@ const rowsOf = (row: (name: string, setting: Setting<unknown>) => Row[]) =>
 function valuesOf(setting: Setting<unknown>): string {
   const { range } = setting;
   const isShown = range && ![TIMER_MS_MAX, Number.MAX_SAFE_INTEGER].includes(range[1]);
-  return [shownFallback(setting), ...(isShown ? [range.join(' to ')] : [])].join('; ');
+  return [formatDefault(setting), ...(isShown ? [range.join(' to ')] : [])].join('; ');
 }
 
 /** The rows of each table, by page and heading. */
 const TABLES: Readonly<Record<string, readonly (readonly [heading: string, rows: Row[]])[]>> = {
   'docs/configuration.md': rowsOf((name, setting) => [
-    [`\`${name}\``, valuesOf(setting), meaningOf(setting)],
+    [`\`${name}\``, valuesOf(setting), formatHelp(setting)],
   ]),
 };
 

@@ -5,11 +5,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../support/port.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { type Example, examplesOf } from './examples.ts';
-import { ReadersCheckout } from './readers-checkout.ts';
-import { isInstalled, type ShellName, TypedShell } from './typed-shell.ts';
+import { DocsCheckout } from './readers-checkout.ts';
+import { InteractiveShell, isInstalled, type ShellName } from './typed-shell.ts';
 
 /** Examples, from any release, that a test cannot run, each with the reason. */
-const NOT_TYPED: readonly [RegExp, string][] = [
+const NOT_RUNNABLE: readonly [RegExp, string][] = [
   [
     /\b(?:docker|kubectl|make (?:image|swarm))\b/,
     'it needs a container engine; `make swarm-check` covers it',
@@ -39,7 +39,7 @@ const NOT_TYPED: readonly [RegExp, string][] = [
 const LONE_SECONDARY = `PORT=$((PORT_BASE + 1)) node --import tsx src/secondary.ts &
 until curl -s 127.0.0.1:$((PORT_BASE + 1))/livez; do sleep 0.1; done`;
 /** Setup commands that a page takes for granted, by the example that needs them. */
-const BEFORE: readonly [RegExp, string][] = [
+const PREREQUISITES: readonly [RegExp, string][] = [
   [/^(?:replicated-log|npx .*) demo/, 'make down'],
   [/^M=/, 'make up'],
   [/role=master'$|"to":"b"/, 'make down && make up FAILOVER=1 && . ./.env'],
@@ -51,25 +51,25 @@ const BEFORE: readonly [RegExp, string][] = [
 ];
 
 /** Examples that run until they are stopped: tails, watchers and nodes. */
-const LASTING: readonly RegExp[] = [
+const LONG_RUNNING: readonly RegExp[] = [
   /^for (?:await|\w+ in log\.follow)/m,
   /^curl .*-N | --watch/m,
   /^replicated-log (?:demo|tail|master|secondary)/m,
   /\bsrc\/(?:master|secondary)\.ts(?: &)?$/m,
 ];
-const isLasting = (text: string) => LASTING.some((pattern) => pattern.test(text));
+const isLongRunning = (text: string) => LONG_RUNNING.some((pattern) => pattern.test(text));
 /** A command without side effects, which can be repeated until it prints the expected output. */
-const QUESTION = /^(?:health|curl (?:-s )?\S+)$/;
+const READ_ONLY_COMMAND = /^(?:health|curl (?:-s )?\S+)$/;
 
 /**
  * Whether the output matches the page. A problem response is a mismatch unless the page shows a
  * 503.
  */
-function isAsShown({ text, shown, parts }: Example, lines: readonly string[]): boolean {
+function matchesPage({ text, shown, parts }: Example, lines: readonly string[]): boolean {
   const output = lines.join('\n');
-  const isRefused = /^\{"type":"\/problems\//m.test(output);
-  if (isRefused && !/503/.test([...shown, ...parts].join())) return false;
-  if (output === '' && isLasting(text)) return false;
+  const isRejected = /^\{"type":"\/problems\//m.test(output);
+  if (isRejected && !/503/.test([...shown, ...parts].join())) return false;
+  if (output === '' && isLongRunning(text)) return false;
   // Many SSE clients expect `data` in every event, so the first event must have it if the log has
   // messages.
   const [first = ''] = output.split('\n\n');
@@ -79,50 +79,51 @@ function isAsShown({ text, shown, parts }: Example, lines: readonly string[]): b
   const ordered = (some: readonly string[]) => (/^make start/.test(text) ? some.toSorted() : some);
   const last = ordered(lines.slice(-shown.length));
   return (
-    isLike(output, ['', ...parts, ''].join('...')) &&
-    ordered(shown).every((line, index) => isLike(last[index], line))
+    matchesPattern(output, ['', ...parts, ''].join('...')) &&
+    ordered(shown).every((line, index) => matchesPattern(last[index], line))
   );
 }
 
 /** Whether `text` matches `shown`, in which `...` matches anything. */
-function isLike(text = '', shown: string): boolean {
+function matchesPattern(text = '', shown: string): boolean {
   const pieces = shown.split('...').map((piece) => piece.replace(/[^\w\s]/g, '\\$&'));
   return new RegExp(`^${pieces.join('.*')}$`, 's').test(text);
 }
 
 /** Runs an example, and waits until it has printed the output that the page shows. */
-async function follow(example: Example, shell: TypedShell, checkout: ReadersCheckout) {
-  const lasts = (command: string) => isLasting(example.language === 'sh' ? command : example.text);
+async function runExample(example: Example, shell: InteractiveShell, checkout: DocsCheckout) {
+  const runsUntilStopped = (command: string) =>
+    isLongRunning(example.language === 'sh' ? command : example.text);
   const printed: string[] = [];
   let last = '';
   for (const command of checkout.commandsOf(example)) {
     if (last !== '') printed.push(...shell.lines);
     last = command;
     const inBackground = `${command.replace(/ &$/, '')} &\nstarted="$started "$!`;
-    const status = await shell.type(lasts(command) ? inBackground : command);
-    assert(status === 0 || QUESTION.test(command), `${command}\nexits with ${status}`);
-    if (/ demo /.test(command)) await checkout.isWhole();
-    if (/^post .* &$/.test(command)) await checkout.someoneWaits();
+    const status = await shell.run(runsUntilStopped(command) ? inBackground : command);
+    assert(status === 0 || READ_ONLY_COMMAND.test(command), `${command}\nexits with ${status}`);
+    if (/ demo /.test(command)) await checkout.untilHealthy();
+    if (/^post .* &$/.test(command)) await checkout.untilAppendWaits();
   }
-  if (example.text.includes('src/master.ts')) await checkout.isWhole();
+  if (example.text.includes('src/master.ts')) await checkout.untilHealthy();
   const end = performance.now() + DEADLINE_MS;
-  for (let pauseMs = 20; !isAsShown(example, [...printed, ...shell.lines]); pauseMs *= 1.4) {
+  for (let pauseMs = 20; !matchesPage(example, [...printed, ...shell.lines]); pauseMs *= 1.4) {
     if (performance.now() > end) {
       assert.fail(`${example.text}\nprints\n${[...printed, ...shell.lines].join('\n')}`);
     }
     await sleep(pauseMs);
-    if (QUESTION.test(last)) await shell.type(last);
+    if (READ_ONLY_COMMAND.test(last)) await shell.run(last);
   }
   // Stop a long-running last command. A demo that an earlier command started keeps running for the
   // next examples.
-  if (lasts(last)) await shell.type('eval "kill $started; wait $started"');
-  await shell.type('started=');
+  if (runsUntilStopped(last)) await shell.run('eval "kill $started; wait $started"');
+  await shell.run('started=');
 }
 
 /** Whether a test can run the example on this machine. */
-export function isTyped({ language, text }: Example): boolean {
+export function isRunnable({ language, text }: Example): boolean {
   if (language === 'python' && !isInstalled('python3')) return false;
-  return !NOT_TYPED.some(([pattern]) => pattern.test(text));
+  return !NOT_RUNNABLE.some(([pattern]) => pattern.test(text));
 }
 
 /**
@@ -131,22 +132,27 @@ export function isTyped({ language, text }: Example): boolean {
  * @param check receives each example and a function that runs it, which rejects unless the output
  *   matches the page
  */
-export async function typePage(
+export async function runPage(
   t: TestContext,
   text: string,
-  wanted: ShellName,
-  judge: (example: Example, type: () => Promise<void>) => Promise<void>,
+  preferredShell: ShellName,
+  check: (example: Example, type: () => Promise<void>) => Promise<void>,
 ): Promise<void> {
   const port = await freePorts(11);
-  const checkout = new ReadersCheckout(port);
+  const checkout = new DocsCheckout(port);
   t.after(() => checkout.remove());
   const { path, env } = checkout;
-  const shell = new TypedShell(t, isInstalled(wanted) ? wanted : 'sh', path, env);
-  for (const example of examplesOf(text).filter(isTyped)) {
-    await judge(example, async () => {
-      const before = BEFORE.find(([pattern]) => pattern.test(example.text))?.[1];
-      if (before !== undefined) assert.equal(await shell.type(before), 0, before);
-      await follow(checkout.here(example), shell, checkout);
+  const shell = new InteractiveShell(
+    t,
+    isInstalled(preferredShell) ? preferredShell : 'sh',
+    path,
+    env,
+  );
+  for (const example of examplesOf(text).filter(isRunnable)) {
+    await check(example, async () => {
+      const before = PREREQUISITES.find(([pattern]) => pattern.test(example.text))?.[1];
+      if (before !== undefined) assert.equal(await shell.run(before), 0, before);
+      await runExample(checkout.localize(example), shell, checkout);
     });
   }
 }

@@ -15,15 +15,15 @@ const COMMAND_MS_MAX = 3 * DEADLINE_MS;
 export const isInstalled = (shell: ShellName | 'python3') =>
   spawnSync(shell, ['-c', 'exit']).error === undefined;
 
-export class TypedShell {
+export class InteractiveShell {
   readonly #child: ChildProcess;
   #lines: string[] = [];
   #ended = (_status: number) => {};
 
   constructor(t: TestContext, shell: ShellName, cwd: string, env: NodeJS.ProcessEnv) {
     // Detached, so that the shell does not take over the test runner's terminal.
-    const apart = { detached: true, stdio: ['pipe', 'pipe', 'ignore'] } satisfies SpawnOptions;
-    this.#child = spawn(shell, OPTIONS[shell], { cwd, env, ...apart });
+    const detached = { detached: true, stdio: ['pipe', 'pipe', 'ignore'] } satisfies SpawnOptions;
+    this.#child = spawn(shell, OPTIONS[shell], { cwd, env, ...detached });
     // Kill the whole process group, including background jobs that are still running.
     t.after(() => process.kill(-(this.#child.pid as number), 'SIGKILL'));
     createInterface({ input: this.#child.stdout as NodeJS.ReadableStream }).on('line', (line) => {
@@ -38,11 +38,11 @@ export class TypedShell {
   }
 
   /** Runs a command, and resolves with its exit status. */
-  type(command: string): Promise<number> {
+  run(command: string): Promise<number> {
     this.#lines = [];
     return new Promise((resolve, reject) => {
-      const endless = new Error(`${command}\ntimed out`);
-      const timer = setTimeout(reject, COMMAND_MS_MAX, endless);
+      const timeoutError = new Error(`${command}\ntimed out`);
+      const timer = setTimeout(reject, COMMAND_MS_MAX, timeoutError);
       this.#ended = (status) => {
         clearTimeout(timer);
         resolve(status);

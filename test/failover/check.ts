@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { DockerCluster } from '../chaos/docker-cluster.ts';
-import { ELECTED, type Kind } from '../chaos/kinds.ts';
+import { type ClusterKind, ELECTED } from '../chaos/kinds.ts';
 import { LocalCluster } from '../chaos/local-cluster.ts';
 import { choiceIn } from '../support/settings.ts';
-import { Stage } from './stage.ts';
+import { Harness } from './stage.ts';
 
 /** Deadline for a check in ms, including the image build. */
 const CHECK_MS_MAX = 600_000;
 
 /** The cluster of `make chaos`, with default timeouts. Nodes d and e join when they are started. */
-const UNHURRIED: Kind = {
+const DEFAULT_TIMEOUTS: ClusterKind = {
   ...ELECTED,
   launch(node, members, urlOf) {
     const { entry, environment } = ELECTED.launch(node, members, urlOf);
@@ -24,9 +24,9 @@ const PLACES = ['docker', 'local'] as const;
 type Place = (typeof PLACES)[number];
 
 /** `docker` if an engine and Compose are available, otherwise `local`. */
-export function dockerIfThere(): Place {
-  const look = 'docker info && { docker compose version || docker-compose version; }';
-  return spawnSync('sh', ['-c', look]).status === 0 ? 'docker' : 'local';
+export function dockerIfAvailable(): Place {
+  const probe = 'docker info && { docker compose version || docker-compose version; }';
+  return spawnSync('sh', ['-c', probe]).status === 0 ? 'docker' : 'local';
 }
 
 /**
@@ -35,12 +35,12 @@ export function dockerIfThere(): Place {
  */
 export async function check(
   title: string,
-  otherwise: Place,
-  play: (stage: Stage) => Promise<void>,
+  defaultPlace: Place,
+  scenario: (harness: Harness) => Promise<void>,
 ): Promise<never> {
-  const where = choiceIn('WHERE', PLACES, otherwise);
+  const where = choiceIn('WHERE', PLACES, defaultPlace);
   const Cluster = where === 'docker' ? DockerCluster : LocalCluster;
-  const cluster = await new Cluster(UNHURRIED, 'disk', 3).open(Math.random);
+  const cluster = await new Cluster(DEFAULT_TIMEOUTS, 'disk', 3).open(Math.random);
   // Nodes and containers are removed by exit handlers, which do not run on an unhandled signal.
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.once(signal, () => process.exit(130));
@@ -55,7 +55,7 @@ reports what happens, which node is then the master, and how long writes were un
 machine is allowed twice the stated bound.
 `);
   try {
-    await play(new Stage(cluster));
+    await scenario(new Harness(cluster));
     assert.deepEqual(cluster.findings(), [], 'a node logged a defect or exited unexpectedly');
     console.log('\npassed: nothing that the client was told is lost');
     process.exit(0);

@@ -4,71 +4,71 @@
  */
 import assert from 'node:assert/strict';
 import { waitFor } from '../support/wait.ts';
-import { KILL_MS, listOf, type Stage } from './stage.ts';
+import { type Harness, KILL_MS, listOf } from './stage.ts';
 
 /** Runs the scenario. Rejects with the first violation. */
-export async function playMembership(stage: Stage): Promise<void> {
-  const { cluster } = stage;
-  await stage.firstStart();
+export async function runMembership(harness: Harness): Promise<void> {
+  const { cluster } = harness;
+  await harness.firstStart();
 
-  await join(stage, 'd');
-  await change(stage, 'd', true);
+  await join(harness, 'd');
+  await changeMembership(harness, 'd', true);
 
-  stage.say(`The master, ${stage.master.id}, is killed (kill -9), and its disk is lost`);
-  const lost = await stage.loseMaster((id) => cluster.end(id, 'SIGKILL'), KILL_MS);
+  harness.step(`The master, ${harness.master.id}, is killed (kill -9), and its disk is lost`);
+  const lost = await harness.loseMaster((id) => cluster.stop(id, 'SIGKILL'), KILL_MS);
   await cluster.wipe(lost);
-  await join(stage, 'e', `, a replacement for ${lost},`);
-  await change(stage, 'e', true);
-  await change(stage, lost, false);
+  await join(harness, 'e', `, a replacement for ${lost},`);
+  await changeMembership(harness, 'e', true);
+  await changeMembership(harness, lost, false);
 
-  const spare = stage.follower;
-  await change(stage, spare, false);
-  stage.say(`${spare} is stopped permanently`);
-  await cluster.end(spare, 'SIGTERM');
-  await stage.whole();
-  stage.tell(`${listOf(stage.members)} are healthy without it`);
+  const spare = harness.secondary;
+  await changeMembership(harness, spare, false);
+  harness.step(`${spare} is stopped permanently`);
+  await cluster.stop(spare, 'SIGTERM');
+  await harness.waitUntilHealthy();
+  harness.report(`${listOf(harness.members)} are healthy without it`);
 
-  stage.say(`The master, ${stage.master.id}, is killed: two of the three members are left`);
-  await stage.restartMaster();
-  await stage.compare();
+  harness.step(`The master, ${harness.master.id}, is killed: two of the three members are left`);
+  await harness.restartMaster();
+  await harness.verifyLogs();
 }
 
 /** Starts a node with an empty disk, which joins as a read replica. */
-async function join(stage: Stage, id: string, what = ''): Promise<void> {
-  const { cluster, writer } = stage;
-  stage.say(`${id}${what} starts with an empty disk and the address of a member (JOIN)`);
-  writer.measure();
+async function join(harness: Harness, id: string, what = ''): Promise<void> {
+  const { cluster, writer } = harness;
+  harness.step(`${id}${what} starts with an empty disk and the address of a member (JOIN)`);
+  writer.resetMeasurement();
   const before = writer.acknowledged.at(-1)?.seq ?? 0;
   await cluster.start(id);
   const { length } = await waitFor(`${id} to catch up`, async () => {
-    const { readers = [] } = (await stage.health(stage.master.id)) ?? {};
-    const reader = readers.find((one: { id: string }) => one.id === id);
+    const { readers = [] } = (await harness.health(harness.master.id)) ?? {};
+    const reader = readers.find((node: { id: string }) => node.id === id);
     return reader?.status === 'Healthy' && reader.length >= before && reader;
   });
-  const { role } = await stage.health(id);
+  const { role } = await harness.health(id);
   assert.equal(role, 'reader');
-  stage.tell(
+  harness.report(
     `it is a read replica: it has ${length} messages and does not count for w; ` +
       `the longest append took ${writer.longestMs} ms`,
   );
 }
 
 /** Promotes a read replica to a member, or removes a member. */
-async function change(stage: Stage, id: string, isMember: boolean): Promise<void> {
-  const { writer, master } = stage;
+async function changeMembership(harness: Harness, id: string, isMember: boolean): Promise<void> {
+  const { writer, master } = harness;
   const method = isMember ? 'PUT' : 'DELETE';
-  stage.say(`${id} ${isMember ? 'becomes a member' : 'is removed'} (${method} /members/${id})`);
-  writer.measure();
+  harness.step(`${id} ${isMember ? 'becomes a member' : 'is removed'} (${method} /members/${id})`);
+  writer.resetMeasurement();
   const members = await waitFor('a majority to store the member list', async () => {
     // 202: the change is written but not committed yet.
-    const { status, body } = await stage.operate(method, `/members/${id}`, [200, 202]);
+    const { status, body } = await harness.adminRequest(method, `/members/${id}`, [200, 202]);
     return status === 200 && body.members;
   });
-  stage.members = members.map((one: { id: string }) => one.id);
-  assert.equal(stage.members.includes(id), isMember);
+  harness.members = members.map((node: { id: string }) => node.id);
+  assert.equal(harness.members.includes(id), isMember);
   await writer.acknowledgedIn(master.epoch);
-  assert.deepEqual(await stage.agreed(0), master, 'the master changed');
-  stage.tell(
-    `the members are ${listOf(stage.members)}; the longest append took ${writer.longestMs} ms`,
+  assert.deepEqual(await harness.waitForMaster(0), master, 'the master changed');
+  harness.report(
+    `the members are ${listOf(harness.members)}; the longest append took ${writer.longestMs} ms`,
   );
 }

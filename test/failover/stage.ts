@@ -7,31 +7,31 @@
 import assert from 'node:assert/strict';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import type { Cluster } from '../chaos/cluster.ts';
-import { call, operate } from '../chaos/http.ts';
+import { adminCall, call } from '../chaos/http.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { Writer } from './writer.ts';
 
 /** The bound on write downtime after the master is killed, in ms. */
 export const KILL_MS = 2000;
 /** The multiple of a bound that a busy machine is allowed. */
-const PATIENCE = 2;
+const BOUND_FACTOR = 2;
 
 interface Master {
   readonly id: string;
   readonly epoch: number;
 }
 
-export class Stage {
+export class Harness {
   readonly cluster: Cluster;
   readonly writer: Writer;
   /** The current voting members. */
   members: readonly string[];
   master: Master = { id: 'a', epoch: 0 };
   /** Members that are down or unreachable. */
-  readonly #away = new Set<string>();
+  readonly #down = new Set<string>();
   #step = 0;
   /** The longest gap between acknowledged appends under a stable master, in ms. */
-  #ordinaryMs = 0;
+  #baselineMs = 0;
 
   constructor(cluster: Cluster) {
     this.cluster = cluster;
@@ -42,61 +42,70 @@ export class Stage {
   // --- steps -----------------------------------------------------------------------------------
 
   async firstStart(): Promise<void> {
-    this.say('a, b and c start for the first time, with empty disks');
+    this.step('a, b and c start for the first time, with empty disks');
     const beganAt = performance.now();
     await Promise.all(this.members.map((id) => this.cluster.start(id)));
-    this.master = await this.agreed(0);
+    this.master = await this.waitForMaster(0);
     this.writer.start();
     await this.writer.acknowledgedIn(1);
     const tookMs = Math.round(performance.now() - beganAt);
-    this.tell(`they elect ${this.who()}; the first append succeeds ${tookMs} ms after the start`);
-    await this.whole();
+    this.report(
+      `they elect ${this.describeMaster()}; the first append succeeds ${tookMs} ms after the start`,
+    );
+    await this.waitUntilHealthy();
   }
 
   /** Injects a fault into the master and waits for a new master. Returns the old master's id. */
-  async loseMaster(hurt: (id: string) => Promise<unknown>, boundMs: number): Promise<string> {
+  async loseMaster(
+    injectFault: (id: string) => Promise<unknown>,
+    boundMs: number,
+  ): Promise<string> {
     const { id } = this.master;
-    this.writer.measure();
-    this.#away.add(id);
-    await hurt(id);
+    this.writer.resetMeasurement();
+    this.#down.add(id);
+    await injectFault(id);
     await this.nextMaster();
-    this.tellPause(boundMs);
+    this.reportDowntime(boundMs);
     return id;
   }
 
   /** Waits until a master of a later epoch has acknowledged an append. */
   async nextMaster(): Promise<void> {
-    this.master = await this.agreed(this.master.epoch);
+    this.master = await this.waitForMaster(this.master.epoch);
     await this.writer.acknowledgedIn(this.master.epoch);
   }
 
   /** Stops the master, waits for a new one, and restarts the old one. */
   async restartMaster(signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL', boundMs = KILL_MS): Promise<void> {
-    const lost = await this.loseMaster((id) => this.cluster.end(id, signal), boundMs);
-    this.say(`${lost} is restarted`);
-    await this.comeBack(lost, () => this.cluster.start(lost));
+    const lost = await this.loseMaster((id) => this.cluster.stop(id, signal), boundMs);
+    this.step(`${lost} is restarted`);
+    await this.rejoin(lost, () => this.cluster.start(lost));
   }
 
   /** Brings a member back. It must follow the current master without causing an election. */
-  async comeBack(id: string, start: () => Promise<void>): Promise<void> {
+  async rejoin(id: string, start: () => Promise<void>): Promise<void> {
     const { epoch } = this.master;
-    this.writer.measure();
+    this.writer.resetMeasurement();
     await start();
-    this.#away.delete(id);
-    await this.whole();
+    this.#down.delete(id);
+    await this.waitUntilHealthy();
     await this.writer.acknowledgedIn(epoch);
-    assert.deepEqual(await this.agreed(0), this.master, `the master changed when ${id} rejoined`);
+    assert.deepEqual(
+      await this.waitForMaster(0),
+      this.master,
+      `the master changed when ${id} rejoined`,
+    );
     const { longestMs } = this.writer;
-    this.#ordinaryMs = Math.max(this.#ordinaryMs, longestMs);
-    this.tell(
+    this.#baselineMs = Math.max(this.#baselineMs, longestMs);
+    this.report(
       `${id} catches up and follows ${this.master.id}, which remains the master; ` +
         `the longest append took ${longestMs} ms`,
     );
   }
 
   /** Checks that every member has every acknowledged append exactly once and in order. */
-  async compare(): Promise<void> {
-    this.say(
+  async verifyLogs(): Promise<void> {
+    this.step(
       'The client stops, and its acknowledged appends are compared with the logs of all members',
     );
     await this.writer.stop();
@@ -117,7 +126,7 @@ export class Stage {
       assert(seq > last, `${message} is before a message that was acknowledged earlier`);
       last = seq;
     }
-    this.tell(
+    this.report(
       `all ${acknowledged.length} acknowledged messages are on ${listOf(this.members)}, each once and in order`,
     );
   }
@@ -125,12 +134,12 @@ export class Stage {
   // --- cluster state ---------------------------------------------------------------------------
 
   /** Waits until all reachable members report the same master, in an epoch above `epoch`. */
-  agreed(epoch: number): Promise<Master> {
+  waitForMaster(epoch: number): Promise<Master> {
     return waitFor('one master that all others follow', async () => {
-      const views = await Promise.all(this.#present.map((id) => this.health(id)));
-      const [view] = views.filter((one) => one?.role === 'master');
+      const views = await Promise.all(this.#up.map((id) => this.health(id)));
+      const [view] = views.filter((health) => health?.role === 'master');
       const isAgreed = views.every(
-        (one) => one?.master?.id === view?.nodeId && one?.master?.epoch === view?.epoch,
+        (health) => health?.master?.id === view?.nodeId && health?.master?.epoch === view?.epoch,
       );
       const isWritable = ['ok', 'degraded'].includes(view?.status);
       return isAgreed && isWritable && view.epoch > epoch && { id: view.nodeId, epoch: view.epoch };
@@ -140,32 +149,32 @@ export class Stage {
   /**
    * Waits until all members are up, complete and Healthy, so that any one of them may fail next.
    */
-  async whole(): Promise<void> {
+  async waitUntilHealthy(): Promise<void> {
     await waitFor('all members to be complete', async () => {
       const views = await Promise.all(this.members.map((id) => this.health(id)));
-      const master = views.find((one) => one?.role === 'master');
-      return master?.status === 'ok' && views.every((one) => one?.complete === true);
+      const master = views.find((health) => health?.role === 'master');
+      return master?.status === 'ok' && views.every((health) => health?.complete === true);
     });
   }
 
   async health(id: string) {
-    const answer = await call(`${this.cluster.url(id)}/health`, { timeoutMs: 1000 }).catch(
+    const response = await call(`${this.cluster.url(id)}/health`, { timeoutMs: 1000 }).catch(
       () => null,
     );
-    return answer?.body;
+    return response?.body;
   }
 
   /** Sends an operator request to the master. Fails unless the status is one of `statuses`. */
-  async operate(method: string, path: string, statuses: readonly number[], body?: object) {
-    const answer = await operate(
+  async adminRequest(method: string, path: string, statuses: readonly number[], body?: object) {
+    const response = await adminCall(
       this.cluster.url(this.master.id) + path,
       method,
       body,
       DEADLINE_MS,
     );
-    const said = `${answer?.status} ${JSON.stringify(answer?.body)}`;
-    assert(answer && statuses.includes(answer.status), `${method} ${path} returned ${said}`);
-    return answer;
+    const summary = `${response?.status} ${JSON.stringify(response?.body)}`;
+    assert(response && statuses.includes(response.status), `${method} ${path} returned ${summary}`);
+    return response;
   }
 
   async logOf(id: string): Promise<string[]> {
@@ -178,39 +187,41 @@ export class Stage {
   }
 
   /** A member that is not the master. */
-  get follower(): string {
+  get secondary(): string {
     return this.members.find((id) => id !== this.master.id) as string;
   }
 
-  get #present(): string[] {
-    return this.members.filter((id) => !this.#away.has(id));
+  get #up(): string[] {
+    return this.members.filter((id) => !this.#down.has(id));
   }
 
   // --- output ----------------------------------------------------------------------------------
 
-  who(): string {
+  describeMaster(): string {
     return `${this.master.id} (epoch ${this.master.epoch})`;
   }
 
   /** Prints the write downtime, and fails if it was too long. */
-  tellPause(boundMs: number): void {
+  reportDowntime(boundMs: number): void {
     const { longestMs } = this.writer;
     const isLate = longestMs > boundMs;
     const limit = `${isLate ? 'MORE THAN' : 'at most'} ${boundMs} ms`;
-    this.tell(`the new master is ${this.who()}; the client waited ${longestMs} ms (${limit})`);
-    const allowedMs = PATIENCE * boundMs + this.#ordinaryMs;
+    this.report(
+      `the new master is ${this.describeMaster()}; the client waited ${longestMs} ms (${limit})`,
+    );
+    const allowedMs = BOUND_FACTOR * boundMs + this.#baselineMs;
     assert(
       longestMs <= allowedMs,
       `writes were unavailable for ${longestMs} ms; the bound is ${boundMs} ms, or ${allowedMs} ms with the allowance for a busy machine`,
     );
   }
 
-  say(text: string): void {
+  step(text: string): void {
     this.#step += 1;
     console.log(`${String(this.#step).padStart(2)}. ${text}`);
   }
 
-  tell(text: string): void {
+  report(text: string): void {
     console.log(`    ${text}`);
   }
 }

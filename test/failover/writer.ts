@@ -44,7 +44,7 @@ export class Writer {
   }
 
   /** Resets `longestMs`. */
-  measure(): void {
+  resetMeasurement(): void {
     this.#longestMs = 0;
   }
 

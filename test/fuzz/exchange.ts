@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import http from 'node:http';
-import { answersOf, headersOf } from '../support/described.ts';
+import { headersOf, responseValidator } from '../support/described.ts';
 
 export interface Sent {
   readonly method: string;
@@ -26,7 +26,7 @@ export async function exchange(agent: http.Agent, port: number, sent: Sent): Pro
   // By itself it sends no Content-Length for methods that usually have no body.
   const length = body === null ? {} : { 'content-length': Buffer.byteLength(body) };
   const headers = { ...sent.headers, ...length };
-  const hold = answersOf(port);
+  const hold = responseValidator(port);
   const options = { agent, port, host: '127.0.0.1', method, path, headers, timeout: ANSWER_MS };
   const req = http.request(options).end(body ?? undefined);
   req.on('timeout', () => req.destroy(new Error(`no answer to ${method} ${path}`)));

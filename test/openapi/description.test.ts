@@ -11,7 +11,7 @@ import type { NodePort } from '../../src/lib/api/ports.ts';
 import { nodeRoutes } from '../../src/lib/api/routes.ts';
 import { PROBLEMS } from '../../src/lib/http/problems.ts';
 import type { Route } from '../../src/lib/http/server.ts';
-import { readPart } from '../../src/lib/http/static-answer.ts';
+import { readSourceFile } from '../../src/lib/http/static-answer.ts';
 import { MASTER } from '../lib/api/served-routes.ts';
 import { request } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
@@ -51,7 +51,7 @@ function lineOf(method: string, path: string, tokens: string[], types: readonly 
 
 describe('openapi.yaml', () => {
   it('is what nodes serve', () => {
-    const isSame = readPart(DESCRIPTION_FILE) === generated();
+    const isSame = readSourceFile(DESCRIPTION_FILE) === generated();
     assert(isSame, 'openapi.yaml has changed: run `npm run openapi`');
   });
 

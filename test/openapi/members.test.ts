@@ -3,7 +3,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { startElected } from '../processes/elections-support.ts';
-import { type At, append, health, is, post, request, setFaults } from '../support/client.ts';
+import {
+  append,
+  assertStatus,
+  type HasUrl,
+  health,
+  post,
+  request,
+  setFaults,
+} from '../support/client.ts';
 import { startCluster, startSecondary } from '../support/cluster.ts';
 import { newDirectory } from '../support/directory.ts';
 import { type Member, startMembers } from '../support/members.ts';
@@ -13,7 +21,7 @@ import { waitFor } from '../support/wait.ts';
 const CALM = { ELECTION_TIMEOUT_MS: 15_000 };
 
 /** Asks for a change of the members. */
-function change(method: 'PUT' | 'DELETE', { url }: At, id: string, prefer = '') {
+function change(method: 'PUT' | 'DELETE', { url }: HasUrl, id: string, prefer = '') {
   return request(`${url}/members/${id}`, { method, headers: prefer === '' ? {} : { prefer } });
 }
 
@@ -28,32 +36,35 @@ function idsOf({ members, readers }: Record<string, { readonly id: string }[]>):
 describe('a member', () => {
   it('answers clients as described, in each role', async (t) => {
     const [, master, other, last] = await startElected(t, CALM);
-    await is('201 ok', append(master, { message: 'a' }));
+    await assertStatus('201 ok', append(master, { message: 'a' }));
     for (const node of [master, other, last]) {
       assert.equal((await health(node)).master.url, master.url);
       for (const path of ['/messages', '/messages/1']) {
-        await is('200 ok', request(`${node.url}${path}?readConcern=linearizable`));
+        await assertStatus('200 ok', request(`${node.url}${path}?readConcern=linearizable`));
       }
       const ready = await request(`${node.url}/readyz?role=master`);
       assert.equal(ready.status, node === master ? 200 : 503);
-      await is('400 bad-request', request(`${node.url}/readyz?role=secondary`));
+      await assertStatus('400 bad-request', request(`${node.url}/readyz?role=secondary`));
     }
-    assert.equal((await is('201 ok', append(other, { message: 'b' }))).seq, 2);
+    assert.equal((await assertStatus('201 ok', append(other, { message: 'b' }))).seq, 2);
     const passed = { 'replicated-log-passed-on': '1' };
-    const refused = await is('421 not-master', append(other, { message: 'c' }, passed));
+    const refused = await assertStatus('421 not-master', append(other, { message: 'c' }, passed));
     assert.equal(refused.master.url, master.url);
   });
 
   it('answers operators and other members as described', async (t) => {
     const [, master, other] = await startElected(t, CALM);
-    await is('200 ok', request(`${master.url}/read-index?waitMs=5000`));
-    await is('400 bad-range', request(`${master.url}/read-index?waitMs=0`));
-    await is('421 not-master', request(`${other.url}/read-index`));
-    await is('421 not-master', post(`${other.url}/handover`, {}));
-    const nobody = await is('400 bad-request', post(`${master.url}/handover`, { to: 'd' }));
+    await assertStatus('200 ok', request(`${master.url}/read-index?waitMs=5000`));
+    await assertStatus('400 bad-range', request(`${master.url}/read-index?waitMs=0`));
+    await assertStatus('421 not-master', request(`${other.url}/read-index`));
+    await assertStatus('421 not-master', post(`${other.url}/handover`, {}));
+    const nobody = await assertStatus(
+      '400 bad-request',
+      post(`${master.url}/handover`, { to: 'd' }),
+    );
     assert.match(nobody.detail, /a, b, c/);
-    await is('400 bad-request', post(`${other.url}/recovery`, {}));
-    await is('503 not-recovered', post(`${other.url}/recovery`, { acceptLoss: true }));
+    await assertStatus('400 bad-request', post(`${other.url}/recovery`, {}));
+    await assertStatus('503 not-recovered', post(`${other.url}/recovery`, { acceptLoss: true }));
 
     const { nodeId, bootId } = await health(other);
     const { members: digest } = (await request(`${master.url}/heartbeat`)).body;
@@ -61,16 +72,16 @@ describe('a member', () => {
     const asks = { ...member, 'log-poll': 'true', 'log-candidate': 'true' };
     const poll = (list: string) =>
       request(`${master.url}/heartbeat`, { headers: { ...asks, 'log-members': list } });
-    assert.equal((await is('200 ok', poll(digest))).master.id, master.id);
-    await is('409 members-mismatch', poll('another'));
+    assert.equal((await assertStatus('200 ok', poll(digest))).master.id, master.id);
+    await assertStatus('409 members-mismatch', poll('another'));
 
-    const moved = await is('200 ok', post(`${master.url}/handover`, { to: nodeId }));
+    const moved = await assertStatus('200 ok', post(`${master.url}/handover`, { to: nodeId }));
     assert.equal(moved.master, nodeId);
   });
 
   it('says as described that there is no master', async (t) => {
     const members = await startMembers(t);
-    const master = await members.whole();
+    const master = await members.waitUntilHealthy();
     const [left, other] = members.others(master) as [Member, Member];
     // They hang, so that each attempt of a candidate takes a while.
     for (const node of [master, other]) node.pause();
@@ -79,12 +90,18 @@ describe('a member', () => {
       return body.role === 'candidate' && body.reason !== undefined ? body : null;
     });
     assert.deepEqual([seen.status, seen.master], ['recovering', null]);
-    await is('503 no-master', append(left, { message: 'a' }, { prefer: 'wait=0' }));
-    await is('503 not-linearizable', request(`${left.url}/messages?readConcern=linearizable`));
-    const taken = await is('503 not-recovered', post(`${left.url}/recovery`, { acceptLoss: true }));
+    await assertStatus('503 no-master', append(left, { message: 'a' }, { prefer: 'wait=0' }));
+    await assertStatus(
+      '503 not-linearizable',
+      request(`${left.url}/messages?readConcern=linearizable`),
+    );
+    const taken = await assertStatus(
+      '503 not-recovered',
+      post(`${left.url}/recovery`, { acceptLoss: true }),
+    );
     assert.match(taken.detail, /start nodes without data as/);
-    await is('503 no-master', change('PUT', left, 'd'));
-    await is('200 ok', request(`${left.url}/members`));
+    await assertStatus('503 no-master', change('PUT', left, 'd'));
+    await assertStatus('200 ok', request(`${left.url}/members`));
   });
 });
 
@@ -97,29 +114,33 @@ describe('members that come and go', () => {
     const fleeting = await startSecondary(t, { ...CALM, NODE_ID: 'r', JOIN: master.url });
     for (const node of [master, other, last, reader, fleeting]) {
       await waitFor(`${node.url} to know all`, async () => {
-        const known = await is('200 ok', request(`${node.url}/members`));
+        const known = await assertStatus('200 ok', request(`${node.url}/members`));
         return isDeepStrictEqual(idsOf(known), ['abc', 'dr']);
       });
     }
     assert.equal((await health(reader)).role, 'reader');
 
-    await is('421 not-master', change('PUT', other, 'd'));
-    await is('404 no-such-reader', change('PUT', master, 'e'));
-    await is('409 no-disk', change('PUT', master, 'r'));
-    await is('409 is-master', change('DELETE', master, master.id));
-    await is('400 bad-request', change('PUT', master, 'd', 'wait=soon'));
+    await assertStatus('421 not-master', change('PUT', other, 'd'));
+    await assertStatus('404 no-such-reader', change('PUT', master, 'e'));
+    await assertStatus('409 no-disk', change('PUT', master, 'r'));
+    await assertStatus('409 is-master', change('DELETE', master, master.id));
+    await assertStatus('400 bad-request', change('PUT', master, 'd', 'wait=soon'));
     for (const preference of ['wait=0', 'wait=5', '']) {
-      const changed = await is('200 ok', change('PUT', master, 'd', preference));
+      const changed = await assertStatus('200 ok', change('PUT', master, 'd', preference));
       assert.deepEqual(idsOf(changed), ['abcd', 'r']);
     }
-    await is('201 ok', append(master, { message: 'a', w: 4 }));
+    await assertStatus('201 ok', append(master, { message: 'a', w: 4 }));
     for (const id of ['d', 'd', 'nobody']) {
-      assert.deepEqual(idsOf(await is('200 ok', change('DELETE', master, id))), ['abc', 'dr'], id);
+      assert.deepEqual(
+        idsOf(await assertStatus('200 ok', change('DELETE', master, id))),
+        ['abc', 'dr'],
+        id,
+      );
     }
 
     await setFaults(reader, { delayMs: 60_000 });
-    await is('201 ok', append(master, { message: 'b', w: 3 }));
-    const behind = await is('409 reader-behind', change('PUT', master, 'd', 'wait=0'));
+    await assertStatus('201 ok', append(master, { message: 'b', w: 3 }));
+    const behind = await assertStatus('409 reader-behind', change('PUT', master, 'd', 'wait=0'));
     assert.deepEqual([behind.length, behind.needed], [1, 2]);
 
     const left = new AbortController();
@@ -135,7 +156,7 @@ describe('members that come and go', () => {
 
     other.pause();
     await waitFor('it to be missed', async () => (await health(master)).quorum.available === 2);
-    await is('409 too-few-members', change('DELETE', master, last.id));
+    await assertStatus('409 too-few-members', change('DELETE', master, last.id));
   });
 
   it('announce themselves as described', async (t) => {
@@ -144,23 +165,23 @@ describe('members that come and go', () => {
     const reader = await startSecondary(t, { NODE_ID: 'r', JOIN: s1.url });
     await waitFor('it to join', () => reader.events('joined')[0]);
     await waitFor('it to have the log', async () => (await health(reader)).logId);
-    const known = await is('200 ok', request(`${master.url}/members`));
+    const known = await assertStatus('200 ok', request(`${master.url}/members`));
     assert.deepEqual(known.members, [{ id: 'master' }, { id: 's1', url: s1.url }]);
     assert.deepEqual(known.readers, [{ id: 'r', url: reader.url }]);
     for (const node of [master, s1, reader]) {
-      await is('409 fixed-members', change('PUT', node, 'r'));
+      await assertStatus('409 fixed-members', change('PUT', node, 'r'));
     }
 
     const { bootId } = await health(reader);
     const announce = (body: object) => post(`${master.url}/readers`, body);
-    await is('200 ok', announce({ id: 'r', bootId, port: reader.port }));
+    await assertStatus('200 ok', announce({ id: 'r', bootId, port: reader.port }));
     const twin = await startSecondary(t, { NODE_ID: 'r' });
     const own = { id: 'r', bootId: (await health(twin)).bootId, url: twin.url };
-    await is('409 name-taken', announce(own));
-    await is('409 not-reachable', announce({ ...own, id: 'r2' }));
-    await is('400 bad-request', announce({ id: 'r' }));
-    const elsewhere = await is('200 ok', post(`${s1.url}/readers`, own));
+    await assertStatus('409 name-taken', announce(own));
+    await assertStatus('409 not-reachable', announce({ ...own, id: 'r2' }));
+    await assertStatus('400 bad-request', announce({ id: 'r' }));
+    const elsewhere = await assertStatus('200 ok', post(`${s1.url}/readers`, own));
     assert.deepEqual(elsewhere.master.url, master.url);
-    await is('503 no-master', post(`${twin.url}/readers`, own));
+    await assertStatus('503 no-master', post(`${twin.url}/readers`, own));
   });
 });

@@ -5,8 +5,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { exchange } from '../fuzz/exchange.ts';
 import { listen } from '../lib/http/listen.ts';
 import { request } from '../support/client.ts';
-import { realPorts, undescribed } from '../support/described.ts';
-import { describedFetch } from '../support/described-fetch.ts';
+import { realPorts, schemaViolations } from '../support/described.ts';
+import { validatingFetch } from '../support/described-fetch.ts';
 import { EventReader } from '../support/events.ts';
 import { checkResponse } from './responses.ts';
 
@@ -175,7 +175,7 @@ function serveStrange(t: TestContext): Promise<number> {
 describe('every answer of a real node', () => {
   const sent = { method: 'GET', path: '/health', headers: {}, body: null };
   const read = async (port: number, headers = {}) =>
-    (await describedFetch(fetch)(`http://127.0.0.1:${port}/health`, { headers })).text();
+    (await validatingFetch(fetch)(`http://127.0.0.1:${port}/health`, { headers })).text();
   const ways: readonly [string, (port: number) => Promise<unknown>][] = [
     ['request', (port) => request(`http://127.0.0.1:${port}/health`)],
     ['exchange', (port) => exchange(new http.Agent(), port, sent)],
@@ -191,7 +191,7 @@ describe('every answer of a real node', () => {
       t.after(() => realPorts.delete(port));
       await assert.rejects(ask(port), /health/);
       // This process was meant to find one, so it must not fail.
-      assert.equal(undescribed.splice(0).length, 1);
+      assert.equal(schemaViolations.splice(0).length, 1);
     });
   }
 });

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { clientOf } from '../client/support.ts';
-import { append, appended, is, messages, request } from '../support/client.ts';
-import { allShow } from '../support/disk-cluster.ts';
+import { append, assertStatus, messages, mustAppend, request } from '../support/client.ts';
+import { waitForLength } from '../support/disk-cluster.ts';
 import { type Member, startMembers } from '../support/members.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
@@ -24,31 +24,34 @@ describe('a member that is not the master', () => {
     const lost = await append(c, { message: 'd', expectedLength: 2 });
     assert.deepEqual([lost.status, lost.body.length], [412, 3]);
     const stale = { 'if-match': `${headers.get('etag')}` };
-    await is('412 precondition-failed', append(b, { message: 'd' }, stale));
+    await assertStatus('412 precondition-failed', append(b, { message: 'd' }, stale));
     const trim = { method: 'DELETE', headers: stale };
-    await is('412 precondition-failed', request(`${b.url}/messages?before=2`, trim));
-    const held = await request(`${c.url}/messages/3?w=all`);
-    assert.deepEqual([held.status, held.body.message, held.body.acked.length], [200, 'c', 3]);
+    await assertStatus('412 precondition-failed', request(`${b.url}/messages?before=2`, trim));
+    const awaited = await request(`${c.url}/messages/3?w=all`);
+    assert.deepEqual(
+      [awaited.status, awaited.body.message, awaited.body.acked.length],
+      [200, 'c', 3],
+    );
     const trimmed = await request(`${c.url}/messages?before=3`, { method: 'DELETE' });
     assert.deepEqual([trimmed.status, trimmed.body], [200, { start: 3 }]);
   });
 
   it('does not use its stale log after it was paused as master and replaced', async (t) => {
     const [members, old] = await startElected(t);
-    await appended(old, { message: 'a' }, { 'idempotency-key': 'a' });
+    await mustAppend(old, { message: 'a' }, { 'idempotency-key': 'a' });
     old.pause();
     const next = await members.master();
-    await appended(next, { messages: ['b', 'c'] }, { 'idempotency-key': 'b' });
+    await mustAppend(next, { messages: ['b', 'c'] }, { 'idempotency-key': 'b' });
     const { headers } = await request(`${next.url}/messages`);
     const ifMatch = { 'if-match': `${headers.get('etag')}` };
-    const asked = Promise.all([
+    const responses = Promise.all([
       append(old, { message: 'd' }, ifMatch),
       append(old, { message: 'e', expectedLength: 1 }),
       append(old, { messages: ['b', 'c'] }, { 'idempotency-key': 'b' }),
       request(`${old.url}/messages/3?w=2`),
     ]);
-    old.wake();
-    const [appending, expecting, repeating, awaiting] = await asked;
+    old.resume();
+    const [appending, expecting, repeating, awaiting] = await responses;
     assert.deepEqual([appending.status, appending.body.seq], [201, 4]);
     assert.equal(expecting.status, 412);
     assert(expecting.body.length >= 3, `the length is ${expecting.body.length}`);
@@ -75,26 +78,26 @@ describe('a member that is not the master', () => {
     await waitFor('some appends', () => sent > 50);
     await master.kill();
     await Promise.all(writers);
-    await allShow(others, 200);
+    await waitForLength(others, 200);
     const shown = await messages(others[0]);
     assert.equal(new Set(shown).size, 200, 'no message is lost or duplicated');
   });
 
   it('returns 504 maybe-appended with a key to retry when the outcome is unknown', async (t) => {
     const members = await startMembers(t);
-    const master = await members.whole();
+    const master = await members.waitUntilHealthy();
     const [b, c] = members.others(master) as [Member, Member];
     await c.kill();
     const lost = append(b, { message: 'once', w: 'all' });
     await waitFor('the entry to be replicated', async () => (await messages(b)).length === 1);
     await master.kill();
-    const body = await is('504 maybe-appended', lost);
+    const body = await assertStatus('504 maybe-appended', lost);
     const { status: unsent } = await append(b, { message: 'never' }, { prefer: 'wait=0' });
     assert.equal(unsent, 503, 'an append that was not forwarded is not appended');
     await Promise.all([master.start(), c.start()]);
     const key = { 'idempotency-key': body.key };
     const again = await append(c, { message: 'once', w: 'all' }, key);
     assert.deepEqual([again.status, again.body.duplicate], [200, true]);
-    assert.deepEqual(await messages(await members.whole()), ['once']);
+    assert.deepEqual(await messages(await members.waitUntilHealthy()), ['once']);
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, appended, health, is, messages, request } from '../support/client.ts';
+import { append, assertStatus, health, messages, mustAppend, request } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 
 const JSON_TYPE = { 'content-type': 'application/json' };
@@ -8,7 +8,7 @@ const JSON_TYPE = { 'content-type': 'application/json' };
 describe('the client API of a master', () => {
   it('rejects invalid requests with the matching problem type and appends nothing', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1, master: { MAX_MESSAGE_BYTES: 1000 } });
-    await appended(master, { message: 'é'.repeat(500) });
+    await mustAppend(master, { message: 'é'.repeat(500) });
     const post = (body: string, headers = {}) => ({
       method: 'POST',
       headers: { ...JSON_TYPE, ...headers },
@@ -44,8 +44,8 @@ describe('the client API of a master', () => {
       ['/messages', { headers: { 'x-much': 'x'.repeat(20_000) } }, 431, 'headers-too-large'],
     ];
     for (const [path, options, status, problem] of cases) {
-      const { body, ...answer } = await request(master.url + path, options);
-      assert.deepEqual([answer.status, body.type], [status, `/problems/${problem}`], path);
+      const { body, ...response } = await request(master.url + path, options);
+      assert.deepEqual([response.status, body.type], [status, `/problems/${problem}`], path);
     }
     const put = await request(`${master.url}/messages`, { method: 'PUT' });
     assert.equal(put.headers.get('allow'), 'POST, DELETE, GET, HEAD');
@@ -65,20 +65,20 @@ describe('the client API of a master', () => {
     assert.equal(second.status, 200);
     assert.equal(second.body.seq, 1);
     assert.equal(second.body.duplicate, true);
-    await is('422 idempotency-key-reused', append(master, { message: 'b' }, key('k 1')));
+    await assertStatus('422 idempotency-key-reused', append(master, { message: 'b' }, key('k 1')));
     const batch = await append(master, { messages: ['x', 'y'] }, key('batch'));
     assert.deepEqual([batch.headers.get('location'), batch.body.count], ['/messages/2', 2]);
     const repeat = await append(master, { messages: ['x', 'y'] }, key('batch'));
     assert.equal(repeat.body.count, 2);
     assert.equal((await append(master, { messages: ['x'] }, key('batch'))).status, 422);
-    await appended(master, { message: 'a' });
+    await mustAppend(master, { message: 'a' });
     assert.deepEqual(await messages(master), ['a', 'x', 'y', 'a']);
   });
 
   it('returns the Content-Length of the JSON log for HEAD', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1 });
     const texts = Array.from({ length: 30 }, (_, i) => `${i} ${'é"\\\n'.repeat(2500)}`);
-    await appended(master, { messages: texts });
+    await mustAppend(master, { messages: texts });
     for (const { url } of [master, s1]) {
       const all = await request(`${url}/messages`);
       assert.deepEqual(all.body, texts);
@@ -90,7 +90,7 @@ describe('the client API of a master', () => {
 
   it('returns 507 when the log is full, counting empty entries and keys', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1, master: { MAX_LOG_BYTES: 70 } });
-    await is('507 log-full', append(master, { messages: Array(100).fill('') }));
+    await assertStatus('507 log-full', append(master, { messages: Array(100).fill('') }));
     assert.equal((await append(master, { messages: Array(4).fill('') })).status, 201);
     const key = { 'idempotency-key': '1234' };
     assert.equal((await append(master, { message: '' }, key)).status, 201);
@@ -106,9 +106,9 @@ describe('the client API of a master', () => {
     const headers = { authorization: 'bearer sesame' };
     for (const path of ['/messages', '/metrics']) {
       for (const authorization of ['', 'Bearer wrong', 'Basic sesame', 'Bearer sesame2']) {
-        const answer = await request(master.url + path, { headers: { authorization } });
-        assert.equal(answer.status, 401, authorization);
-        assert.equal(answer.headers.get('www-authenticate'), 'Bearer realm="replicated-log"');
+        const response = await request(master.url + path, { headers: { authorization } });
+        assert.equal(response.status, 401, authorization);
+        assert.equal(response.headers.get('www-authenticate'), 'Bearer realm="replicated-log"');
       }
       assert.equal((await request(master.url + path, { headers })).status, 200);
     }

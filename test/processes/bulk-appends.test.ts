@@ -8,10 +8,10 @@ import { FORWARDED } from '../../src/lib/api/forward/master-retry.ts';
 import { clientOf } from '../client/support.ts';
 import {
   append,
-  appended,
+  assertStatus,
   health,
-  is,
   messages,
+  mustAppend,
   post,
   request,
   setFaults,
@@ -34,19 +34,19 @@ async function linesOf({ url }: { readonly url: string }, body: object, headers 
   return lines.toSorted((a, b) => a.at - b.at);
 }
 
-const told = (lines: Awaited<ReturnType<typeof linesOf>>) =>
+const summarize = (lines: Awaited<ReturnType<typeof linesOf>>) =>
   lines.map(({ at, count, status, body }) => [at, count, status, body.type ?? body.seq]);
 
 describe('POST /appends', () => {
   it('returns one receipt for consecutive appends and a separate line for each rejection', async (t) => {
     const { master } = await startCluster(t, { master: { MAX_MESSAGE_BYTES: 10 } });
     const first = await linesOf(master, { messages: ['a', 'b', 'c'], keys: ['1', '2', '3'], w: 3 });
-    assert.deepEqual(told(first), [[0, 3, 201, 1]]);
+    assert.deepEqual(summarize(first), [[0, 3, 201, 1]]);
     assert.deepEqual(first[0]?.body.acked, ['master', 's1', 's2']);
     const mixed = { messages: ['d', 'b', 'x', 'e', 'x'.repeat(11), 'f', 'f'] };
     const keys = ['4', '2', '3', '5', '6', '7', '7'];
-    const answers = await linesOf(master, { ...mixed, keys, w: 1 });
-    assert.deepEqual(told(answers), [
+    const responses = await linesOf(master, { ...mixed, keys, w: 1 });
+    assert.deepEqual(summarize(responses), [
       [0, 1, 201, 4],
       [1, 1, 200, 2],
       [2, 1, 422, '/problems/idempotency-key-reused'],
@@ -60,7 +60,7 @@ describe('POST /appends', () => {
 
   it('streams finished results while other appends wait, after all have their seq', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1 });
-    await appended(master, { message: 'a', w: 2 }, { 'idempotency-key': 'a' });
+    await mustAppend(master, { message: 'a', w: 2 }, { 'idempotency-key': 'a' });
     await setFaults(s1, { errorRate: 1 });
     const body = JSON.stringify({ messages: ['a', 'b'], keys: ['a', 'b'], w: 2 });
     const headers = { 'content-type': 'application/json' };
@@ -78,7 +78,7 @@ describe('POST /appends', () => {
 
   it('never returns 503 for an entry that it appended, even at MAX_WAITING', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1, master: { MAX_WAITING: 1 } });
-    await appended(master, { message: 'a' }, { 'idempotency-key': 'a' });
+    await mustAppend(master, { message: 'a' }, { 'idempotency-key': 'a' });
     await setFaults(s1, { errorRate: 1 });
     const all = (texts: string[]) => linesOf(master, { messages: texts, keys: texts });
     // The duplicate splits the request into two runs, and only one of them may wait.
@@ -103,7 +103,7 @@ describe('POST /appends', () => {
     const { master } = await startCluster(t, { count: 1 });
     for (const status of [201, 200]) {
       const lines = await linesOf(master, { messages: ['a', 'b'], key: 'k' });
-      assert.deepEqual([told(lines), lines[0]?.body.count], [[[0, 1, status, 1]], 2]);
+      assert.deepEqual([summarize(lines), lines[0]?.body.count], [[[0, 1, status, 1]], 2]);
     }
     const alone = await append(master, { messages: ['a', 'b'] }, { 'idempotency-key': 'k' });
     assert.equal(alone.status, 200);
@@ -111,7 +111,7 @@ describe('POST /appends', () => {
 
   it('returns 400 for a malformed request and appends nothing', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
-    const refusals = [
+    const rejections = [
       ['bad-idempotency-key', [{}, { keys: [] }, { keys: [1] }, { keys: ['1'], key: '1' }]],
       [
         'bad-request',
@@ -122,19 +122,23 @@ describe('POST /appends', () => {
       ],
       ['w-exceeds-cluster', [{ keys: ['1'], w: 9 }]],
     ] as const;
-    for (const [problem, bodies] of refusals) {
+    for (const [problem, bodies] of rejections) {
       for (const body of bodies)
-        await is(`400 ${problem}`, post(`${master.url}/appends`, { messages: ['a'], ...body }));
+        await assertStatus(
+          `400 ${problem}`,
+          post(`${master.url}/appends`, { messages: ['a'], ...body }),
+        );
     }
     assert.deepEqual(await messages(master), []);
   });
 });
 
 /** Records the paths of the client's POST requests. Each is sent once `beforeSend` has resolved. */
-function watchCalls(t: TestContext, hold = (_path: string): unknown => null): string[] {
+function watchCalls(t: TestContext, beforeSend = (_path: string): unknown => null): string[] {
   const [paths, { fetch }] = [[] as string[], globalThis];
   t.mock.method(globalThis, 'fetch', async (url: string, init: RequestInit) => {
-    if (init?.method === 'POST') await hold(paths[paths.push(new URL(url).pathname) - 1] as string);
+    if (init?.method === 'POST')
+      await beforeSend(paths[paths.push(new URL(url).pathname) - 1] as string);
     return fetch(url, init);
   });
   return paths;
@@ -177,12 +181,12 @@ describe('concurrent append() calls', () => {
         client.append('\ud800', { w: 1 }),
         client.append('three', { w: 1, signal: AbortSignal.abort(new Error('left')) }),
       ]);
-      const said = outcomes.map((one) => {
-        if (one.status === 'fulfilled') return one.value.status;
-        return one.reason instanceof ProblemError ? one.reason.problem : one.reason.message;
+      const results = outcomes.map((item) => {
+        if (item.status === 'fulfilled') return item.value.status;
+        return item.reason instanceof ProblemError ? item.reason.problem : item.reason.message;
       });
       const expected = ['acknowledged', 'idempotency-key-reused', 'acknowledged', 'pending'];
-      assert.deepEqual(said, [...expected, 'bad-request', 'left']);
+      assert.deepEqual(results, [...expected, 'bad-request', 'left']);
       end.abort(new Error('enough'));
       await assert.rejects(waits, /enough/);
       assert.deepEqual((await messages(master)).toSorted(), [
@@ -199,14 +203,14 @@ describe('pipelined append() calls', () => {
   it('do not overtake an append that was sent in its own request', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const client = clientOf([master]);
-    let isHeld = false;
+    let isDelayed = false;
     watchCalls(t, (path) => {
-      if (path !== '/messages' || isHeld) return null;
-      isHeld = true;
+      if (path !== '/messages' || isDelayed) return null;
+      isDelayed = true;
       return waitFor('the second append', async () => (await messages(master)).includes('b'));
     });
     const first = client.append('a');
-    await waitFor('the first append to be in flight', () => isHeld);
+    await waitFor('the first append to be in flight', () => isDelayed);
     const receipts = await Promise.all([first, client.append('b')]);
     assert.deepEqual(
       [receipts.map(({ seq }) => seq), await messages(master)],
@@ -225,15 +229,15 @@ describe('pipelined append() calls', () => {
     for (const round of range(1, 6)) {
       const singles = range(1, 600).map((i) => `${round} ${i}`);
       const all = [`${round}`.repeat(600_000), ['x', `${round}`], ...singles, ['y', 'z'], 'end'];
-      const appends = all.map((one, index) => {
+      const appends = all.map((item, index) => {
         if (index === 5) assert.rejects(client.append('other', { key: 'used' }), /key-reused/);
         if (index === 6) assert.rejects(client.append('bad', { w: 0 }), /bad-w/);
-        return client.append(one);
+        return client.append(item);
       });
       for (const [index, { seq, count }] of (await Promise.all(appends)).entries()) {
-        const own = [all[index] as string | string[]].flat();
-        assert.deepEqual([seq, count], [expected.length + 1, own.length]);
-        expected.push(...own);
+        const texts = [all[index] as string | string[]].flat();
+        assert.deepEqual([seq, count], [expected.length + 1, texts.length]);
+        expected.push(...texts);
       }
     }
     assert.deepEqual((await client.read({ afterMyWrites: true })).messages, expected);
@@ -265,7 +269,7 @@ describe('pipelined append() calls', () => {
     const onSent = () => assert.fail('no connection was made');
     const appends = ['a', 'b'].map((text) => client.append(text, { onSent }));
     await Promise.all(
-      appends.map((one) => assert.rejects(one, /Error: no response from \S+ fetch/)),
+      appends.map((item) => assert.rejects(item, /Error: no response from \S+ fetch/)),
     );
   });
 
@@ -285,11 +289,11 @@ describe('append() that the master rejects', () => {
   it('does not stop later appends from being coalesced', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const client = clientOf([master]);
-    const refused = await Promise.allSettled(
+    const rejected = await Promise.allSettled(
       ['a', 'b'].map((text) => client.append(text, { w: 9 })),
     );
-    for (const one of refused) {
-      assert.equal(one.status === 'rejected' && one.reason.problem, 'w-exceeds-cluster');
+    for (const item of rejected) {
+      assert.equal(item.status === 'rejected' && item.reason.problem, 'w-exceeds-cluster');
     }
     const calls = watchCalls(t);
     await Promise.all(['c', 'd'].map((text) => client.append(text)));
@@ -300,10 +304,10 @@ describe('append() that the master rejects', () => {
 describe('members that forward appends', () => {
   it('get one 421 for the whole bulk request from a node that is not the master', async (t) => {
     const [, master, other] = await startElected(t);
-    await appended(master, { message: 'a', w: 'all' }, { 'idempotency-key': 'a' });
+    await mustAppend(master, { message: 'a', w: 'all' }, { 'idempotency-key': 'a' });
     // The member knows the first key, but must not handle the appends separately.
     const body = { messages: ['a', 'b'], keys: ['a', 'b'] };
-    await is('421 not-master', post(`${other.url}/appends`, body, { [FORWARDED]: '1' }));
+    await assertStatus('421 not-master', post(`${other.url}/appends`, body, { [FORWARDED]: '1' }));
   });
 
   it('forward an NDJSON line, even without a final newline', async (t) => {
@@ -319,7 +323,7 @@ describe('members that forward appends', () => {
         headers,
         body: JSON.stringify(line),
       });
-      assert.deepEqual(told([JSON.parse(body)]), [[0, index + 1, 201, 2 * index + 1]]);
+      assert.deepEqual(summarize([JSON.parse(body)]), [[0, index + 1, 201, 2 * index + 1]]);
     }
     assert.deepEqual(await messages(master), ['a', 'b', 'c', 'd']);
   });
@@ -336,18 +340,18 @@ describe('members that forward appends', () => {
     const appends = Array.from({ length: 100 }, (_, i) =>
       append(other, { message: `${i}` }, keyed(i)),
     );
-    const answers = await Promise.all([...appends, append(other, { message: 'x' }, keyed(0))]);
-    const statuses = answers.map(({ status }) => status);
+    const responses = await Promise.all([...appends, append(other, { message: 'x' }, keyed(0))]);
+    const statuses = responses.map(({ status }) => status);
     assert.equal(statuses.filter((status) => status === 201).length, 100);
     assert.equal(statuses.filter((status) => status === 422).length, 1);
     const log = await messages(master);
-    for (const { status, body, headers } of answers) {
+    for (const { status, body, headers } of responses) {
       if (status !== 201) continue;
       assert.equal(headers.get('location'), `/messages/${body.seq}`);
       assert.equal(body.duplicate, undefined);
     }
     assert.equal(new Set(log).size, 100);
     const lines = await linesOf(other, { messages: ['a', 'b'], keys: ['a', 'b'] });
-    assert.deepEqual(told(lines), [[0, 2, 201, 101]]);
+    assert.deepEqual(summarize(lines), [[0, 2, 201, 101]]);
   });
 });

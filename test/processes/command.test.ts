@@ -13,9 +13,9 @@ import type { Member } from '../support/members.ts';
 import { freePort } from '../support/port.ts';
 import { programOf } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
-import { startCalmMembers } from './elections-support.ts';
+import { startStableMembers } from './elections-support.ts';
 
-const valuesIn = (output: string) =>
+const jsonLines = (output: string) =>
   output
     .trimEnd()
     .split('\n')
@@ -54,7 +54,7 @@ describe('the command', () => {
       assert.equal(await run(['read']).succeeded(), `${all.join('\n')}\n`);
       await waitFor('the new messages', () => tail.output.split('\n').length === 5);
       assert.deepEqual(
-        valuesIn(tail.output).map(({ seq, message }) => [seq, message]),
+        jsonLines(tail.output).map(({ seq, message }) => [seq, message]),
         all.map((message, index) => [index + 1, message]),
       );
       tail.child.kill('SIGINT');
@@ -64,12 +64,12 @@ describe('the command', () => {
     await suite.test('deduplicates appends with the same --key', async () => {
       const lines = Array.from({ length: 1500 }, (_, index) => `line ${index}`);
       const append = ['append', '--key', 'once', '--w', 'majority', '--json'];
-      const receipts = valuesIn(await run(append, lines.join('\n')).succeeded());
-      const again = valuesIn(await run(append, lines.join('\n')).succeeded());
-      const told = [...receipts, ...again].map(({ seq, count, key, isDuplicate }) => {
+      const receipts = jsonLines(await run(append, lines.join('\n')).succeeded());
+      const again = jsonLines(await run(append, lines.join('\n')).succeeded());
+      const output = [...receipts, ...again].map(({ seq, count, key, isDuplicate }) => {
         return [seq, count, key, isDuplicate];
       });
-      assert.deepEqual(told, [
+      assert.deepEqual(output, [
         [5, 1000, 'once', false],
         [1005, 500, 'once/2', false],
         [5, 1000, 'once', true],
@@ -84,9 +84,9 @@ describe('the command', () => {
 
       const text = `\ufeffhead\r\n${many.join('\r\n')}\r\n`;
       writeFileSync(file, Buffer.concat([Buffer.from(text), Buffer.of(0xfc)]));
-      const refused = await shell('"$0" "$@" append <"$FILE"');
-      assert.deepEqual([refused.code, refused.output], [65, '']);
-      assert.match(refused.errors, /line 1202 is not valid UTF-8\n.*nothing was appended\n$/);
+      const rejected = await shell('"$0" "$@" append <"$FILE"');
+      assert.deepEqual([rejected.code, rejected.output], [65, '']);
+      assert.match(rejected.errors, /line 1202 is not valid UTF-8\n.*nothing was appended\n$/);
       assert.equal((await messages(master)).length, first);
 
       writeFileSync(file, `${text}ü`);
@@ -136,12 +136,12 @@ describe('the command', () => {
         ],
         ['apend x', 64, "unknown command 'apend'; did you mean append?"],
       ];
-      const checks = failures.map(async ([line, wanted, said]) => {
+      const checks = failures.map(async ([line, wanted, message]) => {
         const { code, errors } = await run(line.split(' '), Buffer.of(0xff, 0x0a)).ended;
         // On a busy machine, stderr may also have "still waiting" notices.
-        const first = errors.split('\n').find((one) => !one.includes(': still '));
+        const first = errors.split('\n').find((stderrLine) => !stderrLine.includes(': still '));
         const prefix = line.endsWith('--json') ? '' : 'replicated-log: ';
-        assert.deepEqual([code, first], [wanted, prefix + said], line);
+        assert.deepEqual([code, first], [wanted, prefix + message], line);
       });
       await Promise.all(checks);
     });
@@ -263,7 +263,7 @@ describe('the command', () => {
     );
     assert.equal(tail.output, 'old\nnew\n');
     assert.match(tail.errors, /seq 1 on were replaced: the node now has a different log\n/);
-    const [, { reset }, { seq }] = valuesIn(json.output);
+    const [, { reset }, { seq }] = jsonLines(json.output);
     assert.deepEqual([reset.from, reset.reason, seq], [1, 'other-log', 1]);
   });
 
@@ -274,7 +274,7 @@ describe('the command', () => {
     const read = runCommand(t, [node], ['read', '-n', '2']);
     const tail = runCommand(t, [node], ['tail', '-n', '1']);
     for (const query of ['last=1', 'last=2']) {
-      await waitFor(query, () => node.asked.some((url) => url.includes(query)));
+      await waitFor(query, () => node.requestedPaths.some((url) => url.includes(query)));
     }
     node.feed(1, 2, ['b', 'c']);
     assert.equal(await read.succeeded(), 'b\nc\n');
@@ -289,20 +289,20 @@ describe('the command', () => {
     await request(`${master.url}/messages?before=3`, { method: 'DELETE' });
     const tail = runCommand(t, [master], ['tail', '--json']);
     await waitFor('the existing messages', () => tail.output.endsWith('\n'));
-    assert.equal(valuesIn(tail.output)[0].seq, 3);
+    assert.equal(jsonLines(tail.output)[0].seq, 3);
   });
 
   it('transfers leadership in a cluster with elections', async (t) => {
-    const members = await startCalmMembers(t, { CLUSTER_TOKEN });
-    const old = await members.whole();
+    const members = await startStableMembers(t, { CLUSTER_TOKEN });
+    const old = await members.waitUntilHealthy();
     const [, target] = members.others(old) as [Member, Member];
     const REPLICATED_LOG_NODES = members.urls.join();
     const handover = (token: string, ...args: string[]) =>
       runWith(t, { REPLICATED_LOG_NODES, CLUSTER_TOKEN: token }, 'handover', ...args);
     const { code, errors } = await handover('another-token-than-that').ended;
     assert.deepEqual([code, errors.includes('401')], [1, true]);
-    const told = await handover(CLUSTER_TOKEN, target.id).succeeded();
-    assert.match(told, new RegExp(`^${target.id} is the master, epoch \\d+\n$`));
+    const output = await handover(CLUSTER_TOKEN, target.id).succeeded();
+    assert.match(output, new RegExp(`^${target.id} is the master, epoch \\d+\n$`));
     assert.equal(await members.master(), target);
     const { master } = JSON.parse(await handover(CLUSTER_TOKEN, '--json').succeeded());
     assert.equal((await members.master()).id, master);
@@ -320,10 +320,10 @@ describe('the command', () => {
   it('lists, adds and removes members', async (t) => {
     // Keep the same master, however busy the machine is.
     const shared = { CLUSTER_TOKEN, ELECTION_TIMEOUT_MS: 30_000 };
-    const members = await startCalmMembers(t, shared);
-    const [other] = members.others(await members.whole()) as [Member];
-    const own = { NODE_ID: 'd', DATA_DIR: new DiskCluster(t).directory('d'), ...shared };
-    const reader = await startSecondary(t, { JOIN: other.url, ...own });
+    const members = await startStableMembers(t, shared);
+    const [other] = members.others(await members.waitUntilHealthy()) as [Member];
+    const identity = { NODE_ID: 'd', DATA_DIR: new DiskCluster(t).directory('d'), ...shared };
+    const reader = await startSecondary(t, { JOIN: other.url, ...identity });
     const variables = { REPLICATED_LOG_NODES: members.urls.join(), CLUSTER_TOKEN };
     const run = (...args: string[]) => runWith(t, variables, 'members', ...args);
     const rolesIn = (output: string) =>
@@ -333,18 +333,18 @@ describe('the command', () => {
     await waitFor('the read replica to join', async () => {
       return rolesIn(await run('--json').succeeded()).includes('d reader');
     });
-    const master = await members.whole();
+    const master = await members.waitUntilHealthy();
     const others = members.others(master).map(({ id }) => `${id} member`);
     const three = [...others, `${master.id} master`, 'd reader'].sort();
-    const told = await run('add', 'd').succeeded();
-    assert.match(told, /^NODE +ROLE +STATUS +LENGTH +URL\n/);
-    assert.match(told, new RegExp(`^d +member +Healthy +\\d+ +${reader.url}$`, 'm'));
-    assert.match(told, new RegExp(`^${master.id} +master +ok +\\d+ +${master.url}$`, 'm'));
+    const output = await run('add', 'd').succeeded();
+    assert.match(output, /^NODE +ROLE +STATUS +LENGTH +URL\n/);
+    assert.match(output, new RegExp(`^d +member +Healthy +\\d+ +${reader.url}$`, 'm'));
+    assert.match(output, new RegExp(`^${master.id} +master +ok +\\d+ +${master.url}$`, 'm'));
     assert.deepEqual(rolesIn(await run('remove', 'd', '--json').succeeded()), three);
 
-    const refused = await Promise.all([run('add', 'e').ended, run('remove', master.id).ended]);
-    const why = refused.map(({ code, errors }) => `${code}: ${/\d{3} [a-z-]+/.exec(errors)}`);
-    assert.deepEqual(why, ['1: 404 no-such-reader', '1: 409 is-master']);
+    const rejected = await Promise.all([run('add', 'e').ended, run('remove', master.id).ended]);
+    const problems = rejected.map(({ code, errors }) => `${code}: ${/\d{3} [a-z-]+/.exec(errors)}`);
+    assert.deepEqual(problems, ['1: 404 no-such-reader', '1: 409 is-master']);
   });
 
   it('prints help and version', async (t) => {

@@ -1,7 +1,7 @@
 /** Conditions of a request (RFC 9110, 13): entity tags and `*` are evaluated on every route, and dates are ignored. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, is, put, request } from '../support/client.ts';
+import { append, assertStatus, put, request } from '../support/client.ts';
 import { watch } from '../support/events.ts';
 import { startMaster, startSecondary } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
@@ -59,26 +59,29 @@ describe('a precondition', () => {
     const paths = ['/messages/1', '/messages/1?w=1', '/health', '/readyz', '/members', '/metrics'];
     for (const path of paths) {
       assert.equal((await request(master.url + path, { headers })).status, 200, path);
-      await is(
+      await assertStatus(
         '412 precondition-failed',
         request(master.url + path, { headers: { 'if-match': '"x"' } }),
       );
     }
-    await is('404 not-found', request(`${master.url}/messages/2`, { headers }));
+    await assertStatus('404 not-found', request(`${master.url}/messages/2`, { headers }));
     const tail = await watch(t, `${master.url}/messages?limit=1`, headers).closed();
     assert.deepEqual(tail.messages, ['a']);
-    await is('200 ok', put(`${secondary.url}/faults`, { delayMs: 1 }, headers));
-    await is('200 ok', put(`${secondary.url}/faults`, { delayMs: 0 }, { 'if-none-match': '"x"' }));
+    await assertStatus('200 ok', put(`${secondary.url}/faults`, { delayMs: 1 }, headers));
+    await assertStatus(
+      '200 ok',
+      put(`${secondary.url}/faults`, { delayMs: 0 }, { 'if-none-match': '"x"' }),
+    );
   });
 
   it('with * tests whether a node is a member', async (t) => {
     const [, master, other] = await startElected(t);
     const change = (method: string, id: string, name: string) =>
       request(`${master.url}/members/${id}`, { method, headers: { [name]: '*' } });
-    await is('412 precondition-failed', change('PUT', other.id, 'if-none-match'));
-    await is('200 ok', change('DELETE', other.id, 'if-match'));
-    await is('412 precondition-failed', change('DELETE', other.id, 'if-match'));
-    await is('412 precondition-failed', change('PUT', other.id, 'if-match'));
+    await assertStatus('412 precondition-failed', change('PUT', other.id, 'if-none-match'));
+    await assertStatus('200 ok', change('DELETE', other.id, 'if-match'));
+    await assertStatus('412 precondition-failed', change('DELETE', other.id, 'if-match'));
+    await assertStatus('412 precondition-failed', change('PUT', other.id, 'if-match'));
     await waitFor('the node to be added again', async () => {
       const { status } = await change('PUT', other.id, 'if-none-match');
       assert.notEqual(status, 412);
@@ -90,11 +93,17 @@ describe('a precondition', () => {
     const master = await startMaster(t, []);
     const secondary = await startSecondary(t, { FAULT_INJECTION: 'true' });
     const headers = { 'if-unmodified-since': PAST };
-    await is('201 ok', append(master, { messages: ['a', 'b'] }, headers));
-    await is('200 ok', request(`${master.url}/messages?before=2`, { method: 'DELETE', headers }));
-    await is('200 ok', request(`${master.url}/messages/2`, { headers }));
-    await is('200 ok', put(`${secondary.url}/faults`, { delayMs: 1 }, headers));
-    await is('409 fixed-members', request(`${master.url}/members/x`, { method: 'PUT', headers }));
+    await assertStatus('201 ok', append(master, { messages: ['a', 'b'] }, headers));
+    await assertStatus(
+      '200 ok',
+      request(`${master.url}/messages?before=2`, { method: 'DELETE', headers }),
+    );
+    await assertStatus('200 ok', request(`${master.url}/messages/2`, { headers }));
+    await assertStatus('200 ok', put(`${secondary.url}/faults`, { delayMs: 1 }, headers));
+    await assertStatus(
+      '409 fixed-members',
+      request(`${master.url}/members/x`, { method: 'PUT', headers }),
+    );
   });
 
   it('that is not met returns 412 on every write route', async (t) => {
@@ -102,14 +111,14 @@ describe('a precondition', () => {
     const secondary = await startSecondary(t, { FAULT_INJECTION: 'true' });
     const conditions = [{ 'if-match': '"x"' }, { 'if-none-match': '*' }];
     for (const headers of conditions) {
-      const answers = [
+      const responses = [
         append({ url }, { message: 'a' }, headers),
         request(`${url}/messages?before=1`, { method: 'DELETE', headers }),
         request(`${url}/members/x`, { method: 'PUT', headers }),
         request(`${url}/members/x`, { method: 'DELETE', headers }),
         put(`${secondary.url}/faults`, { delayMs: 1 }, headers),
       ];
-      for (const { status, body } of await Promise.all(answers)) {
+      for (const { status, body } of await Promise.all(responses)) {
         assert.deepEqual([status, body.type], [412, UNMET], JSON.stringify(headers));
       }
     }

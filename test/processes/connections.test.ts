@@ -56,8 +56,8 @@ describe('misbehaving connections', () => {
     const connection = openRaw(t, master).send(rawAppend({ message: 'a', w: 3 }));
     await waitFor('the append to wait', async () => (await health(master)).waiting === 1);
     const timer = await waitFor('TCP to acknowledge all sent data', () => {
-      const told = timerOf(master.port, connection.localPort);
-      return told?.kind === 1 ? null : told;
+      const current = timerOf(master.port, connection.localPort);
+      return current?.kind === 1 ? null : current;
     });
     assert.equal(timer.kind, 2, 'the keep-alive timer is running');
     // Ten probes, one second apart.

@@ -1,7 +1,7 @@
 /** The deduplication exercise from the docs, on real nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { appended, messages, request, setFaults } from '../support/client.ts';
+import { messages, mustAppend, request, setFaults } from '../support/client.ts';
 import { type RunningNode, startCluster } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
 
@@ -17,10 +17,10 @@ describe('a secondary with errorAfterApplyRate=1', () => {
     });
     const [healthy, faulty] = secondaries as [RunningNode, RunningNode];
     // On an open stream the first fault ends the response; the later ones are HTTP 500.
-    await appended(master, { message: 'm1', w: 3 });
+    await mustAppend(master, { message: 'm1', w: 3 });
     await setFaults(faulty, { errorAfterApplyRate: 1 });
     for (const seq of [2, 3, 4]) {
-      await appended(master, { message: `m${seq}`, w: 3 });
+      await mustAppend(master, { message: `m${seq}`, w: 3 });
       await waitFor(`the duplicate of seq ${seq}`, () =>
         faulty.events('frame-repeated').some((line) => line.seq === seq),
       );

@@ -21,7 +21,7 @@ async function startDemo(t: TestContext, variables = {}, ...args: string[]) {
   return { demo, port, master: { url: `http://127.0.0.1:${port}` } };
 }
 
-const isAway = (url: string) =>
+const isDown = (url: string) =>
   health({ url }).then(
     () => false,
     () => true,
@@ -58,13 +58,14 @@ describe('the demo', () => {
     await waitFor('the cluster to be healthy again', async () => {
       const { status, secondaries } = await health(master);
       return (
-        status === 'ok' && secondaries.every((one: { failures: number }) => one.failures === 0)
+        status === 'ok' &&
+        secondaries.every((secondary: { failures: number }) => secondary.failures === 0)
       );
     });
 
     demo.child.kill('SIGINT');
     await demo.succeeded();
-    assert(await isAway(master.url));
+    assert(await isDown(master.url));
   });
 
   it('stops its nodes when it is killed', async (t) => {
@@ -72,6 +73,6 @@ describe('the demo', () => {
     const { page, nodes } = JSON.parse(demo.output);
     assert.deepEqual([page, nodes.length], [master.url, 3]);
     demo.child.kill('SIGKILL');
-    for (const url of nodes) await waitFor(`${url} to exit`, () => isAway(url));
+    for (const url of nodes) await waitFor(`${url} to exit`, () => isDown(url));
   });
 });

@@ -26,9 +26,9 @@ it('a master that is killed at a random time keeps every acknowledged append', a
         const text = `${round}-${name}-${i} ${'x'.repeat((i * 37) % 300)}`;
         sent += 1;
         const post = { method: 'POST', body: { message: text, w: 1 }, timeoutMs: DEADLINE_MS };
-        const answer = await call(`${master.url}/messages`, post).catch(() => null);
-        if (answer?.status !== 201) return;
-        acked.set(text, answer.body.seq);
+        const response = await call(`${master.url}/messages`, post).catch(() => null);
+        if (response?.status !== 201) return;
+        acked.set(text, response.body.seq);
       }
     };
     const clients = Array.from({ length: CONNECTIONS }, (_, name) => client(name));

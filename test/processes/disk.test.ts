@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
-import { append, appended, health, messages, replicate, request } from '../support/client.ts';
-import { allShow, DiskCluster, kill, SMALL_DISK } from '../support/disk-cluster.ts';
+import { append, health, messages, mustAppend, replicate, request } from '../support/client.ts';
+import { DiskCluster, kill, SMALL_DISK, waitForLength } from '../support/disk-cluster.ts';
 import { waitFor } from '../support/wait.ts';
 
 const keyed = { 'idempotency-key': '"one"' };
@@ -63,7 +63,7 @@ describe('nodes with DATA_DIR', () => {
   it('save truncated entries in a side file and log the truncation', async (t) => {
     const cluster = new DiskCluster(t);
     const alone = await cluster.master();
-    await appended(alone, { messages: ['a', 'x'] });
+    await mustAppend(alone, { messages: ['a', 'x'] });
     const { logId, epoch } = await health(alone);
     await alone.stop();
     const s1 = await cluster.secondary('s1');
@@ -75,7 +75,7 @@ describe('nodes with DATA_DIR', () => {
     const master = await cluster.master();
     assert.deepEqual(await messages(master), ['a', 'b']);
     assert.equal(master.events('recovered')[0]?.adoptedFrom, 's2');
-    await appended(master, { message: 'c', w: 3 });
+    await mustAppend(master, { message: 'c', w: 3 });
     assert.deepEqual(await messages(s1), ['a', 'b', 'c']);
     for (const [node, id, lost] of [
       [master, 'master', ['x']],
@@ -84,8 +84,8 @@ describe('nodes with DATA_DIR', () => {
     ] as const) {
       assert.equal((await health(node)).discarded, lost.length);
       const [line] = node.events('log-cut');
-      const cut = lost.length === 0 ? undefined : { from: 2, to: 1 + lost.length };
-      assert.deepEqual(line && { from: line.from, to: line.to }, cut);
+      const truncated = lost.length === 0 ? undefined : { from: 2, to: 1 + lost.length };
+      assert.deepEqual(line && { from: line.from, to: line.to }, truncated);
       const side = cluster.files(id).filter((name) => !cluster.logFiles(id).includes(name));
       assert.deepEqual(side, lost.length === 0 ? [] : ['discarded-1.ndjson']);
       for (const name of side) {
@@ -107,7 +107,7 @@ describe('a data directory at startup', () => {
   it('has its torn tail dropped, with a warning', async (t) => {
     const cluster = new DiskCluster(t);
     const old = await cluster.master();
-    await appended(old, { messages: ['a', 'b'] });
+    await mustAppend(old, { messages: ['a', 'b'] });
     await kill(old);
     fs.appendFileSync(cluster.file('master'), '{"seq":3,"epoch":1,"mess');
     const master = await cluster.master();
@@ -125,7 +125,7 @@ describe('a data directory at startup', () => {
     const cluster = new DiskCluster(t);
     const s1 = await cluster.secondary('s1');
     const master = await cluster.master();
-    await appended(master, { messages: ['a', 'b', 'c'], w: 2 });
+    await mustAppend(master, { messages: ['a', 'b', 'c'], w: 2 });
     await kill(s1);
     const path = cluster.file('s1');
     const damaged = fs.readFileSync(path, 'utf8').replace('"message":"b"', '"message":"B"');
@@ -146,7 +146,7 @@ describe('a data directory at startup', () => {
 
     fs.renameSync(path, `${path}.damaged`);
     const refilled = await cluster.secondary('s1');
-    await allShow([refilled], 3);
+    await waitForLength([refilled], 3);
     assert.deepEqual(await messages(refilled), ['a', 'b', 'c']);
     assert.equal((await append(master, { message: 'd', w: 2 })).status, 201);
   });
@@ -154,7 +154,7 @@ describe('a data directory at startup', () => {
   it('that another process uses causes exit code 75 and does not disturb that process', async (t) => {
     const cluster = new DiskCluster(t);
     const master = await cluster.master();
-    await appended(master, { message: 'a' });
+    await mustAppend(master, { message: 'a' });
     const second = cluster.spawnMaster();
     assert.equal(await second.exited(), 75);
     assert.match(second.stderr, /^storage: .*master: is in use by another process\n$/);
@@ -172,9 +172,9 @@ describe('a data directory that is removed under a running node', () => {
     assert.equal((await append(master, { message: 'a', w: 2 })).status, 201);
     fs.rmSync(cluster.directory('s1'), { recursive: true });
     const waiting = append(master, { message: 'b', w: 2 });
-    const told = await waitFor('s1 to log disk-failed', () => s1.events('disk-failed')[0]);
+    const reported = await waitFor('s1 to log disk-failed', () => s1.events('disk-failed')[0]);
     assert.equal(await s1.exited(), 74);
-    assert.match(told.reason as string, /s1\/log-\S+: was removed or moved away \(ENOENT\)/);
+    assert.match(reported.reason as string, /s1\/log-\S+: was removed or moved away \(ENOENT\)/);
     // It acknowledges again once the master has replicated the log to it.
     const refilled = await cluster.secondary('s1');
     assert.deepEqual((await waiting).body.acked, ['master', 's1']);
@@ -197,13 +197,13 @@ describe('a full disk', { skip: process.platform === 'win32' }, () => {
   it('on the master returns 507, loses nothing, and accepts appends once there is space', async (t) => {
     const cluster = new DiskCluster(t);
     const small = await cluster.master({}, SMALL_DISK);
-    let [acked, refused] = [0, await append(small, { message: 'first' }, keyed)];
-    while (refused.status === 201 && acked < 100) {
+    let [acked, rejected] = [0, await append(small, { message: 'first' }, keyed)];
+    while (rejected.status === 201 && acked < 100) {
       acked += 1;
       const headers = { 'idempotency-key': `"large-${acked}"` };
-      refused = await append(small, { message: large }, headers);
+      rejected = await append(small, { message: large }, headers);
     }
-    assert.deepEqual([refused.status, refused.body.type], [507, '/problems/log-full']);
+    assert.deepEqual([rejected.status, rejected.body.type], [507, '/problems/log-full']);
     assert(acked > 5, `only ${acked} appends were accepted`);
     for (const body of [{ message: large }, { messages: [large, 'y'], w: 1 }]) {
       assert.equal((await append(small, body)).status, 507);
@@ -238,11 +238,11 @@ describe('a full disk', { skip: process.platform === 'win32' }, () => {
     for (let i = 0; i < count; i += 1) {
       assert.equal((await append(master, { message: large, w: 2 })).status, 201);
     }
-    const told = await waitFor('s1 to reject frames', async () => {
+    const reported = await waitFor('s1 to reject frames', async () => {
       const [first] = (await health(master)).secondaries;
       return /log-full/.test(first.lastError) && first.status === 'Healthy' && first;
     });
-    assert(told.length < count, `${told.length}`);
+    assert(reported.length < count, `${reported.length}`);
     const shown = await messages(small);
     assert(shown.length > 0 && shown.length < count, 'reads still work');
     const { status, body } = await append(master, { message: 'y', w: 3 }, { prefer: 'wait=0' });

@@ -3,24 +3,24 @@ import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import {
-  allHave,
   append,
-  appended,
+  assertStatus,
   health,
-  is,
   messages,
+  mustAppend,
   post,
   request,
   setFaults,
+  waitForMessages,
 } from '../support/client.ts';
 import { NodeProcess } from '../support/cluster.ts';
-import { allShow, DiskCluster, kill } from '../support/disk-cluster.ts';
+import { DiskCluster, kill, waitForLength } from '../support/disk-cluster.ts';
 import { ELECTION, type Member } from '../support/members.ts';
-import { missing, OldRelease } from '../support/old-release.ts';
+import { missingHistory, OldRelease } from '../support/old-release.ts';
 import { freePort } from '../support/port.ts';
 import { urlAt } from '../support/transport.ts';
 import { waitFor } from '../support/wait.ts';
-import { startCalmMembers, startElected } from './elections-support.ts';
+import { startElected, startStableMembers } from './elections-support.ts';
 
 const TOKEN = 'the-token-of-members';
 
@@ -37,29 +37,29 @@ describe('a member whose disk was wiped', () => {
     wiped.wipe();
     other.pause();
     await wiped.start();
-    await allShow([wiped], 2);
+    await waitForLength([wiped], 2);
     assert.deepEqual(await messages(wiped), ['one', 'two'], 'it serves reads');
     assert.equal((await health(wiped)).complete, false);
 
     const now = await append(master, { message: 'three', w: 2 }, { prefer: 'wait=1' });
     assert.deepEqual([now.status, now.body.acked], [202, [master.id]]);
-    await allShow([wiped], 3);
+    await waitForLength([wiped], 3);
     assert(
       now.body.pending.includes(wiped.id),
       'it has the entry but does not count, since it may have forgotten a vote',
     );
     const waiting = append(master, { message: 'four', w: 3 });
-    other.wake();
+    other.resume();
     assert.equal((await waiting).status, 201, 'all three members count');
-    await members.whole();
+    await members.waitUntilHealthy();
     const lists = master.process.events('members').map((event) => `${event.members}`);
-    const seatOf = (list = '') => list.split(', ').find((one) => one.startsWith(`${wiped.id}=`));
+    const slotOf = (list = '') => list.split(', ').find((slot) => slot.startsWith(`${wiped.id}=`));
     assert.match(
-      seatOf(lists.at(-2)) ?? '',
+      slotOf(lists.at(-2)) ?? '',
       /vacant/,
       'the slot is vacated first, or two majorities might share no disk',
     );
-    assert.notEqual(seatOf(lists.at(-1)), seatOf(lists.at(-3)));
+    assert.notEqual(slotOf(lists.at(-1)), slotOf(lists.at(-3)));
 
     other.pause();
     const last = await append(master, { message: 'five', w: 2 });
@@ -70,7 +70,7 @@ describe('a member whose disk was wiped', () => {
 describe('a member that was removed', () => {
   it('rejoins as a read replica, even with a wiped disk and its name still in MEMBERS', async (t) => {
     const [members, master, , removed] = await startElected(t);
-    await appended(master, { message: 'one', w: 3 });
+    await mustAppend(master, { message: 'one', w: 3 });
     await removed.kill();
     removed.wipe();
     const change = await request(`${master.url}/members/${removed.id}`, { method: 'DELETE' });
@@ -81,24 +81,28 @@ describe('a member that was removed', () => {
       return (await members.master()) !== master;
     });
     await removed.start();
-    await allShow([removed], 1);
+    await waitForLength([removed], 1);
     assert.equal((await health(removed)).role, 'reader');
   });
 });
 
 describe('POST /recovery', () => {
   it('recovers a log that no member knows to be complete', {
-    skip: missing,
+    skip: missingHistory,
   }, async (t) => {
     const cluster = new DiskCluster(t);
     const release = await OldRelease.of(t, 'ffd9321');
-    const secondary = release.exempt(await cluster.secondary('s1', release.under('secondary')));
+    const secondary = release.skipValidation(
+      await cluster.secondary('s1', release.wrapperFor('secondary')),
+    );
     const environment = { DATA_DIR: cluster.directory('master') };
-    const before = release.exempt(await cluster.master(environment, release.under('master')));
+    const before = release.skipValidation(
+      await cluster.master(environment, release.wrapperFor('master')),
+    );
     assert.equal((await append(before, { messages: ['one', 'two'], w: 2 })).status, 201);
     await kill(before, secondary);
 
-    const members = await startCalmMembers(t, { CLUSTER_TOKEN: TOKEN });
+    const members = await startStableMembers(t, { CLUSTER_TOKEN: TOKEN });
     await Promise.all(members.list.map((member) => member.kill()));
     for (const member of members.list) member.wipe();
     for (const [index, id] of ['master', 's1'].entries()) {
@@ -106,20 +110,20 @@ describe('POST /recovery', () => {
       renameSync(cluster.directory(id), directory);
     }
     await Promise.all(members.list.map((member) => member.start()));
-    const [asked] = members.list as [Member];
+    const [first] = members.list as [Member];
     await waitFor('/health to report the reason', async () => {
-      return (await health(asked)).reason?.includes('may lack acknowledged messages');
+      return (await health(first)).reason?.includes('may lack acknowledged messages');
     });
-    assert.equal((await recover(asked, { acceptLoss: true })).status, 200);
-    const master = await members.whole();
+    assert.equal((await recover(first, { acceptLoss: true })).status, 200);
+    const master = await members.waitUntilHealthy();
     assert.equal((await append(master, { message: 'three', w: 2 })).body.seq, 3);
-    await allHave(members.list, ['one', 'two', 'three']);
+    await waitForMessages(members.list, ['one', 'two', 'three']);
   });
 
   it('elects a master from the responding members when two of three disks are lost', async (t) => {
     const [members, master] = await startElected(t, { CLUSTER_TOKEN: TOKEN });
-    await appended(master, { message: 'one', w: 3 });
-    await is('503 not-recovered', recover(master, { acceptLoss: true }));
+    await mustAppend(master, { message: 'one', w: 3 });
+    await assertStatus('503 not-recovered', recover(master, { acceptLoss: true }));
 
     const [kept, ...lost] = members.list as [Member, Member, Member];
     await Promise.all(members.list.map((member) => member.kill()));
@@ -138,7 +142,11 @@ describe('POST /recovery', () => {
     assert.deepEqual([status, body.master], [200, kept.id]);
     const [line] = kept.process.events('loss-accepted');
     assert.equal(line?.level, 'error');
-    assert.equal(await members.whole(), kept, 'the other members catch up and are readmitted');
+    assert.equal(
+      await members.waitUntilHealthy(),
+      kept,
+      'the other members catch up and are readmitted',
+    );
     assert.deepEqual(kept.process.events('stepped-down'), []);
     await Promise.all(lost.map((member) => setFaults(member, { delayMs: 0 })));
     const after = await append(kept, { message: 'two', w: 3 });
@@ -156,9 +164,9 @@ describe('MEMBERS', () => {
     members.map(({ id, url }) => `${id}=${url}`).join(',');
 
   it('only supplies addresses when it differs from the stored member list', async (t) => {
-    const members = await startCalmMembers(t);
+    const members = await startStableMembers(t);
     const [a, b] = members.list as [Member, Member, Member];
-    await appended(await members.whole(), { message: 'one', w: 3 });
+    await mustAppend(await members.waitUntilHealthy(), { message: 'one', w: 3 });
     const longer = `${listOf(members.list)},d=${urlAt(await freePort())}`;
     for (const [list, isWiped] of [
       [longer, false],
@@ -168,13 +176,13 @@ describe('MEMBERS', () => {
       await a.kill();
       if (isWiped) a.wipe();
       await a.start({ MEMBERS: list });
-      await members.whole();
+      await members.waitUntilHealthy();
       const ids = (await health(a)).members.map(({ id }: Member) => id);
       assert.deepEqual(ids, ['a', 'b', 'c'], list);
     }
     await a.kill();
-    const own = { NODE_ID: a.id, PORT: a.port, DATA_DIR: a.directory };
-    const node = new NodeProcess('master', { ...ELECTION, ...own, MEMBERS: '' });
+    const identity = { NODE_ID: a.id, PORT: a.port, DATA_DIR: a.directory };
+    const node = new NodeProcess('master', { ...ELECTION, ...identity, MEMBERS: '' });
     assert.equal(await node.exited(), 78);
     assert.match(node.stderr, /^configuration: MEMBERS is not set, but the log /);
   });

@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { READ_WAIT_MS } from '../../src/lib/http/limits.ts';
-import { append, appended, is, request } from '../support/client.ts';
+import { append, assertStatus, mustAppend, request } from '../support/client.ts';
 import type { Member } from '../support/members.ts';
-import { startCalmMembers, startElected } from './elections-support.ts';
+import { startElected, startStableMembers } from './elections-support.ts';
 
 function read({ url }: Member, headers: Record<string, string> = {}) {
   return request(`${url}/messages?readConcern=linearizable`, { headers });
@@ -15,8 +15,8 @@ function read({ url }: Member, headers: Record<string, string> = {}) {
 
 describe('a linearizable read', () => {
   it('returns every earlier acknowledged append, on every member', async (t) => {
-    const members = await startCalmMembers(t);
-    let master = await members.whole();
+    const members = await startStableMembers(t);
+    let master = await members.waitUntilHealthy();
     const written: string[] = [];
     for (let round = 0; round < 3; round += 1) {
       for (let at = 0; at < 10; at += 1) {
@@ -37,21 +37,21 @@ describe('a linearizable read', () => {
   it('returns 503 in time while the master hangs, and succeeds under the next master', async (t) => {
     // Long enough to send the reads while the other members still follow the paused master.
     const [members, master] = await startElected(t, { ELECTION_TIMEOUT_MS: 6000 });
-    await appended(master, { message: 'one', w: 3 });
+    await mustAppend(master, { message: 'one', w: 3 });
     master.pause();
     const beganAt = performance.now();
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       members.others(master).map((member) => read(member, { prefer: 'wait=1' })),
     );
     const tookMs = performance.now() - beganAt;
-    for (const answer of answers) await is('503 not-linearizable', answer);
+    for (const response of responses) await assertStatus('503 not-linearizable', response);
     assert(tookMs > 900 && tookMs < READ_WAIT_MS, `it took ${tookMs} ms`);
     const next = await members.master();
     for (const member of members.others(master)) {
       assert.deepEqual((await read(member)).body, ['one'], member.id);
     }
-    await appended(next, { message: 'two' });
-    master.wake();
+    await mustAppend(next, { message: 'two' });
+    master.resume();
     // The old master must not serve stale state as current, not even right after it resumes.
     const woken = await read(master, { prefer: 'wait=5' });
     if (woken.status === 200) assert.deepEqual(woken.body, ['one', 'two']);
@@ -60,16 +60,16 @@ describe('a linearizable read', () => {
 
   it('returns 503 at a master that cannot reach a majority', async (t) => {
     const [members, master] = await startElected(t, { ELECTION_TIMEOUT_MS: 6000 });
-    await appended(master, { message: 'one', w: 3 });
+    await mustAppend(master, { message: 'one', w: 3 });
     for (const other of members.others(master)) other.pause();
-    await is('503 not-linearizable', read(master, { prefer: 'wait=1' }));
+    await assertStatus('503 not-linearizable', read(master, { prefer: 'wait=1' }));
     assert.deepEqual(
       (await request(`${master.url}/messages`)).body,
       ['one'],
       'a local read still works',
     );
-    for (const other of members.others(master)) other.wake();
-    await members.whole();
+    for (const other of members.others(master)) other.resume();
+    await members.waitUntilHealthy();
     assert.deepEqual((await read(master)).body, ['one']);
   });
 });

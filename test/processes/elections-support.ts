@@ -4,19 +4,19 @@ import type { Environment } from '../support/cluster.ts';
 import { type Member, type Members, startMembers } from '../support/members.ts';
 
 /** A busy machine may stall a process for this long without causing an election. */
-const CALM = { ELECTION_TIMEOUT_MS: 3000 };
+const STABLE = { ELECTION_TIMEOUT_MS: 3000 };
 
 /**
  * Starts three members. They are killed after the test, because a master that gets SIGTERM after
  * the others would look for a successor for the whole election timeout.
  */
-export async function startCalmMembers(
+export async function startStableMembers(
   t: TestContext,
   environment: Environment = {},
 ): Promise<Members> {
   let members: Members | null = null;
   t.after(() => Promise.all((members?.list ?? []).map((member) => member.kill())));
-  members = await startMembers(t, 3, { ...CALM, ...environment });
+  members = await startMembers(t, 3, { ...STABLE, ...environment });
   return members;
 }
 
@@ -25,7 +25,7 @@ export async function startElected(
   t: TestContext,
   environment: Environment = {},
 ): Promise<[Members, Member, Member, Member]> {
-  const members = await startCalmMembers(t, environment);
-  const master = await members.whole();
+  const members = await startStableMembers(t, environment);
+  const master = await members.waitUntilHealthy();
   return [members, master, ...(members.others(master) as [Member, Member])];
 }

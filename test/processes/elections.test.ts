@@ -1,38 +1,46 @@
 /** Elections: the first start, a killed master, and the other members' responses to clients. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { allHave, append, appended, health, is, messages, request } from '../support/client.ts';
-import { allShow } from '../support/disk-cluster.ts';
+import {
+  append,
+  assertStatus,
+  health,
+  messages,
+  mustAppend,
+  request,
+  waitForMessages,
+} from '../support/client.ts';
+import { waitForLength } from '../support/disk-cluster.ts';
 import type { Member } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
-import { startCalmMembers, startElected } from './elections-support.ts';
+import { startElected, startStableMembers } from './elections-support.ts';
 
 /** Do not wait for a master. */
-const AT_ONCE = { prefer: 'wait=0' };
+const NO_WAIT = { prefer: 'wait=0' };
 
 describe('the first start of members', () => {
   it('creates a log only once all members have responded', async (t) => {
-    const members = await startCalmMembers(t);
+    const members = await startStableMembers(t);
     const { list } = members;
     await Promise.all(list.map((member) => member.kill()));
     for (const member of list) member.wipe();
     const [a, b, c] = list as [Member, Member, Member];
     await Promise.all([a.start(), b.start()]);
-    const isSaid = async () => {
-      const refused = await append(a, { message: 'too early' }, AT_ONCE);
-      await is('503 no-master', refused);
-      assert.equal(refused.headers.get('retry-after'), '1');
+    const isReported = async () => {
+      const rejected = await append(a, { message: 'too early' }, NO_WAIT);
+      await assertStatus('503 no-master', rejected);
+      assert.equal(rejected.headers.get('retry-after'), '1');
       return /all members must respond before the log is created; c has not/.test(
-        refused.body.detail,
+        rejected.body.detail,
       );
     };
-    await waitFor('a to report which member it is waiting for', isSaid);
+    await waitFor('a to report which member it is waiting for', isReported);
     const before = await health(a);
     assert.deepEqual([before.logId, before.master, before.length], [null, null, 0]);
     assert.equal((await request(`${b.url}/readyz`)).status, 503);
 
     await c.start();
-    const master = await members.whole();
+    const master = await members.waitUntilHealthy();
     assert.equal(master, a, 'only the first member may create the log');
     for (const member of list) {
       const { role, nodeId, master: known, members: all, epoch, length } = await health(member);
@@ -68,22 +76,22 @@ describe('a master that is killed', () => {
     assert.equal(all.length, 3, 'a dead member stays in the member list');
 
     await old.start();
-    assert.equal(await members.whole(), next, 'a rejoining member causes no election');
+    assert.equal(await members.waitUntilHealthy(), next, 'a rejoining member causes no election');
     const { role, epoch } = await health(old);
     assert.deepEqual([role, epoch], ['secondary', second.body.epoch]);
-    await allHave(members.list, ['one', 'two']);
+    await waitForMessages(members.list, ['one', 'two']);
   });
 
   it('leaves a lone member that returns 503 no-master for appends and still serves reads', async (t) => {
     const [members, old, other, alone] = await startElected(t);
-    await appended(old, { message: 'one' });
-    await allShow([alone], 1);
+    await mustAppend(old, { message: 'one' });
+    await waitForLength([alone], 1);
     await Promise.all([old.kill(), other.kill()]);
-    const refused = await waitFor('503 no-master', async () => {
-      const answer = await append(alone, { message: 'x' }, AT_ONCE);
-      return answer.status === 503 && answer.body.type === '/problems/no-master' && answer;
+    const rejected = await waitFor('503 no-master', async () => {
+      const response = await append(alone, { message: 'x' }, NO_WAIT);
+      return response.status === 503 && response.body.type === '/problems/no-master' && response;
     });
-    assert.equal(refused.headers.get('retry-after'), '1');
+    assert.equal(rejected.headers.get('retry-after'), '1');
     assert.equal((await request(`${alone.url}/readyz?role=master`)).status, 503);
     assert.deepEqual(await messages(alone), ['one'], 'it serves reads');
     const reason = /1 of 2 required complete members have responded; missing:/;

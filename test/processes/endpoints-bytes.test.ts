@@ -96,8 +96,10 @@ describe('hostile request bodies', () => {
       ['Transfer-Encoding: xchunked', 400],
     ];
     for (const [framing, status] of framings) {
-      const answer = openRaw(t, master).send(`${appendHead(framing)}{"message":"a"}\r\n0\r\n\r\n`);
-      const text = await answer.until('/problems/');
+      const response = openRaw(t, master).send(
+        `${appendHead(framing)}{"message":"a"}\r\n0\r\n\r\n`,
+      );
+      const text = await response.until('/problems/');
       assert.match(text, new RegExp(`^HTTP/1.1 ${status} `), framing);
     }
     const ack = openRaw(t, secondary).send(
@@ -150,9 +152,10 @@ describe('hostile frames', () => {
       openRaw(t, secondary).send(framesHead('Content-Length: 62914560')).send(half),
     );
     // A client that is still sending may see a reset before the response.
-    const refused = () => partial.filter(({ isClosed }) => isClosed);
-    await waitFor('most frames to be rejected', () => refused().length >= 16);
-    for (const { received } of refused()) assert.match(received, /^$|^HTTP\/1.1 503 .*overloaded/s);
+    const rejected = () => partial.filter(({ isClosed }) => isClosed);
+    await waitFor('most frames to be rejected', () => rejected().length >= 16);
+    for (const { received } of rejected())
+      assert.match(received, /^$|^HTTP\/1.1 503 .*overloaded/s);
     // Rejected data may not be collected yet. Bun buffers more before it applies backpressure.
     const allowed = before + (isBun ? 500 : 400);
     await waitFor(
@@ -168,12 +171,12 @@ describe('hostile frames', () => {
     const framing = `Content-Length: ${large.length}\r\nConnection: close`;
     const sendLarge = () => openRaw(t, secondary).send(framesHead(framing)).send(large).closed();
     const end = performance.now() + DEADLINE_MS;
-    let answer = await sendLarge();
+    let response = await sendLarge();
     // One at a time, because two do not fit.
-    while (!answer.startsWith('HTTP/1.1 200 ') && performance.now() < end) {
-      answer = await sendLarge();
+    while (!response.startsWith('HTTP/1.1 200 ') && performance.now() < end) {
+      response = await sendLarge();
     }
-    assert.match(answer, /^HTTP\/1.1 200 /);
+    assert.match(response, /^HTTP\/1.1 200 /);
     assert.equal((await health(secondary)).length, 2);
     await servesOthers(master, secondary);
   });
@@ -183,9 +186,9 @@ describe('hostile frames', () => {
     for (const logId of names) {
       const secondary = await startSecondary(t);
       assert.equal((await replicate(secondary, [{ ...frameOf(1, 'a'), logId }])).status, 200);
-      const answer = await request(`${secondary.url}/messages`);
-      assert.deepEqual(answer.body, ['a']);
-      const etag = answer.headers.get('etag') as string;
+      const response = await request(`${secondary.url}/messages`);
+      assert.deepEqual(response.body, ['a']);
+      const etag = response.headers.get('etag') as string;
       const again = { headers: { 'if-none-match': etag } };
       assert.equal((await request(`${secondary.url}/messages`, again)).status, 304);
       await secondary.stop();

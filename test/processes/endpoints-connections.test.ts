@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { append, appended, health, messages, request } from '../support/client.ts';
+import { append, health, messages, mustAppend, request } from '../support/client.ts';
 import { type NodeProcess, startDegraded, startMaster } from '../support/cluster.ts';
 import { freePort } from '../support/port.ts';
 import { openRaw, type RawConnection, rawAppend } from '../support/raw.ts';
@@ -13,13 +13,13 @@ import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
 const skip = !existsSync('/proc');
 /** 20 stalled readers of a large log may use 64 MB in total. */
-const DEAF_READERS_MEBIBYTES_MAX = 64e6 / 1024 / 1024;
+const STALLED_READERS_MEBIBYTES_MAX = 64e6 / 1024 / 1024;
 
 /** Checks that other clients are served meanwhile. */
 async function appendMeanwhile(master: NodeProcess): Promise<void> {
   const soon = AbortSignal.timeout(DEADLINE_MS);
-  const answer = await append(master, { message: 'm', w: 1 }, {}, soon);
-  assert.equal(answer.status, 201);
+  const response = await append(master, { message: 'm', w: 1 }, {}, soon);
+  assert.equal(response.status, 201);
 }
 
 const get = (path: string, accept = '*/*') =>
@@ -50,7 +50,7 @@ describe('stalled readers', () => {
       grown = Math.max(grown, (await residentMebibytes(master)) - before);
     }
     t.diagnostic(`20 stalled readers of 45 MB: ${grown.toFixed(1)} MiB`);
-    assert(grown < DEAF_READERS_MEBIBYTES_MAX, `they cost ${grown} MiB`);
+    assert(grown < STALLED_READERS_MEBIBYTES_MAX, `they cost ${grown} MiB`);
     // One reader resumes, and gets the whole log as of its request.
     const [reader] = readers as [RawConnection];
     reader.resume();
@@ -73,8 +73,10 @@ describe('stalled readers', () => {
     await readUntil(15_000);
     const before = await residentMebibytes(master);
     const after = 'text/event-stream\r\nLast-Event-ID: 15000';
-    const deaf = Array.from({ length: 20 }, () => openRaw(t, master).send(get('/messages', after)));
-    for (const reader of deaf) {
+    const stalled = Array.from({ length: 20 }, () =>
+      openRaw(t, master).send(get('/messages', after)),
+    );
+    for (const reader of stalled) {
       await reader.until('HTTP/1.1 200');
       reader.pause();
     }
@@ -88,9 +90,9 @@ describe('stalled readers', () => {
       await appendMeanwhile(master);
       // The log itself has grown by 30 MB.
       grown = (await residentMebibytes(master)) - before - 30e6 / 1024 / 1024;
-      return grown < DEAF_READERS_MEBIBYTES_MAX;
+      return grown < STALLED_READERS_MEBIBYTES_MAX;
     }).finally(() => t.diagnostic(`20 stalled tails of 30 MB: ${grown.toFixed(1)} MiB`));
-    const [reader] = deaf as [RawConnection];
+    const [reader] = stalled as [RawConnection];
     reader.resume();
     const last = `id: ${(await health(master)).length}-`;
     const isAll = () => reader.received.includes(last, reader.received.length - 5000);
@@ -102,18 +104,18 @@ describe('stalled readers', () => {
     skip,
   }, async (t) => {
     const master = await startMaster(t, []);
-    await appended(master, { messages: ['x'.repeat(1_000_000), 'y'.repeat(50_000)], w: 1 });
+    await mustAppend(master, { messages: ['x'.repeat(1_000_000), 'y'.repeat(50_000)], w: 1 });
     assert.equal((await request(`${master.url}/messages/1`)).status, 200);
     const before = await residentMebibytes(master);
     for (const path of ['/messages/1', '/messages?from=2', '/messages/2']) {
-      const deaf = Array.from({ length: 5 }, () =>
+      const stalled = Array.from({ length: 5 }, () =>
         openRaw(t, master).pause().send(get(path).repeat(1000)),
       );
       for (let i = 0; i < 5; i += 1) await appendMeanwhile(master);
       const grown = (await residentMebibytes(master)) - before;
       // Without backpressure, one such connection takes 1,300 MiB.
       assert(grown < 200, `5000 unread responses cost ${grown} MiB`);
-      for (const connection of deaf) connection.destroy();
+      for (const connection of stalled) connection.destroy();
     }
     const reader = openRaw(t, master).send(get('/messages/2').repeat(100));
     const whole = () => countOf(reader.received, '"acked":["master"]') === 100;
@@ -155,10 +157,10 @@ describe('thousands of connections', () => {
       for (const connection of slow) connection.send('a: b\r\n');
     }, 300);
     t.after(() => clearInterval(trickle));
-    const answered = () => slow.filter(({ received }) => received !== '');
+    const responded = () => slow.filter(({ received }) => received !== '');
     await waitFor(
       'a response on every connection',
-      () => answered().length === slow.length,
+      () => responded().length === slow.length,
       40_000,
     );
     await appendMeanwhile(master);
@@ -173,8 +175,8 @@ describe('thousands of connections', () => {
     for (const flood of floods) flood.send(get('/livez').repeat(2000));
     await appendMeanwhile(master);
     const appends = openRaw(t, master).send(rawAppend({ message: 'a' }).repeat(2000));
-    const answers = (flood: RawConnection) => countOf(flood.received, 'HTTP/1.1 200');
-    await waitFor('all responses', () => floods.every((flood) => answers(flood) === 2000));
+    const responseCount = (flood: RawConnection) => countOf(flood.received, 'HTTP/1.1 200');
+    await waitFor('all responses', () => floods.every((flood) => responseCount(flood) === 2000));
     await waitFor('all appends', () => countOf(appends.received, 'HTTP/1.1 201') === 2000);
     assert.equal((await health(master)).length, 2001);
     assert((await peakMebibytes(master)) < 400);
@@ -189,7 +191,7 @@ describe('thousands of connections', () => {
       QUORUM_APPEND: false,
       MAX_WAITING: 100_000,
     });
-    await appended(master, { message: 'a', w: 1 });
+    await mustAppend(master, { message: 'a', w: 1 });
     // A waiting request also delays the responses to the requests behind it.
     const floods = Array.from({ length: 30 }, () =>
       openRaw(t, master).send(get('/messages/1?w=2').repeat(2000)),
@@ -224,10 +226,10 @@ describe('waiting clients', () => {
     const noWait = await append(master, { message: 'c', w: 3 }, { prefer: 'wait=0' });
     assert.equal(noWait.status, 202);
     await startSecond();
-    const answers = (client: RawConnection) => countOf(client.received, 'HTTP/1.1 201');
+    const responseCount = (client: RawConnection) => countOf(client.received, 'HTTP/1.1 201');
     await waitFor(
       'every response',
-      () => clients.every((client) => answers(client) === 100),
+      () => clients.every((client) => responseCount(client) === 100),
       60_000,
     );
     const seqs = clients.flatMap(({ received }) => received.match(/"seq":\d+/g) ?? []);

@@ -1,7 +1,7 @@
 /** Tokens and messages never appear in logs, in `/health` or in error responses, whatever fails. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, appended, messages, replicate, request } from '../support/client.ts';
+import { append, messages, mustAppend, replicate, request } from '../support/client.ts';
 import {
   FAST,
   NodeProcess,
@@ -20,12 +20,12 @@ const client = { authorization: `Bearer ${API_TOKEN}` };
 const peer = { authorization: `Bearer ${CLUSTER_TOKEN}` };
 
 /** Checks that no token or message appears in the logs or stderr of these nodes. */
-function assertSilent(...nodes: NodeProcess[]): void {
+function assertNoSecrets(...nodes: NodeProcess[]): void {
   for (const node of nodes) {
-    const said = `${JSON.stringify(node.log)}${node.stderr}`;
+    const output = `${JSON.stringify(node.log)}${node.stderr}`;
     assert(node.log.length > 0 || node.stderr !== '');
     for (const secret of [CLUSTER_TOKEN, API_TOKEN, SECRET, 'only readers']) {
-      assert(!said.includes(secret), `'${secret}' in ${said}`);
+      assert(!output.includes(secret), `'${secret}' in ${output}`);
     }
   }
 }
@@ -46,9 +46,9 @@ describe('secrets', () => {
         `Basic ${CLUSTER_TOKEN}`,
         `${API_TOKEN}`,
       ]) {
-        const answer = await request(url, { headers: { authorization } });
-        assert.equal(answer.status, 401);
-        assert(!JSON.stringify(answer.body).includes('the-token-of'));
+        const response = await request(url, { headers: { authorization } });
+        assert.equal(response.status, 401);
+        assert(!JSON.stringify(response.body).includes('the-token-of'));
       }
     }
     // The client token is not valid on cluster routes, nor the cluster token on client routes.
@@ -66,9 +66,9 @@ describe('secrets', () => {
     assert.equal((await request(`${master.url}/messages`, broken)).status, 400);
     await s1.stop('SIGKILL');
     await waitFor('the failure to be logged', () => master.events('secondary-status').length > 2);
-    await appended(master, { message: SECRET, w: 1 }, client);
+    await mustAppend(master, { message: SECRET, w: 1 }, client);
     await waitFor('a failed attempt', () => master.events('replication-failed').length > 0);
-    assertSilent(master, ...secondaries);
+    assertNoSecrets(master, ...secondaries);
   });
 
   it('are not leaked by a master whose peer echoes the request', async (t) => {
@@ -84,24 +84,24 @@ describe('secrets', () => {
     await fake.listen(t);
     const environment = { ...FAST, ...TOKENS, QUORUM_APPEND: false, BACKOFF_MAX_MS: 50 };
     const master = await startRecovered(t, [fake.port], environment);
-    await appended(master, { message: SECRET, w: 1 }, client);
+    await mustAppend(master, { message: SECRET, w: 1 }, client);
     await waitFor('failures', () => master.events('replication-failed').length > 2);
     const { body } = await request(`${master.url}/health`);
     assert.match(body.secondaries[0].lastError, /HTTP 500/);
     assert(!JSON.stringify(body).includes(CLUSTER_TOKEN));
-    assertSilent(master);
+    assertNoSecrets(master);
   });
 
   it('are not echoed in the response to a malformed frame', async (t) => {
     const node = await startSecondary(t, { LOG_LEVEL: 'debug' });
     const line = JSON.stringify({ logId: 'L', epoch: 1, from: 1, messages: [SECRET] });
     for (const broken of [line.slice(0, -5), line.replace('"what', 'what'), `${line}${SECRET}`]) {
-      const answer = await replicate(node, [broken]);
-      assert.equal(answer.status, 400);
-      assert(!/what|readers/.test(JSON.stringify(answer.body)), answer.body.detail);
+      const response = await replicate(node, [broken]);
+      assert.equal(response.status, 400);
+      assert(!/what|readers/.test(JSON.stringify(response.body)), response.body.detail);
     }
     assert.deepEqual(await messages(node), []);
-    assertSilent(node);
+    assertNoSecrets(node);
   });
 
   it('are not involved when HOST is not a local address: exit code 78', async () => {

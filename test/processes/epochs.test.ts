@@ -20,12 +20,12 @@ describe('a log of 20,000 epochs', () => {
     const expected = Array.from({ length: epochs }, (_, i) => String(i + 1));
     // The first master recovers from its own disk; the second has none and adopts a secondary's
     // log.
-    for (const own of [{ DATA_DIR: cluster.directory('master') }, {}]) {
-      const master = await startRecovered(t, ports, { ...FAST, ...own });
-      const answer = await append(master, { message: 'more', w: 'all' });
+    for (const storage of [{ DATA_DIR: cluster.directory('master') }, {}]) {
+      const master = await startRecovered(t, ports, { ...FAST, ...storage });
+      const response = await append(master, { message: 'more', w: 'all' });
       expected.push('more');
-      const { seq, epoch } = answer.body;
-      assert.deepEqual([answer.status, seq, epoch], [201, expected.length, expected.length]);
+      const { seq, epoch } = response.body;
+      assert.deepEqual([response.status, seq, epoch], [201, expected.length, expected.length]);
       for (const node of [master, onDisk, empty]) {
         assert.deepEqual(await messages(node), expected);
         assert.equal((await health(node)).discarded, 0);
@@ -43,8 +43,8 @@ describe('the maximum epoch', () => {
     assert.equal((await request(`${node.url}/heartbeat`, { headers })).status, 200);
     for (let incarnation = 1; incarnation <= 4; incarnation += 1) {
       const master = await startRecovered(t, [node.port], FAST);
-      const answer = await append(master, { message: String(incarnation), w: 2 });
-      assert.deepEqual([answer.status, answer.body.epoch], [201, LAST]);
+      const response = await append(master, { message: String(incarnation), w: 2 });
+      assert.deepEqual([response.status, response.body.epoch], [201, LAST]);
       const expected = Array.from({ length: incarnation + 1 }, (_, i) => String(i));
       assert.deepEqual([await messages(master), await messages(node)], [expected, expected]);
       await master.stop();

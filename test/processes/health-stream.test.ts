@@ -1,7 +1,7 @@
 /** The `/health` event stream and the master's fault forwarding, as the web UI uses them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type At, appended, is, put, request } from '../support/client.ts';
+import { assertStatus, type HasUrl, mustAppend, put, request } from '../support/client.ts';
 import { type EventReader, watch } from '../support/events.ts';
 import {
   FAST,
@@ -22,7 +22,7 @@ describe('GET /health as events', () => {
     const watched = await watch(t, `${master.url}/health`).until(1);
     const last = () => snapshots(watched).at(-1);
     await waitFor('status ok', () => last().status === 'ok');
-    await appended(master, { message: 'a' });
+    await mustAppend(master, { message: 'a' });
     await waitFor('the append', () => last().length === 1 && last().secondaries[1].length === 1);
     assert.deepEqual([last().secondaries[0].sent, last().secondaries[0].held], [1, 0]);
     await s2.stop('SIGKILL');
@@ -51,7 +51,7 @@ describe('/secondaries/{id}/faults on the master', () => {
     const { master, s1, s2 } = await startCluster(t, { master: { FAULT_INJECTION: true } });
     const url = `${master.url}/secondaries/s2/faults`;
     assert.deepEqual((await request(url)).body, NONE);
-    const direct = async (node: At) => (await request(`${node.url}/faults`)).body;
+    const direct = async (node: HasUrl) => (await request(`${node.url}/faults`)).body;
     const set = { ...NONE, delayMs: 70, errorRate: 0.25 };
     // `reorder` is included only while it is on, because older nodes do not know the field.
     const steps = [
@@ -68,8 +68,12 @@ describe('/secondaries/{id}/faults on the master', () => {
       assert.deepEqual([status, body, await direct(s2)], [200, faults, faults]);
     }
     assert.deepEqual(await direct(s1), NONE);
-    for (const at of [url, `${s1.url}/faults`]) await is('400 bad-request', put(at, { speed: 1 }));
-    const wrong = await is('404 not-found', request(`${master.url}/secondaries/s3/faults`));
+    for (const at of [url, `${s1.url}/faults`])
+      await assertStatus('400 bad-request', put(at, { speed: 1 }));
+    const wrong = await assertStatus(
+      '404 not-found',
+      request(`${master.url}/secondaries/s3/faults`),
+    );
     assert.match(wrong.detail, /s1, s2/);
     assert.equal((await request(`${master.url}/secondaries/%E0/faults`)).status, 404);
     const posted = await request(url, { method: 'POST', body: '{}' });
@@ -82,9 +86,12 @@ describe('/secondaries/{id}/faults on the master', () => {
       ...FAST,
       FAULT_INJECTION: true,
     });
-    const none = await is('404 not-found', request(`${master.url}/secondaries/s1/faults`));
+    const none = await assertStatus(
+      '404 not-found',
+      request(`${master.url}/secondaries/s1/faults`),
+    );
     assert.match(none.detail, /FAULT_INJECTION=true/);
-    await is('503 no-answer', put(`${master.url}/secondaries/s2/faults`, { delayMs: 1 }));
+    await assertStatus('503 no-answer', put(`${master.url}/secondaries/s2/faults`, { delayMs: 1 }));
   });
 
   it('requires API_TOKEN and forwards it', async (t) => {

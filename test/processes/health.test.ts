@@ -1,13 +1,20 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type At, append, appended, health, is, messages } from '../support/client.ts';
+import {
+  append,
+  assertStatus,
+  type HasUrl,
+  health,
+  messages,
+  mustAppend,
+} from '../support/client.ts';
 import * as processes from '../support/cluster.ts';
 import { FakeSecondary } from '../support/fake-secondary.ts';
 import { FAST, startCluster, startRecovered, startSecondary } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
 
 /** Waits until the master reports these statuses for its secondaries. */
-const untilStatuses = (master: At, statuses: string) =>
+const untilStatuses = (master: HasUrl, statuses: string) =>
   waitFor(statuses, async () => {
     const { secondaries } = await health(master);
     return secondaries.map(({ status }: { status: string }) => status).join() === statuses;
@@ -19,7 +26,7 @@ describe('heartbeats and quorum, on real processes', () => {
     const { master, s1, s2 } = await startCluster(t, {
       master: { HEARTBEAT_TIMEOUT_MS: 1500, UNHEALTHY_AFTER_MISSES: 2 },
     });
-    await appended(master, { message: 'a' });
+    await mustAppend(master, { message: 'a' });
     const known = await health(master);
     assert.deepEqual(known.quorum, { required: 2, available: 3, nodes: 3 });
     assert.equal(known.secondaries[0].lag, 0);
@@ -34,20 +41,20 @@ describe('heartbeats and quorum, on real processes', () => {
       'the master to be read-only',
       async () => (await health(master)).status === 'read-only',
     );
-    const refused = await append(master, { message: 'refused', w: 1 });
-    assert.equal(refused.status, 503);
-    assert.deepEqual(refused.body.missing, ['s1', 's2']);
+    const rejected = await append(master, { message: 'refused', w: 1 });
+    assert.equal(rejected.status, 503);
+    assert.deepEqual(rejected.body.missing, ['s1', 's2']);
     assert.deepEqual(await messages(master), ['a', 'b']);
-    s1.wake();
+    s1.resume();
     const again = await startSecondary(t, { NODE_ID: 's2', PORT: port });
     await untilStatuses(master, 'Healthy,Healthy');
     assert.equal((await append(master, { message: 'c' })).body.seq, 3);
     assert.deepEqual(await messages(again), ['a', 'b', 'c']);
-    const story = master
+    const transitions = master
       .events('secondary-status')
       .filter(({ secondary }) => secondary === 's2')
       .map(({ to }) => to);
-    assert.deepEqual(story, ['Healthy', 'Suspected', 'Unhealthy', 'Healthy']);
+    assert.deepEqual(transitions, ['Healthy', 'Suspected', 'Unhealthy', 'Healthy']);
   });
 
   it('does not suspect its peers after its own pause', async (t) => {
@@ -59,14 +66,16 @@ describe('heartbeats and quorum, on real processes', () => {
       'a pause longer than the heartbeat timeout',
       () => performance.now() - begin > 3000,
     );
-    master.wake();
-    for (let i = 0; i < 20; i += 1) await appended(master, { message: `m${i}` });
+    master.resume();
+    for (let i = 0; i < 20; i += 1) await mustAppend(master, { message: `m${i}` });
     await waitFor('heartbeat responses from both secondaries', async () => {
       const { secondaries } = await health(master);
-      return secondaries.every((one: { lastSeenMsAgo: number }) => one.lastSeenMsAgo < 1000);
+      return secondaries.every(
+        (secondary: { lastSeenMsAgo: number }) => secondary.lastSeenMsAgo < 1000,
+      );
     });
-    const told = master.events('secondary-status').map(({ to }) => to);
-    assert.deepEqual(told, ['Healthy', 'Healthy']);
+    const transitions = master.events('secondary-status').map(({ to }) => to);
+    assert.deepEqual(transitions, ['Healthy', 'Healthy']);
   });
 
   it('does not speed up heartbeats to a node whose incarnation keeps changing', async (t) => {
@@ -75,28 +84,31 @@ describe('heartbeats and quorum, on real processes', () => {
       heartbeat: (res) => {
         incarnations += 1;
         fake.bootId = `incarnation-${incarnations}`;
-        res.end(JSON.stringify(fake.statement()));
+        res.end(JSON.stringify(fake.heartbeatResponse()));
       },
       frame: (_, res) => res.writeHead(500).end(),
     });
     await fake.listen(t);
     const environment = { ...FAST, QUORUM_APPEND: false, BACKOFF_MAX_MS: 200 };
     const master = await startRecovered(t, [fake.port], environment);
-    await appended(master, { message: 'm', w: 1 });
+    await mustAppend(master, { message: 'm', w: 1 });
     const begin = performance.now();
-    const asked = fake.heartbeats;
+    const heartbeatsBefore = fake.heartbeats;
     const failures = async () => (await health(master)).secondaries[0].failures;
     await waitFor('eight consecutive failures', async () => (await failures()) >= 8);
     const intervals = (performance.now() - begin) / FAST.HEARTBEAT_INTERVAL_MS;
     // One heartbeat per interval, plus one after the first of the consecutive failures.
-    assert(fake.heartbeats - asked <= intervals + 3, `${fake.heartbeats - asked} heartbeats`);
+    assert(
+      fake.heartbeats - heartbeatsBefore <= intervals + 3,
+      `${fake.heartbeats - heartbeatsBefore} heartbeats`,
+    );
   });
 
   it('is fenced by a stale-epoch response that has no epoch', async (t) => {
     const problem = '{"type":"/problems/stale-epoch","detail":"a newer one"}';
     const fake = new FakeSecondary({ frame: (_, res) => res.writeHead(409).end(problem) });
     const master = await startRecovered(t, [(await fake.listen(t)).port], FAST);
-    await is('503 fenced', append(master, { message: 'a', w: 2 }));
+    await assertStatus('503 fenced', append(master, { message: 'a', w: 2 }));
     assert.deepEqual((await health(master)).fenced, { byEpoch: null });
   });
 });

@@ -11,10 +11,10 @@ import {
   MESSAGE_BYTES_CEILING,
 } from '../../src/lib/http/limits.ts';
 import { health } from '../support/client.ts';
-import { allShow, DiskCluster, kill } from '../support/disk-cluster.ts';
+import { DiskCluster, kill, waitForLength } from '../support/disk-cluster.ts';
 
 /** The SHA-256 of the log as JSON, computed without buffering it. */
-async function sumOf(node: { readonly url: string }): Promise<string> {
+async function digestOf(node: { readonly url: string }): Promise<string> {
   const response = await fetch(`${node.url}/messages`);
   const hash = createHash('sha256');
   for await (const chunk of response.body as ReadableStream<Uint8Array>) hash.update(chunk);
@@ -33,21 +33,21 @@ describe('a batch of 10,000 messages and 63 MB, under a key of 255 double quotes
     const list = `[${Array(BATCH_MESSAGES_MAX)
       .fill(`"${'x'.repeat(each)}"`)
       .join(',')}]`;
-    const answer = await fetch(`${master.url}/messages`, {
+    const response = await fetch(`${master.url}/messages`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', 'idempotency-key': `"${'\\"'.repeat(255)}"` },
       body: `{"messages":${list},"w":2}`,
     });
-    assert.equal(answer.status, 201, await answer.text());
+    assert.equal(response.status, 201, await response.text());
     const expected = createHash('sha256').update(`${list}\n`).digest('hex');
-    assert.deepEqual([await sumOf(master), await sumOf(s1)], [expected, expected]);
+    assert.deepEqual([await digestOf(master), await digestOf(s1)], [expected, expected]);
     await kill(master, s1);
     // A master that lost its disk fetches the log from one secondary and replicates it to another.
     const again = await cluster.secondary('s1');
     const s2 = await cluster.secondary('s2');
     const next = await cluster.master({ DATA_DIR: cluster.directory('another') });
-    await allShow([s2], BATCH_MESSAGES_MAX);
-    for (const node of [again, next, s2]) assert.equal(await sumOf(node), expected);
+    await waitForLength([s2], BATCH_MESSAGES_MAX);
+    for (const node of [again, next, s2]) assert.equal(await digestOf(node), expected);
     assert.equal((await health(next)).status, 'ok');
   });
 });

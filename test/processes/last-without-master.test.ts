@@ -2,7 +2,15 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { serveSecondary } from '../lib/replication/secondary-server.ts';
-import { type At, allHave, append, appended, is, request, untilHealth } from '../support/client.ts';
+import {
+  append,
+  assertStatus,
+  type HasUrl,
+  mustAppend,
+  request,
+  untilHealth,
+  waitForMessages,
+} from '../support/client.ts';
 import { isWhole, startCluster, startMaster, startSecondary } from '../support/cluster.ts';
 import { newDirectory } from '../support/directory.ts';
 import { follow } from '../support/events.ts';
@@ -11,7 +19,7 @@ import { startElected } from './elections-support.ts';
 
 const LOG = ['a', 'b', 'c'];
 
-async function assertServesNewest(t: TestContext, node: At): Promise<void> {
+async function assertServesNewest(t: TestContext, node: HasUrl): Promise<void> {
   const tail = follow(t, node, '', '?last=2&limit=2');
   assert.deepEqual((await request(`${node.url}/messages?last=2`)).body, ['b', 'c']);
   assert.deepEqual((await tail.closed()).messages, ['b', 'c']);
@@ -62,10 +70,10 @@ describe('last=N with a fixed master', () => {
     old.pause();
     const next = await startMaster(t, [s1.port, s2.port]);
     await untilHealth(next, { status: 'ok' });
-    await appended(next, { messages: ['b', 'c'], w: 3 });
+    await mustAppend(next, { messages: ['b', 'c'], w: 3 });
     const response = request(`${old.url}/messages?last=2`);
-    old.wake();
-    await is('503 fenced', response);
+    old.resume();
+    await assertStatus('503 fenced', response);
   });
 });
 
@@ -73,8 +81,8 @@ describe('last=N with elected masters', () => {
   for (const survivor of ['master', 'secondary']) {
     it(`is served by the ${survivor} after the two other members crash`, async (t) => {
       const [members, master, secondary] = await startElected(t);
-      await appended(master, { messages: LOG, w: 3 });
-      await allHave(members.list, LOG);
+      await mustAppend(master, { messages: LOG, w: 3 });
+      await waitForMessages(members.list, LOG);
       const node = survivor === 'master' ? master : secondary;
       await Promise.all(members.others(node).map((member) => member.kill()));
       await waitFor('the loss of the master', async () => {
@@ -86,12 +94,12 @@ describe('last=N with elected masters', () => {
 
   it('returns 503 at a master that was paused and replaced, also if it finds no successor', async (t) => {
     const [members, old] = await startElected(t);
-    await appended(old, { message: 'a', w: 3 });
+    await mustAppend(old, { message: 'a', w: 3 });
     old.pause();
-    await appended(await members.master(), { messages: ['b', 'c'] });
+    await mustAppend(await members.master(), { messages: ['b', 'c'] });
     await Promise.all(members.others(old).map((member) => member.kill()));
     const response = request(`${old.url}/messages?last=2`);
-    old.wake();
+    old.resume();
     const { status, body } = await response;
     // The frames of its successor may be waiting in its socket buffers.
     if (status === 200) assert.deepEqual(body, ['b', 'c']);

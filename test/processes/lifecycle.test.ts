@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { allHave, append, health, is, messages } from '../support/client.ts';
+import { append, assertStatus, health, messages, waitForMessages } from '../support/client.ts';
 import {
   type Environment,
   NodeProcess,
@@ -9,7 +9,7 @@ import {
   startSecondary,
 } from '../support/cluster.ts';
 import { CommandRun } from '../support/command.ts';
-import { stoppedAtOnce } from '../support/log-times.ts';
+import { stoppedWithoutDrain } from '../support/log-times.ts';
 import { openRaw, rawAppend } from '../support/raw.ts';
 import { isBun, programOf } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
@@ -105,9 +105,9 @@ describe('shutdown', () => {
     await waitFor('the append to wait', async () => (await health(master)).waiting === 1);
     master.signal('SIGTERM');
     await waitFor('the shutdown to begin', () => master.events('stopping').length === 1);
-    const refused = await append(master, { message: 'late', w: 1 });
+    const rejected = await append(master, { message: 'late', w: 1 });
     s2.signal('SIGCONT');
-    await is('503 shutting-down', refused);
+    await assertStatus('503 shutting-down', rejected);
     assert.equal((await waiting).status, 201);
     assert.equal(await master.exited(), 0);
     assert.deepEqual(await messages(s2), ['m']);
@@ -119,17 +119,18 @@ describe('shutdown', () => {
     const connection = openRaw(t, master).send(appends.join(''));
     await waitFor('all three appends to wait', async () => (await health(master)).waiting === 3);
     master.signal('SIGINT');
-    const answers = await connection.closed();
-    assert.equal(answers.match(/^HTTP\/1.1 503 /gm)?.length, 3);
-    assert.equal(answers.match(/^Retry-After: /gm)?.length, 3);
-    assert.deepEqual(answers.match(/"seq":\d/g), ['"seq":1', '"seq":2', '"seq":3']);
-    const receipts = answers.match(/"type":"\/problems\/shutting-down".*"appended":true.*/g) ?? [];
+    const responses = await connection.closed();
+    assert.equal(responses.match(/^HTTP\/1.1 503 /gm)?.length, 3);
+    assert.equal(responses.match(/^Retry-After: /gm)?.length, 3);
+    assert.deepEqual(responses.match(/"seq":\d/g), ['"seq":1', '"seq":2', '"seq":3']);
+    const receipts =
+      responses.match(/"type":"\/problems\/shutting-down".*"appended":true.*/g) ?? [];
     assert.equal(receipts.length, 3);
     for (const receipt of receipts) {
       assert.match(receipt, /"acked":\["master","s1"\],"pending":\["s2"\]/);
     }
     assert.equal(
-      answers.match(/^Connection: close/gm)?.length,
+      responses.match(/^Connection: close/gm)?.length,
       1,
       'only the last response closes the connection',
     );
@@ -144,7 +145,7 @@ describe('shutdown', () => {
     }
     assert.equal(await master.stop('SIGTERM'), 0);
     // The secondaries may still be delaying the frames.
-    await allHave(secondaries, texts);
+    await waitForMessages(secondaries, texts);
   });
 
   it('does not wait for idle connections', async (t) => {
@@ -152,7 +153,7 @@ describe('shutdown', () => {
     const idle = openRaw(t, master).send('G');
     await health(master);
     assert.equal(await master.stop(), 0);
-    assert(stoppedAtOnce(master));
+    assert(stoppedWithoutDrain(master));
     await idle.closed();
   });
 });

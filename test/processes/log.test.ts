@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { LOG_UNREAD_BYTES_MAX } from '../../src/lib/runtime/logger.ts';
-import { appended, health, request, setFaults } from '../support/client.ts';
+import { health, mustAppend, request, setFaults } from '../support/client.ts';
 import {
   type LogLine,
   type NodeProcess,
@@ -14,7 +14,7 @@ import { openRaw } from '../support/raw.ts';
 import { waitFor } from '../support/wait.ts';
 
 /** The bytes that pipes and streams buffer; the node buffers the rest itself. */
-const ON_THE_WAY_BYTES = 1024 * 1024;
+const PIPE_BUFFER_BYTES = 1024 * 1024;
 const REQUESTS = 10_000;
 
 describe('a node whose log output is not read', () => {
@@ -22,23 +22,23 @@ describe('a node whose log output is not read', () => {
     const node = await startSecondary(t, { LOG_LEVEL: 'debug' });
     const connection = openRaw(t, node);
     node.pauseLog();
-    const refused = `GET /nothing HTTP/1.1\r\nHost: x\r\nX-Request-Id: ${'r'.repeat(128)}\r\n\r\n`;
-    const answers = () => connection.received.split('HTTP/1.1 404').length - 1;
-    for (let asked = REQUESTS; asked <= 3 * REQUESTS; asked += REQUESTS) {
-      connection.send(refused.repeat(REQUESTS));
-      await waitFor(`${asked} responses`, () => answers() === asked);
+    const notFound = `GET /nothing HTTP/1.1\r\nHost: x\r\nX-Request-Id: ${'r'.repeat(128)}\r\n\r\n`;
+    const responseCount = () => connection.received.split('HTTP/1.1 404').length - 1;
+    for (let sent = REQUESTS; sent <= 3 * REQUESTS; sent += REQUESTS) {
+      connection.send(notFound.repeat(REQUESTS));
+      await waitFor(`${sent} responses`, () => responseCount() === sent);
     }
     assert.equal((await request(`${node.url}/livez`)).status, 200);
     node.resumeLog();
-    const told = await waitFor(
+    const linesAbout = await waitFor(
       'log-lines-dropped to be logged',
       () => node.events('log-lines-dropped')[0],
     );
     const lines = node.events('request-refused');
-    assert.equal(lines.length + (told.lines as number), 3 * REQUESTS);
+    assert.equal(lines.length + (linesAbout.lines as number), 3 * REQUESTS);
     const bytes = lines.reduce((sum, line) => sum + JSON.stringify(line).length + 1, 0);
     assert(bytes > LOG_UNREAD_BYTES_MAX / 2, `${bytes}`);
-    assert(bytes < LOG_UNREAD_BYTES_MAX + ON_THE_WAY_BYTES, `${bytes}`);
+    assert(bytes < LOG_UNREAD_BYTES_MAX + PIPE_BUFFER_BYTES, `${bytes}`);
     // Logging continues after the gap.
     await request(`${node.url}/nothing`);
     await waitFor('the next line', () => node.events('request-refused').length > lines.length);
@@ -51,20 +51,31 @@ describe('a node whose log output is not read', () => {
  */
 const DEBUG = { LOG_LEVEL: 'debug', HEARTBEAT_INTERVAL_MS: 60_000, HEARTBEAT_TIMEOUT_MS: 60_000 };
 /** Fields that differ between runs or repeat the seq. */
-const LEFT_OUT = ['time', 'level', 'node', 'event', 'seq', 'from', 'to', 'count', 'requestId'];
+const OMITTED_FIELDS = [
+  'time',
+  'level',
+  'node',
+  'event',
+  'seq',
+  'from',
+  'to',
+  'count',
+  'requestId',
+];
 
 /** Formats an event and its fields. */
-function short(line: LogLine): string {
-  const fields = Object.entries(line).filter(([name]) => !LEFT_OUT.includes(name));
+function formatLine(line: LogLine): string {
+  const fields = Object.entries(line).filter(([name]) => !OMITTED_FIELDS.includes(name));
   return [line.event, ...fields.map(([name, value]) => `${name}=${value}`)].join(' ');
 }
 
 /** A node's log lines about one message, without those that concern other secondaries. */
-function told(node: NodeProcess, seq: number, secondary = ''): string[] {
-  const isOfIt = (line: LogLine) => line.seq === seq && (line.secondary ?? secondary) === secondary;
+function linesAbout(node: NodeProcess, seq: number, secondary = ''): string[] {
+  const isRelevant = (line: LogLine) =>
+    line.seq === seq && (line.secondary ?? secondary) === secondary;
   return node.log
-    .filter(isOfIt)
-    .map((line) => short(line).replace(/(waitedMs|retryInMs)=\d+/, '$1=N'))
+    .filter(isRelevant)
+    .map((line) => formatLine(line).replace(/(waitedMs|retryInMs)=\d+/, '$1=N'))
     .map((line) => line.replace(/reason=.* failures/, 'reason=... failures'));
 }
 
@@ -72,7 +83,7 @@ function told(node: NodeProcess, seq: number, secondary = ''): string[] {
  * The log lines that docs/how-a-message-travels.md shows under this command, reduced to node, event
  * and field names.
  */
-function shownUnder(command: string): string[] {
+function documentedOutput(command: string): string[] {
   const page = readFileSync(
     new URL('../../docs/how-a-message-travels.md', import.meta.url),
     'utf8',
@@ -91,7 +102,7 @@ function shapeOf({ time: _, level: __, node, event, ...fields }: LogLine): strin
 }
 
 /** Waits until the node logs this event for the message. */
-function telling(node: NodeProcess, event: string, seq: number): Promise<LogLine> {
+function waitForEvent(node: NodeProcess, event: string, seq: number): Promise<LogLine> {
   const of = `${event} of ${seq}`;
   return waitFor(of, () => node.events(event).find((line) => line.seq === seq));
 }
@@ -99,35 +110,35 @@ function telling(node: NodeProcess, event: string, seq: number): Promise<LogLine
 describe('the debug logs of three nodes show', () => {
   it('the path of a message to each secondary and back', async (t) => {
     const { master, secondaries } = await startCluster(t, { master: DEBUG, secondary: DEBUG });
-    await appended(master, { message: 'a', w: 3 });
-    await telling(master, 'answered', 1);
+    await mustAppend(master, { message: 'a', w: 3 });
+    await waitForEvent(master, 'answered', 1);
     await waitFor('both acks', () => master.events('acked').length === 2);
-    for (const node of secondaries) await telling(node, 'frame-applied', 1);
+    for (const node of secondaries) await waitForEvent(node, 'frame-applied', 1);
     const lines = [master, ...secondaries].flatMap(({ log }) => log.filter(({ seq }) => seq === 1));
-    const onPage = shownUnder('make logs | grep -w seq=7');
-    assert.deepEqual(lines.map(shapeOf).sort(), onPage.sort(), 'the log matches the docs');
+    const documented = documentedOutput('make logs | grep -w seq=7');
+    assert.deepEqual(lines.map(shapeOf).sort(), documented.sort(), 'the log matches the docs');
     for (const [index, node] of secondaries.entries()) {
       const id = `s${index + 1}`;
-      assert.deepEqual(told(master, 1, id), [
+      assert.deepEqual(linesAbout(master, 1, id), [
         'append w=3 isDuplicate=false',
         `frame-sent secondary=${id}`,
         `acked secondary=${id} length=1`,
         'write-concern-reached w=3 acked=master,s1,s2 pending= waitedMs=N',
         'answered',
       ]);
-      assert.deepEqual(told(node, 1), ['frame', 'frame-applied length=1']);
+      assert.deepEqual(linesAbout(node, 1), ['frame', 'frame-applied length=1']);
     }
   });
 
   it('a failed replication, its retry, and which nodes have acknowledged meanwhile', async (t) => {
     const { master, s2 } = await startCluster(t, { master: DEBUG, secondary: DEBUG });
     await setFaults(s2, { errorRate: 1 });
-    await appended(master, { message: 'a', w: 3 }, { prefer: 'wait=0' });
-    await telling(master, 'replication-failed', 1);
+    await mustAppend(master, { message: 'a', w: 3 }, { prefer: 'wait=0' });
+    await waitForEvent(master, 'replication-failed', 1);
     await setFaults(s2, { errorRate: 0 });
     assert.equal((await request(`${master.url}/messages/1?w=3`)).status, 200);
-    await telling(s2, 'frame-applied', 1);
-    const [first, , ...others] = told(master, 1, 's2');
+    await waitForEvent(s2, 'frame-applied', 1);
+    const [first, , ...others] = linesAbout(master, 1, 's2');
     assert.equal(first, 'append w=3 isDuplicate=false');
     assert.deepEqual(others.slice(0, 3), [
       'answered',
@@ -135,31 +146,31 @@ describe('the debug logs of three nodes show', () => {
       'replication-failed secondary=s2 reason=... failures=1 retryInMs=N',
     ]);
     assert.match(
-      told(master, 1)[1] ?? '',
+      linesAbout(master, 1)[1] ?? '',
       /^write-concern-not-reached w=3 acked=master pending=s1,s2 .* reason=time-is-up$/,
     );
-    assert.deepEqual(told(s2, 1).slice(0, 2), ['frame', 'fault-before-apply']);
-    assert.deepEqual(told(s2, 1).slice(-2), ['frame', 'frame-applied length=1']);
+    assert.deepEqual(linesAbout(s2, 1).slice(0, 2), ['frame', 'fault-before-apply']);
+    assert.deepEqual(linesAbout(s2, 1).slice(-2), ['frame', 'frame-applied length=1']);
   });
 
   it('that a message is held back until its predecessor arrives', async (t) => {
     const secondary = { ...DEBUG, FAULT_REORDER: true };
     const { master, secondaries } = await startCluster(t, { master: DEBUG, secondary });
-    await appended(master, { message: 'a', w: 1 });
-    for (const node of secondaries) await telling(node, 'fault-reorder', 1);
-    await appended(master, { message: 'b', w: 3 });
+    await mustAppend(master, { message: 'a', w: 1 });
+    for (const node of secondaries) await waitForEvent(node, 'fault-reorder', 1);
+    await mustAppend(master, { message: 'b', w: 3 });
     for (const node of secondaries) {
-      await telling(node, 'gap-closed', 2);
-      assert.deepEqual(told(node, 1), ['frame', 'fault-reorder', 'frame-applied length=2']);
-      assert.deepEqual(told(node, 2), [
+      await waitForEvent(node, 'gap-closed', 2);
+      assert.deepEqual(linesAbout(node, 1), ['frame', 'fault-reorder', 'frame-applied length=2']);
+      assert.deepEqual(linesAbout(node, 2), [
         'frame',
         'frame-held-back missing=1 length=0',
         'gap-closed length=2',
       ]);
     }
-    const onPage = shownUnder("make logs | grep -w -e seq=8 -e seq=9 | grep ' s2 '");
+    const documented = documentedOutput("make logs | grep -w -e seq=8 -e seq=9 | grep ' s2 '");
     const lines = (secondaries[1] as NodeProcess).log.filter(({ seq }) => seq !== undefined);
-    assert.deepEqual(lines.map(shapeOf), onPage, 'the log matches the docs');
+    assert.deepEqual(lines.map(shapeOf), documented, 'the log matches the docs');
   });
 
   it('nothing for heartbeats while there are no appends', async (t) => {

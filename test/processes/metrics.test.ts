@@ -3,7 +3,15 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { METRIC_NAMES } from '../../src/lib/runtime/metrics/metrics.ts';
-import { type At, append, appended, frameOf, put, replicate, request } from '../support/client.ts';
+import {
+  append,
+  frameOf,
+  type HasUrl,
+  mustAppend,
+  put,
+  replicate,
+  request,
+} from '../support/client.ts';
 import { startCluster, startSecondary } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { startElected } from './elections-support.ts';
@@ -12,7 +20,7 @@ const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 const skip = hasPromtool ? false : 'promtool is not installed';
 
 /** The sorted names of all metrics that these nodes export. */
-async function namesAt(...nodes: At[]): Promise<string[]> {
+async function namesAt(...nodes: HasUrl[]): Promise<string[]> {
   const pages = await Promise.all(nodes.map(textOf));
   const names = pages.flatMap((page) =>
     [...page.matchAll(/^# TYPE (\w+)/gm)].map(([, name]) => name),
@@ -21,16 +29,16 @@ async function namesAt(...nodes: At[]): Promise<string[]> {
 }
 
 /** Scrapes `/metrics` with Prometheus's Accept header. */
-async function textOf(node: At): Promise<string> {
+async function textOf(node: HasUrl): Promise<string> {
   const accept = 'application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5';
-  const answer = await request(`${node.url}/metrics`, { headers: { accept } });
-  assert.equal(answer.status, 200);
-  assert.equal(answer.headers.get('content-type'), 'text/plain; version=0.0.4; charset=utf-8');
-  return answer.body;
+  const response = await request(`${node.url}/metrics`, { headers: { accept } });
+  assert.equal(response.status, 200);
+  assert.equal(response.headers.get('content-type'), 'text/plain; version=0.0.4; charset=utf-8');
+  return response.body;
 }
 
 /** The value of one series, given by its name and labels as exported. */
-async function seriesOf(node: At, series: string): Promise<number> {
+async function seriesOf(node: HasUrl, series: string): Promise<number> {
   const line = (await textOf(node)).split('\n').find((each) => each.startsWith(`${series} `));
   assert(line !== undefined, `there is no ${series}`);
   return Number(line.slice(series.length + 1));
@@ -40,9 +48,9 @@ describe('GET /metrics', () => {
   it('reports appends, duplicates, waiting clients and secondary lag', async (t) => {
     const { master, s2 } = await startCluster(t);
     const of = (series: string) => seriesOf(master, `replicated_log_${series}`);
-    await appended(master, { messages: ['a', 'b'], w: 1 });
-    await appended(master, { message: 'c', w: 3 }, { 'idempotency-key': 'k' });
-    await appended(master, { message: 'c', w: 1 }, { 'idempotency-key': 'k' });
+    await mustAppend(master, { messages: ['a', 'b'], w: 1 });
+    await mustAppend(master, { message: 'c', w: 3 }, { 'idempotency-key': 'k' });
+    await mustAppend(master, { message: 'c', w: 1 }, { 'idempotency-key': 'k' });
     assert.equal(await of('appended_messages_total'), 3);
     assert.equal(await of('duplicate_appends_total'), 1);
     const count = (w: number) => of(`append_duration_seconds_count{w="${w}"}`);
@@ -81,9 +89,9 @@ describe('GET /metrics', () => {
     await put(`${secondaries[0]?.url}/faults`, { delayMs: 60_000 });
     const lag = () => seriesOf(master, 'replicated_log_secondary_lag_seconds{secondary="s1"}');
     const before = Date.now();
-    await appended(master, { message: 'a', w: 1 });
+    await mustAppend(master, { message: 'a', w: 1 });
     await waitFor('the lag to grow', async () => (await lag()) > 0.1);
-    await appended(master, { message: 'b', w: 1 });
+    await mustAppend(master, { message: 'b', w: 1 });
     const seconds = await lag();
     assert(seconds > 0.1 && seconds <= (Date.now() - before) / 1000, `${seconds}`);
   });
@@ -141,7 +149,7 @@ describe('GET /metrics', () => {
 
   it('passes promtool without warnings', { skip }, async (t) => {
     const { master, secondaries } = await startCluster(t, { count: 1 });
-    await appended(master, { message: 'a' });
+    await mustAppend(master, { message: 'a' });
     for (const node of [master, ...secondaries]) {
       const input = await textOf(node);
       const { status, stdout, stderr } = spawnSync('promtool', ['check', 'metrics'], { input });

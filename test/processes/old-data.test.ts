@@ -1,10 +1,10 @@
 /** Data written by any earlier release is served byte for byte, with its keys and epochs. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, appended, request, setFaults } from '../support/client.ts';
+import { append, mustAppend, request, setFaults } from '../support/client.ts';
 import type { NodeProcess } from '../support/cluster.ts';
-import { allShow, DiskCluster, kill } from '../support/disk-cluster.ts';
-import { FORMATS, missing, OldRelease } from '../support/old-release.ts';
+import { DiskCluster, kill, waitForLength } from '../support/disk-cluster.ts';
+import { FORMATS, missingHistory, OldRelease } from '../support/old-release.ts';
 import { waitFor } from '../support/wait.ts';
 
 const APPENDS: readonly (readonly [texts: string[], key?: string])[] = [
@@ -24,7 +24,7 @@ async function servedBy(node: NodeProcess): Promise<{ logId: string; entries: st
   return { logId: body.logId, entries: entries.body };
 }
 
-describe('data from earlier releases', { skip: missing }, () => {
+describe('data from earlier releases', { skip: missingHistory }, () => {
   for (const [commit, format] of FORMATS) {
     it(`is served unchanged: ${format}`, async (t) => {
       const cluster = new DiskCluster(t, { FAULT_INJECTION: true });
@@ -38,16 +38,18 @@ describe('data from earlier releases', { skip: missing }, () => {
       };
       const oldMaster = async (directory: string) => {
         const environment = { DATA_DIR: cluster.directory(directory) };
-        return release.exempt(await cluster.master(environment, release.under('master')));
+        return release.skipValidation(
+          await cluster.master(environment, release.wrapperFor('master')),
+        );
       };
-      const under = release.under('secondary');
-      const oldSecondary = release.exempt(await cluster.secondary('s1', under));
+      const under = release.wrapperFor('secondary');
+      const oldSecondary = release.skipValidation(await cluster.secondary('s1', under));
       const first = await oldMaster('master');
       for (const [texts, key] of APPENDS) await appendTo(first, texts, key);
       // This entry exists only on the first master, which truncates it when it returns after
       // another master.
       await setFaults(oldSecondary, { errorRate: 1 });
-      await appended(first, { message: 'alone', w: 1 });
+      await mustAppend(first, { message: 'alone', w: 1 });
       await kill(first);
       await setFaults(oldSecondary, { errorRate: 0 });
       const second = await oldMaster('second');
@@ -73,7 +75,7 @@ describe('data from earlier releases', { skip: missing }, () => {
           assert.deepEqual([again.status, again.body.seq], [200, seq], key);
         }
         const { body } = await append(master, { message: `${start} start`, w: 2 });
-        await allShow([master, secondary], body.seq);
+        await waitForLength([master, secondary], body.seq);
         await waitFor('the cluster to be healthy', async () => {
           return (await request(`${master.url}/health`)).body.status === 'ok';
         });

@@ -21,19 +21,20 @@ import { waitFor } from '../support/wait.ts';
 /**
  * Checks that the cluster still replicates appends to every node, with the same master and members.
  */
-async function isUntouched(members: Members, master: Member, texts: readonly string[]) {
+async function assertUntouched(members: Members, master: Member, texts: readonly string[]) {
   const before = await request(`${master.url}/members`);
   assert.equal((await append(master, { message: 'next', w: 'all' })).status, 201);
   for (const member of members.list) {
     assert.deepEqual(await messages(member), [...texts, 'next']);
     assert.equal((await health(member)).discarded, 0);
   }
-  assert.equal(await members.whole(), master);
+  assert.equal(await members.waitUntilHealthy(), master);
   assert.deepEqual((await request(`${master.url}/members`)).body, before.body);
   assert.deepEqual(before.body.readers, []);
 }
 
-const told = ({ process }: { process: Member['process'] }) => process.events('other-cluster');
+const otherClusterEvents = ({ process }: { process: Member['process'] }) =>
+  process.events('other-cluster');
 
 describe('a new cluster with one wrong address in MEMBERS', () => {
   for (const [ids, name] of [
@@ -43,10 +44,10 @@ describe('a new cluster with one wrong address in MEMBERS', () => {
   ] as const) {
     it(`of ${ids} that points to member ${name} of another cluster: reports it and changes nothing`, async (t) => {
       const members = await startMembers(t);
-      const master = await members.whole();
+      const master = await members.waitUntilHealthy();
       await append(master, { message: 'kept', w: 'all' });
-      const strange = members.member(name);
-      const urlOf = (port: number, id: string) => (ids.endsWith(id) ? strange.url : urlAt(port));
+      const foreign = members.member(name);
+      const urlOf = (port: number, id: string) => (ids.endsWith(id) ? foreign.url : urlAt(port));
       const [a, b] = (await newMembers(t, ids.split(' '), {}, urlOf)) as [Member, Member];
       await Promise.all([a.start(), b.start()]);
       const { reason } = await waitFor(
@@ -61,11 +62,11 @@ describe('a new cluster with one wrong address in MEMBERS', () => {
         'the second member to be rejected',
         () => b.process.events('not-joined').length > 0,
       );
-      assert.ok(told(strange).length > 0);
-      const refused = await append(a, { message: 'strange' }, { prefer: 'wait=0' });
-      assert.equal(refused.status, 503);
-      for (const one of [a, b]) assert.deepEqual(await messages(one), []);
-      await isUntouched(members, master, ['kept']);
+      assert.ok(otherClusterEvents(foreign).length > 0);
+      const rejected = await append(a, { message: 'strange' }, { prefer: 'wait=0' });
+      assert.equal(rejected.status, 503);
+      for (const member of [a, b]) assert.deepEqual(await messages(member), []);
+      await assertUntouched(members, master, ['kept']);
     });
   }
 });
@@ -73,7 +74,7 @@ describe('a new cluster with one wrong address in MEMBERS', () => {
 describe('a test cluster on copies of a disk', () => {
   it('forms its own cluster and does not disturb a member in the copied list', async (t) => {
     const members = await startMembers(t);
-    const master = await members.whole();
+    const master = await members.waitUntilHealthy();
     const [source, removed] = members.others(master) as [Member, Member];
     const directory = newDirectory(t);
     const disk = { ...ELECTION, DATA_DIR: directory, NODE_ID: 'd', JOIN: master.url };

@@ -17,17 +17,17 @@ it('a member accepts appends and handovers from the origins of other members onl
     const read = await sendFrom(c.url, at, { headers: { accept: 'application/json' } });
     // A member forwards some reads, and the master's response is made for a different client.
     assert.equal(read?.headers.vary, 'Accept, Origin');
-    const held = await sendFrom(c.url, `${at}/1?w=all`);
-    assert.equal(held?.status, 200);
+    const awaited = await sendFrom(c.url, `${at}/1?w=all`);
+    assert.equal(awaited?.status, 200);
   }
   const { port } = new URL(b.url);
-  const strangers = [
+  const foreignOrigins = [
     ['http://elsewhere.example', {}],
     [`http://127.0.0.1:${c.port + 100}`, {}],
     // DNS rebinding: a foreign host name that resolves to the nodes, on the ports of two members.
     [`http://rebound.example:${c.port}`, { host: `rebound.example:${port}` }],
   ] as const;
-  for (const [origin, headers] of strangers) {
+  for (const [origin, headers] of foreignOrigins) {
     const sent = { ...message('of a stranger'), headers };
     assert.equal(await sendFrom(origin, `${b.url}/messages`, sent), null, origin);
     assert.equal(await sendFrom(origin, `${b.url}/health`, { headers }), null, origin);

@@ -23,7 +23,7 @@ async function address(t: TestContext, port: number): Promise<FaultyProxy> {
 /** The master's health entry for one secondary. */
 async function secondary(master: { readonly url: string }, id: string) {
   const { secondaries } = await health(master);
-  return secondaries.find((one: { id: string }) => one.id === id);
+  return secondaries.find((item: { id: string }) => item.id === id);
 }
 
 describe('an address that is reassigned to another node and back', () => {
@@ -35,12 +35,12 @@ describe('an address that is reassigned to another node and back', () => {
         addresses.set(port, proxy);
         return proxy.port;
       });
-      const master = await members.whole();
+      const master = await members.waitUntilHealthy();
       const [lost, other] = members.others(master) as [Member, Member];
       const taker = to === 'another member' ? other : master;
       const link = addresses.get(lost.port) as FaultyProxy;
       await lost.kill();
-      link.leadTo(taker.port);
+      link.retarget(taker.port);
       await waitFor('the wrong node to respond', async () => {
         const { lastError } = await secondary(master, lost.id);
         return /^(a node named . responds at the address of|it is the same node as)/.test(
@@ -48,25 +48,25 @@ describe('an address that is reassigned to another node and back', () => {
         );
       });
       await lost.start();
-      link.leadTo(lost.port);
-      assert.equal(await members.whole(), master);
+      link.retarget(lost.port);
+      assert.equal(await members.waitUntilHealthy(), master);
       assert.equal((await append(master, { message: 'all', w: 3 }, BOUND)).status, 201);
     });
   }
 
   it('via another member: a client finds the master', async (t) => {
     const members = await startMembers(t, 3, { ELECTION_TIMEOUT_MS: 3000 });
-    const master = await members.whole();
+    const master = await members.waitUntilHealthy();
     const links = await Promise.all(members.list.map(({ port }) => address(t, port)));
     const link = links[members.list.indexOf(master)] as FaultyProxy;
-    link.leadTo((members.others(master)[0] as Member).port);
-    const nodes = [...links.filter((one) => one !== link), link].map(
+    link.retarget((members.others(master)[0] as Member).port);
+    const nodes = [...links.filter((item) => item !== link), link].map(
       ({ port }) => `http://127.0.0.1:${port}`,
     );
     const client = new ReplicatedLogClient({ nodes, signal: AbortSignal.timeout(DEADLINE_MS) });
     const appending = client.append('found');
     await waitFor('the client to connect', () => link.connections > 0);
-    link.leadTo(master.port);
+    link.retarget(master.port);
     assert.equal((await appending).seq, 1);
   });
 });

@@ -11,13 +11,13 @@ import { isTls } from '../support/transport.ts';
 import { waitFor } from '../support/wait.ts';
 
 /** Whether an append at this node reaches the master. */
-const isTaken = async (node: { readonly url: string }) =>
+const acceptsAppend = async (node: { readonly url: string }) =>
   (await append(node, { message: 'x' }, { prefer: 'wait=1' })).status === 201;
 
 describe('a master whose PORT differs from MEMBERS', () => {
   it('is found at the address that it calls from, and all members learn that address', async (t) => {
     const members = await startMembers(t);
-    const master = await members.whole();
+    const master = await members.waitUntilHealthy();
     const [other, last] = members.others(master) as [typeof master, typeof master];
     const port = await freePorts(1);
     await Promise.all([other.kill(), last.kill()]);
@@ -26,28 +26,30 @@ describe('a master whose PORT differs from MEMBERS', () => {
     // vote.
     await other.start();
     const url = `${new URL(master.url).protocol}//127.0.0.1:${port}`;
-    await waitFor('an append at the other member', () => isTaken(other));
+    await waitFor('an append at the other member', () => acceptsAppend(other));
     assert.equal((await health(other)).master.id, master.id);
     await last.start();
     await waitFor('all members to learn its address', async () => {
-      const lists = await Promise.all([other, last].map((one) => request(`${one.url}/members`)));
+      const lists = await Promise.all(
+        [other, last].map((member) => request(`${member.url}/members`)),
+      );
       return lists.every(({ body }) => {
-        return body.members.some((one: { url: string }) => one.url === url);
+        return body.members.some((member: { url: string }) => member.url === url);
       });
     });
-    await waitFor('an append at the last member', () => isTaken(last));
+    await waitFor('an append at the last member', () => acceptsAppend(last));
   });
 });
 
 describe('a member whose PORT differs from MEMBERS', () => {
   it('announces its address, and the master reaches it there', async (t) => {
     const members = await startMembers(t);
-    const master = await members.whole();
+    const master = await members.waitUntilHealthy();
     const [other] = members.others(master) as [typeof master];
     const port = await freePorts(1);
     await other.restart({ PORT: port });
     const url = `${new URL(master.url).protocol}//127.0.0.1:${port}`;
-    await waitFor('the member to accept appends', () => isTaken({ url }));
+    await waitFor('the member to accept appends', () => acceptsAppend({ url }));
     assert.equal((await health({ url })).master.id, master.id);
   });
 });
@@ -75,7 +77,7 @@ describe('a master whose certificate has expired', () => {
       if (at !== undefined) await post(`${at.url}/handover`, { to: 'a' });
       return now === 'a';
     });
-    for (const node of [b, c]) await waitFor('an append', () => isTaken(node));
+    for (const node of [b, c]) await waitFor('an append', () => acceptsAppend(node));
 
     const past = authority.issue('past', 'IP:127.0.0.1', 0);
     copyFileSync(past.certFile, pair.certFile);
@@ -85,7 +87,7 @@ describe('a master whose certificate has expired', () => {
     for (const node of [b, c]) {
       const reasons = node.process.events('master-not-reachable').map(({ reason }) => `${reason}`);
       assert.match(reasons.join(), /its certificate has expired/);
-      assert.ok(await isTaken(node));
+      assert.ok(await acceptsAppend(node));
     }
   });
 });

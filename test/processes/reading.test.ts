@@ -1,11 +1,11 @@
 /** Majority reads, many concurrent tails, and closing tails on shutdown. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { appended, put, request } from '../support/client.ts';
+import { mustAppend, put, request } from '../support/client.ts';
 import * as processes from '../support/cluster.ts';
 import { follow, watch } from '../support/events.ts';
 import { startCluster } from '../support/local.ts';
-import { stoppedAtOnce } from '../support/log-times.ts';
+import { stoppedWithoutDrain } from '../support/log-times.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 
@@ -14,14 +14,14 @@ describe('readConcern=majority', () => {
     const { master, secondaries, s1 } = await startCluster(t);
     const nodes = [master, ...secondaries];
     const query = 'readConcern=majority';
-    await appended(master, { messages: ['a', 'b'], w: 'all' });
+    await mustAppend(master, { messages: ['a', 'b'], w: 'all' });
     for (const { url } of nodes) {
       const { body, headers } = await request(`${url}/messages?${query}&minSeq=2`);
       assert.deepEqual([body, headers.get('log-committed')], [['a', 'b'], '2']);
     }
     for (const { url } of secondaries) await put(`${url}/faults`, { delayMs: 600_000 });
     const tails = nodes.map(({ url }) => watch(t, `${url}/messages?${query}`));
-    await appended(master, { message: 'c', w: 1 });
+    await mustAppend(master, { message: 'c', w: 1 });
     const { headers } = await request(`${master.url}/messages/3`);
     assert.equal(headers.get('log-committed'), '2');
     const early = await request(`${master.url}/messages/3?${query}`);
@@ -44,10 +44,10 @@ describe('a node with tails', () => {
     const nodes = [master, ...secondaries];
     const tails = nodes.map((node) => follow(t, node));
     const watched = watch(t, `${master.url}/health`);
-    await appended(master, { message: 'a' });
+    await mustAppend(master, { message: 'a' });
     for (const tail of [...tails, watched]) await tail.until(1);
     assert.deepEqual(await Promise.all(nodes.map((node) => node.stop())), [0, 0]);
-    assert(nodes.every(stoppedAtOnce), 'no tail delays the shutdown');
+    assert(nodes.every(stoppedWithoutDrain), 'no tail delays the shutdown');
     for (const tail of [...tails, watched]) await tail.closed();
   });
 
@@ -56,7 +56,7 @@ describe('a node with tails', () => {
     const tails = range(1, 200).map(() => follow(t, master));
     await waitFor('all tails to connect', () => tails.every(({ status }) => status === 200));
     const texts = range(1, 500).map((i) => `m${i}`);
-    for (const _ of range(1, 4)) await appended(master, { messages: texts, w: 1 });
+    for (const _ of range(1, 4)) await mustAppend(master, { messages: texts, w: 1 });
     for (const tail of tails) assert.deepEqual((await tail.until(2000)).seqs, range(1, 2000));
   });
 });

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
   append,
-  appended,
+  assertStatus,
   health,
-  is,
   messages,
+  mustAppend,
   replicate,
   request,
   setFaults,
@@ -23,7 +23,7 @@ import {
   startRecovered,
   startSecondary,
 } from '../support/local.ts';
-import { between } from '../support/log-times.ts';
+import { msBetween } from '../support/log-times.ts';
 import { freePort } from '../support/port.ts';
 import { waitFor } from '../support/wait.ts';
 
@@ -33,15 +33,15 @@ describe('a restarted master', () => {
     const { master, secondaries, s1 } = await startCluster(t, { master: token, secondary: token });
     const keyed = { 'idempotency-key': '"one"' };
     const batched = { 'idempotency-key': '"batch"' };
-    await appended(master, { message: 'a' }, keyed);
-    await appended(master, { messages: ['b', 'c', 'd'] }, batched);
-    await appended(master, { message: 'e' });
+    await mustAppend(master, { message: 'a' }, keyed);
+    await mustAppend(master, { messages: ['b', 'c', 'd'] }, batched);
+    await mustAppend(master, { message: 'e' });
     const { logId, epoch } = await health(master);
     await master.stop('SIGKILL');
 
     const ports = secondaries.map(({ port }) => port);
     const next = await startRecovered(t, ports, { ...FAST, ...token });
-    t.diagnostic(`recovered ${between(next, 'listening', 'recovered')} ms after it listened`);
+    t.diagnostic(`recovered ${msBetween(next, 'listening', 'recovered')} ms after it listened`);
     assert.notEqual(next.port, master.port);
     const now = await health(next);
     assert.deepEqual([now.logId, now.epoch, now.length], [logId, epoch + 1, 5]);
@@ -70,10 +70,10 @@ describe('a master without a quorum', () => {
     const port = await freePort();
     const master = await startMaster(t, [port, await freePort()], FAST);
     await waitFor('a poll to fail', () => master.events('recovery-unfinished')[0]);
-    const refused = await append(master, { message: 'early', w: 1 });
-    assert.deepEqual([refused.status, refused.body.type], [503, '/problems/recovering']);
-    assert.equal(refused.headers.get('retry-after'), '1');
-    await is('503 recovering', request(`${master.url}/readyz`));
+    const rejected = await append(master, { message: 'early', w: 1 });
+    assert.deepEqual([rejected.status, rejected.body.type], [503, '/problems/recovering']);
+    assert.equal(rejected.headers.get('retry-after'), '1');
+    await assertStatus('503 recovering', request(`${master.url}/readyz`));
     const { status, epoch, logId, length } = await health(master);
     assert.deepEqual([status, epoch, logId, length], ['recovering', 0, null, 0]);
     assert.deepEqual(await messages(master), []);
@@ -141,22 +141,25 @@ describe('an old master that is still alive', () => {
     assert.deepEqual([body.seq, body.epoch], [2, epoch]);
     assert(headers.has('retry-after'));
 
-    const told = await health(old);
+    const reported = await health(old);
     assert.deepEqual(
-      [told.status, told.fenced, told.waiting],
+      [reported.status, reported.fenced, reported.waiting],
       ['read-only', { byEpoch: epoch + 1 }, 0],
     );
     assert.equal(old.events('fenced').length, 1);
     for (const w of [1, 2]) {
-      await is('503 fenced', append(old, { message: 'late', w }));
+      await assertStatus('503 fenced', append(old, { message: 'late', w }));
     }
-    await is('503 fenced', request(`${old.url}/readyz`));
+    await assertStatus('503 fenced', request(`${old.url}/readyz`));
     assert.equal((await request(`${old.url}/livez`)).status, 200);
     assert.deepEqual(await messages(old), ['a', 'b']);
     assert.equal((await request(`${old.url}/messages/1`)).body.message, 'a');
 
-    const { logId } = told;
-    await is('409 stale-epoch', replicate(s1, [{ logId, epoch, from: 3, messages: ['late'] }]));
+    const { logId } = reported;
+    await assertStatus(
+      '409 stale-epoch',
+      replicate(s1, [{ logId, epoch, from: 3, messages: ['late'] }]),
+    );
     assert.deepEqual(await messages(next), ['a', 'b']);
     assert.equal((await append(next, { message: 'c', w: 2 })).body.seq, 3);
     assert.deepEqual(await messages(s1), ['a', 'b', 'c']);
@@ -166,30 +169,36 @@ describe('an old master that is still alive', () => {
 describe('a restarted master whose recovery needs a paused secondary', () => {
   it('waits while the only other copy of an acknowledged entry is unreachable', async (t) => {
     const { master: old, s1, s2 } = await startCluster(t);
-    await appended(old, { message: 'a' });
+    await mustAppend(old, { message: 'a' });
     await setFaults(s2, { errorRate: 1 });
-    const held = await append(old, { message: 'b', w: 'majority' });
-    assert.deepEqual([held.status, held.body.acked], [201, ['master', 's1']]);
+    const stored = await append(old, { message: 'b', w: 'majority' });
+    assert.deepEqual([stored.status, stored.body.acked], [201, ['master', 's1']]);
     await old.stop('SIGKILL');
     s1.pause();
     await setFaults(s2, { errorRate: 0 });
     const master = await startMaster(t, [s1.port, s2.port], { ...FAST, RECOVERY_TIMEOUT_MS: 200 });
-    const told = await waitFor('/health to report the reason', async () => {
+    const reported = await waitFor('/health to report the reason', async () => {
       const now = await health(master);
       // On a busy machine s2 may be late as well.
       return /^s1 does not respond/.test(now.reason) && now;
     });
-    assert.equal(told.status, 'recovering');
+    assert.equal(reported.status, 'recovering');
     assert.equal(
-      told.reason,
+      reported.reason,
       's1 does not respond and may store messages that were acknowledged; ' +
         'master may lack some of them',
     );
-    const [one, other] = told.secondaries;
-    assert.deepEqual([one.id, one.complete, other.id, other.complete], ['s1', false, 's2', true]);
-    const refused = await is('503 recovering', append(master, { message: 'early', w: 1 }));
-    assert.match(refused.detail, /s1 .*not answer/);
-    s1.wake();
+    const [first, other] = reported.secondaries;
+    assert.deepEqual(
+      [first.id, first.complete, other.id, other.complete],
+      ['s1', false, 's2', true],
+    );
+    const rejected = await assertStatus(
+      '503 recovering',
+      append(master, { message: 'early', w: 1 }),
+    );
+    assert.match(rejected.detail, /s1 .*not answer/);
+    s1.resume();
     await waitFor('the master to recover', () => master.events('recovered')[0]);
     assert.deepEqual(await messages(master), ['a', 'b']);
     assert.equal((await health(master)).epoch, 2, 'waiting does not consume an epoch');
@@ -200,24 +209,24 @@ describe('a restarted master whose recovery needs a paused secondary', () => {
     const directory = newDirectory(t);
     const disk = { DATA_DIR: directory };
     const { master: old, s1, s2 } = await startCluster(t, { master: disk });
-    await appended(old, { message: 'a' });
+    await mustAppend(old, { message: 'a' });
     await old.stop('SIGKILL');
     s1.pause();
     const environment = { ...FAST, ...disk, RECOVERY_TIMEOUT_MS: 200 };
     const master = await startRecovered(t, [s1.port, s2.port], environment);
-    const tookMs = between(master, 'listening', 'recovered');
+    const tookMs = msBetween(master, 'listening', 'recovered');
     assert(tookMs < 200 + 3000, `s1 delays it by ${tookMs} ms`);
     const [line] = master.events('recovered');
     assert.deepEqual([line?.rule, line?.incomplete], ['complete-quorum', []]);
     assert.deepEqual(await messages(master), ['a']);
-    s1.wake();
+    s1.resume();
   });
 });
 
 describe('a secondary that lost its memory', () => {
   it('is complete again once it has every entry that existed when it rejoined', async (t) => {
     const { master, s1, s2 } = await startCluster(t);
-    await appended(master, { messages: ['a', 'b', 'c'] });
+    await mustAppend(master, { messages: ['a', 'b', 'c'] });
     await s1.stop('SIGKILL');
     const empty = await startSecondary(t, {
       NODE_ID: 's1',
@@ -237,19 +246,22 @@ describe('a secondary that lost its memory', () => {
 
   it('rejects frames and ignores prepares that are addressed to another incarnation', async (t) => {
     const { master, s1 } = await startCluster(t);
-    await appended(master, { message: 'a' });
+    await mustAppend(master, { message: 'a' });
     const { bootId, logId, epoch } = await health(s1);
     const s3 = await startSecondary(t, { NODE_ID: 's3' });
     const start = { logId, epoch, writer: 'W', from: 1, bootId, completeFrom: 0 };
     const frame = { ...start, messages: [], epochs: [[epoch, 1]], writers: ['W'] };
-    await is('409 boot-mismatch', replicate(s3, [frame]));
+    await assertStatus('409 boot-mismatch', replicate(s3, [frame]));
     const headers = { 'log-id': 'L', 'log-epoch': '7', 'log-writer': 'W', 'boot-id': bootId };
-    const told = await request(`${s3.url}/heartbeat`, { headers });
-    assert.deepEqual([told.status, told.body.epoch, told.body.complete], [200, 0, false]);
-    const { logId: none, epoch: still, complete, bootId: own } = await health(s3);
+    const reported = await request(`${s3.url}/heartbeat`, { headers });
+    assert.deepEqual(
+      [reported.status, reported.body.epoch, reported.body.complete],
+      [200, 0, false],
+    );
+    const { logId: none, epoch: still, complete, bootId: ownBootId } = await health(s3);
     assert.deepEqual([none, still, complete], [null, 0, false]);
-    const meant = await replicate(s3, [{ ...frame, bootId: own }]);
-    assert.equal(meant.status, 200);
+    const accepted = await replicate(s3, [{ ...frame, bootId: ownBootId }]);
+    assert.equal(accepted.status, 200);
     assert.equal((await health(s3)).complete, true);
   });
 });

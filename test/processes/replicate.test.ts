@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { acks, frameOf, health, messages, replicate, request } from '../support/client.ts';
 import * as processes from '../support/cluster.ts';
 import { startSecondary } from '../support/local.ts';
-import { stoppedAtOnce } from '../support/log-times.ts';
+import { stoppedWithoutDrain } from '../support/log-times.ts';
 import { openRaw } from '../support/raw.ts';
 import { waitFor } from '../support/wait.ts';
 
@@ -23,11 +23,11 @@ describe('POST /replicate on a secondary', () => {
     const empty = await request(`${node.url}/heartbeat`);
     assert.equal(empty.body.logId, null);
     assert.equal(empty.body.epoch, 0);
-    const answer = await replicate(node, [frameOf(1, 'msg1')]);
-    assert.equal(answer.status, 200);
-    assert.equal(answer.headers.get('content-type'), 'application/x-ndjson');
+    const response = await replicate(node, [frameOf(1, 'msg1')]);
+    assert.equal(response.status, 200);
+    assert.equal(response.headers.get('content-type'), 'application/x-ndjson');
     const { bootId } = empty.body;
-    assert.deepEqual(acks(answer), [{ bootId, logId: 'L', epoch: 1, length: 1 }]);
+    assert.deepEqual(acks(response), [{ bootId, logId: 'L', epoch: 1, length: 1 }]);
   });
 
   it('shows 1 - 1 - 1 - 1,2,3,4 when it receives 1, 3, 4, 2', async (t) => {
@@ -72,10 +72,10 @@ describe('POST /replicate on a secondary', () => {
 
   it('acknowledges the frames before a malformed line, even if they are delayed', async (t) => {
     const node = await startSecondary(t, { FAULT_INJECTION: true, FAULT_DELAY_MS: 200 });
-    const answer = await replicate(node, [frameOf(1, 'a'), '{', frameOf(2, 'b')]);
-    assert.equal(answer.status, 200);
+    const response = await replicate(node, [frameOf(1, 'a'), '{', frameOf(2, 'b')]);
+    assert.equal(response.status, 200);
     assert.deepEqual(
-      acks(answer).map(({ length }) => length),
+      acks(response).map(({ length }) => length),
       [1],
     );
     assert.deepEqual(await messages(node), ['a']);
@@ -90,9 +90,9 @@ describe('POST /replicate on a secondary', () => {
         results.push((await replicate(node, [frameOf(1, 'a')])).status);
       return results;
     };
-    const story = await statuses();
-    assert.deepEqual(await statuses(), story);
-    assert(story.includes(500) && story.includes(200), String(story));
+    const firstRun = await statuses();
+    assert.deepEqual(await statuses(), firstRun);
+    assert(firstRun.includes(500) && firstRun.includes(200), String(firstRun));
   });
 
   it('is ready once it has every entry that was committed at first contact', async (t) => {
@@ -124,6 +124,6 @@ describe('POST /replicate on a secondary', () => {
     const connection = await openStream(t, node);
     assert.equal(await node.stop(), 0);
     await connection.closed();
-    assert(stoppedAtOnce(node), 'it does not wait for the master to disconnect');
+    assert(stoppedWithoutDrain(node), 'it does not wait for the master to disconnect');
   });
 });

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
 import {
-  type At,
   append,
-  appended,
+  assertStatus,
+  type HasUrl,
   health,
-  is,
   messages,
+  mustAppend,
   request,
   untilHealth,
 } from '../support/client.ts';
@@ -19,12 +19,12 @@ import { waitFor } from '../support/wait.ts';
 
 const TEN = Array.from({ length: 10 }, (_, i) => `m${i + 1}`);
 
-function trim(node: At, before: number) {
+function trim(node: HasUrl, before: number) {
   return request(`${node.url}/messages?before=${before}`, { method: 'DELETE' });
 }
 
 /** Waits until the log of each node starts at this seq. */
-async function allBeginAt(nodes: readonly At[], start: number) {
+async function waitForStart(nodes: readonly HasUrl[], start: number) {
   for (const node of nodes) {
     await untilHealth(node, { start });
   }
@@ -37,14 +37,14 @@ describe('DELETE /messages?before=N', () => {
     assert.equal((await append(master, { messages: TEN, w: 'all' })).status, 201);
     const trimmed = await trim(master, 5);
     assert.deepEqual([trimmed.status, trimmed.body], [200, { start: 5 }]);
-    await allBeginAt(nodes, 5);
+    await waitForStart(nodes, 5);
     for (const node of nodes) {
       const { status, headers, body } = await request(`${node.url}/messages`);
-      const told = [headers.get('log-start'), headers.get('log-length')];
-      assert.deepEqual([status, ...told], [200, '5', '10']);
+      const bounds = [headers.get('log-start'), headers.get('log-length')];
+      assert.deepEqual([status, ...bounds], [200, '5', '10']);
       assert.deepEqual(body, TEN.slice(4));
       for (const path of ['/messages?from=4', '/messages/4']) {
-        assert.equal((await is('410 trimmed', request(node.url + path))).start, 5);
+        assert.equal((await assertStatus('410 trimmed', request(node.url + path))).start, 5);
       }
       assert.equal((await request(`${node.url}/messages/5`)).body.message, 'm5');
       const metrics = (await request(`${node.url}/metrics`)).body;
@@ -56,11 +56,11 @@ describe('DELETE /messages?before=N', () => {
 
   it('resets a lagging tail, and starts a new tail at the first retained entry', async (t) => {
     const { master, s1 } = await startCluster(t);
-    await appended(master, { messages: TEN, w: 'all' });
+    await mustAppend(master, { messages: TEN, w: 'all' });
     const early = follow(t, s1, '0', '?limit=2');
     await early.until(2);
     await trim(master, 7);
-    await allBeginAt([master, s1], 7);
+    await waitForStart([master, s1], 7);
     const { logId } = await health(master);
     const late = await follow(t, master, early.lastId).until(5);
     assert.deepEqual(late.resets, [{ from: 7, logId, reason: 'trimmed' }]);
@@ -72,8 +72,8 @@ describe('DELETE /messages?before=N', () => {
   it('drops keys with their messages, but deduplicates a partly trimmed batch', async (t) => {
     const { master } = await startCluster(t);
     const [one, batch] = [{ 'idempotency-key': 'one' }, { 'idempotency-key': 'batch' }];
-    await appended(master, { message: 'one', w: 'all' }, one);
-    await appended(master, { messages: ['a', 'b', 'c'], w: 'all' }, batch);
+    await mustAppend(master, { message: 'one', w: 'all' }, one);
+    await mustAppend(master, { messages: ['a', 'b', 'c'], w: 'all' }, batch);
     await trim(master, 4);
     const again = await append(master, { messages: ['a', 'b', 'c'] }, batch);
     assert.deepEqual([again.status, again.body.seq, again.body.count], [200, 2, 3]);
@@ -88,7 +88,7 @@ describe('RETAIN_MESSAGES', () => {
     const cluster = new DiskCluster(t);
     const [s1, s2] = [await cluster.secondary('s1'), await cluster.secondary('s2')];
     const first = await cluster.master();
-    const together = (node: RunningNode, w: number | 'all') => {
+    const bulkAppend = (node: RunningNode, w: number | 'all') => {
       return fetch(`${node.url}/appends`, {
         method: 'POST',
         headers: { 'content-type': 'application/json' },
@@ -96,14 +96,14 @@ describe('RETAIN_MESSAGES', () => {
       });
     };
     await kill(s2);
-    assert.equal((await together(first, 2)).status, 200);
+    assert.equal((await bulkAppend(first, 2)).status, 200);
     await kill(first);
     const master = await cluster.master({ RETAIN_MESSAGES: 5 });
-    await appended(master, { message: 'c', w: 2 });
-    const held = together(master, 'all');
+    await mustAppend(master, { message: 'c', w: 2 });
+    const pending = bulkAppend(master, 'all');
     await untilHealth(master, { waiting: 1 });
-    for (let i = 0; i < 3; i += 1) await appended(master, { messages: TEN, w: 2 });
-    const [line, ...others] = (await (await held).text()).trimEnd().split('\n');
+    for (let i = 0; i < 3; i += 1) await mustAppend(master, { messages: TEN, w: 2 });
+    const [line, ...others] = (await (await pending).text()).trimEnd().split('\n');
     const { at, count, status, body } = JSON.parse(line as string);
     assert.deepEqual([at, count, status, others], [0, 2, 410, []]);
     assert.deepEqual([body.type, body.seq, body.epoch], ['/problems/trimmed', 1, 1]);
@@ -116,20 +116,20 @@ describe('RETAIN_MESSAGES', () => {
     const s2 = await cluster.secondary('s2');
     const master = await cluster.master({ RETAIN_MESSAGES: 5 });
     const headers = { 'idempotency-key': '"kept"' };
-    await appended(master, { messages: TEN, w: 'all' });
+    await mustAppend(master, { messages: TEN, w: 'all' });
     await kill(s2);
     await waitFor('s2 to be Unhealthy', async () => {
       return (await health(master)).secondaries[1].status === 'Unhealthy';
     });
-    const held = append(master, { message: 'for all', w: 'all' });
+    const pending = append(master, { message: 'for all', w: 'all' });
     await untilHealth(master, { waiting: 1 });
-    for (let i = 0; i < 3; i += 1) await appended(master, { messages: TEN, w: 2 });
-    const body = await is('410 trimmed', held);
+    for (let i = 0; i < 3; i += 1) await mustAppend(master, { messages: TEN, w: 2 });
+    const body = await assertStatus('410 trimmed', pending);
     assert.deepEqual([body.appended, body.seq], [true, 11]);
     assert.equal((await append(master, { message: 'keyed', w: 2 }, headers)).body.seq, 42);
-    await allBeginAt([master, s1], 38);
+    await waitForStart([master, s1], 38);
     const again = await cluster.secondary('s2');
-    await allBeginAt([again], 38);
+    await waitForStart([again], 38);
     const kept = [...TEN.slice(6), 'keyed'];
     await untilHealth(again, { length: 42 });
     assert.deepEqual(await messages(again), kept);

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { appended, health, messages, request, setFaults } from '../support/client.ts';
+import { health, messages, mustAppend, request, setFaults } from '../support/client.ts';
 import {
   agree,
   FAST,
@@ -20,26 +20,26 @@ import { waitFor } from '../support/wait.ts';
  * Why the node is not ready, or null if it is. The first request may hit a connection to the
  * previous incarnation.
  */
-async function lackOf({ url }: { url: string }): Promise<string | null> {
-  const answer = await request(`${url}/readyz`).catch(() => null);
-  return answer?.status === 200 ? null : answer?.body.detail;
+async function notReadyReason({ url }: { url: string }): Promise<string | null> {
+  const response = await request(`${url}/readyz`).catch(() => null);
+  return response?.status === 200 ? null : response?.body.detail;
 }
 
 const untilReady = (node: { url: string }) =>
-  waitFor('the node to be ready', async () => (await lackOf(node)) === null);
+  waitFor('the node to be ready', async () => (await notReadyReason(node)) === null);
 
 describe('a rolling restart of in-memory nodes', () => {
   it('keeps every w=all append, because a node is ready only once it has caught up', async (t) => {
     const { master, secondaries } = await startCluster(t);
-    await appended(master, { messages: ['a', 'b', 'c'], w: 'all' });
+    await mustAppend(master, { messages: ['a', 'b', 'c'], w: 'all' });
     const replaced: RunningNode[] = [];
     for (const [index, node] of secondaries.entries()) {
       await node.stop();
       const identity = { NODE_ID: `s${index + 1}`, PORT: node.port };
-      const refusing = { FAULT_INJECTION: true, FAULT_ERROR_RATE: 1 };
-      const next = await startSecondary(t, { ...identity, ...refusing });
+      const rejecting = { FAULT_INJECTION: true, FAULT_ERROR_RATE: 1 };
+      const next = await startSecondary(t, { ...identity, ...rejecting });
       await waitFor('the node to learn the length of the log', async () => {
-        return (await lackOf(next)) === 'this node has 0 of 3 messages';
+        return (await notReadyReason(next)) === 'this node has 0 of 3 messages';
       });
       await setFaults(next, { errorRate: 0 });
       await untilReady(next);
@@ -57,7 +57,7 @@ describe('a rolling restart of in-memory nodes', () => {
 describe('a rolling restart of members that lose their disks', () => {
   it('keeps the log and the ability to elect a master', async (t) => {
     const members = await startMembers(t);
-    await appended(await members.master(), { messages: ['a', 'b', 'c'], w: 'all' });
+    await mustAppend(await members.master(), { messages: ['a', 'b', 'c'], w: 'all' });
     for (const member of members.list) {
       await member.stop();
       member.wipe();

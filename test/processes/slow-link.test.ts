@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FaultyProxy } from '../chaos/proxy.ts';
-import { append, appended, health } from '../support/client.ts';
+import { append, health, mustAppend } from '../support/client.ts';
 import { FAST, startRecovered, startSecondary } from '../support/cluster.ts';
-import { agree } from '../support/starters.ts';
+import { waitForSameLog } from '../support/starters.ts';
 import { waitFor } from '../support/wait.ts';
 
 const KEY = { 'idempotency-key': 'one frame' };
@@ -25,7 +25,7 @@ describe('a secondary behind 200 kB/s', () => {
       REPLICATION_TIMEOUT_MS: 3000,
     });
     t.after(() => proxy.close());
-    proxy.disturb('drip', { dripBytes: 1000 });
+    proxy.inject('drip', { dripBytes: 1000 });
     const batch = Array.from({ length: 20 }, () => 'x'.repeat(60_000));
     assert.equal((await append(master, { messages: batch, w: 2 }, KEY)).status, 201);
     for (let i = 0; i < 20; i += 1) {
@@ -35,7 +35,7 @@ describe('a secondary behind 200 kB/s', () => {
       (await health(slow)).length < batch.length,
       'the appends finished before the slow secondary had the batch',
     );
-    await agree(master, slow);
+    await waitForSameLog(master, slow);
     assert.equal((await health(slow)).length, 40);
     assert.deepEqual(master.events('replication-failed'), [], 'the first attempt succeeded');
   });
@@ -45,7 +45,7 @@ describe('a secondary that stops reading', () => {
   it('times out after REPLICATION_TIMEOUT_MS, although its OS still accepts bytes', async (t) => {
     const s1 = await startSecondary(t, { NODE_ID: 's1' });
     const master = await startRecovered(t, [s1.port], { ...FAST, REPLICATION_TIMEOUT_MS: 700 });
-    await appended(master, { message: 'a', w: 2 });
+    await mustAppend(master, { message: 'a', w: 2 });
     s1.signal('SIGSTOP');
     t.after(() => s1.signal('SIGCONT'));
     const batch = Array.from({ length: 20 }, () => 'x'.repeat(60_000));

@@ -26,8 +26,8 @@ describe('a Node version that is too old', () => {
       const run = new CommandRun(t, command, { ...env, NODE_OPTIONS });
       const { code, output, errors } = await run.ended;
       assert.deepEqual([code, output], [78, '']);
-      const told = `replicated-log needs Node ${needed} or later; this is Node 18.20.8 (`;
-      assert(errors.startsWith(told) && errors.endsWith(')\n'), errors);
+      const expected = `replicated-log needs Node ${needed} or later; this is Node 18.20.8 (`;
+      assert(errors.startsWith(expected) && errors.endsWith(')\n'), errors);
     });
 
     it(`is detected before src/${entry}.ts imports anything else`, () => {

@@ -54,16 +54,16 @@ async function start(t: TestContext, environment: Environment = {}) {
 }
 
 /** A master whose only secondary never starts, so that `w: 2` appends wait. */
-async function startLonely(t: TestContext) {
+async function startWithoutSecondary(t: TestContext) {
   return start(t, { SECONDARIES: `s1=${urlAt(await freePort())}`, QUORUM_APPEND: 'false' });
 }
 
 /** The response to an append that is waiting when the node stops, or the connection error. */
-async function answerAtStop(node: TerminalNode, stop: () => Promise<unknown>) {
-  const answer = append(node, { message: 'm', w: 2 }).catch((error: Error) => error);
+async function responseAtStop(node: TerminalNode, stop: () => Promise<unknown>) {
+  const response = append(node, { message: 'm', w: 2 }).catch((error: Error) => error);
   await waitFor('the append to wait', async () => (await health(node)).waiting === 1);
   await stop();
-  return answer;
+  return response;
 }
 
 describe('a node on a terminal', () => {
@@ -108,15 +108,15 @@ describe('a node on a terminal', () => {
   });
 
   it('treats simultaneous signals as one, and exits with 1 on a second Ctrl-C', async (t) => {
-    const node = await startLonely(t);
-    const answer = await answerAtStop(node, async () => node.type(CTRL_C + CTRL_C));
-    assert('status' in answer, `${answer}`);
-    assert.deepEqual([answer.status, answer.body.appended], [503, true]);
+    const node = await startWithoutSecondary(t);
+    const response = await responseAtStop(node, async () => node.type(CTRL_C + CTRL_C));
+    assert('status' in response, `${response}`);
+    assert.deepEqual([response.status, response.body.appended], [503, true]);
     assert.equal((await node.run.ended).code, 0);
 
-    const hurried = await startLonely(t);
+    const hurried = await startWithoutSecondary(t);
     const { child, ended } = hurried.run;
-    const lost = await answerAtStop(hurried, () =>
+    const lost = await responseAtStop(hurried, () =>
       waitFor('the node to exit', () => {
         if (child.exitCode === null) hurried.type(CTRL_C);
         return child.exitCode !== null;

@@ -6,14 +6,14 @@ import { copyFileSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
-import { Authority, type Pair } from '../support/certificates.ts';
+import { Authority, type CertificatePair } from '../support/certificates.ts';
 import { health } from '../support/client.ts';
 import { FAST, startMaster, startSecondary } from '../support/cluster.ts';
 import { openRaw, rawAppend } from '../support/raw.ts';
 import { isBun } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
 
-const speaking = ({ certFile, keyFile }: Pair) => ({
+const tlsSettings = ({ certFile, keyFile }: CertificatePair) => ({
   TLS_CERT_FILE: certFile,
   TLS_KEY_FILE: keyFile,
 });
@@ -29,7 +29,7 @@ const GET = 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n';
 describe('a node with TLS_CERT_FILE', () => {
   it('accepts, replicates and serves appends over TLS', async (t) => {
     const authority = new Authority(t);
-    const tls = { ...speaking(authority.issue()), NODE_EXTRA_CA_CERTS: authority.file };
+    const tls = { ...tlsSettings(authority.issue()), NODE_EXTRA_CA_CERTS: authority.file };
     const secondaries = await Promise.all([startSecondary(t, tls), startSecondary(t, tls)]);
     const list = secondaries.map(({ port }, index) => `s${index + 1}=https://127.0.0.1:${port}`);
     const master = await startMaster(t, [], { ...FAST, ...tls, SECONDARIES: list.join(',') });
@@ -43,15 +43,15 @@ describe('a node with TLS_CERT_FILE', () => {
   });
 
   it('is reachable only with a trusted, valid certificate for its name or address', async (t) => {
-    const [authority, stranger] = [new Authority(t), new Authority(t)];
+    const [authority, untrusted] = [new Authority(t), new Authority(t)];
     const start = async (id: string, environment = {}) =>
       (await startSecondary(t, { NODE_ID: id, ...environment })).port;
-    const byName = speaking(authority.issue('by-name', 'DNS:localhost'));
-    const past = speaking(authority.issue('past', 'IP:127.0.0.1', 0));
-    const unknown = speaking(stranger.issue());
+    const byName = tlsSettings(authority.issue('by-name', 'DNS:localhost'));
+    const past = tlsSettings(authority.issue('past', 'IP:127.0.0.1', 0));
+    const unknown = tlsSettings(untrusted.issue());
     const urls = {
       named: `https://localhost:${await start('named', byName)}`,
-      addressed: `https://127.0.0.1:${await start('addressed', speaking(authority.issue()))}`,
+      addressed: `https://127.0.0.1:${await start('addressed', tlsSettings(authority.issue()))}`,
       other: `https://127.0.0.1:${await start('other', byName)}`,
       past: `https://127.0.0.1:${await start('past', past)}`,
       unknown: `https://127.0.0.1:${await start('unknown', unknown)}`,
@@ -93,7 +93,7 @@ describe('a node with TLS_CERT_FILE', () => {
   }, async (t) => {
     const authority = new Authority(t);
     const { certFile, keyFile } = authority.issue();
-    const node = await startSecondary(t, speaking({ certFile, keyFile }));
+    const node = await startSecondary(t, tlsSettings({ certFile, keyFile }));
     const first = open(t, node.port, authority);
     await first.send(GET).until('200 OK');
     const nameOf = async () => {
@@ -106,9 +106,9 @@ describe('a node with TLS_CERT_FILE', () => {
     const second = authority.issue('second');
     copyFileSync(second.certFile, certFile);
     node.signal('SIGHUP');
-    const refused = await waitFor('an error', () => node.events('certificate-refused')[0]);
+    const rejected = await waitFor('an error', () => node.events('certificate-refused')[0]);
     assert.match(
-      `${refused.reason}`,
+      `${rejected.reason}`,
       /^TLS_KEY_FILE must contain the key of the first certificate/,
     );
     assert.equal(await nameOf(), 'node');
@@ -127,7 +127,7 @@ describe('a node with TLS_CERT_FILE', () => {
 
   it('closes non-TLS and idle connections and keeps serving', async (t) => {
     const authority = new Authority(t);
-    const node = await startSecondary(t, { ...speaking(authority.issue()), LOG_LEVEL: 'debug' });
+    const node = await startSecondary(t, { ...tlsSettings(authority.issue()), LOG_LEVEL: 'debug' });
     const to = { port: node.port, host: '127.0.0.1' };
     const plain = openRaw(t, connect(to)).send(GET);
     const others = ['garbage\r\n\r\n', '\x16\x03\x01\x02\x00garbage', '\x80\x2e\x01'].map((bytes) =>

@@ -1,7 +1,7 @@
 /** Request ids and traces, which correlate a response with the logs of several nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, appended, request } from '../support/client.ts';
+import { append, mustAppend, request } from '../support/client.ts';
 import { type RunningNode, startCluster, startMaster } from '../support/local.ts';
 import { openRaw } from '../support/raw.ts';
 import { waitFor } from '../support/wait.ts';
@@ -18,9 +18,9 @@ describe('request ids', () => {
       assert.equal(headers.get('x-request-id'), body.requestId);
     }
     assert.notEqual(first.body.requestId, second.body.requestId);
-    const refused = () => master.events('request-refused').map(({ requestId }) => requestId);
-    await waitFor('the log lines', () => refused().length === 2);
-    assert.deepEqual(refused(), [first.body.requestId, second.body.requestId]);
+    const rejectedIds = () => master.events('request-refused').map(({ requestId }) => requestId);
+    await waitFor('the log lines', () => rejectedIds().length === 2);
+    assert.deepEqual(rejectedIds(), [first.body.requestId, second.body.requestId]);
     const broken = openRaw(t, master).send('garbage\r\n\r\n');
     assert.match(await broken.closed(), /X-Request-Id: \S+\r\n.*"requestId":"/s);
     const good = await append(master, { message: 'a' });
@@ -32,10 +32,10 @@ describe('request ids', () => {
 describe('traces', () => {
   it('follow an append through the logs of the master and the secondaries', async (t) => {
     const { master, secondaries } = await startCluster(t);
-    await appended(master, { message: 'plain' });
+    await mustAppend(master, { message: 'plain' });
     // An unsampled or invalid traceparent logs nothing at level info.
     for (const header of [traceparent('00'), 'nonsense']) {
-      await appended(master, { message: 'a' }, { traceparent: header });
+      await mustAppend(master, { message: 'a' }, { traceparent: header });
     }
     const parent = traceparent('01');
     const { seq } = (await append(master, { message: 'traced' }, { traceparent: parent })).body;

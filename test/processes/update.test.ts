@@ -9,11 +9,11 @@ import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { RecordedTail } from '../client/support.ts';
-import { type At, appended, health, messages, request } from '../support/client.ts';
+import { type HasUrl, health, messages, mustAppend, request } from '../support/client.ts';
 import { startSecondary } from '../support/cluster.ts';
 import { DiskCluster, kill } from '../support/disk-cluster.ts';
 import { type Member, startMembers } from '../support/members.ts';
-import { missing, OldRelease, RELEASED } from '../support/old-release.ts';
+import { missingHistory, OldRelease, RELEASED } from '../support/old-release.ts';
 import { waitFor } from '../support/wait.ts';
 
 /** A client that appends keyed batches one after the other, and a tail. */
@@ -41,7 +41,7 @@ class Load {
   }
 
   /** Waits until 30 more messages are acknowledged. */
-  async goesOn(): Promise<void> {
+  async waitForProgress(): Promise<void> {
     const enough = this.acked.length + 30;
     await waitFor('more appends to be acknowledged', () => this.acked.length >= enough);
   }
@@ -55,7 +55,7 @@ class Load {
 /**
  * Checks that each node has every acknowledged message once and in order, and that the tail agrees.
  */
-async function checkAll(load: Load, nodes: readonly At[]): Promise<void> {
+async function checkAll(load: Load, nodes: readonly HasUrl[]): Promise<void> {
   const { acked, tail } = load;
   assert.ifError(tail.error);
   await load.stop();
@@ -73,10 +73,10 @@ async function checkAll(load: Load, nodes: readonly At[]): Promise<void> {
 }
 
 /** A rolling upgrade proceeds when a node is ready, whichever releases the other nodes run. */
-const ready = ({ url }: At) =>
+const ready = ({ url }: HasUrl) =>
   waitFor(`${url} to be ready`, async () => (await request(`${url}/readyz`)).status === 200);
 
-async function update(member: Member): Promise<void> {
+async function upgrade(member: Member): Promise<void> {
   await member.stop();
   member.release = null;
   await member.start();
@@ -84,41 +84,41 @@ async function update(member: Member): Promise<void> {
 }
 
 /** Converts a data directory for the earlier release, with the command from docs/upgrading.md. */
-function takeBack(directory: string): void {
+function downgradeData(directory: string): void {
   const [command = ''] = /sed -i .*/.exec(readFileSync('docs/upgrading.md', 'utf8')) ?? [];
   assert(command.includes('data/s1'));
   execFileSync('sh', ['-c', command.replace('data/s1', directory)]);
 }
 
-describe('a rolling upgrade from an earlier release', { skip: missing }, () => {
+describe('a rolling upgrade from an earlier release', { skip: missingHistory }, () => {
   it('of members loses nothing, even if the master is killed while releases are mixed', async (t) => {
     const release = await OldRelease.of(t, RELEASED);
     const members = await startMembers(t, 3, {}, undefined, release);
     const load = new Load(t, members.urls);
-    await load.goesOn();
-    const master = await members.whole();
+    await load.waitForProgress();
+    const master = await members.waitUntilHealthy();
     const [first, last] = members.others(master) as [Member, Member];
-    for (const one of [first, master, last]) {
-      if (one === master) {
+    for (const member of [first, master, last]) {
+      if (member === master) {
         await master.kill();
-        await load.goesOn();
+        await load.waitForProgress();
       }
-      await update(one);
-      await load.goesOn();
-      await members.whole();
+      await upgrade(member);
+      await load.waitForProgress();
+      await members.waitUntilHealthy();
     }
     await (await members.master()).kill();
-    await load.goesOn();
+    await load.waitForProgress();
     await checkAll(load, members.awake);
   });
 
   it('of a fixed master between its secondaries loses nothing', async (t) => {
     const cluster = new DiskCluster(t);
     const release = await OldRelease.of(t, RELEASED);
-    const under = release.under('secondary');
-    let s1 = release.exempt(await cluster.secondary('s1', under));
-    let s2 = release.exempt(await cluster.secondary('s2', under));
-    let master = release.exempt(await cluster.master({}, release.under('master')));
+    const under = release.wrapperFor('secondary');
+    let s1 = release.skipValidation(await cluster.secondary('s1', under));
+    let s2 = release.skipValidation(await cluster.secondary('s2', under));
+    let master = release.skipValidation(await cluster.master({}, release.wrapperFor('master')));
     const PORT = master.port;
     const load = new Load(t, [master.url]);
     const steps = [
@@ -136,9 +136,9 @@ describe('a rolling upgrade from an earlier release', { skip: missing }, () => {
       },
     ];
     for (const step of steps) {
-      await load.goesOn();
+      await load.waitForProgress();
       await step();
-      await load.goesOn();
+      await load.waitForProgress();
       await waitFor(
         'the cluster to be healthy',
         async () => (await health(master)).status === 'ok',
@@ -150,23 +150,23 @@ describe('a rolling upgrade from an earlier release', { skip: missing }, () => {
 
   it('allows membership changes only once all members are upgraded', async (t) => {
     // Leadership changes only on request.
-    const calm = { ELECTION_TIMEOUT_MS: 15_000 };
+    const stable = { ELECTION_TIMEOUT_MS: 15_000 };
     const release = await OldRelease.of(t, RELEASED);
-    const members = await startMembers(t, 3, calm, undefined, release);
+    const members = await startMembers(t, 3, stable, undefined, release);
     const load = new Load(t, members.urls);
-    const last = await members.whole();
+    const last = await members.waitUntilHealthy();
     const [master, wiped] = members.others(last) as [Member, Member];
-    for (const one of [master, wiped]) {
-      await update(one);
-      await members.whole();
+    for (const member of [master, wiped]) {
+      await upgrade(member);
+      await members.waitUntilHealthy();
     }
     await members.changeMaster(master);
-    await members.whole();
+    await members.waitUntilHealthy();
 
     const directory = join(dirname(master.directory), 'd');
-    const own = { ...calm, NODE_ID: 'd', DATA_DIR: directory };
-    const reader = await startSecondary(t, { ...own, JOIN: master.url });
-    const hasLog = ({ url }: At) =>
+    const identity = { ...stable, NODE_ID: 'd', DATA_DIR: directory };
+    const reader = await startSecondary(t, { ...identity, JOIN: master.url });
+    const hasLog = ({ url }: HasUrl) =>
       waitFor(`${url} to have the log`, async () => {
         return (await health({ url })).length >= load.acked.length;
       });
@@ -181,21 +181,21 @@ describe('a rolling upgrade from an earlier release', { skip: missing }, () => {
     wiped.wipe();
     await wiped.start();
     await hasLog(wiped);
-    await load.goesOn();
+    await load.waitForProgress();
     assert.equal((await health(wiped)).complete, false, 'it has no voter slot');
 
-    await update(last);
-    await members.whole();
+    await upgrade(last);
+    await members.waitUntilHealthy();
     // On a busy machine too few members may respond in time.
     await waitFor('d to be a member', async () => (await change('PUT', 'd')) === 200);
     await waitFor(
       'the member to be removed',
       async () => (await change('DELETE', last.id)) === 200,
     );
-    await load.goesOn();
+    await load.waitForProgress();
     await last.stop();
     await wiped.kill();
-    await load.goesOn();
+    await load.waitForProgress();
     await checkAll(load, [master, reader]);
     // On SIGTERM it would wait for a successor.
     await master.kill();
@@ -204,20 +204,22 @@ describe('a rolling upgrade from an earlier release', { skip: missing }, () => {
   it('can be reverted: directly before the first append, later by removing the message times', async (t) => {
     const release = await OldRelease.of(t, RELEASED);
     const cluster = new DiskCluster(t);
-    const oldSecondary = () => cluster.spawnSecondary('s1', release.under('secondary'));
+    const oldSecondary = () => cluster.spawnSecondary('s1', release.wrapperFor('secondary'));
     await kill(await cluster.secondary('s1'), await cluster.master());
-    const idle = release.exempt(await (await oldSecondary()).listening());
+    const idle = release.skipValidation(await (await oldSecondary()).listening());
     await kill(idle);
 
     const secondary = await cluster.secondary('s1');
     const master = await cluster.master();
-    await appended(master, { message: 'Hello', w: 2 });
+    await mustAppend(master, { message: 'Hello', w: 2 });
     await kill(secondary, master);
     assert.equal(await (await oldSecondary()).exited(), 65);
-    for (const id of ['s1', 'master']) takeBack(cluster.directory(id));
-    const old = release.exempt(await (await oldSecondary()).listening());
-    const oldMaster = release.exempt(await cluster.master({}, release.under('master')));
-    await appended(oldMaster, { message: 'again', w: 2 });
+    for (const id of ['s1', 'master']) downgradeData(cluster.directory(id));
+    const old = release.skipValidation(await (await oldSecondary()).listening());
+    const oldMaster = release.skipValidation(
+      await cluster.master({}, release.wrapperFor('master')),
+    );
+    await mustAppend(oldMaster, { message: 'again', w: 2 });
     assert.deepEqual(await messages(old), ['Hello', 'again']);
   });
 
@@ -225,15 +227,15 @@ describe('a rolling upgrade from an earlier release', { skip: missing }, () => {
     const release = await OldRelease.of(t, RELEASED);
     const members = await startMembers(t);
     const load = new Load(t, members.urls);
-    for (const one of members.list) {
-      await load.goesOn();
-      await one.stop();
-      takeBack(one.directory);
-      one.release = release;
-      await one.start();
-      await members.whole();
+    for (const member of members.list) {
+      await load.waitForProgress();
+      await member.stop();
+      downgradeData(member.directory);
+      member.release = release;
+      await member.start();
+      await members.waitUntilHealthy();
     }
-    await load.goesOn();
+    await load.waitForProgress();
     await checkAll(load, members.awake);
   });
 });

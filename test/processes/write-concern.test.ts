@@ -41,10 +41,10 @@ describe('write concern, on real processes', () => {
     assert.equal(async.status, 202);
     const early = await request(`${master.url}/messages/1?w=3`, { headers: { prefer: 'wait=0' } });
     assert.equal(early.status, 202);
-    const held = request(`${master.url}/messages/1?w=all`);
+    const pending = request(`${master.url}/messages/1?w=all`);
     await waitFor('the request to wait', async () => (await health(master)).waiting === 1);
     await startSecond();
-    const { status, body } = await held;
+    const { status, body } = await pending;
     assert.equal(status, 200);
     assert.deepEqual(body, {
       seq: 1,

@@ -3,9 +3,9 @@
  * document does not list.
  */
 import { Ajv2020, type ErrorObject, type ValidateFunction } from 'ajv/dist/2020.js';
-import { type Asked, type Described, resolved } from './requests.ts';
+import { type GeneratedRequest, type OpenApiNode, resolved } from './requests.ts';
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   readonly headers: Headers;
   /** For an event stream, only its first events. */
@@ -13,70 +13,73 @@ export interface Answer {
 }
 
 /** The names of all fields anywhere in this part of an OpenAPI document. */
-function fieldsIn(place: Described): string[] {
+function fieldsIn(place: OpenApiNode): string[] {
   if (typeof place !== 'object' || place === null) return [];
   return [...Object.keys(place.properties ?? {}), ...Object.values(place).flatMap(fieldsIn)];
 }
 
-const unknownIn = ({ params }: ErrorObject): string =>
+const unknownFieldOf = ({ params }: ErrorObject): string =>
   params.additionalProperty ?? params.unevaluatedProperty;
 
 export class StrictClient {
-  readonly #document: Described;
+  readonly #document: OpenApiNode;
   readonly #fields: ReadonlySet<string>;
   readonly #ajv = new Ajv2020({ strict: false, allErrors: true, validateFormats: false });
-  readonly #checks = new Map<Described, ValidateFunction>();
+  readonly #checks = new Map<OpenApiNode, ValidateFunction>();
 
-  constructor(document: Described) {
+  constructor(document: OpenApiNode) {
     this.#document = document;
     this.#fields = new Set(fieldsIn(document.components.schemas));
   }
 
   /** The violations in a response: one per unknown field, and one for any other schema error. */
-  refusals({ operation }: Asked, { status, headers, body }: Answer): string[] {
+  violations({ operation }: GeneratedRequest, { status, headers, body }: HttpResponse): string[] {
     const { responses } = operation;
     const response = resolved(this.#document, responses[status] ?? responses.default);
-    const missing = Object.entries<Described>(response.headers ?? {}).filter(([name, header]) => {
+    const missing = Object.entries<OpenApiNode>(response.headers ?? {}).filter(([name, header]) => {
       return resolved(this.#document, header).required && !headers.has(name);
     });
     return [
       ...missing.map(([name]) => `no header ${name}`),
-      ...this.#refusedBody(response.content, headers.get('content-type'), body),
+      ...this.#bodyViolations(response.content, headers.get('content-type'), body),
     ];
   }
 
-  #refusedBody(content: Described = {}, type: string | null, body: string): string[] {
+  #bodyViolations(content: OpenApiNode = {}, type: string | null, body: string): string[] {
     if (type === null || !(type in content))
       return type === null && body === '' ? [] : [`the type ${type}`];
     const { schema, 'x-item-schema': item } = content[type];
-    if (type.endsWith('json') && !item) return this.#refused(schema, body);
+    if (type.endsWith('json') && !item) return this.#jsonViolations(schema, body);
     if (type.endsWith('ndjson')) {
-      return body.split(/\n(?=.)/).flatMap((line) => this.#refused(item, line));
+      return body.split(/\n(?=.)/).flatMap((line) => this.#jsonViolations(item, line));
     }
     if (type !== 'text/event-stream') return [];
     // Clients read the data of every event. SSE comments are not events.
     const events = body.split(/\n\n/).filter((block) => /^(?!:)./.test(block));
-    return events.flatMap((event) => this.#refused(schema, /^data: ?(.*)/m.exec(event)?.[1]));
+    return events.flatMap((event) =>
+      this.#jsonViolations(schema, /^data: ?(.*)/m.exec(event)?.[1]),
+    );
   }
 
-  #refused(schema: Described, text = ''): string[] {
+  #jsonViolations(schema: OpenApiNode, text = ''): string[] {
     const { components } = this.#document;
     const check = this.#checks.get(schema) ?? this.#ajv.compile({ ...schema, components });
     this.#checks.set(schema, check);
-    const more = new Set<string>();
+    const unknownFields = new Set<string>();
     for (;;) {
       let value: unknown;
       try {
-        value = JSON.parse(text, (name, part) => (more.has(name) ? undefined : part));
+        value = JSON.parse(text, (name, part) => (unknownFields.has(name) ? undefined : part));
       } catch {
         return [`no JSON: '${text}'`];
       }
-      const known = more.size;
+      const countBefore = unknownFields.size;
       const errors = check(value) ? [] : (check.errors ?? []);
-      for (const name of errors.map(unknownIn)) if (name && !this.#fields.has(name)) more.add(name);
-      if (more.size > known) continue;
+      for (const name of errors.map(unknownFieldOf))
+        if (name && !this.#fields.has(name)) unknownFields.add(name);
+      if (unknownFields.size > countBefore) continue;
       const others = errors.length === 0 ? [] : [this.#ajv.errorsText(errors)];
-      return [...[...more].map((name) => `the new field ${name}`), ...others];
+      return [...[...unknownFields].map((name) => `the new field ${name}`), ...others];
     }
   }
 }

@@ -12,10 +12,10 @@ import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { startCluster } from '../support/local.ts';
-import { missing, RELEASES, releasedText } from '../support/old-release.ts';
+import { missingHistory, RELEASES, releasedText } from '../support/old-release.ts';
 import { compile } from './compiler.ts';
-import { assertKept } from './guard.ts';
-import { type Described, resolved } from './requests.ts';
+import { assertCompatible } from './guard.ts';
+import { type OpenApiNode, resolved } from './requests.ts';
 
 const GENERATOR = 'tools/client-generator/node_modules/openapi-typescript/bin/cli.js';
 /** Inside `node_modules`, so that the programs can resolve their packages. */
@@ -50,24 +50,24 @@ export async function useApi(baseUrl: string) {
 `;
 
 /** One program for each request and response type of each operation, addressed by `operationId`. */
-function usesOf(document: Described): [does: string, text: string][] {
-  const operations = Object.values<Described>(document.paths).flatMap(Object.values<Described>);
+function usesOf(document: OpenApiNode): [does: string, text: string][] {
+  const operations = Object.values<OpenApiNode>(document.paths).flatMap(Object.values<OpenApiNode>);
   return operations.flatMap(({ operationId: id, requestBody, responses }) => {
     if (id === undefined) return [];
-    const asked = ['parameters', ...(requestBody ? ['requestBody'] : [])];
+    const requestParts = ['parameters', ...(requestBody ? ['requestBody'] : [])];
     // Error responses are left out: new ones may be added at any time.
-    const good = Object.keys(responses).filter((status) => status < '400');
-    const answers = good.flatMap((status) => {
+    const successStatuses = Object.keys(responses).filter((status) => status < '400');
+    const responseParts = successStatuses.flatMap((status) => {
       const types = Object.keys(resolved(document, responses[status]).content ?? {});
       return types.map((type) => `responses'][${status}]['content']['${type}`);
     });
     const typed = (when: string, part: string) => `${when}.operations['${id}']['${part}']`;
     return [
-      ...asked.map((part): [string, string] => [
+      ...requestParts.map((part): [string, string] => [
         `${id}, request ${part}`,
         `(it: ${typed('old', part)}): ${typed('now', part)} => it`,
       ]),
-      ...answers.map((part): [string, string] => [
+      ...responseParts.map((part): [string, string] => [
         `${id}, response`,
         `(it: ${typed('now', part)}): ${typed('old', part)} => it`,
       ]),
@@ -76,7 +76,7 @@ function usesOf(document: Described): [does: string, text: string][] {
 }
 
 describe('a client generated from openapi.yaml', () => {
-  const releases = missing ? [] : RELEASES;
+  const releases = missingHistory ? [] : RELEASES;
   const texts = new Map(releases.map((one) => [one as string, releasedText(one, 'openapi.yaml')]));
   texts.set('today', textOf('openapi.yaml'));
 
@@ -119,7 +119,7 @@ describe('a client generated from openapi.yaml', () => {
       const broken = failures.map(({ line, message, cause }) => {
         return { what: `${programs[line - 1]?.[0]}`, how: cause, detail: message };
       });
-      assertKept(release, 'generated clients', broken);
+      assertCompatible(release, 'generated clients', broken);
     });
   }
 });

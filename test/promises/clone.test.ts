@@ -7,8 +7,8 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { ROOT, textOf } from '../docs/pages.ts';
-import { missing, RELEASES, releasedText } from '../support/old-release.ts';
-import { assertKept, type Broken } from './guard.ts';
+import { missingHistory, RELEASES, releasedText } from '../support/old-release.ts';
+import { assertCompatible, type Broken } from './guard.ts';
 
 /** The targets of a Makefile, each with the variables that its help text lists. */
 function targetsIn(makefile: string): Map<string, string[]> {
@@ -43,7 +43,7 @@ function namesIn({ bin, exports, engines }: Record<string, object>): string[] {
   return [...Object.keys(bin ?? {}), ...conditions, JSON.stringify(engines)];
 }
 
-describe('make targets, npm scripts and package exports', { skip: missing }, () => {
+describe('make targets, npm scripts and package exports', { skip: missingHistory }, () => {
   const targets = targetsIn(textOf('Makefile'));
   const manifest = JSON.parse(textOf('package.json'));
 
@@ -61,14 +61,16 @@ describe('make targets, npm scripts and package exports', { skip: missing }, () 
           broken.push({ what: `make ${name} ${variable}=`, how: 'not in the help text' });
         }
       }
-      const { scripts, ...own } = JSON.parse(releasedText(release, 'package.json'));
+      const { scripts, ...releasedManifest } = JSON.parse(releasedText(release, 'package.json'));
       for (const name of Object.keys(scripts).filter((one) => !(one in manifest.scripts))) {
         broken.push({ what: `npm run ${name}`, how: 'missing' });
       }
-      for (const name of namesIn(own).filter((one) => !namesIn(manifest).includes(one))) {
+      for (const name of namesIn(releasedManifest).filter(
+        (one) => !namesIn(manifest).includes(one),
+      )) {
         broken.push({ what: `the package, ${name}`, how: 'missing' });
       }
-      assertKept(release, 'clone', broken);
+      assertCompatible(release, 'clone', broken);
     });
   }
 });

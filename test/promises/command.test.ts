@@ -8,9 +8,9 @@ import { parseCall } from '../../src/lib/cli/command.ts';
 import { COMMANDS } from '../../src/lib/cli/main.ts';
 import { CommandRun, type Ended } from '../support/command.ts';
 import { startCluster } from '../support/local.ts';
-import { missing, OldRelease, RELEASES } from '../support/old-release.ts';
+import { missingHistory, OldRelease, RELEASES } from '../support/old-release.ts';
 import { programOf } from '../support/runtime.ts';
-import { assertKept, type Broken } from './guard.ts';
+import { assertCompatible, type Broken } from './guard.ts';
 
 /** The invocations of a script, in order. */
 const CALLS = [
@@ -30,7 +30,7 @@ const INPUT = 'from a pipe\nline by line\n';
 /**
  * Reduces output to what a script depends on: lines with numbers masked, and the fields of JSON.
  */
-function readIn(output: string): string[] {
+function parsedOutput(output: string): string[] {
   return output.split('\n').flatMap((line) => {
     return line.startsWith('{')
       ? fieldsOf(JSON.parse(line))
@@ -51,8 +51,8 @@ async function run(
   env: NodeJS.ProcessEnv = {},
 ): Promise<Ended> {
   // Other tests provide the coverage, and writing it would take longer than the call.
-  const own = { NODE_V8_COVERAGE: '', ...env };
-  const started = new CommandRun(t, [...program, ...call.split(' ')], own);
+  const withoutCoverage = { NODE_V8_COVERAGE: '', ...env };
+  const started = new CommandRun(t, [...program, ...call.split(' ')], withoutCoverage);
   started.child.stdin?.end(INPUT);
   return started.ended;
 }
@@ -60,8 +60,8 @@ async function run(
 /** Runs all calls against a new cluster, and returns the exit code and output of each. */
 async function runAll(t: TestContext, program: readonly string[]): Promise<string[][]> {
   // On a busy machine, the default heartbeat timeout could mark a secondary as down.
-  const patient = { HEARTBEAT_TIMEOUT_MS: 60_000 };
-  const { master, secondaries } = await startCluster(t, { master: patient });
+  const longTimeout = { HEARTBEAT_TIMEOUT_MS: 60_000 };
+  const { master, secondaries } = await startCluster(t, { master: longTimeout });
   const REPLICATED_LOG_NODES = [master, ...secondaries].map(({ url }) => url).join();
   const results = [];
   for (const call of CALLS) {
@@ -72,13 +72,13 @@ async function runAll(t: TestContext, program: readonly string[]): Promise<strin
       ended = await run(t, program, call, { REPLICATED_LOG_NODES });
       tries -= 1;
     } while (ended.code !== 0 && tries > 0);
-    results.push([`exit code ${ended.code}`, ...readIn(ended.output)]);
+    results.push([`exit code ${ended.code}`, ...parsedOutput(ended.output)]);
   }
   return results;
 }
 
 /** The options in a release's help text that the current command rejects. */
-async function refused(t: TestContext, program: readonly string[]): Promise<Broken[]> {
+async function rejectedOptions(t: TestContext, program: readonly string[]): Promise<Broken[]> {
   const named = async (call: string, name: RegExp) => {
     const { output } = await run(t, program, `${call}--help`);
     return [...output.matchAll(name)].map(([first]) => first.trim());
@@ -101,7 +101,7 @@ async function refused(t: TestContext, program: readonly string[]): Promise<Brok
   return broken;
 }
 
-describe('the command', { skip: missing }, () => {
+describe('the command', { skip: missingHistory }, () => {
   it('keeps its options, exit codes and output', async (t) => {
     const after = await runAll(t, programOf('cli').command);
     for (const release of RELEASES) {
@@ -109,11 +109,11 @@ describe('the command', { skip: missing }, () => {
         const program = [process.execPath, (await OldRelease.of(t, release)).program('cli')];
         const before = await runAll(t, program);
         const changed = CALLS.flatMap((call, index) => {
-          const gone = before[index]?.filter((part) => !after[index]?.includes(part)) ?? [];
-          const how = `without ${gone.join('; ')}`;
-          return gone.length > 0 ? [{ what: `replicated-log '${call}'`, how }] : [];
+          const lost = before[index]?.filter((part) => !after[index]?.includes(part)) ?? [];
+          const how = `without ${lost.join('; ')}`;
+          return lost.length > 0 ? [{ what: `replicated-log '${call}'`, how }] : [];
         });
-        assertKept(release, 'command', [...(await refused(t, program)), ...changed]);
+        assertCompatible(release, 'command', [...(await rejectedOptions(t, program)), ...changed]);
       });
     }
   });

@@ -6,9 +6,9 @@ import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { SETTINGS } from '../../src/lib/runtime/settings.ts';
 import { textOf } from '../docs/pages.ts';
-import { missing, RELEASES, releasedText } from '../support/old-release.ts';
-import { assertKept, type Broken } from './guard.ts';
-import { refusalsOf } from './refusals.ts';
+import { missingHistory, RELEASES, releasedText } from '../support/old-release.ts';
+import { assertCompatible, type Broken } from './guard.ts';
+import { configErrorsOf } from './refusals.ts';
 
 const FILES = ['docker-compose.yml', 'docker-compose.failover.yml'];
 /** Compose interpolation: `${NAME}`, `${NAME:-default}`, `${NAME:+if set}`, `${NAME:?error}`. */
@@ -49,12 +49,12 @@ function changedIn(now: Service, old: Service, isKnown: (name: string) => boolea
 /**
  * The configuration errors of a current node that is started with the environment of this service.
  */
-function refusedIn({ command, environment = {} }: Service): string[] {
+function configErrorsIn({ command, environment = {} }: Service): string[] {
   // The streams gateway is not a node, and has other settings.
   if (command[0] === 'streams') return [];
   const given = Object.entries(environment).map(([name, value]) => [name, `${value ?? ''}`]);
   const env = { ...Object.fromEntries(given), CLUSTER_TOKEN: 'a-secret-of-nodes' };
-  return refusalsOf(command[0], env).map((problem) => `setting ${problem}`);
+  return configErrorsOf(command[0], env).map((problem) => `setting ${problem}`);
 }
 
 /** The current values at the path of an old value, both in the format of `valuesIn`. */
@@ -65,7 +65,7 @@ function replacementOf(old: string, values: readonly string[]): string {
   return `now ${found.map((value) => `'${value.slice(prefix.length)}'`).join(', ')}`;
 }
 
-describe('the Compose files', { skip: missing }, () => {
+describe('the Compose files', { skip: missingHistory }, () => {
   for (const release of RELEASES) {
     it(`keep the values of ${release}, whose services can still start a current node`, () => {
       const known = releasedText(release, 'docs/configuration.md');
@@ -81,12 +81,12 @@ describe('the Compose files', { skip: missing }, () => {
           for (const [name, old] of partsOf(text, env)) {
             const now = today.get(name);
             const values = valuesIn(now, '');
-            const gone = [
+            const lost = [
               ...valuesIn(old, '').filter((value) => !values.includes(value)),
               ...changedIn(now, old, (setting) => known.includes(`\`${setting}\``)),
-              ...(old.command && Object.keys(env).length === 0 ? refusedIn(old) : []),
+              ...(old.command && Object.keys(env).length === 0 ? configErrorsIn(old) : []),
             ];
-            for (const value of gone) {
+            for (const value of lost) {
               broken.push({
                 what: `${file}, ${name}: ${value}`,
                 how: replacementOf(value, values),
@@ -95,7 +95,7 @@ describe('the Compose files', { skip: missing }, () => {
           }
         }
       }
-      assertKept(release, 'compose', broken);
+      assertCompatible(release, 'compose', broken);
     });
   }
 });

@@ -7,11 +7,11 @@ import { writeFileSync } from 'node:fs';
 import { ROOT } from '../docs/pages.ts';
 
 /** TypeScript 5, because later versions have no compiler API. */
-const ASKED = `${ROOT}tools/client-generator/node_modules/typescript/lib/typescript.js`;
-const { default: ts } = await import(ASKED);
+const COMPILER_API = `${ROOT}tools/client-generator/node_modules/typescript/lib/typescript.js`;
+const { default: ts } = await import(COMPILER_API);
 
 // biome-ignore lint/suspicious/noExplicitAny: the compiler API is imported without types
-type Told = any;
+type CompilerObject = any;
 
 /** A label and the source of a program. The source refers to the two clients as `old` and `now`. */
 export type Program = readonly [does: string, text: string];
@@ -27,21 +27,26 @@ export function programsFor(old: string, now: string): Program[] {
   const options = { noEmit: true, strict: true, types: [], lib: ['lib.es2023.d.ts'] };
   const program = ts.createProgram([old, now], { ...options, allowImportingTsExtensions: true });
   const checker = program.getTypeChecker();
-  const isOwn = (node: Told) => !program.isSourceFileDefaultLibrary(node.getSourceFile());
-  const isPart = ({ declarations = [] }: Told) =>
-    declarations.some((one: Told) => isOwn(one) && !ts.isPrivateIdentifier(one.name));
-  const partsOf = (type: Told): Told[] => type.getProperties().filter(isPart);
+  const isOwn = (node: CompilerObject) => !program.isSourceFileDefaultLibrary(node.getSourceFile());
+  const isPart = ({ declarations = [] }: CompilerObject) =>
+    declarations.some((one: CompilerObject) => isOwn(one) && !ts.isPrivateIdentifier(one.name));
+  const partsOf = (type: CompilerObject): CompilerObject[] => type.getProperties().filter(isPart);
 
   /** Exhaustive programs for each string union in a type or its properties. */
-  function byWords(type: Told, name: string, text: string, depth = 0): Program[] {
+  function stringUnionPrograms(
+    type: CompilerObject,
+    name: string,
+    text: string,
+    depth = 0,
+  ): Program[] {
     const value = checker.getNonNullableType(type);
     const isPlain = (value.flags & (ts.TypeFlags.StringLike | ts.TypeFlags.NumberLike)) !== 0;
-    if (value.isUnion() && value.types.every((one: Told) => one.isStringLiteral())) {
+    if (value.isUnion() && value.types.every((one: CompilerObject) => one.isStringLiteral())) {
       return casesFor(name, `NonNullable<${text}>`, value.types);
     }
     if (depth === DEPTH_MAX || isPlain) return [];
-    const deeper = (part: Told, partName: string, at: string) =>
-      byWords(part, partName, `NonNullable<${text}>[${at}]`, depth + 1);
+    const deeper = (part: CompilerObject, partName: string, at: string) =>
+      stringUnionPrograms(part, partName, `NonNullable<${text}>[${at}]`, depth + 1);
     const item = value.getNumberIndexType();
     if (item !== undefined) return deeper(item, name, 'number');
     return partsOf(value).flatMap((part) =>
@@ -50,31 +55,36 @@ export function programsFor(old: string, now: string): Program[] {
   }
 
   /** An exhaustive switch over each discriminant of a union. */
-  function byKinds(type: Told, name: string): Program[] {
+  function discriminantPrograms(type: CompilerObject, name: string): Program[] {
     return partsOf(type).flatMap((part) => {
-      const kinds = type.types.map((one: Told) => checker.getTypeOfPropertyOfType(one, part.name));
-      if (!kinds.every((kind: Told) => kind.isStringLiteral())) return [];
-      const told = (word: string) =>
-        `it satisfies old.${name} & { readonly ${part.name}: ${word} }`;
-      const text = `(it: now.${name}) => { switch (it.${part.name}) { ${cases(kinds, told)} } }`;
+      const kinds = type.types.map((one: CompilerObject) =>
+        checker.getTypeOfPropertyOfType(one, part.name),
+      );
+      if (!kinds.every((kind: CompilerObject) => kind.isStringLiteral())) return [];
+      const narrowing = (literal: string) =>
+        `it satisfies old.${name} & { readonly ${part.name}: ${literal} }`;
+      const text = `(it: now.${name}) => { switch (it.${part.name}) { ${cases(kinds, narrowing)} } }`;
       return [[`${name}, narrowed by ${part.name}`, text]];
     });
   }
 
   const client = checker.getSymbolAtLocation(program.getSourceFile(old));
-  const programs = checker.getExportsOfModule(client).flatMap((symbol: Told): Program[] => {
-    const isAlias = (symbol.flags & ts.SymbolFlags.Alias) !== 0;
-    const real = isAlias ? checker.getAliasedSymbol(symbol) : symbol;
-    const isClass = (real.flags & ts.SymbolFlags.Class) !== 0;
-    const type = checker.getDeclaredTypeOfSymbol(real);
-    const { name } = symbol;
-    const words = byWords(type, name, `now.${name}`);
-    if (type.isUnion()) return [taken(name), made(name), ...words, ...byKinds(type, name)];
-    const parts = partsOf(type).map((part) => part.name);
-    const all = parts.map((part) => taken(name, part));
-    if (!isClass) return [...all, made(name), ...words];
-    return [created(name), ...all, ...parts.map((part) => made(name, part)), ...words];
-  });
+  const programs = checker
+    .getExportsOfModule(client)
+    .flatMap((symbol: CompilerObject): Program[] => {
+      const isAlias = (symbol.flags & ts.SymbolFlags.Alias) !== 0;
+      const real = isAlias ? checker.getAliasedSymbol(symbol) : symbol;
+      const isClass = (real.flags & ts.SymbolFlags.Class) !== 0;
+      const type = checker.getDeclaredTypeOfSymbol(real);
+      const { name } = symbol;
+      const literals = stringUnionPrograms(type, name, `now.${name}`);
+      if (type.isUnion())
+        return [consumed(name), produced(name), ...literals, ...discriminantPrograms(type, name)];
+      const parts = partsOf(type).map((part) => part.name);
+      const all = parts.map((part) => consumed(name, part));
+      if (!isClass) return [...all, produced(name), ...literals];
+      return [constructed(name), ...all, ...parts.map((part) => produced(name, part)), ...literals];
+    });
   const classes: Classes = new Map();
   for (const file of program.getSourceFiles()) if (isOwn(file)) openClasses(file, classes);
   return programs;
@@ -83,32 +93,32 @@ export function programsFor(old: string, now: string): Program[] {
 const only = (type: string, part?: string) => (part ? `Pick<${type}, '${part}'>` : type);
 const named = (name: string, part?: string) => (part ? `${name}.${part}` : name);
 
-const taken = (name: string, part?: string): Program => [
+const consumed = (name: string, part?: string): Program => [
   `${named(name, part)}, consumed`,
   `(it: now.${name}): ${only(`old.${name}`, part)} => it`,
 ];
 
-const made = (name: string, part?: string): Program => [
+const produced = (name: string, part?: string): Program => [
   `${named(name, part)}, produced`,
   `(it: old.${name}): ${only(`now.${name}`, part)} => it`,
 ];
 
-const created = (name: string): Program => [
+const constructed = (name: string): Program => [
   `${name}, constructed`,
   `(it: typeof now.${name}): new (...given: ConstructorParameters<typeof old.${name}>) => unknown => it`,
 ];
 
-const casesFor = (name: string, type: string, words: Told[]): Program[] => [
-  [`${name}, all cases`, `(it: ${type}) => { switch (it) { ${cases(words, () => '1')} } }`],
+const casesFor = (name: string, type: string, literals: CompilerObject[]): Program[] => [
+  [`${name}, all cases`, `(it: ${type}) => { switch (it) { ${cases(literals, () => '1')} } }`],
   [
     `${name}, a table`,
-    `({ ${words.map(({ value }) => `'${value}': 1`).join(', ')} }) satisfies Record<${type}, 1>`,
+    `({ ${literals.map(({ value }) => `'${value}': 1`).join(', ')} }) satisfies Record<${type}, 1>`,
   ],
 ];
 
 /** The cases of an exhaustive switch over `it`. */
-function cases(words: Told[], answer: (word: string) => string): string {
-  const all = words.map(({ value }) => `case '${value}': return ${answer(`'${value}'`)};`);
+function cases(literals: CompilerObject[], result: (literal: string) => string): string {
+  const all = literals.map(({ value }) => `case '${value}': return ${result(`'${value}'`)};`);
   return [...all, 'default: return it satisfies never;'].join(' ');
 }
 
@@ -120,29 +130,33 @@ type Classes = Map<string, ReadonlySet<string>>;
  * since the release become optional, and methods become properties, because method parameters are
  * only checked bivariantly.
  */
-function openClasses(file: Told, classes: Classes): void {
+function openClasses(file: CompilerObject, classes: Classes): void {
   let { text } = file;
   // Edit from the end, so that earlier offsets stay valid.
   for (const one of file.statements.toReversed()) {
     if (!ts.isClassDeclaration(one) && !ts.isInterfaceDeclaration(one)) continue;
-    const named = one.members.filter(({ name }: Told) => name && !ts.isPrivateIdentifier(name));
-    const names = new Set<string>(named.map(({ name }: Told) => name.getText()));
+    const named = one.members.filter(
+      ({ name }: CompilerObject) => name && !ts.isPrivateIdentifier(name),
+    );
+    const names = new Set<string>(named.map(({ name }: CompilerObject) => name.getText()));
     const known = ts.isClassDeclaration(one) && classes.get(one.name.text);
     classes.set(one.name.text, names);
     const properties = [...names].map((name) => {
-      const same = named.filter((member: Told) => member.name.getText() === name);
+      const same = named.filter((member: CompilerObject) => member.name.getText() === name);
       const isMissing = same[0].questionToken || (known && !known.has(name));
       return `readonly ${name}${isMissing ? '?' : ''}: ${typeOf(same)};`;
     });
-    const unnamed = one.members.filter(({ name }: Told) => !name);
-    const body = [...unnamed.map((member: Told) => member.getText()), ...properties].join(' ');
+    const unnamed = one.members.filter(({ name }: CompilerObject) => !name);
+    const body = [...unnamed.map((member: CompilerObject) => member.getText()), ...properties].join(
+      ' ',
+    );
     text = text.slice(0, one.members.pos) + body + text.slice(one.members.end);
   }
   writeFileSync(file.fileName, text);
 }
 
 /** The type of a property, or of a method with all its overloads. */
-function typeOf(members: Told[]): string {
+function typeOf(members: CompilerObject[]): string {
   const [first] = members;
   if (!ts.isMethodDeclaration(first) && !ts.isMethodSignature(first)) {
     return (first.type ?? first.initializer).getText();

@@ -3,23 +3,26 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { textOf } from '../docs/pages.ts';
-import { type At, appended } from '../support/client.ts';
+import { type HasUrl, mustAppend } from '../support/client.ts';
 import { startCluster, startSecondary } from '../support/local.ts';
 import { type Member, startMembers } from '../support/members.ts';
-import { missing, OldRelease, RELEASES, releasedText } from '../support/old-release.ts';
+import { missingHistory, OldRelease, RELEASES, releasedText } from '../support/old-release.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
-import { type Answer, StrictClient } from './answers.ts';
-import { assertKept, type Broken } from './guard.ts';
-import { type Asked, type Described, requestsFor } from './requests.ts';
+import { type HttpResponse, StrictClient } from './answers.ts';
+import { assertCompatible, type Broken } from './guard.ts';
+import { type GeneratedRequest, type OpenApiNode, requestsFor } from './requests.ts';
 
 /** Enough messages for every position that an example refers to. */
 const MESSAGES = Array.from({ length: 50 }, (_, index) => `${index}`);
 
 /** How long a node on a busy machine may return 503 for a valid request. */
-const MOMENT_MS = 10_000;
+const RETRY_503_MS = 10_000;
 
 /** Sends a request. Of an event stream, only the first events are read. */
-async function answerTo({ url }: At, { method, target, headers, body }: Asked): Promise<Answer> {
+async function send(
+  { url }: HasUrl,
+  { method, target, headers, body }: GeneratedRequest,
+): Promise<HttpResponse> {
   const end = new AbortController();
   const signal = AbortSignal.any([end.signal, AbortSignal.timeout(DEADLINE_MS)]);
   const init = { method, headers, signal, ...(body === undefined ? {} : { body }) };
@@ -41,17 +44,20 @@ async function answerTo({ url }: At, { method, target, headers, body }: Asked): 
  * Starts a node for each kind of request. The `peer` node knows no other node, so no request can
  * make it call one.
  */
-async function nodesOf(t: TestContext, release: OldRelease | null): Promise<Record<string, At>> {
-  const own = { FAULT_INJECTION: true };
+async function nodesOf(
+  t: TestContext,
+  release: OldRelease | null,
+): Promise<Record<string, HasUrl>> {
+  const settings = { FAULT_INJECTION: true };
   const start = release?.starters ?? { startCluster, startSecondary };
   const [{ master, s1 }, peer, members] = await Promise.all([
-    start.startCluster(t, { master: own }),
-    start.startSecondary(t, own),
+    start.startCluster(t, { master: settings }),
+    start.startSecondary(t, settings),
     startMembers(t, 2, { ELECTION_TIMEOUT_MS: 15_000 }, undefined, release),
   ]);
   const [member] = members.list as [Member];
-  if ((await members.whole()) !== member) await members.changeMaster(member);
-  for (const node of [master, member]) await appended(node, { messages: MESSAGES, w: 'all' });
+  if ((await members.waitUntilHealthy()) !== member) await members.changeMaster(member);
+  for (const node of [master, member]) await mustAppend(node, { messages: MESSAGES, w: 'all' });
   return { master, secondary: s1, peer, member };
 }
 
@@ -59,12 +65,16 @@ async function nodesOf(t: TestContext, release: OldRelease | null): Promise<Reco
  * Sends a request to an old and a current node. If only one returns 503, the machine is busy, and
  * that one is retried.
  */
-async function ask(old: At, now: At, asked: Asked): Promise<[Answer, Answer]> {
-  const deadline = performance.now() + MOMENT_MS;
-  let [before, after] = await Promise.all([answerTo(old, asked), answerTo(now, asked)]);
+async function sendToBoth(
+  old: HasUrl,
+  now: HasUrl,
+  request: GeneratedRequest,
+): Promise<[HttpResponse, HttpResponse]> {
+  const deadline = performance.now() + RETRY_503_MS;
+  let [before, after] = await Promise.all([send(old, request), send(now, request)]);
   while (before.status !== after.status && performance.now() < deadline) {
-    if (before.status === 503) before = await answerTo(old, asked);
-    else if (after.status === 503) after = await answerTo(now, asked);
+    if (before.status === 503) before = await send(old, request);
+    else if (after.status === 503) after = await send(now, request);
     else break;
     await setTimeout(100);
   }
@@ -72,26 +82,26 @@ async function ask(old: At, now: At, asked: Asked): Promise<[Answer, Answer]> {
 }
 
 /** Simulates a later version by adding a field to every object in the response. */
-const later = (answer: Answer): Answer => ({
-  ...answer,
-  body: answer.body.replaceAll('{"', '{"later":1,"'),
+const withExtraField = (response: HttpResponse): HttpResponse => ({
+  ...response,
+  body: response.body.replaceAll('{"', '{"later":1,"'),
 });
 
 const TODAY = parse(textOf('openapi.yaml'));
-const OPERATIONS: Described[] = Object.values<Described>(TODAY.paths).flatMap(Object.values);
+const OPERATIONS: OpenApiNode[] = Object.values<OpenApiNode>(TODAY.paths).flatMap(Object.values);
 
-describe('openapi.yaml of', { skip: missing }, () => {
+describe('openapi.yaml of', { skip: missingHistory }, () => {
   for (const release of RELEASES) {
     it(`${release} matches the status codes and responses of current nodes`, async (t) => {
       const document = parse(releasedText(release, 'openapi.yaml'));
       const client = new StrictClient(document);
-      const clientOfToday = new StrictClient(TODAY);
+      const currentClient = new StrictClient(TODAY);
       const old = await nodesOf(t, await OldRelease.of(t, release));
       const now = await nodesOf(t, null);
       const broken: Broken[] = [];
-      for (const asked of requestsFor(document)) {
-        const { node, method, target, headers, body = '', operation } = asked;
-        const [before, after] = await ask(old[node] as At, now[node] as At, asked);
+      for (const request of requestsFor(document)) {
+        const { node, method, target, headers, body = '', operation } = request;
+        const [before, after] = await sendToBoth(old[node] as HasUrl, now[node] as HasUrl, request);
         const detail = [
           method,
           target,
@@ -103,14 +113,17 @@ describe('openapi.yaml of', { skip: missing }, () => {
           const what = `${node}: ${method} ${target} ${body}`.trim();
           broken.push({ what, how: `${after.status} instead of ${before.status}`, detail });
         }
-        const refusals = client.refusals(asked, after);
-        const isSame = (one: Described) => one.operationId === operation.operationId;
+        const violations = client.violations(request, after);
+        const isSame = (one: OpenApiNode) => one.operationId === operation.operationId;
         const today = OPERATIONS.find(isSame) ?? operation;
-        const next = clientOfToday.refusals({ ...asked, operation: today }, later(after));
-        refusals.push(...next.map((refusal) => `in the next release: ${refusal}`));
-        broken.push(...refusals.map((how) => ({ what: operation.operationId, how, detail })));
+        const next = currentClient.violations(
+          { ...request, operation: today },
+          withExtraField(after),
+        );
+        violations.push(...next.map((violation) => `in the next release: ${violation}`));
+        broken.push(...violations.map((how) => ({ what: operation.operationId, how, detail })));
       }
-      assertKept(release, 'description', broken);
+      assertCompatible(release, 'description', broken);
     });
   }
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { textOf } from '../docs/pages.ts';
-import { missing, RELEASES, releasedPaths } from '../support/old-release.ts';
+import { missingHistory, RELEASES, releasedPaths } from '../support/old-release.ts';
 import { type Check, DIFFERENCES, type ExpectedFailure, HANGS } from './differences.ts';
 import { type Broken, expectedOf, mismatches } from './guard.ts';
 
@@ -10,8 +10,10 @@ it('the changelog or the upgrade guide mentions every difference that a user can
     .map(textOf)
     .join('\n')
     .replaceAll(/\s+/g, ' ');
-  const untold = DIFFERENCES.filter(({ told }) => told !== null && !changes.includes(told));
-  assert.deepEqual(untold, []);
+  const unmentioned = DIFFERENCES.filter(
+    ({ changelog: told }) => told !== null && !changes.includes(told),
+  );
+  assert.deepEqual(unmentioned, []);
 });
 
 describe('an expected failure', () => {
@@ -59,7 +61,7 @@ describe('an expected failure', () => {
   });
 
   // Each run samples the test files of a release, so a misspelt entry could otherwise go unnoticed for long.
-  it('of a test or an example names a file of its release', { skip: missing }, () => {
+  it('of a test or an example names a file of its release', { skip: missingHistory }, () => {
     for (const release of RELEASES) {
       const paths = releasedPaths(release, '');
       for (const { check } of expectedOf(release)) {

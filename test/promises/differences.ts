@@ -38,7 +38,7 @@ export interface Difference {
   /** Why the old behaviour could not be kept. */
   readonly why: string;
   /** A quote from CHANGELOG.md or docs/upgrading.md; null if users cannot notice the change. */
-  readonly told: string | null;
+  readonly changelog: string | null;
 }
 
 /** @param failures `how` by `what` */
@@ -81,7 +81,7 @@ export const DIFFERENCES: readonly Difference[] = [
       readMessages: 'the new field time',
     }),
     why: 'Entries now have a time, and the old schema forbids every additional field.',
-    told: 'rejects `time`',
+    changelog: 'rejects `time`',
   },
   {
     failures: failuresOf('80aa89c', 'types', {
@@ -96,14 +96,14 @@ export const DIFFERENCES: readonly Difference[] = [
         'Type \'"reader"\' is not assignable to type \'"secondary"\'.',
     }),
     why: 'The releases conflict. More programs switch over the three roles of 70c6cdc than use the reader role.',
-    told: '`ReaderHealth`',
+    changelog: '`ReaderHealth`',
   },
   {
     failures: failuresOf('70c6cdc', 'generated clients', {
       'readHealth, response': 'Type \'"reader"\' is not assignable to type \'"secondary"\'.',
     }),
     why: 'openapi.yaml must list the reader role. Only regenerated clients are affected.',
-    told: '`ReaderHealth`',
+    changelog: '`ReaderHealth`',
   },
   {
     failures: [
@@ -115,7 +115,7 @@ export const DIFFERENCES: readonly Difference[] = [
       }),
     ],
     why: 'No program depends on the OpenAPI version of the document.',
-    told: null,
+    changelog: null,
   },
   {
     failures: failuresOf('80aa89c', 'types', {
@@ -125,14 +125,14 @@ export const DIFFERENCES: readonly Difference[] = [
         "Property 'logId' is optional in type 'Page' but required in type 'Page'.",
     }),
     why: 'Fakes written for 70c6cdc return pages without `logId`.',
-    told: '`logId` of a `Page`',
+    changelog: '`logId` of a `Page`',
   },
   {
     failures: failuresOf('70c6cdc', 'command', {
       "replicated-log 'append -'": 'without seq N on master, sN, sN',
     }),
     why: 'By convention, `-` means stdin.',
-    told: '`append -- -`',
+    changelog: '`append -- -`',
   },
   {
     failures: [
@@ -140,7 +140,7 @@ export const DIFFERENCES: readonly Difference[] = [
       ...composeFailures('70c6cdc', ALL_NODES, 'environment LOG_LEVEL = info', "now 'debug'"),
     ],
     why: 'The demo logs are read by people who trace a message from node to node.',
-    told: '`LOG_FORMAT=json LOG_LEVEL=info`',
+    changelog: '`LOG_FORMAT=json LOG_LEVEL=info`',
   },
   {
     failures: failuresOf('70c6cdc', 'test/client/masters.test.ts', {
@@ -148,7 +148,7 @@ export const DIFFERENCES: readonly Difference[] = [
         "line 239: deepStrictEqual: expected [ 'one', 'three', 'two' ], got [ 'one', 'three', 'two', 'undefined' ]",
     }),
     why: 'A fake node that accepts a POST at any path receives one bulk request before the client falls back.',
-    told: 'sends one `POST /appends`',
+    changelog: 'sends one `POST /appends`',
   },
   {
     failures: failuresOf('80aa89c', 'generated clients', {
@@ -156,12 +156,12 @@ export const DIFFERENCES: readonly Difference[] = [
         /Property '"application\/json"' is missing in type '\{ "application\/x-ndjson": string; \}' but required in type '[^']+'\./,
     }),
     why: 'Only nodes sent this request. Adding a JSON form for clients changed its generated type.',
-    told: null,
+    changelog: null,
   },
   {
     failures: composeFailures('70c6cdc', ALL_NODES, 'environment STARTED_BY = ', "now 'compose'"),
     why: 'Only the web UI reads this variable.',
-    told: null,
+    changelog: null,
   },
   {
     failures: [
@@ -169,7 +169,7 @@ export const DIFFERENCES: readonly Difference[] = [
       ...composeFailures('70c6cdc', FIXED_NODES, 'environment DATA_DIR = /data', 'missing'),
     ],
     why: 'The image sets it where ON_DISK is set, because docker-compose 1.29 cannot.',
-    told: null,
+    changelog: null,
   },
   {
     failures: [
@@ -182,7 +182,7 @@ export const DIFFERENCES: readonly Difference[] = [
       ),
     ],
     why: 'With a shared image, rebuilding one service would recreate every node.',
-    told: 'an image of its own',
+    changelog: 'an image of its own',
   },
   {
     failures: failuresOf('70c6cdc', 'test/client/answers.test.ts', {
@@ -190,7 +190,7 @@ export const DIFFERENCES: readonly Difference[] = [
         'line 130: Missing expected exception (TypeError).',
     }),
     why: 'The client now accepts a token with a trailing newline, and a node address without http://.',
-    told: null,
+    changelog: null,
   },
   {
     failures: failuresOf('70c6cdc', 'test/client/cluster.test.ts', {
@@ -198,7 +198,7 @@ export const DIFFERENCES: readonly Difference[] = [
         "line 279: deepStrictEqual: expected [ [ 'a', 'b' ], 3, 2 ], got [ [ 'a', 'b' ], 2, 2 ]",
     }),
     why: 'A conditional append needs the length that is visible at the read concern of its read.',
-    told: 'the `length` of a page',
+    changelog: 'the `length` of a page',
   },
   {
     failures: failuresOf('70c6cdc', 'test/client/elections.test.ts', {
@@ -206,7 +206,7 @@ export const DIFFERENCES: readonly Difference[] = [
         'line 179: waited 20000 ms for a refusal that names the master',
     }),
     why: 'Members forward requests to the master instead of returning 421.',
-    told: 'Append at any member',
+    changelog: 'Append at any member',
   },
   {
     failures: failuresOf('70c6cdc', 'test/processes/api.test.ts', {
@@ -214,7 +214,7 @@ export const DIFFERENCES: readonly Difference[] = [
         "line 233: strictEqual: expected 'Bearer', got 'Bearer realm=\"replicated-log\"'",
     }),
     why: '`WWW-Authenticate` names the realm.',
-    told: null,
+    changelog: null,
   },
   {
     failures: failuresOf('70c6cdc', 'test/processes/command.test.ts', {
@@ -222,7 +222,7 @@ export const DIFFERENCES: readonly Difference[] = [
         /line 135, 131: match: expected \/still trying .*\/, got 'replicated-log: no answer from http:\/\/127\.0\.0\.1:\d+: fetch failed: ECONNREFUSED\\nreplicated-log: nothing was appended\\n'/,
     }),
     why: 'The command gives up when no node is reachable, instead of waiting forever.',
-    told: 'exits with 69 after 5 s',
+    changelog: 'exits with 69 after 5 s',
   },
   {
     failures: [
@@ -242,7 +242,7 @@ export const DIFFERENCES: readonly Difference[] = [
       }),
     ],
     why: 'The data directory has two more files: the owner lock and the reserved space.',
-    told: null,
+    changelog: null,
   },
   {
     failures: failuresOf('70c6cdc', 'test/processes/elections-disks.test.ts', {
@@ -250,7 +250,7 @@ export const DIFFERENCES: readonly Difference[] = [
         /line 53: strictEqual: expected '[abc]', got undefined/,
     }),
     why: 'A member that has lost its disk is readmitted by a membership change.',
-    told: 'that names the new disk',
+    changelog: 'that names the new disk',
   },
   {
     failures: failuresOf('70c6cdc', 'test/processes/elections-disks.test.ts', {
@@ -261,7 +261,7 @@ export const DIFFERENCES: readonly Difference[] = [
         'line 175: waited 20000 ms for the master to say so',
     }),
     why: 'Membership can change, so a node whose `MEMBERS` differs from the stored list is no longer rejected.',
-    told: '`MEMBERS` may differ from the stored member list',
+    changelog: '`MEMBERS` may differ from the stored member list',
   },
   {
     failures: [
@@ -279,7 +279,7 @@ export const DIFFERENCES: readonly Difference[] = [
       }),
     ],
     why: 'Every member forwards appends, including a former master.',
-    told: 'Append at any member',
+    changelog: 'Append at any member',
   },
   {
     failures: failuresOf('70c6cdc', 'test/processes/elections.test.ts', {
@@ -289,7 +289,7 @@ export const DIFFERENCES: readonly Difference[] = [
         'line 117: waited 20000 ms for 503 no-master',
     }),
     why: 'An append waits for an election before it is rejected.',
-    told: 'Append at any member',
+    changelog: 'Append at any member',
   },
   {
     failures: [
@@ -303,7 +303,7 @@ export const DIFFERENCES: readonly Difference[] = [
       }),
     ],
     why: 'A rolling update that proceeded as soon as a node had contact with its master could lose the log.',
-    told: 'a secondary is ready once it has the log',
+    changelog: 'a secondary is ready once it has the log',
   },
   {
     failures: failuresOf('80aa89c', 'test/client/other-log.test.ts', {
@@ -311,7 +311,7 @@ export const DIFFERENCES: readonly Difference[] = [
         'line 31: Missing expected rejection (NoAnswerError).',
     }),
     why: 'The client reports a different log once, instead of failing until its next append.',
-    told: 'fails once',
+    changelog: 'fails once',
   },
   {
     failures: failuresOf('80aa89c', 'description', {
@@ -319,7 +319,7 @@ export const DIFFERENCES: readonly Difference[] = [
         '400 instead of 200',
     }),
     why: 'Only members sent this format, and they fall back to single appends when it is rejected.',
-    told: '`POST /appends` in lines',
+    changelog: '`POST /appends` in lines',
   },
   {
     failures: failuresOf('6d1e352', 'test/processes/conditions.test.ts', {
@@ -327,6 +327,6 @@ export const DIFFERENCES: readonly Difference[] = [
         'line 68: {"if-unmodified-since":"Thu, 01 Jan 1970 00:00:00 GMT"}\n+ actual - expected\n\n  [\n+   201,\n+   undefined\n-   412,\n-   \'/problems/precondition-failed\'\n  ]',
     }),
     why: 'RFC 9110 requires ignoring it for a resource without a date, and programs for 80aa89c rely on that.',
-    told: '`If-Unmodified-Since`',
+    changelog: '`If-Unmodified-Since`',
   },
 ];

@@ -14,7 +14,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { build } from 'esbuild';
 import type { Receipt } from '../../src/client.ts';
 import { ROOT } from '../docs/pages.ts';
-import { type At, messages, request } from '../support/client.ts';
+import { type HasUrl, messages, request } from '../support/client.ts';
 import { startProxy } from '../support/http-proxy.ts';
 import { startRecovered } from '../support/local.ts';
 import { OldRelease, releasedFolder } from '../support/old-release.ts';
@@ -64,7 +64,7 @@ interface Result {
   }[];
 }
 
-async function startNode(t: TestContext): Promise<At> {
+async function startNode(t: TestContext): Promise<HasUrl> {
   if (RELEASE === undefined) return startRecovered(t, []);
   return (await OldRelease.of(t, RELEASE)).starters.startRecovered(t, []);
 }
@@ -79,7 +79,7 @@ async function bundleClient(t: TestContext): Promise<void> {
 let bundling: Promise<void> | undefined;
 
 /** Runs the program, which must exit with code 0. */
-async function runProgram(t: TestContext, { url }: At, setup: Setup = {}): Promise<Result> {
+async function runProgram(t: TestContext, { url }: HasUrl, setup: Setup = {}): Promise<Result> {
   bundling ??= bundleClient(t);
   await bundling;
   const argument = JSON.stringify({ ...setup, client: CLIENT, url, token: TOKEN });
@@ -121,7 +121,11 @@ function assertAppended({ receipts, retries }: Result, log: readonly string[]): 
 }
 
 /** Runs the program against a real node, optionally through a proxy. */
-async function checkWithNode(t: TestContext, setup: Setup, proxy?: (node: At) => Promise<At>) {
+async function checkWithNode(
+  t: TestContext,
+  setup: Setup,
+  proxy?: (node: HasUrl) => Promise<HasUrl>,
+) {
   const node = await startNode(t);
   const result = await runProgram(t, (await proxy?.(node)) ?? node, setup);
   assertAppended(result, await messages(node));
@@ -200,7 +204,7 @@ describe('a program appends sequentially and concurrently, and exits', { concurr
   }
 
   it('behind a proxy that buffers requests', (t) =>
-    checkWithNode(t, {}, (node) => startProxy(t, node, { holds: true })));
+    checkWithNode(t, {}, (node) => startProxy(t, node, { buffersRequest: true })));
 
   it('behind a proxy that buffers responses', (t) =>
     checkWithNode(t, {}, (node) =>

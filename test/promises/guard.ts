@@ -53,6 +53,6 @@ export function assertNoMismatches(lines: readonly string[]): void {
 }
 
 /** Asserts that a check found exactly the expected failures. */
-export function assertKept(release: string, check: Check, found: readonly Broken[]): void {
+export function assertCompatible(release: string, check: Check, found: readonly Broken[]): void {
   assertNoMismatches(mismatches(release, check, found));
 }

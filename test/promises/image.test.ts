@@ -10,11 +10,11 @@ import { describe, it, type TestContext } from 'node:test';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { newDirectory } from '../support/directory.ts';
 import { NodeProcess } from '../support/node-process.ts';
-import { missing, RELEASES, releasedText } from '../support/old-release.ts';
-import { assertKept } from './guard.ts';
+import { missingHistory, RELEASES, releasedText } from '../support/old-release.ts';
+import { assertCompatible } from './guard.ts';
 
 /** A typical Dockerfile of a Node application. */
-const OWN = `
+const TYPICAL_DOCKERFILE = `
 FROM node:26
 WORKDIR /app
 COPY package.json package-lock.json ./
@@ -24,7 +24,7 @@ CMD ["node", "src/master.ts"]
 `;
 
 /** Whether a path is in the build context. The last matching line of `.dockerignore` decides. */
-function isSent(ignored: string, path: string): boolean {
+function isInContext(ignored: string, path: string): boolean {
   const line = ignored.split('\n').findLast((one) => {
     const name = one.replace(/^!/, '');
     return name === '*' || path === name || path.startsWith(`${name}/`);
@@ -35,7 +35,7 @@ function isSent(ignored: string, path: string): boolean {
 /**
  * Emulates the COPY and npm steps of a Dockerfile in a folder, and starts a node from the result.
  */
-async function tryOut(t: TestContext, dockerfile: string, ignored: string): Promise<void> {
+async function buildAndStart(t: TestContext, dockerfile: string, ignored: string): Promise<void> {
   const folder = newDirectory(t);
   const command: string[] = [];
   let directory = '/';
@@ -61,7 +61,7 @@ function copy(text: string, ignored: string, at: (path: string) => string): void
   const paths = text.split(/\s+/).filter((word) => !word.startsWith('--'));
   const to = paths.at(-1) as string;
   for (const path of paths.slice(0, -1)) {
-    assert(isSent(ignored, path), `.dockerignore excludes ${path}`);
+    assert(isInContext(ignored, path), `.dockerignore excludes ${path}`);
     // As in Docker, a file is copied into the target folder, and a folder's contents are merged
     // into it.
     const isInto = to.endsWith('/') && fs.statSync(join(ROOT, path)).isFile();
@@ -76,17 +76,17 @@ function npm(args: readonly string[], cwd: string): void {
 
 describe('an image', () => {
   it('can run npm ci before the sources are copied', async (t) => {
-    await tryOut(t, OWN, '');
+    await buildAndStart(t, TYPICAL_DOCKERFILE, '');
   });
 
-  for (const release of missing ? [] : RELEASES) {
+  for (const release of missingHistory ? [] : RELEASES) {
     it(`can be built with the Dockerfile of ${release}`, async (t) => {
       const dockerfile = releasedText(release, 'Dockerfile');
-      const broken = await tryOut(t, dockerfile, textOf('.dockerignore')).then(
+      const broken = await buildAndStart(t, dockerfile, textOf('.dockerignore')).then(
         () => [],
         ({ message }) => [{ what: 'a copy of the Dockerfile', how: message }],
       );
-      assertKept(release, 'image', broken);
+      assertCompatible(release, 'image', broken);
     });
   }
 });

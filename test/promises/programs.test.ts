@@ -16,12 +16,12 @@ import { waitFor } from '../support/wait.ts';
  * failure.
  * @param onResponse called after each response or network error
  */
-async function appendOnce(node: Member, message: string, onAnswer: () => void): Promise<void> {
+async function appendOnce(node: Member, message: string, onResponse: () => void): Promise<void> {
   for (;;) {
-    const answer = await append(node, { message, w: 'all' }).catch(() => null);
-    onAnswer();
-    if (answer !== null && (answer.status < 300 || answer.body.appended === true)) return;
-    if (answer?.status === 503) continue;
+    const response = await append(node, { message, w: 'all' }).catch(() => null);
+    onResponse();
+    if (response !== null && (response.status < 300 || response.body.appended === true)) return;
+    if (response?.status === 503) continue;
     const log = await waitFor('the log', () => messages(node).catch(() => null));
     if (log.includes(message)) return;
   }
@@ -29,19 +29,19 @@ async function appendOnce(node: Member, message: string, onAnswer: () => void): 
 
 it('retrying an append after a 503 creates no duplicate, even if the master dies', async (t) => {
   const members = await startMembers(t);
-  const master = await members.whole();
+  const master = await members.waitUntilHealthy();
   const [first, last] = members.others(master) as [Member, Member];
   await last.kill();
-  let answers = 0;
+  let responses = 0;
   const program = appendOnce(first, 'once', () => {
-    answers += 1;
+    responses += 1;
   });
   await waitFor('the message to be replicated', async () => (await messages(first)).length === 1);
   await master.kill();
-  await waitFor('a response', () => answers > 0);
+  await waitFor('a response', () => responses > 0);
   await Promise.all([master.start(), last.start()]);
   await program;
-  assert.deepEqual(await messages(await members.whole()), ['once']);
+  assert.deepEqual(await messages(await members.waitUntilHealthy()), ['once']);
 });
 
 it('every SSE event is an entry, for clients that split the stream at empty lines', async (t) => {

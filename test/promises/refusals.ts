@@ -5,7 +5,7 @@ import { describe } from '../../src/lib/runtime/start.ts';
  * The configuration errors of a current node with these settings. Each starts with the name of a
  * setting.
  */
-export function refusalsOf(...node: Parameters<typeof describe>): readonly string[] {
+export function configErrorsOf(...node: Parameters<typeof describe>): readonly string[] {
   try {
     describe(...node);
     return [];

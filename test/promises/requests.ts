@@ -4,15 +4,15 @@
  */
 
 // biome-ignore lint/suspicious/noExplicitAny: an OpenAPI document has fields of many shapes
-export type Described = any;
+export type OpenApiNode = any;
 
-export interface Asked {
+export interface GeneratedRequest {
   readonly method: string;
   /** The path and query. */
   readonly target: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string;
-  readonly operation: Described;
+  readonly operation: OpenApiNode;
   /**
    * The kind of node that serves the operation: `master`, `secondary`, `member`, or `peer` if only
    * other nodes call it.
@@ -21,12 +21,12 @@ export interface Asked {
 }
 
 /** Follows `$ref`s. */
-export function resolved(document: Described, value: Described): Described {
+export function resolved(document: OpenApiNode, value: OpenApiNode): OpenApiNode {
   if (typeof value?.$ref !== 'string') return value;
   const names = value.$ref.slice(2).split('/');
   return resolved(
     document,
-    names.reduce((place: Described, name: string) => place[name.replaceAll('~1', '/')], document),
+    names.reduce((place: OpenApiNode, name: string) => place[name.replaceAll('~1', '/')], document),
   );
 }
 
@@ -35,8 +35,8 @@ const TEXTS = ['x', '1', '1/x'];
 const METHODS = ['get', 'post', 'delete', 'put'];
 
 /** The requests for all operations, with the most destructive methods last. */
-export function requestsFor(document: Described): Asked[] {
-  const all = Object.entries<Described>(document.paths).flatMap(([path, item]) =>
+export function requestsFor(document: OpenApiNode): GeneratedRequest[] {
+  const all = Object.entries<OpenApiNode>(document.paths).flatMap(([path, item]) =>
     METHODS.filter((method) => method in item).flatMap((method) => {
       const { security = [], tags } = item[method];
       const isForPeers = JSON.stringify(security).includes('clusterToken');
@@ -49,18 +49,18 @@ export function requestsFor(document: Described): Asked[] {
   return all.sort((a, b) => METHODS.indexOf(a.method) - METHODS.indexOf(b.method));
 }
 
-interface Given {
+interface Argument {
   readonly in: string;
   readonly name: string;
   readonly value: string;
 }
 
 function requestsOf(
-  document: Described,
+  document: OpenApiNode,
   path: string,
   method: string,
-  item: Described,
-): Omit<Asked, 'node'>[] {
+  item: OpenApiNode,
+): Omit<GeneratedRequest, 'node'>[] {
   const operation = item[method];
   const parameters = [...(item.parameters ?? []), ...(operation.parameters ?? [])]
     .map((one) => resolved(document, one))
@@ -79,34 +79,34 @@ function requestsOf(
     })),
   );
   const [first = { headers: {} }] = bodies;
-  const ask = (
-    given: readonly Given[],
+  const build = (
+    given: readonly Argument[],
     { headers, body }: { headers: object; body?: string } = first,
-  ): Omit<Asked, 'node'> => {
-    const own = (place: string) =>
+  ): Omit<GeneratedRequest, 'node'> => {
+    const argumentsIn = (place: string) =>
       given.filter((one) => one.in === place).map(({ name, value }) => [name, value] as const);
-    const named = Object.fromEntries(own('path'));
-    const query = new URLSearchParams(Object.fromEntries(own('query')));
+    const named = Object.fromEntries(argumentsIn('path'));
+    const query = new URLSearchParams(Object.fromEntries(argumentsIn('query')));
     return {
       method,
       target: `${path.replace(/\{(\w+)\}/g, (_, name) => named[name] ?? '')}${query.size > 0 ? `?${query}` : ''}`,
-      headers: { ...headers, ...Object.fromEntries(own('header')) },
+      headers: { ...headers, ...Object.fromEntries(argumentsIn('header')) },
       ...(body === undefined ? {} : { body }),
       operation,
     };
   };
   const types = Object.keys(resolved(document, operation.responses['200'])?.content ?? {});
   return [
-    ...types.map((type) => ask([...needed, { in: 'header', name: 'accept', value: type }])),
-    ...others.map((one) => ask([...needed, one])),
-    ...bodies.slice(1).map((body) => ask(needed, body)),
+    ...types.map((type) => build([...needed, { in: 'header', name: 'accept', value: type }])),
+    ...others.map((one) => build([...needed, one])),
+    ...bodies.slice(1).map((body) => build(needed, body)),
   ];
 }
 
 /** The examples of a parameter or body, plus other values that its schema permits. */
-function valuesOf(document: Described, place: Described): unknown[] {
+function valuesOf(document: OpenApiNode, place: OpenApiNode): unknown[] {
   const { example, examples = {}, schema, 'x-item-schema': item } = place;
-  const named = Object.values<Described>(examples).map(({ value }) => value);
+  const named = Object.values<OpenApiNode>(examples).map(({ value }) => value);
   // Use only the example for numbers (a wait of 1 ms is valid but too short) and for NDJSON (not
   // any string is valid).
   const isEnough = typeof example === 'number' || item !== undefined;
@@ -115,13 +115,13 @@ function valuesOf(document: Described, place: Described): unknown[] {
   return [...new Map(all.map((value) => [JSON.stringify(value), value])).values()];
 }
 
-function permitted(document: Described, given: Described = {}): unknown[] {
+function permitted(document: OpenApiNode, given: OpenApiNode = {}): unknown[] {
   const schema = resolved(document, given);
   const { type, properties = {}, required = [], minimum = 0, pattern = '' } = schema;
   if ('const' in schema) return [schema.const];
   if (schema.enum) return schema.enum;
   const either = schema.oneOf ?? schema.anyOf ?? schema.allOf;
-  if (either) return either.flatMap((one: Described) => permitted(document, one));
+  if (either) return either.flatMap((one: OpenApiNode) => permitted(document, one));
   if (type === 'integer' || type === 'number') return [minimum, minimum + 1];
   if (type === 'boolean') return [true, false];
   if (type === 'array') return [permitted(document, schema.items).slice(0, 1)];
@@ -129,8 +129,8 @@ function permitted(document: Described, given: Described = {}): unknown[] {
   const parts = Object.entries(properties).map(
     ([name, part]) => [name, permitted(document, part)] as const,
   );
-  const least = Object.fromEntries(
+  const minimal = Object.fromEntries(
     parts.flatMap(([name, [value]]) => (required.includes(name) ? [[name, value]] : [])),
   );
-  return parts.flatMap(([name, values]) => values.map((value) => ({ ...least, [name]: value })));
+  return parts.flatMap(([name, values]) => values.map((value) => ({ ...minimal, [name]: value })));
 }

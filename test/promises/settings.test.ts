@@ -9,9 +9,9 @@ import { describe, it } from 'node:test';
 import { nodeHelp } from '../../src/lib/runtime/help/variables.ts';
 import { request } from '../support/client.ts';
 import { startSecondary } from '../support/local.ts';
-import { missing, OldRelease, RELEASES } from '../support/old-release.ts';
-import { assertKept, type Broken } from './guard.ts';
-import { refusalsOf } from './refusals.ts';
+import { missingHistory, OldRelease, RELEASES } from '../support/old-release.ts';
+import { assertCompatible, type Broken } from './guard.ts';
+import { configErrorsOf } from './refusals.ts';
 
 /**
  * Values as users write them in shells and env files. No value is valid for all settings, so no
@@ -38,14 +38,14 @@ function defaultsIn(help: string): Map<string, string> {
 }
 
 /** The variables that a release's program rejects. */
-function refusedBy(program: string, env: Record<string, string>): Set<string> {
+function rejectedBy(program: string, env: Record<string, string>): Set<string> {
   const options = { cwd: tmpdir(), env, encoding: 'utf8' } as const;
   const { status, stderr } = spawnSync(process.execPath, [program], options);
   assert.equal(status, 78, stderr);
   return new Set([...stderr.matchAll(/^configuration: (\w+)/gm)].map(([, name]) => name as string));
 }
 
-describe('the settings of', { skip: missing }, () => {
+describe('the settings of', { skip: missingHistory }, () => {
   for (const commit of RELEASES) {
     it(`${commit} are accepted and have the same defaults`, async (t) => {
       const release = await OldRelease.of(t, commit);
@@ -65,15 +65,15 @@ describe('the settings of', { skip: missing }, () => {
       for (const value of VALUES) {
         const env = Object.fromEntries(names.map((name) => [name, value]));
         for (const kind of ['master', 'secondary'] as const) {
-          const before = refusedBy(release.program(kind), env);
-          for (const how of refusalsOf(kind, env)) {
+          const before = rejectedBy(release.program(kind), env);
+          for (const how of configErrorsOf(kind, env)) {
             const [name = ''] = how.split(' ');
             if (!before.has(name))
               broken.push({ what: `${name}=${value}`, how: `${kind}: ${how}` });
           }
         }
       }
-      assertKept(commit, 'settings', broken);
+      assertCompatible(commit, 'settings', broken);
     });
 
     it(`${commit} accept the same bearer tokens, with or without quotes`, async (t) => {
@@ -87,15 +87,16 @@ describe('the settings of', { skip: missing }, () => {
         for (const sent of [token, token.replaceAll(quote, '')]) {
           const headers = { authorization: `Bearer ${sent}` };
           for (const path of ['/messages', '/heartbeat']) {
-            const ask = async ({ url }: typeof now) =>
+            const statusAt = async ({ url }: typeof now) =>
               (await request(url + path, { headers })).status;
             const what = `${path} with the token ${sent}, configured as ${token}`;
-            const status = await ask(now);
-            if (status !== 200 && (await ask(old)) === 200) broken.push({ what, how: `${status}` });
+            const status = await statusAt(now);
+            if (status !== 200 && (await statusAt(old)) === 200)
+              broken.push({ what, how: `${status}` });
           }
         }
       }
-      assertKept(commit, 'tokens', broken);
+      assertCompatible(commit, 'tokens', broken);
     });
   }
 });

@@ -13,7 +13,7 @@ import type { OldRelease } from '../support/old-release.ts';
 import { waitFor } from '../support/wait.ts';
 
 /** The logs and metrics of the nodes. */
-export interface Told {
+export interface Telemetry {
   readonly logs: readonly LogLine[];
   /** The bodies of `GET /metrics`. */
   readonly metrics: readonly string[];
@@ -22,18 +22,21 @@ export interface Told {
 const SETTINGS = { LOG_LEVEL: 'debug', FAULT_INJECTION: true };
 
 /** @param release the version of all nodes; null for the current one */
-export async function play(t: TestContext, release: OldRelease | null): Promise<Told> {
-  const [one, other] = await Promise.all([playMaster(t, release), playMembers(t, release)]);
+export async function runScenario(t: TestContext, release: OldRelease | null): Promise<Telemetry> {
+  const [one, other] = await Promise.all([
+    runFixedMaster(t, release),
+    runElectedMaster(t, release),
+  ]);
   return { logs: [...one.logs, ...other.logs], metrics: [...one.metrics, ...other.metrics] };
 }
 
-async function playMaster(t: TestContext, release: OldRelease | null): Promise<Told> {
+async function runFixedMaster(t: TestContext, release: OldRelease | null): Promise<Telemetry> {
   const cluster = new DiskCluster(t, SETTINGS);
-  const exempt = (node: NodeProcess) => release?.exempt(node) ?? node;
+  const exempt = (node: NodeProcess) => release?.skipValidation(node) ?? node;
   const secondary = async (id: string) =>
-    exempt(await cluster.secondary(id, release?.under('secondary')));
+    exempt(await cluster.secondary(id, release?.wrapperFor('secondary')));
   const [s1, lost] = [await secondary('s1'), await secondary('s2')];
-  const master = exempt(await cluster.master({}, release?.under('master')));
+  const master = exempt(await cluster.master({}, release?.wrapperFor('master')));
   await waitFor('the cluster to be healthy', () => isWhole(master));
   for (const w of [3, 3, 9]) await append(master, { message: 'a', w }, { 'idempotency-key': 'k' });
   await lost.stop('SIGKILL');
@@ -44,22 +47,22 @@ async function playMaster(t: TestContext, release: OldRelease | null): Promise<T
   const s2 = await secondary('s2');
   await waiting;
   await waitFor('the cluster to be healthy again', () => isWhole(master));
-  return end([master, s1, s2]);
+  return collect([master, s1, s2]);
 }
 
-async function playMembers(t: TestContext, release: OldRelease | null): Promise<Told> {
+async function runElectedMaster(t: TestContext, release: OldRelease | null): Promise<Telemetry> {
   const members = await startMembers(t, 3, SETTINGS, undefined, release);
   const [first, next] = members.list as [Member, Member];
-  const master = await members.whole();
+  const master = await members.waitUntilHealthy();
   await append(master, { message: 'a', w: 3 });
   // Metric labels name the peers, so every run must end with the same master.
   if (master !== first) await members.changeMaster(first);
   await members.changeMaster(next);
-  await members.whole();
-  return end(members.list.map((member) => member.process));
+  await members.waitUntilHealthy();
+  return collect(members.list.map((member) => member.process));
 }
 
-async function end(nodes: readonly NodeProcess[]): Promise<Told> {
+async function collect(nodes: readonly NodeProcess[]): Promise<Telemetry> {
   const pages = await Promise.all(nodes.map(({ url }) => request(`${url}/metrics`)));
   for (const node of nodes) await node.stop();
   return { metrics: pages.map(({ body }) => body), logs: nodes.flatMap(({ log }) => log) };

@@ -4,10 +4,10 @@ import { cpSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { ROOT } from '../docs/pages.ts';
-import { missing, RELEASES, releasedFolder } from '../support/old-release.ts';
+import { missingHistory, RELEASES, releasedFolder } from '../support/old-release.ts';
 import { compile } from './compiler.ts';
 import { programsFor } from './declarations.ts';
-import { assertKept, type Broken } from './guard.ts';
+import { assertCompatible, type Broken } from './guard.ts';
 
 /** Hand-written programs that resemble those of users. */
 const PROGRAMS = 'test/promises/types';
@@ -32,8 +32,8 @@ function declare(client: string, folder: string): string {
 function brokenSince(folder: string): Broken[] {
   const old = declare(join(folder, 'src/client.ts'), join(folder, 'old'));
   const now = declare(join(ROOT, 'src/client.ts'), join(folder, 'now'));
-  const made = programsFor(old, now);
-  const lines = made.map(([, text], index) => `export const program${index} = ${text};`);
+  const generated = programsFor(old, now);
+  const lines = generated.map(([, text], index) => `export const program${index} = ${text};`);
   const imports = `import type * as old from '${old}'; import type * as now from '${now}';`;
   writeFileSync(join(folder, 'made.ts'), [...lines, imports].join('\n'));
 
@@ -47,17 +47,17 @@ function brokenSince(folder: string): Broken[] {
     const isOfLater = (path: string) => failures.some(({ file }) => file === join('old', path));
     for (const { file, line, message, cause } of failures) {
       const [, path = ''] = /^now\/(.*)$/.exec(file) ?? [];
-      const what = file === 'made.ts' ? `${made[line - 1]?.[0]}` : path;
+      const what = file === 'made.ts' ? `${generated[line - 1]?.[0]}` : path;
       if (what !== '' && !isOfLater(path)) broken.push({ what, how: cause, detail: message });
     }
   }
   return broken;
 }
 
-describe('the current types compile programs written for', { skip: missing }, () => {
+describe('the current types compile programs written for', { skip: missingHistory }, () => {
   for (const release of RELEASES) {
     it(release, (t) => {
-      assertKept(release, 'types', brokenSince(releasedFolder(t, release, 'src')));
+      assertCompatible(release, 'types', brokenSince(releasedFolder(t, release, 'src')));
     });
   }
 });

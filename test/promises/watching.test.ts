@@ -6,9 +6,9 @@ import { readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { ROOT, textOf } from '../docs/pages.ts';
 import type { LogLine } from '../support/node-process.ts';
-import { missing, OldRelease, RELEASES } from '../support/old-release.ts';
-import { assertKept } from './guard.ts';
-import { play, type Told } from './story.ts';
+import { missingHistory, OldRelease, RELEASES } from '../support/old-release.ts';
+import { assertCompatible } from './guard.ts';
+import { runScenario, type Telemetry } from './story.ts';
 
 const ROUNDS = 3;
 
@@ -20,10 +20,10 @@ function queriedIn(pages: readonly string[]): string[] {
     const [, name, labels = ''] = /^(\w+)(?:\{(.*)\})? /.exec(line) ?? [];
     const all = labels.match(/\w+="[^"]*"/g) ?? [];
     // The version label differs between releases.
-    const told = all
+    const series = all
       .filter((label) => !label.startsWith('version='))
       .map((label) => `${name}{${label}}`);
-    return typed === undefined ? told : [typed];
+    return typed === undefined ? series : [typed];
   });
 }
 
@@ -51,35 +51,35 @@ function isKnown(event: string): boolean {
 }
 
 /** The metrics and log properties of a release that the current nodes did not emit. */
-function goneFrom({ metrics, logs }: Told, told: ReadonlySet<string>): string[] {
+function missingFrom({ metrics, logs }: Telemetry, emitted: ReadonlySet<string>): string[] {
   const events = [...new Set(logs.map(({ event }) => event))];
-  const judged = events.filter((event) => told.has(event) || !isKnown(event));
-  const facts = judged.flatMap((event) => alwaysIn(logs.filter((line) => line.event === event)));
-  return [...new Set([...queriedIn(metrics), ...facts])].filter((one) => !told.has(one));
+  const checked = events.filter((event) => emitted.has(event) || !isKnown(event));
+  const facts = checked.flatMap((event) => alwaysIn(logs.filter((line) => line.event === event)));
+  return [...new Set([...queriedIn(metrics), ...facts])].filter((one) => !emitted.has(one));
 }
 
-describe('metrics and log events', { skip: missing }, () => {
+describe('metrics and log events', { skip: missingHistory }, () => {
   it('keep their names, labels, levels and fields', async (t) => {
-    const told = new Set<string>();
-    const playToday = async () => {
-      const { metrics, logs } = await play(t, null);
-      for (const one of [...queriedIn(metrics), ...logs.flatMap(filteredIn)]) told.add(one);
+    const emitted = new Set<string>();
+    const runCurrent = async () => {
+      const { metrics, logs } = await runScenario(t, null);
+      for (const one of [...queriedIn(metrics), ...logs.flatMap(filteredIn)]) emitted.add(one);
     };
-    await playToday();
+    await runCurrent();
     for (const release of RELEASES) {
       await t.test(`of ${release}`, async (t) => {
         const nodes = await OldRelease.of(t, release);
-        let gone = goneFrom(await play(t, nodes), told);
+        let lost = missingFrom(await runScenario(t, nodes), emitted);
         // A busy machine causes extra events, but not in every round.
-        for (let round = 1; round < ROUNDS && gone.length > 0; round += 1) {
-          await playToday();
-          const again = goneFrom(await play(t, nodes), told);
-          gone = gone.filter((one) => again.includes(one));
+        for (let round = 1; round < ROUNDS && lost.length > 0; round += 1) {
+          await runCurrent();
+          const again = missingFrom(await runScenario(t, nodes), emitted);
+          lost = lost.filter((one) => again.includes(one));
         }
-        assertKept(
+        assertCompatible(
           release,
           'metrics and logs',
-          gone.map((what) => ({ what: `telemetry: ${what}`, how: 'no longer emitted' })),
+          lost.map((what) => ({ what: `telemetry: ${what}`, how: 'no longer emitted' })),
         );
       });
     }

@@ -57,6 +57,6 @@ function merged(was: unknown, is: unknown): unknown {
  * @param was the OpenAPI document of a release, as JSON
  * @param is the current document
  */
-export function withLaterAnswers(was: string, is: string): string {
+export function withLaterResponses(was: string, is: string): string {
   return JSON.stringify(merged(readOpen(was), readOpen(is)));
 }

@@ -15,7 +15,7 @@ await endTogether();
 /** A file that hangs must leave time for the others. */
 const FILE_MS_MAX = 100_000;
 /** How many trailing characters of stderr are reported with a failure. */
-const SAID_MAX = 1000;
+const STDERR_MAX = 1000;
 
 /** The message of an error. Node's own messages for assertions vary by version, so those are rebuilt from the operands. */
 function messageOf(error) {
@@ -31,13 +31,13 @@ function linesOf(error, file) {
   return [...frames].filter(([, name]) => name === basename(file, '.js')).map((frame) => frame[2]);
 }
 
-async function play(file) {
+async function runFile(file) {
   const path = [];
   const failures = [];
-  let said = '';
+  let stderr = '';
   for await (const { type, data } of run({ files: [file], timeout: FILE_MS_MAX })) {
     if (type === 'test:start') path.splice(data.nesting, path.length, data.name);
-    if (type === 'test:stderr') said = `${said}${data.message}`.slice(-SAID_MAX);
+    if (type === 'test:stderr') stderr = `${stderr}${data.message}`.slice(-STDERR_MAX);
     if (type !== 'test:fail' || data.todo !== undefined) continue;
     const { failureType, cause } = data.details.error;
     if (failureType === 'subtestsFailed') continue;
@@ -45,7 +45,7 @@ async function play(file) {
     const name = [...path.slice(0, data.nesting), data.name].join(' > ').replace(file, '');
     const lines = linesOf(cause, file);
     const location = lines.length === 0 ? '' : `line ${lines.join(', ')}: `;
-    failures.push({ name, reason: location + messageOf(cause ?? failureType), stderr: said });
+    failures.push({ name, reason: location + messageOf(cause ?? failureType), stderr });
   }
   console.log(JSON.stringify({ file, failures }));
 }
@@ -54,7 +54,7 @@ const files = process.argv.slice(2);
 const end = performance.now() + 1000 * Number(process.env.SECONDS);
 
 async function lane() {
-  while (files.length > 0 && performance.now() < end) await play(files.shift());
+  while (files.length > 0 && performance.now() < end) await runFile(files.shift());
 }
 
 // Tests wait more than they compute.

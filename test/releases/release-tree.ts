@@ -13,20 +13,20 @@ import { ROOT, textOf } from '../docs/pages.ts';
 import { phraseChangesSince } from '../promises/release-wording.ts';
 import { releasedFolder, releasedText } from '../support/old-release.ts';
 import { inherited } from '../support/runtime.ts';
-import { withLaterAnswers } from './later-answers.ts';
+import { withLaterResponses } from './later-answers.ts';
 
 const { compileWhole } = await import(new URL('../support/whole.mjs', import.meta.url).href);
 
-const PLAYER = join(ROOT, 'test/releases/run-files.mjs');
+const RUNNER = join(ROOT, 'test/releases/run-files.mjs');
 /** The file in a tree that lists the reworded phrases, for `lenient-assert.ts`. */
 const PHRASE_CHANGES = 'phrase-changes.json';
 /** The document against which the tests validate responses. */
-const DESCRIPTION = 'src/lib/api/openapi.json';
+const OPENAPI = 'src/lib/api/openapi.json';
 /** Where a release compiles its tests to. */
 const COMPILED = 'node_modules/.cache/compiled';
 
 /** The result of one test file. */
-export interface Played {
+export interface FileResult {
   readonly file: string;
   readonly failures: readonly {
     /** The suites and the title of the test; empty if the process failed. */
@@ -46,8 +46,8 @@ export async function treeOf(t: TestContext, commit: string): Promise<string> {
     fs.symlinkSync(join(ROOT, 'node_modules', name), join(path, 'node_modules', name));
   }
   fs.copyFileSync(join(ROOT, 'examples/log.py'), join(path, 'examples/log.py'));
-  const described = withLaterAnswers(releasedText(commit, DESCRIPTION), textOf(DESCRIPTION));
-  fs.writeFileSync(join(path, DESCRIPTION), described);
+  const described = withLaterResponses(releasedText(commit, OPENAPI), textOf(OPENAPI));
+  fs.writeFileSync(join(path, OPENAPI), described);
   await promisify(execFile)(process.execPath, ['test/support/compile.mjs'], { cwd: path });
   const out = join(path, COMPILED);
   fs.writeFileSync(join(path, PHRASE_CHANGES), JSON.stringify(phraseChangesSince(commit)));
@@ -94,15 +94,15 @@ function replaceOnce(path: string, from: string, to: string): void {
 }
 
 /** Runs these files of a checkout in order, several at a time. No file starts after `seconds`. */
-export async function play(
+export async function runFiles(
   tree: string,
   files: readonly string[],
   seconds: number,
-): Promise<Played[]> {
+): Promise<FileResult[]> {
   const out = join(tree, COMPILED, '/');
   const compiled = files.map((file) => out + file.replace(/ts$/, 'js'));
   // Failures are identified by their lines in the release's sources.
-  const args = ['--enable-source-maps', PLAYER, ...compiled];
+  const args = ['--enable-source-maps', RUNNER, ...compiled];
   const { stdout } = await promisify(execFile)(process.execPath, args, {
     cwd: tree,
     env: {
@@ -114,7 +114,7 @@ export async function play(
     maxBuffer: 2 ** 28,
   });
   const lines = stdout.split('\n').filter((line) => line.startsWith('{"file"'));
-  return lines.map((line): Played => {
+  return lines.map((line): FileResult => {
     const { file, failures } = JSON.parse(line);
     return { file: file.slice(out.length).replace(/js$/, 'ts'), failures };
   });

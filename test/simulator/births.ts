@@ -13,24 +13,24 @@ const RATE = 0.3;
  * election.
  */
 const FOR_MS = 5000;
-const AFTER_BIRTH_MS = 60;
+const AFTER_ELECTION_MS = 60;
 
 /** Schedules the faults, if the seed selects this simulation. */
-export function breakBirth(world: World, seed: number): void {
+export function disruptBootstrap(world: World, seed: number): void {
   const random = seededRandom(seed + 3_000_017);
   if (random() >= RATE) return;
   const pauseMs = 2 + random() * 60;
-  let bornAt = Number.POSITIVE_INFINITY;
+  let electedAt = Number.POSITIVE_INFINITY;
   const step = () => {
-    if (world.states.has('elected')) bornAt = Math.min(bornAt, world.now);
-    if (world.now > Math.min(FOR_MS, bornAt + AFTER_BIRTH_MS)) return;
-    if (random() < 0.3) hurt(world, random);
+    if (world.states.has('elected')) electedAt = Math.min(electedAt, world.now);
+    if (world.now > Math.min(FOR_MS, electedAt + AFTER_ELECTION_MS)) return;
+    if (random() < 0.3) injectFault(world, random);
     world.clock.after(random() * pauseMs, step);
   };
   world.clock.after(0, step);
 }
 
-function hurt(world: World, random: () => number): void {
+function injectFault(world: World, random: () => number): void {
   const machine = world.running[Math.floor(random() * world.running.length)];
   if (machine === undefined) return;
   const how = random();

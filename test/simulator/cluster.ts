@@ -4,18 +4,18 @@
  */
 import type { Master } from '../../src/lib/core/master.ts';
 import type { NodeConfig } from '../../src/lib/core/node-ports.ts';
-import type { Judge, Rules } from './judge.ts';
+import type { Checker, Observer } from './judge.ts';
 import type { Machine } from './machine.ts';
-import type { Weather } from './weather.ts';
+import type { FaultProfile } from './weather.ts';
 import type { World } from './world.ts';
 
-export interface Kind {
+export interface ClusterKind {
   /** The name used by `make mutants` and `make simulate`. */
   readonly name: '' | 'elections';
   /** Coverage goals: each of these states must be reached by at least one simulation. */
   readonly states: readonly string[];
-  drawWeather(random: () => number): Weather;
-  clusterIn(world: World): Cluster;
+  generateProfile(random: () => number): FaultProfile;
+  createCluster(world: World): Cluster;
 }
 
 export abstract class Cluster {
@@ -30,14 +30,14 @@ export abstract class Cluster {
   /** The current members. */
   abstract get members(): readonly Machine[];
   /** The machines to which clients send appends. */
-  abstract get doors(): readonly Machine[];
+  abstract get appendTargets(): readonly Machine[];
   /**
    * The peers of this machine when it is the master, in configuration order; empty if it never is.
    */
   abstract peersOf(machine: Machine): readonly Machine[];
   abstract electionOf(machine: Machine): NodeConfig['election'];
   /** The additional invariant checks for this kind of cluster. */
-  abstract rulesWith(judge: Judge): readonly Rules[];
+  abstract createObservers(checker: Checker): readonly Observer[];
   /** Whether this master counts the acks of this incarnation. */
   isVoter(_master: Master, _bootId: string): boolean {
     return true;
@@ -51,11 +51,11 @@ export abstract class Cluster {
   /** Starts the initial machines and any background activity. */
   abstract begin(seed: number): void;
   /** Called when a machine starts a new incarnation. */
-  starts(_machine: Machine): void {}
+  onStart(_machine: Machine): void {}
   /** Called at each step of the nemesis. */
-  tend(): void {}
+  onNemesisStep(): void {}
   /** Runs a sequence of faults that is known to be dangerous. */
-  abstract playPart(master: Machine, untilMs: number): void;
+  abstract runScenario(master: Machine, untilMs: number): void;
   /** Whether this machine may restart automatically after a crash. */
   mayStart(_machine: Machine): boolean {
     return true;
@@ -65,15 +65,15 @@ export abstract class Cluster {
    * Whether the durability guarantee applies to a log that starts now. Without QUORUM_APPEND a
    * master takes over with any set of responses.
    */
-  get promises(): boolean {
-    return this.world.weather.quorumAppend;
+  get guaranteesDurability(): boolean {
+    return this.world.profile.quorumAppend;
   }
 
   /**
    * Whether enough members have all of this log for the durability guarantee to hold, even if
    * `also` lost its data.
    */
-  abstract isWhole(logId: string, also?: Machine): boolean;
+  abstract hasEnoughCopies(logId: string, also?: Machine): boolean;
   /** Whether the nemesis may destroy this machine's data now. */
   abstract mayLose(machine: Machine): boolean;
 

@@ -11,12 +11,12 @@
 import type { Accepted } from '../../src/lib/core/appends.ts';
 import { type Ballot, compareBallots } from '../../src/lib/core/ballot.ts';
 import { must, mustEqual } from './invariant-ids.ts';
-import type { Rules } from './judge.ts';
-import { holdsEntry, idAt, textAt } from './logs.ts';
+import type { Observer } from './judge.ts';
+import { hasEntry, idAt, textAt } from './logs.ts';
 import type { Machine } from './machine.ts';
 import { majorityOf } from './oracle.ts';
 import type { World } from './world.ts';
-import type { Writer } from './writer.ts';
+import type { AppendClient } from './writer.ts';
 
 interface Tracked {
   state: 'forming' | 'holds' | 'void';
@@ -26,7 +26,7 @@ interface Tracked {
    */
   readonly committed: Map<number, { readonly id: string; ballot: Ballot }>;
   /** The highest commit index that any node has had for this log. */
-  most: number;
+  maxCommitted: number;
 }
 
 interface Seen {
@@ -35,7 +35,7 @@ interface Seen {
   committed: number;
 }
 
-export class Commitments implements Rules {
+export class DurabilityChecks implements Observer {
   readonly #world: World;
   readonly #logs = new Map<string, Tracked>();
   /** By incarnation: how far its log has been checked. */
@@ -53,7 +53,7 @@ export class Commitments implements Rules {
   }
 
   /** The logs for which the guarantee holds. */
-  get held(): readonly string[] {
+  get guaranteedLogs(): readonly string[] {
     return [...this.#logs.keys()].filter((logId) => this.holds(logId));
   }
 
@@ -64,7 +64,7 @@ export class Commitments implements Rules {
 
   /** The highest commit index seen for this log. */
   lengthOf(logId: string | null): number {
-    return this.#logs.get(logId ?? '')?.most ?? 0;
+    return this.#logs.get(logId ?? '')?.maxCommitted ?? 0;
   }
 
   /** The log for which this machine is complete; null if there is none. */
@@ -77,20 +77,20 @@ export class Commitments implements Rules {
     for (const [logId, tracked] of this.#logs) {
       if (tracked.state === 'void') continue;
       tracked.state = 'void';
-      this.#world.say(`the durability guarantee for ${logId} is void: ${why}`);
+      this.#world.log(`the durability guarantee for ${logId} is void: ${why}`);
     }
   }
 
   // --- completeness ------------------------------------------------------------------------------
 
   crashed(machine: Machine): void {
-    this.#mark(machine);
+    this.#updateComplete(machine);
     // Its disk may be named in a member list that it had not received yet.
     this.update();
   }
 
   /** Records whether the machine is complete, and re-evaluates the guarantee if that changed. */
-  #mark(machine: Machine): void {
+  #updateComplete(machine: Machine): void {
     const { completeOf } = machine;
     if (this.#completeOf.get(machine) === completeOf) return;
     this.#completeOf.set(machine, completeOf);
@@ -100,13 +100,13 @@ export class Commitments implements Rules {
   /** Re-evaluates the guarantee after a change of membership or completeness. */
   update(): void {
     for (const [logId, tracked] of this.#logs) {
-      const isWithin = this.#world.cluster.isWhole(logId);
+      const isWithin = this.#world.cluster.hasEnoughCopies(logId);
       if (isWithin && tracked.state === 'forming') {
         tracked.state = 'holds';
         // Entries that are already committed are covered too, so check all logs again.
         this.#seen = new Map();
       } else if (!isWithin && tracked.state === 'holds') {
-        this.#world.say(
+        this.#world.log(
           `the durability guarantee for ${logId} is void: too many nodes lost their data`,
         );
         tracked.state = 'void';
@@ -117,8 +117,8 @@ export class Commitments implements Rules {
   // --- committed entries -------------------------------------------------------------------------
 
   /** Records and checks the entries that the machine exposes as committed. */
-  look(machine: Machine): void {
-    this.#mark(machine);
+  afterEvent(machine: Machine): void {
+    this.#updateComplete(machine);
     const { node, id } = machine;
     const { log, committed, length, logId } = node;
     must(
@@ -128,20 +128,20 @@ export class Commitments implements Rules {
     );
     let seen = this.#seen.get(node);
     if (seen === undefined) {
-      seen = { start: 1, cuts: log.cuts, committed: 0 };
+      seen = { start: 1, cuts: log.truncations, committed: 0 };
       this.#seen.set(node, seen);
     }
-    if (seen.cuts !== log.cuts) {
-      seen.committed = Math.min(seen.committed, log.lowestCutSince(seen.cuts));
-      seen.cuts = log.cuts;
+    if (seen.cuts !== log.truncations) {
+      seen.committed = Math.min(seen.committed, log.lowestTruncationSince(seen.cuts));
+      seen.cuts = log.truncations;
     }
     const tracked = this.#logs.get(logId ?? '');
     if (tracked === undefined) return;
-    tracked.most = Math.max(tracked.most, committed);
+    tracked.maxCommitted = Math.max(tracked.maxCommitted, committed);
     if (log.start !== seen.start) {
-      const isTrimmed = log.start <= tracked.most + 1 && log.start >= seen.start;
-      const what = `${id}: the log start moved to ${log.start} from ${seen.start} with commit index ${tracked.most}`;
-      must('trims-committed', isTrimmed || tracked.state !== 'holds', what);
+      const isTrimmed = log.start <= tracked.maxCommitted + 1 && log.start >= seen.start;
+      const message = `${id}: the log start moved to ${log.start} from ${seen.start} with commit index ${tracked.maxCommitted}`;
+      must('trims-committed', isTrimmed || tracked.state !== 'holds', message);
       seen.start = log.start;
       seen.committed = Math.max(seen.committed, log.start - 1);
     }
@@ -151,19 +151,23 @@ export class Commitments implements Rules {
     }
   }
 
-  #record(tracked: Tracked, seq: number, id: string, ballot: Ballot, who: string): void {
+  #record(tracked: Tracked, seq: number, id: string, ballot: Ballot, nodeId: string): void {
     if (tracked.state !== 'holds') return;
     const known = tracked.committed.get(seq);
     if (known === undefined) tracked.committed.set(seq, { id, ballot });
     else {
-      const what = `${who}: committed ${id}, but ${known.id} was already committed at that seq`;
-      must('committed-is-final', id === known.id, what);
+      const message = `${nodeId}: committed ${id}, but ${known.id} was already committed at that seq`;
+      must('committed-is-final', id === known.id, message);
       if (compareBallots(ballot, known.ballot) < 0) known.ballot = ballot;
     }
   }
 
   /** Records and checks an append that was acknowledged to a client at `majority` or above. */
-  answered({ node, id: who }: Machine, { texts, operation }: Writer, { seq, w }: Accepted): void {
+  clientAcked(
+    { node, id: nodeId }: Machine,
+    { texts, operation }: AppendClient,
+    { seq, w }: Accepted,
+  ): void {
     const { log, logId } = node;
     const { leadership } = node.master ?? {};
     const tracked = this.#logs.get(logId ?? '');
@@ -175,7 +179,7 @@ export class Commitments implements Rules {
         'receipt-is-exact',
         found,
         text,
-        `${who}: the acknowledged message is not at seq ${seq + i}`,
+        `${nodeId}: the acknowledged message is not at seq ${seq + i}`,
       );
       if (tracked?.state !== 'holds' || !leadership) continue;
       const id = idAt(log, seq + i);
@@ -183,16 +187,16 @@ export class Commitments implements Rules {
       must(
         'one-acknowledges',
         known === id,
-        `${who} acknowledged ${id}, but ${known} is committed`,
+        `${nodeId} acknowledged ${id}, but ${known} is committed`,
       );
       for (const other of this.#world.running) {
         const newer = other.node.master?.leadership;
         // Ballots of different logs are not comparable.
         if (newer?.logId !== logId || compareBallots(newer, leadership) <= 0) continue;
-        const what = `${who} acknowledged ${id}, which the newer master ${other.id} lacks`;
-        must('one-acknowledges', holdsEntry(other.node.log, id), what);
+        const message = `${nodeId} acknowledged ${id}, which the newer master ${other.id} lacks`;
+        must('one-acknowledges', hasEntry(other.node.log, id), message);
       }
-      this.#record(tracked, seq + i, id, leadership, who);
+      this.#record(tracked, seq + i, id, leadership, nodeId);
     }
     if (logId === null || !this.holds(logId)) return;
     this.#world.linearizer.appended(operation, logId, seq, seq + texts.length - 1);
@@ -203,12 +207,12 @@ export class Commitments implements Rules {
    * paused candidate may take over after a newer master without knowing it, but no node then
    * accepts its frames.
    */
-  tookOver({ node, id, ballot: own }: Machine): void {
+  tookOver({ node, id, ballot: masterBallot }: Machine): void {
     const { log } = node;
     const logId = node.logId as string;
     if (!this.#logs.has(logId)) {
-      const state = this.#world.cluster.promises ? 'forming' : 'void';
-      this.#logs.set(logId, { state, committed: new Map(), most: 0 });
+      const state = this.#world.cluster.guaranteesDurability ? 'forming' : 'void';
+      this.#logs.set(logId, { state, committed: new Map(), maxCommitted: 0 });
       this.update();
     }
     for (const [other, { state, committed }] of this.#logs) {
@@ -217,9 +221,9 @@ export class Commitments implements Rules {
       must('majority-survives', isSame, `${id} replaced a log that has committed entries`);
       this.#world.reached('promise-kept');
       for (const { id: entry, ballot } of committed.values()) {
-        if (compareBallots(ballot, own) > 0) continue;
-        const what = `${entry} was committed, but ${id} took over without it`;
-        must('majority-survives', holdsEntry(log, entry), what);
+        if (compareBallots(ballot, masterBallot) > 0) continue;
+        const message = `${entry} was committed, but ${id} took over without it`;
+        must('majority-survives', hasEntry(log, entry), message);
       }
     }
   }

@@ -1,29 +1,29 @@
 /** A cluster whose members elect their master. */
 
 import type { Master } from '../../src/lib/core/master.ts';
-import { names } from '../../src/lib/core/member-list.ts';
+import { isVoter } from '../../src/lib/core/member-list.ts';
 import type { NodeConfig } from '../../src/lib/core/node-ports.ts';
-import { breakBirth } from './births.ts';
-import { Cluster, type Kind } from './cluster.ts';
+import { disruptBootstrap } from './births.ts';
+import { Cluster, type ClusterKind } from './cluster.ts';
 import { addressOf, electionConfig, TIMES } from './config.ts';
 import { NO_NAME } from './failures.ts';
-import type { Judge, Rules } from './judge.ts';
-import { diskOf, Lists } from './lists.ts';
+import type { Checker, Observer } from './judge.ts';
+import { diskOf, MemberLists } from './lists.ts';
 import type { Machine } from './machine.ts';
-import { PARTS } from './parts.ts';
-import { Stickiness } from './stickiness.ts';
-import { Terms } from './terms.ts';
-import { drawWeather, upTo } from './weather.ts';
+import { SCENARIOS } from './parts.ts';
+import { StickinessChecks } from './stickiness.ts';
+import { ElectionChecks } from './terms.ts';
+import { generateProfile, upTo } from './weather.ts';
 
 class ElectedCluster extends Cluster {
-  readonly #lists = new Lists(this.world);
-  #terms!: Terms;
+  readonly #lists = new MemberLists(this.world);
+  #elections!: ElectionChecks;
   /** By machine: since when it has been unable to reach its master. */
   readonly #failsSince = new Map<Machine, number>();
 
   /** The initial members, followed by the machines that join as read replicas. */
   get names(): readonly string[] {
-    const { nodes, readers } = this.world.weather;
+    const { nodes, readers } = this.world.profile;
     return ['a', 'b', 'c', 'd', 'e', 'f', 'g'].slice(0, nodes + readers);
   }
 
@@ -31,56 +31,58 @@ class ElectedCluster extends Cluster {
     return this.#lists.members;
   }
 
-  get doors(): readonly Machine[] {
+  get appendTargets(): readonly Machine[] {
     return this.world.running;
   }
 
   peersOf(machine: Machine): readonly Machine[] {
-    return this.world.machines.filter((one) => one !== machine);
+    return this.world.machines.filter((other) => other !== machine);
   }
 
   electionOf({ id, digest }: Machine): NodeConfig['election'] {
-    const first = this.#lists.first.members.map((one) => one.id);
+    const first = this.#lists.first.members.map((other) => other.id);
     return electionConfig(first.includes(id) ? first : [], digest);
   }
 
   override countsOnDisk(machine: Machine): boolean {
-    return names(machine.disk.list ?? this.#lists.first, machine.id, diskOf(machine));
+    return isVoter(machine.disk.list ?? this.#lists.first, machine.id, diskOf(machine));
   }
 
-  rulesWith(judge: Judge): readonly Rules[] {
-    this.#terms = new Terms(this.world, judge.commitments, (machine) => this.#meets(machine));
-    return [this.#terms, new Stickiness(this.world)];
+  createObservers(checker: Checker): readonly Observer[] {
+    this.#elections = new ElectionChecks(this.world, checker.durability, (machine) =>
+      this.#onMemberList(machine),
+    );
+    return [this.#elections, new StickinessChecks(this.world)];
   }
 
   override isVoter(master: Master, bootId: string): boolean {
-    return this.#terms.isVoter(master, bootId);
+    return this.#elections.isVoter(master, bootId);
   }
 
   begin(seed: number): void {
     for (const machine of this.world.machines) machine.start();
-    breakBirth(this.world, seed);
+    disruptBootstrap(this.world, seed);
     this.#joinAll();
-    this.#callMasters();
+    this.#probeMasters();
   }
 
   /** Each node checks that it can reach its master, like the master probe of a real process. */
-  #callMasters(): void {
+  #probeMasters(): void {
     const { world } = this;
     for (const machine of world.running) {
-      const heard = machine.isPaused ? null : machine.node.heardMaster(machine.clock);
+      const heard = machine.isPaused ? null : machine.node.followedMaster(machine.clock);
       const master = world.machines.find(({ id }) => id === heard?.id);
       if (heard === null || master === undefined) continue;
-      const isFound = world.finds(machine, master);
+      const isFound = world.resolves(machine, master);
       if (isFound) this.#failsSince.delete(machine);
       else if (!this.#failsSince.has(machine)) this.#failsSince.set(machine, world.now);
       const failsMs = world.now - (this.#failsSince.get(machine) ?? world.now);
       if (!isFound && failsMs < TIMES.electionTimeoutMs) continue;
       const problem = isFound ? null : NO_NAME.reason;
       const called = { ...addressOf(heard.id), bootId: heard.bootId, problem };
-      machine.now(() => machine.node.called(called));
+      machine.now(() => machine.node.recordMasterCall(called));
     }
-    world.after(500, () => this.#callMasters());
+    world.after(500, () => this.#probeMasters());
   }
 
   /**
@@ -90,11 +92,11 @@ class ElectedCluster extends Cluster {
    */
   #joinAll(): void {
     const { world } = this;
-    const isLost = ({ node, clock }: Machine) =>
-      !node.hasHeardWithin(TIMES.electionTimeoutMs, clock);
-    const isWanted = ({ node }: Machine) => node.role === 'reader' || node.logId === null;
+    const hasNoMaster = ({ node, clock }: Machine) =>
+      !node.hasContactWithin(TIMES.electionTimeoutMs, clock);
+    const needsToJoin = ({ node }: Machine) => node.role === 'reader' || node.logId === null;
     for (const machine of world.running) {
-      if (machine.isPaused || !isWanted(machine) || !isLost(machine)) continue;
+      if (machine.isPaused || !needsToJoin(machine) || !hasNoMaster(machine)) continue;
       for (const master of world.running) {
         const isReached = world.passes(machine, master) && world.passes(master, machine);
         if (master === machine || !isReached) continue;
@@ -107,26 +109,26 @@ class ElectedCluster extends Cluster {
     world.after(300, () => this.#joinAll());
   }
 
-  #meets(machine: Machine): void {
-    if (this.#lists.meets(machine)) this.world.judge.commitments.update();
+  #onMemberList(machine: Machine): void {
+    if (this.#lists.observe(machine)) this.world.checker.durability.update();
   }
 
-  playPart(master: Machine, untilMs: number): void {
+  runScenario(master: Machine, untilMs: number): void {
     const { world } = this;
-    world.pick(PARTS)(world, master, this.peersOf(master), untilMs);
+    world.pick(SCENARIOS)(world, master, this.peersOf(master), untilMs);
   }
 
   /** Only a member that lost its disk can lack entries that it acknowledged. */
-  isWhole(_logId: string, also?: Machine): boolean {
-    return this.#lists.isWhole(also);
+  hasEnoughCopies(_logId: string, also?: Machine): boolean {
+    return this.#lists.hasEnoughCopies(also);
   }
 
   mayLose(machine: Machine): boolean {
-    const { weather, states, machines } = this.world;
+    const { profile, states, machines } = this.world;
     if (this.#isLastWitness(machine)) return false;
-    if (this.isWhole('', machine)) return true;
-    const isOtherWhole = machines.some((one) => one !== machine && !one.isIncomplete);
-    if (!weather.isReckless || !isOtherWhole || !states.has('elected')) return false;
+    if (this.hasEnoughCopies('', machine)) return true;
+    const isOtherComplete = machines.some((other) => other !== machine && !other.isIncomplete);
+    if (!profile.isReckless || !isOtherComplete || !states.has('elected')) return false;
     this.world.reached('beyond-the-promise');
     return true;
   }
@@ -138,9 +140,9 @@ class ElectedCluster extends Cluster {
    */
   #isLastWitness(machine: Machine): boolean {
     const { first, members } = this.#lists;
-    const isFirst = ({ id }: Machine) => first.members.some((one) => one.id === id);
-    const witnesses = this.world.machines.filter((one) => isFirst(one) && one.hasLog);
-    return !members.every(isFirst) && witnesses.every((one) => one === machine);
+    const isFirst = ({ id }: Machine) => first.members.some((other) => other.id === id);
+    const witnesses = this.world.machines.filter((other) => isFirst(other) && other.hasLog);
+    return !members.every(isFirst) && witnesses.every((other) => other === machine);
   }
 
   heal(): void {
@@ -151,14 +153,14 @@ class ElectedCluster extends Cluster {
   operate(): boolean {
     const { world } = this;
     const { master } = world;
-    const isHelpless = master === undefined || master.node.activeMaster?.isStuck === true;
-    if (!world.judge.commitments.isBroken || !isHelpless) return false;
+    const isStuck = master === undefined || master.node.activeMaster?.hasLostVoterMajority === true;
+    if (!world.checker.durability.isBroken || !isStuck) return false;
     const machine = master ?? world.pick(world.machines);
-    world.say(`${machine.id}: the operator runs accept-loss`);
-    machine.lossesAccepted += 1;
+    world.log(`${machine.id}: the operator runs accept-loss`);
+    machine.pendingAcceptLoss += 1;
     machine.now(() => {
       machine.node.acceptLoss(machine.clock, world.random, (end) => {
-        machine.lossesAccepted -= 1;
+        machine.pendingAcceptLoss -= 1;
         // Another member campaigned at the same time; retry.
         if (typeof end === 'string') world.after(300, () => this.operate());
         else world.reached('loss-accepted-by-master');
@@ -168,10 +170,10 @@ class ElectedCluster extends Cluster {
   }
 }
 
-export const ELECTED: Kind = {
+export const ELECTED: ClusterKind = {
   name: 'elections',
-  drawWeather: (random) => ({
-    ...drawWeather(random),
+  generateProfile: (random) => ({
+    ...generateProfile(random),
     nodes: ([3, 3, 3, 5, 4, 2] as const)[Math.floor(random() * 6)] ?? 3,
     readers: random() < 0.4 ? 1 + Math.floor(random() * 2) : 0,
     membershipRate: random() < 0.5 ? 0.1 : 0,
@@ -183,7 +185,7 @@ export const ELECTED: Kind = {
     scenarioRate: upTo(0.16, random),
     isReckless: random() < 0.15,
   }),
-  clusterIn: (world) => new ElectedCluster(world),
+  createCluster: (world) => new ElectedCluster(world),
   // The first fifteen are situations in which clusters with elections have lost entries or stalled.
   states: [
     // An empty member responds to a candidate, and the response does not count as a vote.

@@ -5,38 +5,38 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FIXED } from './fixed.ts';
-import { holdsEntry } from './logs.ts';
+import { hasEntry } from './logs.ts';
 import type { Machine } from './machine.ts';
-import { calmDown, checkConverged } from './simulate.ts';
-import { Takeovers } from './takeovers.ts';
-import { FAIR_WEATHER, type Weather } from './weather.ts';
+import { checkConverged, healAndSettle } from './simulate.ts';
+import { TakeoverChecks } from './takeovers.ts';
+import { FAULT_FREE, type FaultProfile } from './weather.ts';
 import { World } from './world.ts';
-import { Writer } from './writer.ts';
+import { AppendClient } from './writer.ts';
 
 const RESTART_MS = [15, 2500];
 /** How many messages after the start of a second master may be slow. */
 const CHOICES = 5;
 const SLOW_MS = 25;
 const APPENDS_UNTIL_MS = 160;
-const CALM_AT_MS = 400;
+const HEAL_AT_MS = 400;
 /** When the operator intervenes, in ms after the faults end. */
 const OPERATOR_MS = [1500, 3500];
 
 interface Fault {
   readonly name: string;
-  readonly happens: (world: World) => void;
+  readonly inject: (world: World) => void;
   /** Which of the first messages after the fault are slow; all others are fast. */
   readonly slow?: readonly boolean[];
 }
 
-class ChosenWorld extends World {
+class ScriptedWorld extends World {
   slow: readonly boolean[] = [];
   #sent = 0;
 
   override latency(): number {
     const isSlow = this.slow[this.#sent] === true;
     if (this.#sent < this.slow.length) this.#sent += 1;
-    return isSlow && !this.isCalm ? SLOW_MS : 1;
+    return isSlow && !this.isHealed ? SLOW_MS : 1;
   }
 
   override fsyncMs(): number {
@@ -48,23 +48,23 @@ class ChosenWorld extends World {
  * Runs one simulation with the fault injected right after `event`, checking all invariants after
  * every event.
  */
-function play(secondaries: number, disk: Weather['disk'], event: number, fault: Fault): World {
-  const world = new ChosenWorld(FIXED, 2, { ...FAIR_WEATHER, nodes: secondaries + 1, disk });
+function play(secondaries: number, disk: FaultProfile['disk'], event: number, fault: Fault): World {
+  const world = new ScriptedWorld(FIXED, 2, { ...FAULT_FREE, nodes: secondaries + 1, disk });
   for (const [index, w] of ([1, 2, 'all', 2, 1, 'majority'] as const).entries()) {
     const texts = index === 3 ? ['four', 'four and a half'] : [`message ${index}`];
     world.after((index * APPENDS_UNTIL_MS) / 6, () => {
-      world.writers.push(new Writer(world, texts, [`key-${index}`], w));
+      world.clients.push(new AppendClient(world, texts, [`key-${index}`], w));
     });
   }
-  let hasHappened = false;
+  let isInjected = false;
   try {
-    world.clock.runUntil(CALM_AT_MS, () => {
-      if (hasHappened || world.clock.events < event) return;
-      hasHappened = true;
+    world.clock.runUntil(HEAL_AT_MS, () => {
+      if (isInjected || world.clock.events < event) return;
+      isInjected = true;
       world.slow = fault.slow ?? [];
-      fault.happens(world);
+      fault.inject(world);
     });
-    calmDown(world, OPERATOR_MS);
+    healAndSettle(world, OPERATOR_MS);
     checkConverged(world);
   } catch (error) {
     throw new Error(`${fault.name} at event ${event}: ${(error as Error).message}`);
@@ -73,24 +73,24 @@ function play(secondaries: number, disk: Weather['disk'], event: number, fault: 
 }
 
 /** The indices of the events of a fault-free run; a fault can be injected after each. */
-function eventsOf(secondaries: number, disk: Weather['disk']): Iterable<number> {
+function eventsOf(secondaries: number, disk: FaultProfile['disk']): Iterable<number> {
   let events = 0;
-  const happens = (world: World) => {
+  const inject = (world: World) => {
     world.after(APPENDS_UNTIL_MS, () => {
       events = world.clock.events;
     });
   };
-  play(secondaries, disk, 0, { name: 'nothing', happens });
+  play(secondaries, disk, 0, { name: 'nothing', inject });
   return Array.from({ length: events + 1 }).keys();
 }
 
 /** A crash of each node, with and without data loss, followed by an early or a late restart. */
-function crashes(disk: Weather['disk']): Fault[] {
+function crashes(disk: FaultProfile['disk']): Fault[] {
   return ['m1', 's1', 's2'].flatMap((id) =>
     (disk === 'none' ? [true] : [false, true]).flatMap((isWiped) =>
       RESTART_MS.map((ms) => {
-        const happens = (world: World) => {
-          const machine = world.machines.find((one) => one.id === id) as Machine;
+        const inject = (world: World) => {
+          const machine = world.machines.find((other) => other.id === id) as Machine;
           machine.crash(isWiped);
           world.after(ms, () => {
             if (!machine.isUp) machine.start();
@@ -98,7 +98,7 @@ function crashes(disk: Weather['disk']): Fault[] {
         };
         return {
           name: `${id} ${isWiped ? 'loses its data' : 'keeps its disk'} and is down for ${ms} ms`,
-          inject: happens,
+          inject,
         };
       }),
     ),
@@ -109,13 +109,15 @@ function crashes(disk: Weather['disk']): Fault[] {
  * Checks that every append acknowledged by at least `nodes` nodes is in the final log. Returns
  * their number.
  */
-function checkKept({ judge, master }: World, nodes: number, name: string): number {
+function checkKept({ checker, master }: World, nodes: number, name: string): number {
   assert(master !== undefined, `${name}: no master is left`);
-  const takeovers = judge.rules.find((one) => one instanceof Takeovers) as Takeovers;
+  const takeovers = checker.observers.find(
+    (other) => other instanceof TakeoverChecks,
+  ) as TakeoverChecks;
   const kept = takeovers.acknowledged.filter(({ holders }) => holders.length >= nodes);
   for (const { ids, name: text, holders } of kept) {
-    const isThere = ids.every((id) => holdsEntry(master.node.log, id));
-    assert(isThere, `${name}: ${text} was on ${holders.length} nodes, but is lost`);
+    const isPresent = ids.every((id) => hasEntry(master.node.log, id));
+    assert(isPresent, `${name}: ${text} was on ${holders.length} nodes, but is lost`);
   }
   return kept.length;
 }
@@ -142,12 +144,12 @@ describe('exhaustive fault injection', () => {
   for (const secondaries of [1, 2]) {
     it(`keeps acknowledged entries when a second master starts in a cluster of ${secondaries + 1}`, (t) => {
       let visited = 0;
-      const happens = ({ machines: [, second] }: World) => (second as Machine).start();
+      const inject = ({ machines: [, second] }: World) => (second as Machine).start();
       for (const event of eventsOf(secondaries, 'none')) {
         for (let bits = 0; bits < 2 ** CHOICES; bits += 1) {
           const slow = Array.from({ length: CHOICES }, (_, i) => (bits & (1 << i)) !== 0);
           const name = `a second master, slow ${bits.toString(2)},`;
-          play(secondaries, 'none', event, { name, happens, slow });
+          play(secondaries, 'none', event, { name, inject, slow });
           visited += 1;
         }
       }

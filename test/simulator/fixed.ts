@@ -2,13 +2,13 @@
  * A cluster with a fixed master, whose secondaries know only their role. A second machine may
  * replace the master, or run beside it by mistake.
  */
-import { Cluster, type Kind } from './cluster.ts';
-import type { Judge, Rules } from './judge.ts';
+import { Cluster, type ClusterKind } from './cluster.ts';
+import type { Checker, Observer } from './judge.ts';
 import type { Machine } from './machine.ts';
 import { restart } from './nemesis.ts';
 import { isNewer, majorityOf } from './oracle.ts';
-import { Takeovers } from './takeovers.ts';
-import { drawWeather, upTo } from './weather.ts';
+import { TakeoverChecks } from './takeovers.ts';
+import { generateProfile, upTo } from './weather.ts';
 
 const MASTERS = ['m1', 'm2'];
 
@@ -21,7 +21,7 @@ class FixedCluster extends Cluster {
   #machines: { readonly masters: Machine[]; readonly secondaries: Machine[] } | null = null;
 
   get names(): readonly string[] {
-    const { nodes } = this.world.weather;
+    const { nodes } = this.world.profile;
     return [...MASTERS, ...Array.from({ length: nodes - 1 }, (_, i) => `s${i + 1}`)];
   }
 
@@ -36,7 +36,7 @@ class FixedCluster extends Cluster {
     return this.#last === null ? secondaries : [this.#last, ...secondaries];
   }
 
-  get doors(): readonly Machine[] {
+  get appendTargets(): readonly Machine[] {
     return this.#all.masters.filter(({ isUp }) => isUp);
   }
 
@@ -48,13 +48,13 @@ class FixedCluster extends Cluster {
     return null;
   }
 
-  rulesWith(judge: Judge): readonly Rules[] {
-    return [{ crashed: () => this.#crashed() }, new Takeovers(this.world, judge)];
+  createObservers(checker: Checker): readonly Observer[] {
+    return [{ crashed: () => this.#crashed() }, new TakeoverChecks(this.world, checker)];
   }
 
   /** If one of two masters crashes, the survivor is the member, whichever started last. */
   #crashed(): void {
-    this.#last = this.doors[0] ?? this.#last;
+    this.#last = this.appendTargets[0] ?? this.#last;
   }
 
   begin(): void {
@@ -63,43 +63,43 @@ class FixedCluster extends Cluster {
     masters[0]?.start();
   }
 
-  override starts(machine: Machine): void {
+  override onStart(machine: Machine): void {
     if (!MASTERS.includes(machine.id)) return;
-    const { commitments } = this.world.judge;
+    const { durability } = this.world.checker;
     const isOther = this.#last !== null && this.#last !== machine;
-    if (isOther && machine.disk.load() !== null) commitments.void('a replaced disk came back');
-    if (this.doors.length > 1) {
-      commitments.void('two masters are running');
+    if (isOther && machine.disk.load() !== null) durability.void('a replaced disk came back');
+    if (this.appendTargets.length > 1) {
+      durability.void('two masters are running');
       this.world.reached('two-masters');
     }
     this.#last = machine;
-    commitments.update();
+    durability.update();
   }
 
   /** The operator starts a master if none is running, and sometimes a second one by mistake. */
-  override tend(): void {
+  override onNemesisStep(): void {
     const { world } = this;
-    for (const machine of this.doors) {
+    for (const machine of this.appendTargets) {
       if (machine.node.master?.fencedBy !== null && world.happens(0.1)) machine.crash(false);
     }
-    const isAlone = this.doors.length > 0;
-    const isReckless = world.weather.isReckless && world.happens(world.weather.secondMasterRate);
-    if (!isAlone || isReckless) this.#startMaster();
+    const hasMaster = this.appendTargets.length > 0;
+    const isReckless = world.profile.isReckless && world.happens(world.profile.secondMasterRate);
+    if (!hasMaster || isReckless) this.#startMaster();
   }
 
   /**
    * The master replicates to only one secondary and is then lost. Its successor can reach only the
    * other secondaries.
    */
-  playPart(master: Machine): void {
+  runScenario(master: Machine): void {
     const { world } = this;
     const { masters, secondaries } = this.#all;
     const kept = world.pick(secondaries);
-    for (const machine of secondaries) if (machine !== kept) world.cut(master, machine, 1500);
+    for (const machine of secondaries) if (machine !== kept) world.partition(master, machine, 1500);
     world.after(1500, () => {
-      if (world.isCalm) return;
-      for (const machine of masters) world.cut(machine, kept, 4000);
-      if (world.weather.isReckless && world.happens(0.5)) this.#startMaster();
+      if (world.isHealed) return;
+      for (const machine of masters) world.partition(machine, kept, 4000);
+      if (world.profile.isReckless && world.happens(0.5)) this.#startMaster();
       else restart(world, master, true, 10);
     });
   }
@@ -110,7 +110,7 @@ class FixedCluster extends Cluster {
     if (idle.length === 0) return;
     const machine = this.world.pick(idle);
     const last = this.#last;
-    if (!this.world.weather.isReckless && machine !== last && last !== null) {
+    if (!this.world.profile.isReckless && machine !== last && last !== null) {
       // A replacement machine has an empty disk: the old one never returns with its data.
       if (!this.mayLose(last)) return;
       machine.wipe();
@@ -124,45 +124,45 @@ class FixedCluster extends Cluster {
    */
   override mayStart(machine: Machine): boolean {
     if (!MASTERS.includes(machine.id)) return true;
-    const { isCalm, weather } = this.world;
-    if (isCalm) return false;
-    if (!weather.isReckless) return this.doors.length === 0 && machine === this.#last;
-    return this.doors.every(({ node }) => node.master?.fencedBy !== null);
+    const { isHealed, profile } = this.world;
+    if (isHealed) return false;
+    if (!profile.isReckless) return this.appendTargets.length === 0 && machine === this.#last;
+    return this.appendTargets.every(({ node }) => node.master?.fencedBy !== null);
   }
 
   /** With two masters, the other one may have a different log, or know of one. */
-  override get promises(): boolean {
-    return super.promises && this.doors.length === 1;
+  override get guaranteesDurability(): boolean {
+    return super.guaranteesDurability && this.appendTargets.length === 1;
   }
 
-  isWhole(logId: string, also?: Machine): boolean {
-    const { commitments } = this.world.judge;
-    const lacking = this.members.filter((one) => {
-      return one === also || commitments.completeOf(one) !== logId;
+  hasEnoughCopies(logId: string, also?: Machine): boolean {
+    const { durability } = this.world.checker;
+    const lacking = this.members.filter((other) => {
+      return other === also || durability.completeOf(other) !== logId;
     });
-    return lacking.length < majorityOf(this.world.weather.nodes);
+    return lacking.length < majorityOf(this.world.profile.nodes);
   }
 
   mayLose(machine: Machine): boolean {
-    const { commitments } = this.world.judge;
-    if (this.world.weather.isReckless) return true;
-    return commitments.held.every((logId) => this.isWhole(logId, machine));
+    const { durability } = this.world.checker;
+    if (this.world.profile.isReckless) return true;
+    return durability.guaranteedLogs.every((logId) => this.hasEnoughCopies(logId, machine));
   }
 
   /** Leaves one master running: of two that have not fenced each other, the newer one. */
   heal(): void {
     const { masters, secondaries } = this.#all;
-    const [chosen = this.#last ?? (masters[0] as Machine)] = this.doors
+    const [chosen = this.#last ?? (masters[0] as Machine)] = this.appendTargets
       .filter(({ node }) => node.master?.fencedBy === null)
       .toSorted((a, b) => (isNewer(a.ballot, b.ballot) ? -1 : 1));
-    for (const machine of this.doors) if (machine !== chosen) machine.crash(false);
+    for (const machine of this.appendTargets) if (machine !== chosen) machine.crash(false);
     this.#last = chosen;
     for (const machine of [...secondaries, chosen]) if (!machine.isUp) machine.start();
   }
 
   /** Restarts a fenced master, and wipes secondaries that have a different log. */
   operate(): boolean {
-    const [master] = this.doors as [Machine];
+    const [master] = this.appendTargets as [Machine];
     if (master.node.master?.fencedBy !== null) {
       master.crash(false);
       master.start();
@@ -180,10 +180,10 @@ class FixedCluster extends Cluster {
   }
 }
 
-export const FIXED: Kind = {
+export const FIXED: ClusterKind = {
   name: '',
-  drawWeather: (random) => ({
-    ...drawWeather(random),
+  generateProfile: (random) => ({
+    ...generateProfile(random),
     nodes: ([2, 3, 3, 4, 4, 5] as const)[Math.floor(random() * 6)] ?? 3,
     quorumAppend: random() < 0.75,
     disk: random() < 0.4 ? 'none' : random() < 0.7 ? 'always' : 'never',
@@ -199,7 +199,7 @@ export const FIXED: Kind = {
     forgeryRate: upTo(0.5, random),
     isReckless: random() < 0.5,
   }),
-  clusterIn: (world) => new FixedCluster(world),
+  createCluster: (world) => new FixedCluster(world),
   states: [
     'acked-by-others',
     'all-disks-full',

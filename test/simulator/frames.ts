@@ -1,5 +1,5 @@
 /** Frames as they arrive from the network, encoded and decoded by the production code. */
-import { WHOLE } from '../../src/lib/core/log/epochs.ts';
+import { WHOLE_LIST } from '../../src/lib/core/log/epochs.ts';
 import type { Master } from '../../src/lib/core/master.ts';
 import type { Frame, OutgoingFrame, Prepare } from '../../src/lib/core/protocol.ts';
 import type { Secondary } from '../../src/lib/core/secondary.ts';
@@ -9,26 +9,26 @@ import { encodeFrame, readFrame } from '../../src/lib/wire/frame.ts';
 export const FRAME_EPOCHS_MAX = 2;
 
 /** Encodes the frame and decodes it as its receiver would. */
-export function sent(outgoing: OutgoingFrame): Frame {
+export function roundTrip(outgoing: OutgoingFrame): Frame {
   return readFrame(Buffer.concat(encodeFrame(outgoing)));
 }
 
 /** A frame with the entries `from..to` of a master's log, without an epoch list. */
-export function framed({ log, keys }: Master, prepare: Prepare, from: number, to: number): Frame {
+export function frameOf({ log, keys }: Master, prepare: Prepare, from: number, to: number): Frame {
   const { logId, epoch, writer } = prepare;
-  return sent({ logId, epoch, writer, log, keys, from, to, epochs: null, part: WHOLE });
+  return roundTrip({ logId, epoch, writer, log, keys, from, to, epochs: null, part: WHOLE_LIST });
 }
 
 /**
  * A node's log as the frames of `GET /replicate`, starting at `from` or at the log start if that is
  * later. Returns at least one frame, possibly empty, unless the node has no log.
  */
-export function exportLog(secondary: Secondary, asked: number): OutgoingFrame[] {
+export function exportLog(secondary: Secondary, from: number): OutgoingFrame[] {
   const { logId, epoch, writer, bootId, length, keys, log } = secondary;
   if (logId === null || epoch === 0) return [];
   const origin = { logId, epoch, writer, bootId, log, keys };
   const { epochs } = log;
-  let seq = Math.max(asked, log.start);
+  let seq = Math.max(from, log.start);
   const frames: OutgoingFrame[] = [];
   let offset = 0;
   for (; epochs.length - offset > FRAME_EPOCHS_MAX; offset += FRAME_EPOCHS_MAX) {

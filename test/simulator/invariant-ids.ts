@@ -73,13 +73,18 @@ export const INVARIANTS = {
 export type InvariantId = keyof typeof INVARIANTS;
 
 /** Throws an `AssertionError` whose message starts with the id if the condition is false. */
-export function must(id: InvariantId, condition: unknown, what: string): asserts condition {
-  if (!condition) throw new AssertionError({ message: `[${id}] ${what}`, stackStartFn: must });
+export function must(id: InvariantId, condition: unknown, message: string): asserts condition {
+  if (!condition) throw new AssertionError({ message: `[${id}] ${message}`, stackStartFn: must });
 }
 
 /** Like `must`, for strict deep equality. */
-export function mustEqual(id: InvariantId, actual: unknown, expected: unknown, what: string): void {
-  must(id, Object.is(actual, expected) || isDeepStrictEqual(actual, expected), what);
+export function mustEqual(
+  id: InvariantId,
+  actual: unknown,
+  expected: unknown,
+  message: string,
+): void {
+  must(id, Object.is(actual, expected) || isDeepStrictEqual(actual, expected), message);
 }
 
 /**

@@ -4,17 +4,22 @@
  */
 import type { Accepted } from '../../src/lib/core/appends.ts';
 import type { Master } from '../../src/lib/core/master.ts';
-import type { Ack, Frame, Heartbeat, HeartbeatRequest } from '../../src/lib/core/protocol.ts';
-import type { Refusal } from '../../src/lib/core/refusal.ts';
-import type { FrameAnswer } from '../../src/lib/core/secondary.ts';
-import { Commitments } from './commitments.ts';
-import { Logs } from './logs.ts';
+import type {
+  Ack,
+  Frame,
+  HeartbeatRequest,
+  HeartbeatResponse,
+} from '../../src/lib/core/protocol.ts';
+import type { Rejection } from '../../src/lib/core/refusal.ts';
+import type { FrameResponse } from '../../src/lib/core/secondary.ts';
+import { DurabilityChecks } from './commitments.ts';
+import { LogChecks } from './logs.ts';
 import type { Machine } from './machine.ts';
-import { Masters } from './masters.ts';
-import { Nodes } from './nodes.ts';
-import { Recoveries } from './recoveries.ts';
+import { MasterChecks } from './masters.ts';
+import { NodeChecks } from './nodes.ts';
+import { RecoveryChecks } from './recoveries.ts';
 import type { World } from './world.ts';
-import type { Writer } from './writer.ts';
+import type { AppendClient } from './writer.ts';
 
 /** A request or a frame that a master sends to a peer. */
 export interface Call {
@@ -27,86 +32,90 @@ export interface Call {
   readonly number: number;
   readonly at: number;
   /** How many incarnations of the peer the master had seen at send time. */
-  readonly runs: number;
+  readonly incarnations: number;
 }
 
 /** The events that observers can handle. */
 export interface Events {
   started(machine: Machine): void;
   /** An incarnation crashed with `shown` visible entries, and `left` entries remain on its disk. */
-  leaves(machine: Machine, shown: number, left: number): void;
+  crashedWithDisk(machine: Machine, shown: number, left: number): void;
   crashed(machine: Machine): void;
   /** A machine has finished handling an event. */
-  look(machine: Machine): void;
+  afterEvent(machine: Machine): void;
   ticked(machine: Machine): void;
   logged(machine: Machine, event: string, fields: Readonly<Record<string, unknown>>): void;
 
   /** A frame or a heartbeat is about to be delivered to a node. */
-  comes(to: Machine): void;
-  frameAnswered(to: Machine, frame: Frame, answer: FrameAnswer): void;
-  frameCame(to: Machine, frame: Frame): void;
-  requestCame(to: Machine, request: HeartbeatRequest, answer: Heartbeat | Refusal): void;
+  beforeDelivery(to: Machine): void;
+  frameResponded(to: Machine, frame: Frame, response: FrameResponse): void;
+  afterFrame(to: Machine, frame: Frame): void;
+  afterRequest(
+    to: Machine,
+    request: HeartbeatRequest,
+    response: HeartbeatResponse | Rejection,
+  ): void;
 
-  asks(call: Call, request: HeartbeatRequest): void;
+  heartbeatSent(call: Call, request: HeartbeatRequest): void;
   /**
    * Called before a heartbeat response is delivered to a master; `afterResponse` follows the
    * delivery.
    */
-  answerComes(call: Call, request: HeartbeatRequest, answer: Heartbeat): void;
-  answerCame(call: Call, request: HeartbeatRequest, answer: Heartbeat): void;
+  beforeResponse(call: Call, request: HeartbeatRequest, response: HeartbeatResponse): void;
+  afterResponse(call: Call, request: HeartbeatRequest, response: HeartbeatResponse): void;
   missed(call: Call, reason: string): void;
   /**
    * Called before an ack is delivered to a master, on an open or closed stream; `afterAck` follows
    * the delivery.
    */
-  ackComes(call: Call, frame: Frame, ack: Ack, isOpen: boolean): void;
-  ackCame(call: Call, frame: Frame, ack: Ack, isOpen: boolean): void;
+  beforeAck(call: Call, frame: Frame, ack: Ack, isOpen: boolean): void;
+  afterAck(call: Call, frame: Frame, ack: Ack, isOpen: boolean): void;
   probed(machine: Machine, to: Machine, outcome: object): void;
   /** A recovering master has accepted a fetched frame. */
   fetched(machine: Machine, master: Master, frame: Frame): void;
   /**
    * A master has taken over with the log of node `from`, based on the responses of `responders`.
    */
-  tookOver(machine: Machine, master: Master, answered: readonly string[], from: unknown): void;
+  tookOver(machine: Machine, master: Master, responders: readonly string[], from: unknown): void;
 
   /** A master has accepted an append. */
-  appended(machine: Machine, writer: Writer, accepted: Accepted): void;
+  appended(machine: Machine, client: AppendClient, accepted: Accepted): void;
   /** An append was acknowledged to its client. */
-  answered(machine: Machine, writer: Writer, accepted: Accepted): void;
+  clientAcked(machine: Machine, client: AppendClient, accepted: Accepted): void;
   /** A master has confirmed a linearizable read, which arrived when `calls` calls had been made. */
   readConfirmed(machine: Machine, master: Master, calls: number): void;
   /** After the faults have ended, all nodes have converged on this master. */
   converged(master: Machine): void;
 }
 
-export type Rules = Partial<Events>;
+export type Observer = Partial<Events>;
 
-export class Judge {
-  readonly commitments: Commitments;
-  readonly logs: Logs;
-  readonly masters: Masters;
-  readonly recoveries: Recoveries;
-  readonly rules: readonly Rules[];
+export class Checker {
+  readonly durability: DurabilityChecks;
+  readonly logs: LogChecks;
+  readonly masters: MasterChecks;
+  readonly recoveries: RecoveryChecks;
+  readonly observers: readonly Observer[];
 
   constructor(world: World) {
-    this.commitments = new Commitments(world);
-    this.logs = new Logs();
-    this.masters = new Masters(world);
-    this.recoveries = new Recoveries(world);
-    this.rules = [
-      ...world.cluster.rulesWith(this),
-      new Nodes(world),
+    this.durability = new DurabilityChecks(world);
+    this.logs = new LogChecks();
+    this.masters = new MasterChecks(world);
+    this.recoveries = new RecoveryChecks(world);
+    this.observers = [
+      ...world.cluster.createObservers(this),
+      new NodeChecks(world),
       this.logs,
       this.masters,
       this.recoveries,
-      this.commitments,
+      this.durability,
       ...world.tails,
     ];
   }
 
-  tell<Name extends keyof Events>(name: Name, ...about: Parameters<Events[Name]>): void {
-    for (const rules of this.rules) {
-      (rules[name] as ((...about: Parameters<Events[Name]>) => void) | undefined)?.(...about);
+  emit<Name extends keyof Events>(name: Name, ...args: Parameters<Events[Name]>): void {
+    for (const observer of this.observers) {
+      (observer[name] as ((...args: Parameters<Events[Name]>) => void) | undefined)?.(...args);
     }
   }
 }

@@ -2,28 +2,29 @@
  * Seeds that once found a bug, by kind of cluster, each with a description of the bug. They always
  * run.
  */
-import type { Kind } from './cluster.ts';
+import type { ClusterKind } from './cluster.ts';
 
-export const KEPT_SEEDS: Readonly<Record<Kind['name'], ReadonlyMap<number, string>>> = {
-  '': new Map([
-    [
-      20_004_706,
-      'a master of four nodes lost its disk and chose an epoch below one that it had forgotten, so its writes were lost',
-    ],
-    [
-      761_630_821,
-      'after the whole log was trimmed, a new master with a slow clock gave a message an earlier timestamp than its predecessors',
-    ],
-    [
-      1_790_000_535,
-      'the last node of an old log returned, and its log won over the one that the others had started since',
-    ],
-  ]),
-  elections: new Map([
-    [
-      1_720_006_670,
-      'a member that had lost its disk received an old member list naming only itself, and bootstrapped a second log',
-    ],
-    [1_770_012_264, 'after accept-loss, the new master saw a newer member list and stepped down'],
-  ]),
-};
+export const REGRESSION_SEEDS: Readonly<Record<ClusterKind['name'], ReadonlyMap<number, string>>> =
+  {
+    '': new Map([
+      [
+        20_004_706,
+        'a master of four nodes lost its disk and chose an epoch below one that it had forgotten, so its writes were lost',
+      ],
+      [
+        761_630_821,
+        'after the whole log was trimmed, a new master with a slow clock gave a message an earlier timestamp than its predecessors',
+      ],
+      [
+        1_790_000_535,
+        'the last node of an old log returned, and its log won over the one that the others had started since',
+      ],
+    ]),
+    elections: new Map([
+      [
+        1_720_006_670,
+        'a member that had lost its disk received an old member list naming only itself, and bootstrapped a second log',
+      ],
+      [1_770_012_264, 'after accept-loss, the new master saw a newer member list and stepped down'],
+    ]),
+  };

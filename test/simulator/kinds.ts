@@ -1,13 +1,13 @@
 /** Both kinds of cluster, under the names that `make simulate` and `make mutants` use. */
-import type { Kind } from './cluster.ts';
+import type { ClusterKind } from './cluster.ts';
 import { ELECTED } from './elected.ts';
 import { FIXED } from './fixed.ts';
 import { simulate } from './simulate.ts';
 import type { World } from './world.ts';
 
-export type KindName = Kind['name'];
+export type KindName = ClusterKind['name'];
 
-export const KINDS: Readonly<Record<KindName, Kind>> = { '': FIXED, elections: ELECTED };
+export const KINDS: Readonly<Record<KindName, ClusterKind>> = { '': FIXED, elections: ELECTED };
 
 /**
  * Runs one seed for this kind of cluster. `onWorld` is called before the first event.

@@ -32,12 +32,12 @@ export class Linearizer {
   }
 
   /** Records a read that returned the log up to `length`. */
-  read(operation: Operation, logId: string, length: number, who: string): void {
+  read(operation: Operation, logId: string, length: number, nodeId: string): void {
     const floor = operation.get(logId) ?? 0;
     must(
       'linearizable',
       length >= floor,
-      `a read at ${who} returned ${length} entries, but ${floor} were already visible`,
+      `a read at ${nodeId} returned ${length} entries, but ${floor} were already visible`,
     );
     this.#raise(logId, length);
   }

@@ -19,7 +19,7 @@ export function diskOf({ id, disk }: Machine): string {
   return disk.isComplete ? firstDisk(id) : disk.identity;
 }
 
-export class Lists {
+export class MemberLists {
   readonly #world: World;
   /** Sorted, oldest first. */
   #inForce: MemberList[] = [];
@@ -30,8 +30,8 @@ export class Lists {
 
   /** The list of the initial members. */
   get first(): MemberList {
-    const { machines, weather } = this.#world;
-    return firstList(machines.slice(0, weather.nodes).map(({ id }) => addressOf(id)));
+    const { machines, profile } = this.#world;
+    return firstList(machines.slice(0, profile.nodes).map(({ id }) => addressOf(id)));
   }
 
   get #lists(): readonly MemberList[] {
@@ -41,56 +41,60 @@ export class Lists {
   /** The machines in the newest list. */
   get members(): readonly Machine[] {
     const { members } = this.#lists.at(-1) as MemberList;
-    return members.flatMap(({ id }) => this.#world.machines.find((one) => one.id === id) ?? []);
+    return members.flatMap(({ id }) => this.#world.machines.find((other) => other.id === id) ?? []);
   }
 
   /** Records this machine's list. Returns whether the lists in force have changed. */
-  meets(machine: Machine): boolean {
+  observe(machine: Machine): boolean {
     const list = listOf(machine);
     const before = this.#inForce;
-    if (list !== null && list.epoch > 0 && !before.some((one) => compareLists(one, list) === 0)) {
+    if (
+      list !== null &&
+      list.epoch > 0 &&
+      !before.some((other) => compareLists(other, list) === 0)
+    ) {
       this.#inForce = [...before, list].sort(compareLists);
     }
     // A list is gone for good once all disks that stored it are lost.
-    const known = this.#inForce.filter((one) => this.#isKnown(one));
+    const known = this.#inForce.filter((other) => this.#isKnown(other));
     if (known.length < this.#inForce.length) this.#inForce = known;
-    const settled = this.#inForce.findLastIndex((one) => this.#isSettled(one));
+    const settled = this.#inForce.findLastIndex((other) => this.#isSettled(other));
     if (settled > 0) this.#inForce = this.#inForce.slice(settled);
     return this.#inForce !== before;
   }
 
   /** Whether any machine has this list or a newer one. */
   #isKnown(list: MemberList): boolean {
-    return this.#world.machines.some((machine) => hasMet(machine, list));
+    return this.#world.machines.some((machine) => hasListOrNewer(machine, list));
   }
 
   /** Whether a majority of the list's disks have it or a newer one. */
   #isSettled(list: MemberList): boolean {
-    const informed = this.#living(list).filter((machine) => hasMet(machine, list));
+    const informed = this.#withListedDisk(list).filter((machine) => hasListOrNewer(machine, list));
     return informed.length >= majorityOf(list.members.length);
   }
 
   /** The machines that still have the disk that the list names. */
-  #living({ members }: MemberList): readonly Machine[] {
+  #withListedDisk({ members }: MemberList): readonly Machine[] {
     return members.flatMap(({ id, disk }) => {
-      return this.#world.machines.find((one) => one.id === id && diskOf(one) === disk) ?? [];
+      return this.#world.machines.find((other) => other.id === id && diskOf(other) === disk) ?? [];
     });
   }
 
   /**
    * Whether every list has enough disks left to elect a master, even without the disk of `also`.
    */
-  isWhole(also?: Machine): boolean {
+  hasEnoughCopies(also?: Machine): boolean {
     return this.#lists.every((list) => {
-      const living = this.#living(list).filter((one) => one !== also);
-      return living.length >= majorityOf(list.members.length);
+      const intact = this.#withListedDisk(list).filter((other) => other !== also);
+      return intact.length >= majorityOf(list.members.length);
     });
   }
 }
 
-function hasMet(machine: Machine, list: MemberList): boolean {
-  const its = listOf(machine);
-  return its !== null && compareLists(its, list) >= 0;
+function hasListOrNewer(machine: Machine, list: MemberList): boolean {
+  const current = listOf(machine);
+  return current !== null && compareLists(current, list) >= 0;
 }
 
 function listOf({ isUp, node, disk }: Machine): MemberList | null {

@@ -4,17 +4,17 @@
  * ballot of the master that wrote it.
  */
 import type { Accepted } from '../../src/lib/core/appends.ts';
-import { HELD_MESSAGES_MAX } from '../../src/lib/core/log/hold-back.ts';
+import { BUFFERED_MESSAGES_MAX } from '../../src/lib/core/log/hold-back.ts';
 import type { Log } from '../../src/lib/core/log/log.ts';
 import type { Master } from '../../src/lib/core/master.ts';
 import type { Node } from '../../src/lib/core/node.ts';
 import type { Frame } from '../../src/lib/core/protocol.ts';
-import type { FrameAnswer } from '../../src/lib/core/secondary.ts';
+import type { FrameResponse } from '../../src/lib/core/secondary.ts';
 import { must, mustEqual } from './invariant-ids.ts';
-import type { Rules } from './judge.ts';
+import type { Observer } from './judge.ts';
 import type { Machine } from './machine.ts';
 import { isNewer, startOf } from './oracle.ts';
-import type { Writer } from './writer.ts';
+import type { AppendClient } from './writer.ts';
 
 /** An entry as its master wrote it; `before` is the id of its predecessor. */
 interface Placed {
@@ -52,7 +52,7 @@ function seqOf(id: string): number {
 }
 
 /** Whether the entry is in this log, or its seq has been trimmed and was therefore committed. */
-export function holdsEntry(log: Log, id: string): boolean {
+export function hasEntry(log: Log, id: string): boolean {
   const seq = seqOf(id);
   return seq < log.start || (seq <= log.length && idAt(log, seq) === id);
 }
@@ -67,9 +67,9 @@ export function messagesOf(log: Log, from = 1): string[] {
   return Array.from({ length }, (_, i) => textAt(log, from + i));
 }
 
-export class Logs implements Rules {
+export class LogChecks implements Observer {
   /** The highest log start seen on any node. */
-  startMost = 1;
+  maxStart = 1;
   readonly #placed = new Map<string, Placed>();
   /** By idempotency key: the number of messages in the append. */
   readonly #counts = new Map<string, number>();
@@ -90,16 +90,16 @@ export class Logs implements Rules {
   }
 
   logged({ node }: Machine, event: string): void {
-    if (event === 'log-restarted') this.#restartedAt.set(node, node.log.cuts);
+    if (event === 'log-restarted') this.#restartedAt.set(node, node.log.truncations);
   }
 
   /** Records the entries of a new append. */
-  appended({ node: { log } }: Machine, writer: Writer, accepted: Accepted): void {
+  appended({ node: { log } }: Machine, client: AppendClient, accepted: Accepted): void {
     const { seq, count, isDuplicate } = accepted;
     if (isDuplicate) return;
-    for (const [index, text] of writer.texts.entries()) {
-      const key = writer.keyAt(index);
-      if (key !== null) this.#counts.set(key, writer.isGroup ? 1 : count);
+    for (const [index, text] of client.texts.entries()) {
+      const key = client.keyAt(index);
+      if (key !== null) this.#counts.set(key, client.isBulk ? 1 : count);
       const id = idAt(log, seq + index);
       must('total-order', !this.#placed.has(id), `${id} was assigned twice`);
       const time = log.timeAt(seq + index);
@@ -124,18 +124,18 @@ export class Logs implements Rules {
    * Whether the entry is in this log or was before a trim. Follows the recorded predecessors into
    * the trimmed part.
    */
-  wasIn(log: Log, id: string): boolean {
+  everContained(log: Log, id: string): boolean {
     const seq = seqOf(id);
-    if (seq >= log.start) return holdsEntry(log, id);
+    if (seq >= log.start) return hasEntry(log, id);
     let at = idAt(log, log.start - 1);
     while (seqOf(at) > seq) at = this.#placed.get(at)?.before as string;
     return at === id;
   }
 
   /** Checks that an ack is truthful. */
-  frameAnswered({ id, node }: Machine, frame: Frame, answer: FrameAnswer): void {
-    if (answer.kind === 'rejected') return;
-    const { ack } = answer;
+  frameResponded({ id, node }: Machine, frame: Frame, response: FrameResponse): void {
+    if (response.kind === 'rejected') return;
+    const { ack } = response;
     const { length, log } = node.secondary;
     mustEqual(
       'ack-is-a-fact',
@@ -151,32 +151,37 @@ export class Logs implements Rules {
     must('ack-is-a-fact', isWithin, `${id}: the ack is beyond the end of the master's log`);
     // The master may have trimmed further in the meantime.
     if (ack.length < sent.start - 1) return;
-    const [its, ours] = [idAt(log, ack.length), idAt(sent, ack.length)];
-    mustEqual('ack-is-a-fact', its, ours, `${id}: the acked entry is not in the master's log`);
+    const [ackedId, mastersId] = [idAt(log, ack.length), idAt(sent, ack.length)];
+    mustEqual(
+      'ack-is-a-fact',
+      ackedId,
+      mastersId,
+      `${id}: the acked entry is not in the master's log`,
+    );
     const start = sent.epochs.at(-1);
     if (start === undefined || ack.length < start.firstSeq - 1) return;
     const newest = log.epochs.at(-1);
     const isAsNew = newest?.epoch === start.epoch && newest.writer === start.writer;
-    const what = `${id}: acked everything that the master took over, but lacks its epoch start marker`;
-    must('ack-is-a-fact', isAsNew, what);
+    const message = `${id}: acked everything that the master took over, but lacks its epoch start marker`;
+    must('ack-is-a-fact', isAsNew, message);
   }
 
   // --- after each event --------------------------------------------------------------------------
 
-  look(machine: Machine): void {
+  afterEvent(machine: Machine): void {
     const { node, id } = machine;
     const { log, logId, secondary } = node;
     let seen = this.#seen.get(node);
-    if (seen !== undefined && seen.cuts !== log.cuts) this.#checkCut(machine, seen);
-    if (seen === undefined || seen.cuts !== log.cuts) {
-      const { cuts } = log;
+    if (seen !== undefined && seen.cuts !== log.truncations) this.#checkTruncation(machine, seen);
+    if (seen === undefined || seen.cuts !== log.truncations) {
+      const { truncations: cuts } = log;
       const hasLog = seen?.hasLog ?? false;
       const before = seen?.logId ?? logId;
       const nothing = { length: 0, shown: 0, revision: -1, texts: new Map(), ids: [] };
       seen = { logId: before, cuts, hasLog, ...nothing };
       this.#seen.set(node, seen);
     }
-    this.startMost = Math.max(this.startMost, log.start);
+    this.maxStart = Math.max(this.maxStart, log.start);
     for (let seq = Math.max(seen.length + 1, log.start); seq <= log.length; seq += 1) {
       this.#checkEntry(machine, seq, seen);
     }
@@ -184,28 +189,32 @@ export class Logs implements Rules {
     if (seen.revision !== log.revision) this.#checkEpochs(machine);
     seen.revision = log.revision;
     seen.length = log.length;
-    const { length: shown, held } = secondary;
+    const { length: shown, bufferedCount: held } = secondary;
     must('shown-never-shrinks', shown <= log.length, `${id}: the visible length exceeds the log`);
-    const isMore = shown >= seen.shown;
-    must('shown-never-shrinks', isMore, `${id}: the visible length shrank without a truncation`);
+    const isMonotonic = shown >= seen.shown;
+    must(
+      'shown-never-shrinks',
+      isMonotonic,
+      `${id}: the visible length shrank without a truncation`,
+    );
     seen.shown = shown;
     // A recovering master may adopt a different log and set its own aside.
     const isSameLog = seen.logId === logId || !seen.hasLog || node.master !== null;
     must('no-second-log', isSameLog, `${id}: switched to a different log although it had one`);
     seen.logId = logId;
     seen.hasLog = log.length > 0 || node.logEpoch > 0;
-    must('bounded', held <= HELD_MESSAGES_MAX, `${id}: the hold-back buffer exceeds its limit`);
+    must('bounded', held <= BUFFERED_MESSAGES_MAX, `${id}: the hold-back buffer exceeds its limit`);
   }
 
   /** A node truncates only entries that its master does not have. */
-  #checkCut({ id, node }: Machine, seen: Seen): void {
+  #checkTruncation({ id, node }: Machine, seen: Seen): void {
     const { log, logId, secondary } = node;
     const written = this.#logOf(secondary.writer);
     // A restarted log receives everything from the master again.
     if (written === undefined || written === log || seen.logId !== logId) return;
-    if (this.#restartedAt.get(node) === log.cuts) return;
+    if (this.#restartedAt.get(node) === log.truncations) return;
     for (const entry of seen.ids) {
-      const isKept = holdsEntry(log, entry) || !this.wasIn(written, entry);
+      const isKept = hasEntry(log, entry) || !this.everContained(written, entry);
       must('cut-only-what-differs', isKept, `${id} truncated ${entry}, which the master has`);
     }
   }
@@ -225,7 +234,7 @@ export class Logs implements Rules {
     const before = idAt(log, seq - 1);
     mustEqual('total-order', before, placed.before, `${id}: ${entry} has the wrong predecessor`);
     // A key is trimmed with its entry, after which the message may be appended again.
-    const isTwice = (texts.get(text) ?? 0) >= this.startMost;
+    const isTwice = (texts.get(text) ?? 0) >= this.maxStart;
     must('once-each', !isTwice, `${id}: ${text} is in the log twice`);
     texts.set(text, seq);
     ids.push(entry);
@@ -233,7 +242,7 @@ export class Logs implements Rules {
     mustEqual('keys-travel', key, placed.key, `${id}: ${entry} has the wrong key`);
     if (key === null) return;
     const run = keys.find(key);
-    const isEarlier = run !== undefined && run.seq < this.startMost;
+    const isEarlier = run !== undefined && run.seq < this.maxStart;
     const isIn = isEarlier || (run !== undefined && run.seq <= seq && seq < run.seq + run.count);
     must('keys-travel', isIn, `${id}: looking up key ${key} does not find its entries`);
   }
@@ -244,7 +253,7 @@ export class Logs implements Rules {
     const whole = key === undefined ? undefined : this.#counts.get(key);
     // The start of an append may be trimmed here. If it is trimmed on another node, a retry may
     // have appended it again.
-    const isTrimmed = run !== undefined && (run.seq === log.start || run.seq < this.startMost);
+    const isTrimmed = run !== undefined && (run.seq === log.start || run.seq < this.maxStart);
     const isWhole = run?.count === whole || isTrimmed;
     must('keyed-append-is-whole', isWhole, `${id}: the log ends inside an append with a key`);
   }
@@ -252,11 +261,11 @@ export class Logs implements Rules {
   #checkEpochs({ id, node: { log } }: Machine): void {
     for (const [i, start] of log.epochs.entries()) {
       const before = log.epochs[i - 1];
-      const isBehind = !before || (start.firstSeq > before.firstSeq && isNewer(start, before));
-      must('epochs-in-order', isBehind, `${id}: the epochs are out of order`);
+      const isOrdered = !before || (start.firstSeq > before.firstSeq && isNewer(start, before));
+      must('epochs-in-order', isOrdered, `${id}: the epochs are out of order`);
       const length = this.#tookOverAt.get(start.writer) ?? start.firstSeq - 1;
-      const what = `${id}: epoch ${start.epoch} does not start where its master took over`;
-      mustEqual('epochs-in-order', start.firstSeq, length + 1, what);
+      const message = `${id}: epoch ${start.epoch} does not start where its master took over`;
+      mustEqual('epochs-in-order', start.firstSeq, length + 1, message);
     }
     const isIn = (log.epochs.at(-1)?.firstSeq ?? 1) <= log.length + 1;
     must('epochs-in-order', isIn, `${id}: an epoch starts beyond the end of the log`);

@@ -10,14 +10,14 @@ import { Log } from '../../src/lib/core/log/log.ts';
 import { Replica } from '../../src/lib/core/log/replica.ts';
 import { Node } from '../../src/lib/core/node.ts';
 import type { NodeConfig } from '../../src/lib/core/node-ports.ts';
-import type { Frame, Heartbeat, HeartbeatRequest } from '../../src/lib/core/protocol.ts';
-import type { Refusal } from '../../src/lib/core/refusal.ts';
+import type { Frame, HeartbeatRequest, HeartbeatResponse } from '../../src/lib/core/protocol.ts';
+import type { Rejection } from '../../src/lib/core/refusal.ts';
 import { LINGER } from '../../src/lib/core/replication/linger.ts';
-import type { FrameAnswer } from '../../src/lib/core/secondary.ts';
+import type { FrameResponse } from '../../src/lib/core/secondary.ts';
 import { MEMBERS_DIGEST, masterConfig } from './config.ts';
 import { FRAME_EPOCHS_MAX } from './frames.ts';
 import { SimDisk, SimJournal } from './sim-disk.ts';
-import { Wires } from './wires.ts';
+import { Network } from './wires.ts';
 import type { World } from './world.ts';
 
 const FRAME_BYTES_MAX = 64;
@@ -25,31 +25,31 @@ const FRAME_BYTES_MAX = 64;
  * For this long after a pause or a clock jump, a machine may have a stale view of its peers, so
  * timing checks are skipped.
  */
-const EXCUSE_MS = 10_000;
+const GRACE_MS = 10_000;
 
 export class Machine {
   readonly id: string;
   readonly disk = new SimDisk();
   node!: Node;
-  wires!: Wires;
+  network!: Network;
   isUp = false;
   /** Whether its disk was marked complete when this incarnation started. */
   startedComplete = false;
   incarnation = 0;
   /** The data generation: incremented whenever the machine loses data that it had stored. */
-  memory = 0;
+  generation = 0;
   /** By bootId: the data generation of each incarnation. */
-  readonly memoryOf = new Map<string, number>();
+  readonly generationOf = new Map<string, number>();
   pausedUntil = 0;
-  excusedUntil = 0;
+  graceUntil = 0;
   /** By machine id: until when DNS lookups of that machine fail here. */
-  readonly nameless = new Map<string, number>();
+  readonly unresolvable = new Map<string, number>();
   /** Until when its disk syncs hang. */
   hungUntil = 0;
   /** The digest of its configured member list. */
   digest = MEMBERS_DIGEST;
   /** The number of accept-loss requests in progress. */
-  lossesAccepted = 0;
+  pendingAcceptLoss = 0;
   /** Appends waiting for a leadership transfer to end. */
   afterHandover: (() => void)[] = [];
   readonly #world: World;
@@ -58,7 +58,7 @@ export class Machine {
   #rate = 1;
   /** Whether its clock was stopped during the current or last pause. */
   #isSuspended = false;
-  #alarmAt = Number.POSITIVE_INFINITY;
+  #wakeAt = Number.POSITIVE_INFINITY;
 
   constructor(world: World, id: string) {
     this.#world = world;
@@ -105,15 +105,15 @@ export class Machine {
     this.#clockAt = this.clock + aheadMs;
     this.#setAt = this.#world.now;
     this.#rate = rate;
-    this.#alarmAt = Number.POSITIVE_INFINITY;
-    this.excusedUntil = Math.max(this.excusedUntil, this.#world.now + EXCUSE_MS);
+    this.#wakeAt = Number.POSITIVE_INFINITY;
+    this.graceUntil = Math.max(this.graceUntil, this.#world.now + GRACE_MS);
     if (this.isUp) this.later(0, () => {});
   }
 
   /** Pauses the machine for `ms`. With `isSuspended` its clock stops too. */
   pause(ms: number, isSuspended: boolean): void {
     this.pausedUntil = this.#world.now + ms;
-    this.excusedUntil = this.pausedUntil + EXCUSE_MS;
+    this.graceUntil = this.pausedUntil + GRACE_MS;
     this.#isSuspended = isSuspended;
     if (isSuspended) this.#clockAt -= ms * this.#rate;
   }
@@ -130,31 +130,31 @@ export class Machine {
     const leftMs = Math.max(0, this.pausedUntil - this.#world.now);
     if (this.#isSuspended) this.#clockAt += leftMs * this.#rate;
     this.pausedUntil = 0;
-    this.#alarmAt = Number.POSITIVE_INFINITY;
+    this.#wakeAt = Number.POSITIVE_INFINITY;
     this.afterHandover = [];
     const world = this.#world;
-    world.cluster.starts(this);
-    this.wires = new Wires(world, this);
-    this.node = new Node(this.#config(), this.wires, this.#openReplica());
-    this.memoryOf.set(this.node.bootId, this.memory);
-    world.say(`${this.id}: starts, incarnation ${this.incarnation}`);
-    world.judge.tell('started', this);
-    world.judge.tell('afterEvent', this);
+    world.cluster.onStart(this);
+    this.network = new Network(world, this);
+    this.node = new Node(this.#config(), this.network, this.#openReplica());
+    this.generationOf.set(this.node.bootId, this.generation);
+    world.log(`${this.id}: starts, incarnation ${this.incarnation}`);
+    world.checker.emit('started', this);
+    world.checker.emit('afterEvent', this);
     this.later(0, () => this.tick());
   }
 
   /** Opens the replica with what the previous incarnation left on disk, if anything. */
   #openReplica(): Replica {
-    const { weather, cluster } = this.#world;
-    const restored = weather.disk === 'none' ? null : this.disk.load();
-    this.startedComplete = weather.disk !== 'none' && cluster.countsOnDisk(this);
+    const { profile, cluster } = this.#world;
+    const restored = profile.disk === 'none' ? null : this.disk.load();
+    this.startedComplete = profile.disk !== 'none' && cluster.countsOnDisk(this);
     const journal: Journal =
-      weather.disk === 'none'
+      profile.disk === 'none'
         ? MEMORY
         : new SimJournal(
             this.disk,
             restored?.log ?? new Log(),
-            weather.disk === 'always',
+            profile.disk === 'always',
             (done) => this.#syncSoon(this.#world.fsyncMs(), done),
             () => this.node.synced(),
           );
@@ -170,13 +170,13 @@ export class Machine {
   }
 
   #config(): NodeConfig {
-    const { cluster, faults, random, retention, lingers, weather } = this.#world;
+    const { cluster, faults, random, retention, lingers, profile } = this.#world;
     const bootId = `${this.id}/${this.incarnation}`;
     const peers = cluster.peersOf(this).map(({ id }) => id);
     let candidacies = 0;
     const master = {
       ...masterConfig(this.id, bootId, peers),
-      quorumAppend: weather.quorumAppend,
+      quorumAppend: profile.quorumAppend,
       retention,
       frameBytesMax: FRAME_BYTES_MAX,
       frameEpochsMax: FRAME_EPOCHS_MAX,
@@ -187,7 +187,7 @@ export class Machine {
       bootId,
       faults,
       // The random prefix makes writer names sort in any order.
-      drawWriter: () => {
+      newWriterId: () => {
         candidacies += 1;
         return `${String.fromCharCode(97 + Math.floor(random() * 26))}-${bootId}-${candidacies}`;
       },
@@ -210,42 +210,42 @@ export class Machine {
 
   tick(): void {
     this.node.tick(this.clock, this.#world.random);
-    this.#world.judge.tell('ticked', this);
+    this.#world.checker.emit('ticked', this);
   }
 
-  receive(frame: Frame, onAnswer: (answer: FrameAnswer) => void): void {
-    const { judge, random } = this.#world;
-    judge.tell('beforeDelivery', this);
-    this.node.receive(frame, [random(), random()], this.clock, (answer) => {
-      judge.tell('frameResponded', this, frame, answer);
-      onAnswer(answer);
+  receive(frame: Frame, onResponse: (response: FrameResponse) => void): void {
+    const { checker, random } = this.#world;
+    checker.emit('beforeDelivery', this);
+    this.node.receive(frame, [random(), random()], this.clock, (response) => {
+      checker.emit('frameResponded', this, frame, response);
+      onResponse(response);
     });
-    judge.tell('afterFrame', this, frame);
+    checker.emit('afterFrame', this, frame);
   }
 
-  heartbeat(request: HeartbeatRequest): Heartbeat | Refusal {
-    const { judge, random } = this.#world;
-    judge.tell('beforeDelivery', this);
-    const answer = this.node.heartbeat(request, this.clock, random);
-    judge.tell('afterRequest', this, request, answer);
-    return answer;
+  heartbeat(request: HeartbeatRequest): HeartbeatResponse | Rejection {
+    const { checker, random } = this.#world;
+    checker.emit('beforeDelivery', this);
+    const response = this.node.heartbeat(request, this.clock, random);
+    checker.emit('afterRequest', this, request, response);
+    return response;
   }
 
   /** Ends the incarnation. Unsynced writes may be lost; with `isWiped` all data is. */
   crash(isWiped: boolean): void {
     const { node } = this;
-    const { disk } = this.#world.weather;
+    const { disk } = this.#world.profile;
     const shown = node.secondary.length;
-    const what = `length ${node.length}, epoch ${node.epoch}, ${node.role}`;
-    this.#world.say(`${this.id}: crashes at ${what}${isWiped ? ', and its disk is lost' : ''}`);
+    const state = `length ${node.length}, epoch ${node.epoch}, ${node.role}`;
+    this.#world.log(`${this.id}: crashes at ${state}${isWiped ? ', and its disk is lost' : ''}`);
     this.isUp = false;
     this.hungUntil = 0;
     if (isWiped || disk === 'none') this.wipe();
     else {
       this.disk.crash(this.#world.random, disk === 'always');
       const left = this.disk.load()?.log.length ?? 0;
-      this.#world.judge.tell('crashedWithDisk', this, shown, left);
-      if (left < shown) this.memory += 1;
+      this.#world.checker.emit('crashedWithDisk', this, shown, left);
+      if (left < shown) this.generation += 1;
     }
     this.#world.crashed(this);
   }
@@ -253,7 +253,7 @@ export class Machine {
   /** Destroys all its data. */
   wipe(): void {
     this.disk.wipe();
-    this.memory += 1;
+    this.generation += 1;
   }
 
   // --- time ----------------------------------------------------------------------------------------
@@ -288,19 +288,19 @@ export class Machine {
     if (this.afterHandover.length > 0 && !this.node.isHandingOver) {
       for (const waiting of this.afterHandover.splice(0)) waiting();
     }
-    this.#world.judge.tell('afterEvent', this);
-    this.#setAlarm();
+    this.#world.checker.emit('afterEvent', this);
+    this.#armTimer();
   }
 
   /** Like the real wake timer, this one can only be moved earlier. */
-  #setAlarm(): void {
+  #armTimer(): void {
     const at = this.node.nextWakeAt();
-    if (at >= this.#alarmAt) return;
-    this.#alarmAt = at;
+    if (at >= this.#wakeAt) return;
+    this.#wakeAt = at;
     const ms = at - this.clock;
     this.later(ms <= 0 ? 0 : this.spanMs(ms) + 0.001, () => {
-      if (this.#alarmAt !== at) return;
-      this.#alarmAt = Number.POSITIVE_INFINITY;
+      if (this.#wakeAt !== at) return;
+      this.#wakeAt = Number.POSITIVE_INFINITY;
       this.tick();
     });
   }

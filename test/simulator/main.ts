@@ -12,7 +12,7 @@ import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { integerIn, isOn } from '../support/settings.ts';
-import { KEPT_SEEDS } from './kept-seeds.ts';
+import { REGRESSION_SEEDS } from './kept-seeds.ts';
 import { KINDS, play as playSeed } from './kinds.ts';
 import type { World } from './world.ts';
 
@@ -24,13 +24,13 @@ interface Outcome {
 }
 
 const kind = KINDS[isOn('ELECTIONS') ? 'elections' : ''];
-const keptSeeds = [...KEPT_SEEDS[kind.name].keys()];
+const regressionSeeds = [...REGRESSION_SEEDS[kind.name].keys()];
 /** Lower seeds are left to the tests. */
-const DRAWN_FROM = 1_000_000;
+const RANDOM_SEED_MIN = 1_000_000;
 const PROGRESS_EVERY = 500;
 /** A run with at least this many seeds must reach all coverage goals. */
 const SEEDS_FOR_ALL_STATES = 1000;
-const SEEDS_PER_TURN = 10;
+const SEEDS_PER_BATCH = 10;
 const MS_MAX = 1000 * integerIn('SECONDS', Number.MAX_SAFE_INTEGER);
 
 function play(seed: number, onWorld: (world: World) => void = () => {}): Outcome {
@@ -47,12 +47,12 @@ function play(seed: number, onWorld: (world: World) => void = () => {}): Outcome
   return { seed, problem, states: [...states] };
 }
 
-function tellStory(seed: number, hasTrace: boolean): number {
+function replaySeed(seed: number, hasTrace: boolean): number {
   let world: World | undefined;
-  const { problem } = play(seed, (made) => {
-    world = made;
+  const { problem } = play(seed, (created) => {
+    world = created;
   });
-  console.log(`seed ${seed}: ${JSON.stringify(world?.weather)}`);
+  console.log(`seed ${seed}: ${JSON.stringify(world?.profile)}`);
   if (hasTrace) for (const line of world?.trace ?? []) console.log(line);
   if (problem !== null) console.log(`FAILED: ${problem}`);
   console.log(problem === null ? '1 passed, 0 failed' : '0 passed, 1 failed');
@@ -60,7 +60,10 @@ function tellStory(seed: number, hasTrace: boolean): number {
 }
 
 /** Runs the seeds in one child process per core, in small batches. */
-async function playAll(seeds: readonly number[], onOutcome: (one: Outcome) => void): Promise<void> {
+async function playAll(
+  seeds: readonly number[],
+  onOutcome: (outcome: Outcome) => void,
+): Promise<void> {
   let next = 0;
   const worker = async () => {
     const child = fork(fileURLToPath(import.meta.url), [], {
@@ -71,13 +74,13 @@ async function playAll(seeds: readonly number[], onOutcome: (one: Outcome) => vo
     });
     ended.catch(() => {});
     while (next < seeds.length && performance.now() < MS_MAX) {
-      const turn = seeds.slice(next, next + SEEDS_PER_TURN);
-      next += turn.length;
-      const answer = new Promise<Outcome[]>((resolve) =>
+      const batch = seeds.slice(next, next + SEEDS_PER_BATCH);
+      next += batch.length;
+      const outcomes = new Promise<Outcome[]>((resolve) =>
         child.once('message', resolve as () => void),
       );
-      child.send(turn);
-      for (const outcome of await Promise.race([answer, ended])) onOutcome(outcome);
+      child.send(batch);
+      for (const outcome of await Promise.race([outcomes, ended])) onOutcome(outcome);
     }
     child.disconnect();
   };
@@ -88,10 +91,10 @@ async function playMany(from: number, count: number): Promise<number> {
   const [once, again] = [playSeed(kind.name, from), playSeed(kind.name, from)];
   assert.deepEqual(once.trace, again.trace, 'the same seed produced two different traces');
   console.log(
-    `the same seed produces the same trace; ${keptSeeds.length} regression seeds run first`,
+    `the same seed produces the same trace; ${regressionSeeds.length} regression seeds run first`,
   );
   console.log(`FROM=${from} SEEDS=${count}`);
-  const seeds = [...keptSeeds, ...Array.from({ length: count }, (_, i) => from + i)];
+  const seeds = [...regressionSeeds, ...Array.from({ length: count }, (_, i) => from + i)];
   const states = new Map<string, number>();
   const failed = new Set<number>();
   let played = 0;
@@ -111,14 +114,17 @@ async function playMany(from: number, count: number): Promise<number> {
     console.log(`required states that were never reached: ${missed.join(', ')}`);
     return 1;
   }
-  const passed = Math.max(0, played - keptSeeds.length - failed.size);
+  const passed = Math.max(0, played - regressionSeeds.length - failed.size);
   console.log(`${passed} passed, ${failed.size} failed`);
   return failed.size === 0 ? 0 : 1;
 }
 
 async function main(): Promise<number> {
-  if (process.env.SEED) return tellStory(integerIn('SEED', 1, 0), isOn('TRACE'));
-  return playMany(integerIn('FROM', randomInt(DRAWN_FROM, 2 ** 31), 0), integerIn('SEEDS', 1000));
+  if (process.env.SEED) return replaySeed(integerIn('SEED', 1, 0), isOn('TRACE'));
+  return playMany(
+    integerIn('FROM', randomInt(RANDOM_SEED_MIN, 2 ** 31), 0),
+    integerIn('SEEDS', 1000),
+  );
 }
 
 if (process.env.WORKER) {

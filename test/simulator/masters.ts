@@ -10,20 +10,20 @@ import type { Master } from '../../src/lib/core/master.ts';
 import type {
   Ack,
   Frame,
-  Heartbeat,
   HeartbeatRequest,
+  HeartbeatResponse,
   Prepare,
 } from '../../src/lib/core/protocol.ts';
-import type { Refusal } from '../../src/lib/core/refusal.ts';
+import type { Rejection } from '../../src/lib/core/refusal.ts';
 import type { SecondaryHealth } from '../../src/lib/core/replication/secondary-health.ts';
-import type { FrameAnswer } from '../../src/lib/core/secondary.ts';
+import type { FrameResponse } from '../../src/lib/core/secondary.ts';
 import { TIMES, WAITING_MAX } from './config.ts';
 import { must } from './invariant-ids.ts';
-import type { Call, Rules } from './judge.ts';
+import type { Call, Observer } from './judge.ts';
 import type { Machine } from './machine.ts';
 import { isNewer, majorityOf } from './oracle.ts';
 import type { World } from './world.ts';
-import type { Writer } from './writer.ts';
+import type { AppendClient } from './writer.ts';
 
 /**
  * The longest time from a peer's last response until it must be Unhealthy: one gap between
@@ -35,15 +35,15 @@ const DETECTION_MS =
   1000;
 
 /** What one peer has reported to a master. */
-interface Told {
+interface PeerRecord {
   /** The machine at this peer index; null until the master has sent it a request. */
   peer: Machine | null;
   bootId: string;
-  runs: number;
+  incarnations: number;
   /** The length of this master's log that this incarnation has acknowledged. */
   length: number;
   /** The time of its last response, in simulation time. */
-  answeredAt: number;
+  respondedAt: number;
   /** The number of consecutive missed heartbeats. */
   misses: number;
   /** The master's view just before the last response. */
@@ -51,14 +51,14 @@ interface Told {
   wasRecovering: boolean;
 }
 
-interface Book {
-  readonly told: Told[];
+interface MasterRecord {
+  readonly peers: PeerRecord[];
   /** The master's acked lengths after the previous event, each with its incarnation. */
   acked: readonly { readonly bootId: string; readonly length: number }[];
   /** Whether the master has received a newer ballot. */
-  hasMetNewer: boolean;
+  hasSeenNewer: boolean;
   /** Whether one of its requests was routed to the wrong machine. */
-  wasAstray: boolean;
+  wasMisrouted: boolean;
   /** How many peer restarts it has detected. */
   restarts: number;
   restartsBefore: number;
@@ -68,123 +68,130 @@ interface Book {
   readonly waiters: Set<Waiter>;
 }
 
-export class Masters implements Rules {
+export class MasterChecks implements Observer {
   readonly #world: World;
-  readonly #books = new WeakMap<Master, Book>();
+  readonly #records = new WeakMap<Master, MasterRecord>();
   /** By ballot and incarnation: the highest length acknowledged under that ballot. */
-  readonly #held = new Map<string, Map<string, number>>();
+  readonly #ackedLengths = new Map<string, Map<string, number>>();
 
   constructor(world: World) {
     this.#world = world;
   }
 
-  #bookOf(master: Master): Book {
-    let book = this.#books.get(master);
-    if (book === undefined) {
-      book = {
-        told: Array.from({ length: master.nodes - 1 }, nothingTold),
+  #recordOf(master: Master): MasterRecord {
+    let record = this.#records.get(master);
+    if (record === undefined) {
+      record = {
+        peers: Array.from({ length: master.nodes - 1 }, emptyPeerRecord),
         acked: [],
-        hasMetNewer: false,
-        wasAstray: false,
+        hasSeenNewer: false,
+        wasMisrouted: false,
         restarts: 0,
         restartsBefore: 0,
         committed: 0,
         waiters: new Set(),
       };
-      this.#books.set(master, book);
+      this.#records.set(master, record);
     }
-    return book;
+    return record;
   }
 
-  #toldBy({ master, index }: Pick<Call, 'master' | 'index'>): Told {
-    const { told: peers } = this.#bookOf(master);
+  #peerRecordOf({ master, index }: Pick<Call, 'master' | 'index'>): PeerRecord {
+    const { peers } = this.#recordOf(master);
     // Read replicas may have joined since.
-    while (peers.length <= index) peers.push(nothingTold());
-    return peers[index] as Told;
+    while (peers.length <= index) peers.push(emptyPeerRecord());
+    return peers[index] as PeerRecord;
   }
 
-  runsOf(master: Master, index: number): number {
-    return this.#toldBy({ master, index }).runs;
+  incarnationsOf(master: Master, index: number): number {
+    return this.#peerRecordOf({ master, index }).incarnations;
   }
 
   // --- responses to a master ---------------------------------------------------------------------
 
-  goesAstray({ node }: Machine): void {
-    if (node.master !== null) this.#bookOf(node.master).wasAstray = true;
+  misrouted({ node }: Machine): void {
+    if (node.master !== null) this.#recordOf(node.master).wasMisrouted = true;
   }
 
-  meetsNewer(master: Master): void {
-    this.#bookOf(master).hasMetNewer = true;
+  sawNewerBallot(master: Master): void {
+    this.#recordOf(master).hasSeenNewer = true;
   }
 
   logged(machine: Machine, event: string): void {
     const { node } = machine;
     if (event === 'became-complete') this.#becameComplete(machine);
     const isRestart = event === 'secondary-restarted' && node.master !== null;
-    if (isRestart) this.#bookOf(node.master).restarts += 1;
+    if (isRestart) this.#recordOf(node.master).restarts += 1;
   }
 
   tookOver({ node }: Machine, master: Master): void {
-    this.#bookOf(master).committed = node.committed;
+    this.#recordOf(master).committed = node.committed;
   }
 
   /** Records the peer at this index; read replicas get the next indices when they join. */
-  asks(call: Call): void {
-    this.#toldBy(call).peer = call.peer;
+  heartbeatSent(call: Call): void {
+    this.#peerRecordOf(call).peer = call.peer;
   }
 
   missed({ master, index }: Call): void {
-    this.#toldBy({ master, index }).misses += 1;
+    this.#peerRecordOf({ master, index }).misses += 1;
   }
 
-  answerComes(call: Call, { prepare }: HeartbeatRequest, answer: Heartbeat): void {
+  beforeResponse(call: Call, { prepare }: HeartbeatRequest, response: HeartbeatResponse): void {
     const { machine, master, peer } = call;
-    const told = this.#toldBy(call);
+    const reported = this.#peerRecordOf(call);
     const { leadership } = master;
-    const isCounted = leadership !== null && isLogMatched(prepare, answer);
-    tell(told, answer.bootId, isCounted ? answer.length : 0, call.runs);
-    const isOurs = !hasLog(answer) || answer.logId === (leadership ?? prepare)?.logId;
-    if (isOurs || leadership === null) told.answeredAt = this.#world.now;
-    told.misses = isOurs && answer.nodeId === peer.id ? 0 : Number.POSITIVE_INFINITY;
-    told.wasHealthy = healthOf(machine, master, peer)?.status === 'Healthy';
-    told.wasRecovering = leadership === null;
+    const isCounted = leadership !== null && isLogMatched(prepare, response);
+    recordReport(reported, response.bootId, isCounted ? response.length : 0, call.incarnations);
+    const isOurs = !hasLog(response) || response.logId === (leadership ?? prepare)?.logId;
+    if (isOurs || leadership === null) reported.respondedAt = this.#world.now;
+    reported.misses = isOurs && response.nodeId === peer.id ? 0 : Number.POSITIVE_INFINITY;
+    reported.wasHealthy = healthOf(machine, master, peer)?.status === 'Healthy';
+    reported.wasRecovering = leadership === null;
   }
 
-  answerCame(call: Call, { prepare }: HeartbeatRequest, answer: Heartbeat): void {
+  afterResponse(call: Call, { prepare }: HeartbeatRequest, response: HeartbeatResponse): void {
     const { machine, master, peer } = call;
     const { leadership } = master;
-    const book = this.#bookOf(master);
-    const told = this.#toldBy(call);
-    if (told.wasRecovering || answer.logId !== leadership?.logId) return;
-    const { epoch, prepareReply } = answer;
-    if (isNewer({ epoch, writer: prepareReply?.writer ?? '' }, leadership)) book.hasMetNewer = true;
-    if (master.fencedBy !== null || book.wasAstray) return;
+    const record = this.#recordOf(master);
+    const reported = this.#peerRecordOf(call);
+    if (reported.wasRecovering || response.logId !== leadership?.logId) return;
+    const { epoch, prepareReply } = response;
+    if (isNewer({ epoch, writer: prepareReply?.writer ?? '' }, leadership))
+      record.hasSeenNewer = true;
+    if (master.fencedBy !== null || record.wasMisrouted) return;
     const known = healthOf(machine, master, peer);
     if (known === undefined) return;
     const isRetried = known.lag === 0 || (known.nextAttemptInMs ?? 0) === 0;
-    const isBack = !told.wasHealthy && known.status === 'Healthy';
+    const isBack = !reported.wasHealthy && known.status === 'Healthy';
     must(
       'retried-in-time',
       !isBack || isRetried,
       `${machine.id}: a secondary is back, but replication did not resume at once`,
     );
-    const isKnown = isLogMatched(prepare, answer) && told.bootId === answer.bootId;
-    const isRepaired = !isKnown || known.length >= answer.length;
+    const isKnown = isLogMatched(prepare, response) && reported.bootId === response.bootId;
+    const isRepaired = !isKnown || known.length >= response.length;
     must('retried-in-time', isRepaired, `${machine.id}: a heartbeat did not repair a lost ack`);
   }
 
-  ackComes({ master, index, runs }: Call, { part }: Frame, ack: Ack, isOpen: boolean): void {
-    const book = this.#bookOf(master);
-    book.restartsBefore = book.restarts;
+  beforeAck(
+    { master, index, incarnations }: Call,
+    { part }: Frame,
+    ack: Ack,
+    isOpen: boolean,
+  ): void {
+    const record = this.#recordOf(master);
+    record.restartsBefore = record.restarts;
     // The logs are not compared until the whole epoch list has arrived, so the length does not
     // count yet.
     const length = part?.hasMore ? 0 : ack.length;
-    if (isOpen) tell(this.#toldBy({ master, index }), ack.bootId, length, runs);
+    if (isOpen)
+      recordReport(this.#peerRecordOf({ master, index }), ack.bootId, length, incarnations);
   }
 
-  ackCame({ machine, master, peer }: Call, frame: Frame, ack: Ack, isOpen: boolean): void {
+  afterAck({ machine, master, peer }: Call, frame: Frame, ack: Ack, isOpen: boolean): void {
     const { part, from, messages } = frame;
-    const { restarts, restartsBefore } = this.#bookOf(master);
+    const { restarts, restartsBefore } = this.#recordOf(master);
     const hasLanded = !part?.hasMore && ack.length >= from + messages.ends.length - 1;
     // A new incarnation gets an immediate attempt instead of a backoff.
     if (!hasLanded || restarts !== restartsBefore || !isOpen) return;
@@ -198,14 +205,18 @@ export class Masters implements Rules {
 
   // --- acknowledged lengths ----------------------------------------------------------------------
 
-  frameAnswered(_to: Machine, frame: Frame, answer: FrameAnswer): void {
-    if (answer.kind === 'rejected' || answer.ack.isLogMatched === false) return;
-    this.#said(answer.ack.bootId, frame, answer.ack.length);
+  frameResponded(_to: Machine, frame: Frame, response: FrameResponse): void {
+    if (response.kind === 'rejected' || response.ack.isLogMatched === false) return;
+    this.#recordAck(response.ack.bootId, frame, response.ack.length);
   }
 
-  requestCame(_to: Machine, { prepare }: HeartbeatRequest, answer: Heartbeat | Refusal): void {
-    if (prepare === null || 'kind' in answer || !isLogMatched(prepare, answer)) return;
-    this.#said(answer.bootId, prepare, answer.length);
+  afterRequest(
+    _to: Machine,
+    { prepare }: HeartbeatRequest,
+    response: HeartbeatResponse | Rejection,
+  ): void {
+    if (prepare === null || 'kind' in response || !isLogMatched(prepare, response)) return;
+    this.#recordAck(response.bootId, prepare, response.length);
   }
 
   /**
@@ -213,18 +224,18 @@ export class Masters implements Rules {
    * because the master still counts those acks.
    */
   #becameComplete({ id, node: { epoch, secondary } }: Machine): void {
-    for (const [bootId, length] of this.#held.get(`${epoch}/${secondary.writer}`) ?? []) {
-      const isThere = nodeOf(bootId) !== id || secondary.length >= length;
-      const what = `${id} is complete with ${secondary.length} entries, but ${bootId} acknowledged ${length}`;
-      must('complete-is-earned', isThere, what);
+    for (const [bootId, length] of this.#ackedLengths.get(`${epoch}/${secondary.writer}`) ?? []) {
+      const isKept = nodeOf(bootId) !== id || secondary.length >= length;
+      const message = `${id} is complete with ${secondary.length} entries, but ${bootId} acknowledged ${length}`;
+      must('complete-is-earned', isKept, message);
     }
   }
 
   /** Records that an incarnation acknowledged this length under this ballot. */
-  #said(bootId: string, ballot: Ballot, length: number): void {
+  #recordAck(bootId: string, ballot: Ballot, length: number): void {
     const name = `${ballot.epoch}/${ballot.writer}`;
-    const lengths = this.#held.get(name) ?? new Map<string, number>();
-    this.#held.set(name, lengths.set(bootId, Math.max(lengths.get(bootId) ?? 0, length)));
+    const lengths = this.#ackedLengths.get(name) ?? new Map<string, number>();
+    this.#ackedLengths.set(name, lengths.set(bootId, Math.max(lengths.get(bootId) ?? 0, length)));
   }
 
   /**
@@ -235,11 +246,11 @@ export class Masters implements Rules {
     const master = node.master as Master;
     const { epoch, writer } = master.leadership as Ballot;
     const upTo = Math.max(seq, (node.log.epochs.at(-1)?.firstSeq ?? 1) - 1);
-    const held = node.secondary.length >= upTo ? [node.bootId] : [];
-    for (const [bootId, length] of this.#held.get(`${epoch}/${writer}`) ?? []) {
-      if (length >= upTo && this.#world.cluster.isVoter(master, bootId)) held.push(bootId);
+    const holders = node.secondary.length >= upTo ? [node.bootId] : [];
+    for (const [bootId, length] of this.#ackedLengths.get(`${epoch}/${writer}`) ?? []) {
+      if (length >= upTo && this.#world.cluster.isVoter(master, bootId)) holders.push(bootId);
     }
-    return held;
+    return holders;
   }
 
   /**
@@ -247,38 +258,38 @@ export class Masters implements Rules {
    * may count in addition.
    */
   #countNodes({ node }: Machine, holders: readonly string[]): number {
-    const { wasAstray } = this.#bookOf(node.master as Master);
-    return wasAstray ? holders.length : new Set(holders.map(nodeOf)).size;
+    const { wasMisrouted } = this.#recordOf(node.master as Master);
+    return wasMisrouted ? holders.length : new Set(holders.map(nodeOf)).size;
   }
 
-  answered(machine: Machine, { texts }: Writer, { seq: first, w }: Accepted): void {
+  clientAcked(machine: Machine, { texts }: AppendClient, { seq: first, w }: Accepted): void {
     const seq = first + texts.length - 1;
     const holders = this.holdersOf(machine, seq);
-    const what = `${machine.id}: seq ${seq} is on ${holders}, but was acknowledged with w=${w}`;
+    const message = `${machine.id}: seq ${seq} is on ${holders}, but was acknowledged with w=${w}`;
     // The master itself must always be one of the holders.
     const isHere = holders.includes(machine.node.bootId);
-    must('w-is-held', isHere && this.#countNodes(machine, holders) >= w, what);
+    must('w-is-held', isHere && this.#countNodes(machine, holders) >= w, message);
   }
 
   waits(master: Master, waiter: Waiter): void {
-    this.#bookOf(master).waiters.add(waiter);
+    this.#recordOf(master).waiters.add(waiter);
   }
 
   ended(master: Master, waiter: Waiter): void {
-    this.#bookOf(master).waiters.delete(waiter);
+    this.#recordOf(master).waiters.delete(waiter);
   }
 
   // --- after each event --------------------------------------------------------------------------
 
-  look(machine: Machine): void {
+  afterEvent(machine: Machine): void {
     const { id, node, clock } = machine;
     const { master } = node;
     if (master === null) return;
-    const book = this.#bookOf(master);
+    const record = this.#recordOf(master);
     const isFenced = master.fencedBy !== null;
     must(
       'fenced-for-good',
-      isFenced || !book.hasMetNewer,
+      isFenced || !record.hasSeenNewer,
       `${id}: saw a newer ballot, but is not fenced`,
     );
     must(
@@ -287,39 +298,39 @@ export class Masters implements Rules {
       `${id}: fenced, but clients are still waiting`,
     );
     must('bounded', master.waiting <= WAITING_MAX, `${id}: the waiting clients exceed the limit`);
-    for (const waiter of book.waiters) this.#checkWaiter(machine, master, waiter);
-    this.#checkAcked(machine, book, [...master.secondaries(clock), ...master.readers(clock)]);
+    for (const waiter of record.waiters) this.#checkWaiter(machine, master, waiter);
+    this.#checkAcked(machine, record, [...master.secondaries(clock), ...master.readers(clock)]);
     if (master.leadership === null) return;
-    if (node.committed > book.committed) {
-      book.committed = node.committed;
+    if (node.committed > record.committed) {
+      record.committed = node.committed;
       const count = this.#countNodes(machine, this.holdersOf(machine, node.committed));
-      const what = `${id} committed seq ${node.committed}, but only ${count} nodes have acknowledged it in this epoch`;
-      must('committed-is-final', count >= majorityOf(master.nodes), what);
+      const message = `${id} committed seq ${node.committed}, but only ${count} nodes have acknowledged it in this epoch`;
+      must('committed-is-final', count >= majorityOf(master.nodes), message);
     }
     // Only for a fixed master: an elected master without a majority steps down instead.
-    if (node.members === null && !isFenced) this.#checkQuorum(machine, master, book);
+    if (node.members === null && !isFenced) this.#checkQuorum(machine, master, record);
   }
 
   /** A client waits only while its write concern is unmet and its deadline has not passed. */
-  #checkWaiter({ id, clock, excusedUntil }: Machine, master: Master, waiter: Waiter): void {
+  #checkWaiter({ id, clock, graceUntil }: Machine, master: Master, waiter: Waiter): void {
     const { seq, w, deadline } = waiter;
     const { acked } = master.holders(seq);
-    const isHeld = acked.length >= w && acked.includes(id);
+    const isSatisfied = acked.length >= w && acked.includes(id);
     must(
       'waiters-are-answered',
-      !isHeld,
+      !isSatisfied,
       `${id}: w=${w} is met at seq ${seq}, but the client still waits`,
     );
-    const isLate = clock > deadline + 1 && this.#world.now >= excusedUntil;
+    const isLate = clock > deadline + 1 && this.#world.now >= graceUntil;
     must('waiters-are-answered', !isLate, `${id}: a client is waiting past its deadline`);
   }
 
   /** An acked length never exceeds what was reported, and never decreases within an incarnation. */
-  #checkAcked(machine: Machine, book: Book, known: readonly SecondaryHealth[]): void {
+  #checkAcked(machine: Machine, record: MasterRecord, known: readonly SecondaryHealth[]): void {
     const { id, node } = machine;
-    const { hasMetNewer, wasAstray, acked: before } = book;
-    book.acked = book.told.map(({ peer: other, bootId, length: reportedLength }) => {
-      const { length = 0, nextAttemptInMs } = known.find((one) => one.id === other?.id) ?? {};
+    const { hasSeenNewer, wasMisrouted, acked: before } = record;
+    record.acked = record.peers.map(({ peer: other, bootId, length: reportedLength }) => {
+      const { length = 0, nextAttemptInMs } = known.find((health) => health.id === other?.id) ?? {};
       must(
         'acked-length-is-told',
         length <= reportedLength,
@@ -328,14 +339,14 @@ export class Masters implements Rules {
       const isBounded = (nextAttemptInMs ?? 0) <= TIMES.backoffMaxMs;
       must('bounded', isBounded, `${id}: the backoff exceeds its limit`);
       const peer = other?.node;
-      const isIt = !hasMetNewer && peer?.bootId === bootId && peer.logId === node.logId;
-      return { bootId: isIt ? bootId : '', length };
+      const isCurrent = !hasSeenNewer && peer?.bootId === bootId && peer.logId === node.logId;
+      return { bootId: isCurrent ? bootId : '', length };
     });
-    for (const [index, { bootId, length }] of book.acked.entries()) {
+    for (const [index, { bootId, length }] of record.acked.entries()) {
       const last = before[index];
-      if (bootId === '' || wasAstray || last?.bootId !== bootId) continue;
-      const isThere = length >= last.length;
-      must('acked-length-is-told', isThere, `${id}: the acked length of ${bootId} decreased`);
+      if (bootId === '' || wasMisrouted || last?.bootId !== bootId) continue;
+      const isKept = length >= last.length;
+      must('acked-length-is-told', isKept, `${id}: the acked length of ${bootId} decreased`);
     }
   }
 
@@ -343,31 +354,31 @@ export class Masters implements Rules {
    * A master rejects appends after a long time without a quorum, and accepts them while it has one.
    */
   #checkQuorum(
-    { id, excusedUntil }: Machine,
+    { id, graceUntil }: Machine,
     master: Master,
-    { told: peers, wasAstray }: Book,
+    { peers, wasMisrouted }: MasterRecord,
   ): void {
-    const { now, weather } = this.#world;
-    if (!weather.quorumAppend || now < excusedUntil) return;
+    const { now, profile } = this.#world;
+    if (!profile.quorumAppend || now < graceUntil) return;
     const majority = majorityOf(master.nodes);
-    const answering = peers.filter(({ misses }) => misses < TIMES.unhealthyAfterMisses).length;
+    const responding = peers.filter(({ misses }) => misses < TIMES.unhealthyAfterMisses).length;
     const status = master.status();
-    if (!wasAstray && 1 + answering >= majority) {
+    if (!wasMisrouted && 1 + responding >= majority) {
       must('quorum-decides', status !== 'read-only', `${id}: read-only despite a quorum`);
     }
-    const heard = peers.filter(({ answeredAt }) => answeredAt >= now - DETECTION_MS).length;
-    if (1 + heard >= majority) return;
+    const recent = peers.filter(({ respondedAt }) => respondedAt >= now - DETECTION_MS).length;
+    if (1 + recent >= majority) return;
     this.#world.reached('read-only');
     must('quorum-decides', status === 'read-only', `${id}: not read-only without a quorum`);
-    const isRefusing = master.writeRefusal() !== null;
-    must('quorum-decides', isRefusing, `${id}: accepts appends without a quorum`);
+    const isRejecting = master.writeRejection() !== null;
+    must('quorum-decides', isRejecting, `${id}: accepts appends without a quorum`);
   }
 }
 
-function nothingTold(): Told {
+function emptyPeerRecord(): PeerRecord {
   const never = { respondedAt: Number.NEGATIVE_INFINITY, misses: Number.POSITIVE_INFINITY };
   const flags = { wasHealthy: false, wasRecovering: true };
-  return { peer: null, bootId: '', runs: 0, length: 0, ...never, ...flags };
+  return { peer: null, bootId: '', incarnations: 0, length: 0, ...never, ...flags };
 }
 
 function healthOf(
@@ -375,7 +386,9 @@ function healthOf(
   master: Master,
   { id }: Machine,
 ): SecondaryHealth | undefined {
-  return [...master.secondaries(clock), ...master.readers(clock)].find((one) => one.id === id);
+  return [...master.secondaries(clock), ...master.readers(clock)].find(
+    (health) => health.id === id,
+  );
 }
 
 function nodeOf(bootId: string): string {
@@ -383,11 +396,13 @@ function nodeOf(bootId: string): string {
 }
 
 /** Whether a node reports that it has accepted a frame of some log. */
-export function hasLog(said: Heartbeat | undefined): said is Heartbeat {
-  return said !== undefined && (said.length > 0 || (said.prepareReply?.lastEpoch ?? 0) > 0);
+export function hasLog(response: HeartbeatResponse | undefined): response is HeartbeatResponse {
+  return (
+    response !== undefined && (response.length > 0 || (response.prepareReply?.lastEpoch ?? 0) > 0)
+  );
 }
 
-function isLogMatched(prepare: Prepare | null, { prepareReply }: Heartbeat): boolean {
+function isLogMatched(prepare: Prepare | null, { prepareReply }: HeartbeatResponse): boolean {
   return prepare !== null && prepareReply?.isLogMatched === true;
 }
 
@@ -395,11 +410,16 @@ function isLogMatched(prepare: Prepare | null, { prepareReply }: Heartbeat): boo
  * Records a report that is about to reach the master. A different incarnation counts only if no
  * other was seen since the request was sent.
  */
-function tell(told: Told, bootId: string, length: number, runsWhenAsked: number): void {
-  if (bootId === told.bootId) told.length = Math.max(told.length, length);
-  else if (runsWhenAsked === told.runs) {
-    told.bootId = bootId;
-    told.runs += 1;
-    told.length = length;
+function recordReport(
+  reported: PeerRecord,
+  bootId: string,
+  length: number,
+  incarnationsAtSend: number,
+): void {
+  if (bootId === reported.bootId) reported.length = Math.max(reported.length, length);
+  else if (incarnationsAtSend === reported.incarnations) {
+    reported.bootId = bootId;
+    reported.incarnations += 1;
+    reported.length = length;
   }
 }

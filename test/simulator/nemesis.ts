@@ -13,39 +13,39 @@ type Fault = (world: World, machine: Machine, untilMs: number) => void;
 const FAULTS: readonly (readonly [rate: Rate, fault: Fault])[] = [
   ['crashRate', (world, machine) => restart(world, machine, false)],
   ['wipeRate', (world, machine) => restart(world, machine, true)],
-  ['wrongListRate', estrange],
+  ['wrongListRate', misconfigure],
   ['pauseRate', (world, machine, untilMs) => pause(world, machine, world.random() * 6000, untilMs)],
   ['jumpRate', (world, machine) => machine.setClock(world.random() * 5000)],
   ['driftRate', drift],
   ['hangRate', (world, machine) => hangDisk(world, machine, world.random() * 7000)],
   ['fullRate', fillDisk],
   ['isolateRate', (world, machine) => world.isolate(machine, world.random() * 8000)],
-  ['partitionRate', (world, machine) => part(world, machine, otherThan(world, machine))],
+  ['partitionRate', (world, machine) => partition(world, machine, otherThan(world, machine))],
   ['forgeryRate', forge],
 ];
-const FAULTS_OF_MASTERS: readonly (readonly [rate: Rate, fault: Fault])[] = [
+const MASTER_FAULTS: readonly (readonly [rate: Rate, fault: Fault])[] = [
   ['masterCrashRate', (world, machine) => restart(world, machine, false)],
   ['grayRate', (world, machine) => world.gray(machine, otherThan(world, machine), 8000)],
-  ['misrouteRate', leadAstray],
+  ['misrouteRate', misroute],
   ['handoverRate', handOver],
   ['membershipRate', changeMembers],
-  ['scenarioRate', (world, machine, untilMs) => world.cluster.playPart(machine, untilMs)],
+  ['scenarioRate', (world, machine, untilMs) => world.cluster.runScenario(machine, untilMs)],
 ];
 
 /** One step of the nemesis. It is called repeatedly until `untilMs`, when all faults end. */
-export function breakThings(world: World, untilMs: number): void {
-  const { weather, cluster } = world;
-  cluster.tend();
+export function injectFaults(world: World, untilMs: number): void {
+  const { profile, cluster } = world;
+  cluster.onNemesisStep();
   for (const machine of world.running) {
     const isMaster = machine.node.role === 'master';
-    for (const [rate, fault] of isMaster ? [...FAULTS, ...FAULTS_OF_MASTERS] : FAULTS) {
-      if (machine.isUp && world.happens(weather[rate])) fault(world, machine, untilMs);
+    for (const [rate, fault] of isMaster ? [...FAULTS, ...MASTER_FAULTS] : FAULTS) {
+      if (machine.isUp && world.happens(profile[rate])) fault(world, machine, untilMs);
     }
   }
 }
 
 function otherThan(world: World, machine: Machine): Machine {
-  return world.pick(world.machines.filter((one) => one !== machine));
+  return world.pick(world.machines.filter((other) => other !== machine));
 }
 
 /**
@@ -53,20 +53,21 @@ function otherThan(world: World, machine: Machine): Machine {
  * cluster may not lose.
  */
 export function restart(world: World, machine: Machine, isWiped: boolean, afterMs?: number): void {
-  const { cluster, judge, weather } = world;
+  const { cluster, checker, profile } = world;
   // A restart that was scheduled during the faults does not happen after they end.
-  if (!machine.isUp || world.isCalm) return;
-  if ((isWiped || weather.disk !== 'always') && !cluster.mayLose(machine)) return;
+  if (!machine.isUp || world.isHealed) return;
+  if ((isWiped || profile.disk !== 'always') && !cluster.mayLose(machine)) return;
   const { node } = machine;
   const { length } = node.secondary;
-  const most = Math.max(
+  const maxCommitted = Math.max(
     0,
-    ...judge.commitments.held.map((logId) => judge.commitments.lengthOf(logId)),
+    ...checker.durability.guaranteedLogs.map((logId) => checker.durability.lengthOf(logId)),
   );
-  if (machine.isIncomplete && length > 0 && length < most) world.reached('half-refilled-restarts');
+  if (machine.isIncomplete && length > 0 && length < maxCommitted)
+    world.reached('half-refilled-restarts');
   if (node.isHandingOver) world.reached('crash-in-handover');
   machine.crash(isWiped);
-  if (world.machines.filter(({ memory }) => memory > 0).length >= weather.nodes - 1) {
+  if (world.machines.filter(({ generation }) => generation > 0).length >= profile.nodes - 1) {
     world.reached('all-disks-but-one');
   }
   const delays = [1, 50 + world.random() * 300, world.random() * 6000];
@@ -88,13 +89,13 @@ export function pause(
   const { incarnation } = machine;
   const forMs = Math.min(ms, untilMs - world.now);
   const how = isSuspended ? ', with its clock stopped' : '';
-  world.say(`${machine.id}: paused for ${forMs.toFixed(0)} ms${how}`);
+  world.log(`${machine.id}: paused for ${forMs.toFixed(0)} ms${how}`);
   world.reached('pause');
   machine.pause(forMs, isSuspended);
   world.after(forMs, () => {
     const isSame = machine.isUp && machine.incarnation === incarnation;
     const newer = world.running.find(
-      (one) => one.node.role === 'master' && one.node.epoch > machine.node.epoch,
+      (other) => other.node.role === 'master' && other.node.epoch > machine.node.epoch,
     );
     if (!isSame || !wasMaster || newer === undefined) return;
     world.reached('old-master-wakes');
@@ -112,13 +113,13 @@ function drift(world: World, machine: Machine): void {
 
 export function hangDisk(world: World, machine: Machine, ms: number): void {
   machine.hungUntil = world.now + ms;
-  world.say(`${machine.id}: its disk hangs for ${ms.toFixed(0)} ms`);
+  world.log(`${machine.id}: its disk hangs for ${ms.toFixed(0)} ms`);
 }
 
 function fillDisk(world: World, { id, disk }: Machine): void {
   disk.isFull = true;
   disk.wasFull = true;
-  world.say(`${id}: its disk is full`);
+  world.log(`${id}: its disk is full`);
   world.reached('disk-full');
   world.after(world.random() * 4000, () => {
     disk.isFull = false;
@@ -126,7 +127,7 @@ function fillDisk(world: World, { id, disk }: Machine): void {
 }
 
 /** Restarts the machine with a wrong member list, so that all others reject it. */
-function estrange(world: World, machine: Machine): void {
+function misconfigure(world: World, machine: Machine): void {
   if (machine.digest !== MEMBERS_DIGEST) return;
   machine.crash(false);
   machine.digest = `the list of ${machine.id}`;
@@ -135,7 +136,7 @@ function estrange(world: World, machine: Machine): void {
 }
 
 /** Blocks the link between two machines, in one direction or both. */
-function part(world: World, a: Machine, b: Machine): void {
+function partition(world: World, a: Machine, b: Machine): void {
   const ms = world.random() * 8000;
   const directions = Math.floor(world.random() * 3);
   if (directions !== 0) world.block(a, b, ms);
@@ -144,10 +145,10 @@ function part(world: World, a: Machine, b: Machine): void {
 }
 
 /** Routes the address of one peer to another peer. */
-function leadAstray(world: World, machine: Machine): void {
+function misroute(world: World, machine: Machine): void {
   const peers = world.cluster.peersOf(machine);
   const [named, other] = [world.pick(peers), world.pick(peers)];
-  if (named !== other) world.lead(machine, named, other, world.random() * 6000);
+  if (named !== other) world.misroute(machine, named, other, world.random() * 6000);
 }
 
 /**
@@ -155,7 +156,7 @@ function leadAstray(world: World, machine: Machine): void {
  * by a fault.
  */
 export function handOver(world: World, machine: Machine): void {
-  const others = world.machines.filter((one) => one !== machine);
+  const others = world.machines.filter((other) => other !== machine);
   const to = world.happens(0.5) ? world.pick(others).id : null;
   const stops = world.happens(0.3);
   machine.now(() => {
@@ -166,13 +167,13 @@ export function handOver(world: World, machine: Machine): void {
   });
   if (!world.happens(0.5)) return;
   world.after(world.random() * world.pick([20, 200, 1000]), () => {
-    if (world.isCalm) return;
+    if (world.isHealed) return;
     const broken = world.happens(0.5) ? machine : world.pick(others);
     const how = Math.floor(world.random() * 4);
     if (how === 0) restart(world, broken, false);
     else if (how === 1 && broken.isUp) pause(world, broken, 4000, world.now + 4000);
     else if (how === 2) world.isolate(broken, world.random() * 5000);
-    else part(world, machine, world.pick(others));
+    else partition(world, machine, world.pick(others));
   });
 }
 
@@ -185,12 +186,12 @@ function changeMembers(world: World, master: Machine): void {
   master.now(() => {
     const { activeMaster } = master.node;
     const request = { id: machine.id, isMember, onEnd: () => {} };
-    const refusal = activeMaster?.changeMembers(request, master.clock);
-    world.say(
+    const rejection = activeMaster?.changeMembers(request, master.clock);
+    world.log(
       `${master.id}: asked to make ${machine.id} a ${isMember ? 'member' : 'read replica'}`,
     );
-    if (refusal) world.reached(refusal.problem);
-    else master.later(world.random() * 3000, () => activeMaster?.giveUpChange(request));
+    if (rejection) world.reached(rejection.problem);
+    else master.later(world.random() * 3000, () => activeMaster?.cancelChange(request));
     master.tick();
   });
 }

@@ -5,16 +5,16 @@
 
 import type { Ballot } from '../../src/lib/core/ballot.ts';
 import type { MemberList } from '../../src/lib/core/member-list.ts';
-import type { Frame, Heartbeat, HeartbeatRequest } from '../../src/lib/core/protocol.ts';
-import type { Refusal } from '../../src/lib/core/refusal.ts';
-import type { FrameAnswer } from '../../src/lib/core/secondary.ts';
+import type { Frame, HeartbeatRequest, HeartbeatResponse } from '../../src/lib/core/protocol.ts';
+import type { Rejection } from '../../src/lib/core/refusal.ts';
+import type { FrameResponse } from '../../src/lib/core/secondary.ts';
 import { must, mustEqual } from './invariant-ids.ts';
-import type { Rules } from './judge.ts';
+import type { Observer } from './judge.ts';
 import type { Machine } from './machine.ts';
 import { isNewer } from './oracle.ts';
 import type { World } from './world.ts';
 
-export class Nodes implements Rules {
+export class NodeChecks implements Observer {
   readonly #world: World;
   /** The state of a machine just before a delivery. */
   #before: readonly unknown[] = [];
@@ -34,17 +34,17 @@ export class Nodes implements Rules {
     this.#world = world;
   }
 
-  look(machine: Machine): void {
-    this.#lookAtBallot(machine);
-    this.#lookAtComplete(machine);
+  afterEvent(machine: Machine): void {
+    this.#checkBallot(machine);
+    this.#checkCompleteness(machine);
   }
 
   /** A machine's ballot never decreases while it keeps its data. */
-  #lookAtBallot(machine: Machine): void {
-    const { node, memory, incarnation, id, disk } = machine;
+  #checkBallot(machine: Machine): void {
+    const { node, generation, incarnation, id, disk } = machine;
     // With a full disk or without syncs, a promise may exist only in memory.
-    const isKept = this.#world.weather.disk === 'always' && !disk.wasFull;
-    const since = isKept ? memory : -incarnation;
+    const isKept = this.#world.profile.disk === 'always' && !disk.wasFull;
+    const since = isKept ? generation : -incarnation;
     const ballot = { ...machine.ballot, since };
     const before = this.#ballots.get(machine);
     const isFall = before?.since === since && isNewer(before, ballot);
@@ -60,7 +60,7 @@ export class Nodes implements Rules {
    * A node that starts a log is incomplete, and a complete node would still be complete after a
    * crash.
    */
-  #lookAtComplete(machine: Machine): void {
+  #checkCompleteness(machine: Machine): void {
     const { node, id } = machine;
     const { logId, isComplete, master, memberList: list } = node;
     const before = this.#complete.get(node);
@@ -76,13 +76,13 @@ export class Nodes implements Rules {
     const isRecovering = node.members === null && master !== null && master.leadership === null;
     const hasBegun = before.logId !== logId && isRecovering;
     must('complete-is-earned', !hasBegun, `${id}: complete right after starting a log`);
-    if (before.isComplete || this.#world.weather.disk === 'none') return;
+    if (before.isComplete || this.#world.profile.disk === 'none') return;
     const isKept = this.#world.cluster.countsOnDisk(machine);
     must('complete-is-earned', isKept, `${id}: complete in memory, but not on disk`);
   }
 
-  leaves({ id }: Machine, shown: number, left: number): void {
-    const isKept = this.#world.weather.disk !== 'always' || left >= shown;
+  crashedWithDisk({ id }: Machine, shown: number, left: number): void {
+    const isKept = this.#world.profile.disk !== 'always' || left >= shown;
     must('shown-is-durable', isKept, `${id}: visible entries were lost in a crash`);
   }
 
@@ -93,35 +93,39 @@ export class Nodes implements Rules {
   // --- requests for other incarnations
   // -------------------------------------------------------------
 
-  comes(to: Machine): void {
+  beforeDelivery(to: Machine): void {
     this.#list = to.node.memberList;
     this.#before = stateOf(to);
   }
 
-  frameAnswered({ id, node }: Machine, { bootId }: Frame, { kind }: FrameAnswer): void {
-    const isMeant = bootId === undefined || bootId === node.bootId;
-    const what = `${id}: accepted a stream for another incarnation`;
-    must('meant-for-one-run', isMeant || kind === 'rejected', what);
+  frameResponded({ id, node }: Machine, { bootId }: Frame, { kind }: FrameResponse): void {
+    const isAddressed = bootId === undefined || bootId === node.bootId;
+    const message = `${id}: accepted a stream for another incarnation`;
+    must('meant-for-one-run', isAddressed || kind === 'rejected', message);
   }
 
-  frameCame(to: Machine, { bootId }: Frame): void {
+  afterFrame(to: Machine, { bootId }: Frame): void {
     if (bootId === undefined || bootId === to.node.bootId) return;
     // With a delay or reorder fault, this frame may release an earlier one, which does change the
     // state.
     const { reorder, delayMs } = to.node.secondary.faults;
-    if (!reorder && delayMs === 0) this.#mustBeAsBefore(to);
+    if (!reorder && delayMs === 0) this.#mustBeUnchanged(to);
   }
 
-  requestCame(to: Machine, request: HeartbeatRequest, _answer: Heartbeat | Refusal): void {
-    const isMeant = request.bootId === null || request.bootId === to.node.bootId;
+  afterRequest(
+    to: Machine,
+    request: HeartbeatRequest,
+    _response: HeartbeatResponse | Rejection,
+  ): void {
+    const isAddressed = request.bootId === null || request.bootId === to.node.bootId;
     // A newer member list is adopted from any request.
     if (this.#list !== to.node.memberList) return;
-    if (request.prepare === null || !isMeant) this.#mustBeAsBefore(to);
+    if (request.prepare === null || !isAddressed) this.#mustBeUnchanged(to);
   }
 
-  #mustBeAsBefore(to: Machine): void {
-    const what = `${to.id}: a poll or a request for another incarnation changed the state`;
-    mustEqual('meant-for-one-run', stateOf(to), this.#before, what);
+  #mustBeUnchanged(to: Machine): void {
+    const message = `${to.id}: a poll or a request for another incarnation changed the state`;
+    mustEqual('meant-for-one-run', stateOf(to), this.#before, message);
   }
 }
 

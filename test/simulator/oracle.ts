@@ -15,7 +15,7 @@ export function majorityOf(nodes: number): number {
 }
 
 /** A write concern as a number of nodes. */
-export function nodesAskedFor(w: WriteConcern, nodes: number): number {
+export function nodesRequiredBy(w: WriteConcern, nodes: number): number {
   if (w === 'majority') return majorityOf(nodes);
   return w === 'all' ? nodes : w;
 }
@@ -34,14 +34,14 @@ export function isNewer(a: Ballot, b: Ballot): boolean {
 }
 
 /** A summary of the responses to a candidate, including its own state. */
-export interface Heard {
+export interface PollSummary {
   readonly nodes: number;
-  readonly answered: number;
+  readonly responded: number;
   /** The number of nodes that are complete for the adopted log. */
   readonly complete: number;
-  readonly hasAnybodyLog: boolean;
+  readonly anyHasLog: boolean;
   /** The number of nodes that neither responded nor refused the connection. */
-  readonly silent: number;
+  readonly unresponsive: number;
 }
 
 /**
@@ -51,10 +51,10 @@ export interface Heard {
  *   responded.
  * - A majority responded, none of them has a log, and all other nodes refused the connection.
  */
-export function mayTakeOver(heard: Heard): boolean {
-  const { nodes, answered, complete, hasAnybodyLog, silent } = heard;
-  if (answered === nodes) return true;
-  if (answered < majorityOf(nodes) && nodes > 2) return false;
-  if (hasAnybodyLog) return complete > nodes - majorityOf(nodes);
-  return answered >= majorityOf(nodes) && silent === 0;
+export function mayTakeOver(poll: PollSummary): boolean {
+  const { nodes, responded, complete, anyHasLog, unresponsive } = poll;
+  if (responded === nodes) return true;
+  if (responded < majorityOf(nodes) && nodes > 2) return false;
+  if (anyHasLog) return complete > nodes - majorityOf(nodes);
+  return responded >= majorityOf(nodes) && unresponsive === 0;
 }

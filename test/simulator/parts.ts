@@ -6,39 +6,44 @@ import type { Machine } from './machine.ts';
 import { hangDisk, pause, restart } from './nemesis.ts';
 import type { World } from './world.ts';
 
-type Part = (world: World, master: Machine, others: readonly Machine[], untilMs: number) => void;
+type Scenario = (
+  world: World,
+  master: Machine,
+  others: readonly Machine[],
+  untilMs: number,
+) => void;
 
 /**
  * A master resumes after a long pause, often with its clock behind, and may mistake late responses
  * for fresh ones.
  */
-const oldMasterWakes: Part = (world, master, _others, untilMs) => {
+const oldMasterWakes: Scenario = (world, master, _others, untilMs) => {
   pause(world, master, 4000 + world.random() * 4000, untilMs, world.happens(0.7));
 };
 
-const diskHangs: Part = (world, master) => {
-  world.addWriter('majority');
+const diskHangs: Scenario = (world, master) => {
+  world.addClient('majority');
   hangDisk(world, master, 4000 + world.random() * 4000);
 };
 
 /** The master can send to all nodes but receives nothing. */
-const deafMaster: Part = (world, master, others) => {
+const masterReceivesNothing: Scenario = (world, master, others) => {
   for (const other of others) world.block(other, master, 7000);
 };
 
-const cutFromMasterAlone: Part = (world, master, others) => {
-  world.cut(master, world.pick(others), 7000);
+const partitionFromMaster: Scenario = (world, master, others) => {
+  world.partition(master, world.pick(others), 7000);
   world.reached('cut-from-master-alone');
 };
 
-const returns: Part = (world, _master, others) => {
+const memberReturns: Scenario = (world, _master, others) => {
   const machine = world.pick(others);
   world.isolate(machine, 5000 + world.random() * 3000);
   world.reached('member-returns');
 };
 
 /** A series of masters, each of which crashes before it writes anything. */
-const masterAfterMaster: Part = (world, master, others, untilMs) => {
+const masterAfterMaster: Scenario = (world, master, others, untilMs) => {
   restart(world, master, false, 100);
   world.clock.after(300 + world.random() * 2500, () => {
     if (world.now < untilMs && world.master !== undefined) {
@@ -48,7 +53,7 @@ const masterAfterMaster: Part = (world, master, others, untilMs) => {
 };
 
 /** A member loses its disk, and crashes again while it catches up. */
-const halfRefilled: Part = (world, _master, others) => {
+const crashWhileCatchingUp: Scenario = (world, _master, others) => {
   const machine = world.pick(others);
   if (!machine.isUp || !world.cluster.mayLose(machine)) return;
   restart(world, machine, true, 10);
@@ -58,12 +63,12 @@ const halfRefilled: Part = (world, _master, others) => {
 };
 
 /** All disks but one are lost in turn, each as soon as the previous one is replaced. */
-const oneAfterTheOther: Part = (world, _master, _others, untilMs) => {
-  const machine = world.machines.find((one) => one.isUp && one.memory === 0);
+const wipeOneByOne: Scenario = (world, _master, _others, untilMs) => {
+  const machine = world.machines.find((other) => other.isUp && other.generation === 0);
   if (machine === undefined || world.now > untilMs) return;
-  if (world.machines.filter(({ memory }) => memory === 0).length === 1) return;
+  if (world.machines.filter(({ generation }) => generation === 0).length === 1) return;
   if (world.cluster.mayLose(machine)) restart(world, machine, true, 50);
-  world.clock.after(500, () => oneAfterTheOther(world, machine, [], untilMs));
+  world.clock.after(500, () => wipeOneByOne(world, machine, [], untilMs));
 };
 
 /**
@@ -71,41 +76,41 @@ const oneAfterTheOther: Part = (world, _master, _others, untilMs) => {
  * them loses its disk, and with it its promise, and the others crash. It then restarts and follows
  * the old master again.
  */
-const promiseForgotten: Part = (world, master, others) => {
+const promiseForgotten: Scenario = (world, master, others) => {
   const { epoch } = master.node;
   for (const other of others) {
-    world.cut(master, other, 900);
+    world.partition(master, other, 900);
     other.setClock(4600);
   }
-  const look = (times: number) => {
-    const member = others.find((one) => {
-      return one.isUp && one.node.epoch > epoch && world.cluster.mayLose(one);
+  const waitForPromise = (times: number) => {
+    const member = others.find((other) => {
+      return other.isUp && other.node.epoch > epoch && world.cluster.mayLose(other);
     });
     if (member === undefined) {
-      if (times > 0) world.clock.after(10, () => look(times - 1));
+      if (times > 0) world.clock.after(10, () => waitForPromise(times - 1));
       return;
     }
     restart(world, member, true, 10);
     for (const other of others) restart(world, other, false, 2500);
   };
-  look(80);
+  waitForPromise(80);
 };
 
 /** The master is isolated with unreplicated entries, and its clients retry at the next master. */
-const lostTail: Part = (world, master) => {
+const lostTail: Scenario = (world, master) => {
   world.isolate(master, 5000 + world.random() * 2000);
-  for (let i = 0; i < 3; i += 1) world.addWriter('majority');
+  for (let i = 0; i < 3; i += 1) world.addClient('majority');
 };
 
-export const PARTS: readonly Part[] = [
+export const SCENARIOS: readonly Scenario[] = [
   oldMasterWakes,
   diskHangs,
-  deafMaster,
-  cutFromMasterAlone,
-  returns,
+  masterReceivesNothing,
+  partitionFromMaster,
+  memberReturns,
   masterAfterMaster,
-  halfRefilled,
-  oneAfterTheOther,
+  crashWhileCatchingUp,
+  wipeOneByOne,
   promiseForgotten,
   lostTail,
 ];

@@ -5,21 +5,25 @@ import type { World } from './world.ts';
 
 const WAIT_MS = 3000;
 /** How often a member checks whether its commit index has reached the read index, in ms. */
-const LOOK_MS = 20;
+const POLL_MS = 20;
 
 /** Starts a read at this machine. It may never complete. */
 export function readLinearizably(world: World, machine: Machine): void {
   const operation = world.linearizer.begin();
   machine.now(() => {
     const deadline = machine.clock + WAIT_MS;
-    const shows = (length: number) => awaitLength(world, machine, operation, length, deadline);
-    if (machine.node.role === 'master') confirm(world, machine, deadline, shows);
-    else askMaster(world, machine, shows);
+    const onLength = (length: number) => awaitLength(world, machine, operation, length, deadline);
+    if (machine.node.role === 'master') confirm(world, machine, deadline, onLength);
+    else requestReadIndex(world, machine, onLength);
   });
 }
 
 /** Requests the read index from the master that this member knows. */
-function askMaster(world: World, machine: Machine, onLength: (length: number) => void): void {
+function requestReadIndex(
+  world: World,
+  machine: Machine,
+  onLength: (length: number) => void,
+): void {
   const known = machine.node.masterAt(machine.clock);
   const master = world.machines.find(({ id }) => id === known?.id);
   const at = master && world.arrival(machine, master);
@@ -49,7 +53,7 @@ function confirm(
   master.confirmRead(deadline, clock, (end) => {
     world.reached(`read-${end}`);
     if (end !== 'confirmed') return;
-    world.judge.tell('readConfirmed', machine, master, calls);
+    world.checker.emit('readConfirmed', machine, master, calls);
     onLength(length);
   });
   machine.later(0, () => {});
@@ -67,9 +71,9 @@ function awaitLength(
   if (committed >= length) {
     world.reached(`linearizable-${machine.node.role}`);
     const { logId } = machine.node;
-    if (logId === null || !world.judge.commitments.holds(logId)) return;
+    if (logId === null || !world.checker.durability.holds(logId)) return;
     world.linearizer.read(operation, logId, committed, machine.id);
   } else if (machine.clock < deadline) {
-    machine.later(LOOK_MS, () => awaitLength(world, machine, operation, length, deadline));
+    machine.later(POLL_MS, () => awaitLength(world, machine, operation, length, deadline));
   }
 }

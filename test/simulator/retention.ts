@@ -14,7 +14,7 @@ function trims(seed: number): boolean {
 }
 
 /** The retention limits for this seed. */
-export function drawRetention(seed: number): RetentionLimits {
+export function generateRetention(seed: number): RetentionLimits {
   if (!trims(seed)) return KEEP_ALL;
   const random = seededRandom(seed + 6_000_011);
   const upTo = (max: number) => (random() < 0.5 ? 0 : 1 + Math.floor(random() * max));
@@ -29,7 +29,7 @@ export function trimSometimes(world: World, seed: number): void {
   if (!trims(seed)) return;
   const random = seededRandom(seed + 7_000_003);
   const step = () => {
-    if (world.isCalm) return;
+    if (world.isHealed) return;
     const { master } = world;
     if (master !== undefined && random() < 0.3) {
       const before = 1 + Math.floor(random() * (master.node.length + 3));
@@ -49,7 +49,7 @@ function trimAt(world: World, machine: Machine, before: number): void {
   const { activeMaster: master, log, committed } = machine.node;
   if (master === null) return;
   const deadline = machine.clock + 1000;
-  const start = master.askTrim(before, deadline, machine.clock, () => {
+  const start = master.requestTrim(before, deadline, machine.clock, () => {
     const isOver = log.start >= before || machine.clock >= deadline || master.fencedBy !== null;
     must(
       'waiters-are-answered',
@@ -64,5 +64,5 @@ function trimAt(world: World, machine: Machine, before: number): void {
     start <= committed + 1,
     `${machine.id} trims uncommitted entries, up to ${start}`,
   );
-  world.say(`${machine.id}: a client trims before seq ${before}`);
+  world.log(`${machine.id}: a client trims before seq ${before}`);
 }

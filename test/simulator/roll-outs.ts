@@ -7,7 +7,7 @@ import { textAt } from './logs.ts';
 import type { Machine } from './machine.ts';
 import { majorityOf } from './oracle.ts';
 import type { World } from './world.ts';
-import type { Writer } from './writer.ts';
+import type { AppendClient } from './writer.ts';
 
 /**
  * The time limit for becoming ready, which may require an election, the whole log and a voter slot.
@@ -22,27 +22,29 @@ const DELAY_MS_MAX = 400;
 /** Whether `GET /readyz` is 200. */
 function isReady({ isUp, node, clock }: Machine): boolean {
   if (!isUp) return false;
-  return node.role === 'master' ? node.writeRefusal(clock) === null : node.lack === null;
+  return node.role === 'master'
+    ? node.writeRejection(clock) === null
+    : node.notReadyReason === null;
 }
 
 /**
  * Also true if the entry was committed and trimmed before all nodes stored it, which ends the wait
  * too.
  */
-function isAnswered({ isOver }: Writer): boolean {
+function isDone({ isOver }: AppendClient): boolean {
   return isOver;
 }
 
-export function restartAll(world: World): void {
+export function rollingRestart(world: World): void {
   const { cluster, machines } = world;
-  if (!cluster.promises) return;
-  const writers = [world.addWriter('all')];
-  until(world, () => writers.every(isAnswered), 'an append at w=all is acknowledged');
+  if (!cluster.guaranteesDurability) return;
+  const clients = [world.addClient('all')];
+  until(world, () => clients.every(isDone), 'an append at w=all is acknowledged');
   const waitsForAll = world.happens(0.5);
   // A member that was removed while it was down may not know that, so it is not waited for.
-  const isPart = (one: Machine) =>
-    cluster.members.includes(one) || one.node.masterAt(one.clock) !== null;
-  const all = machines.filter((one) => one.isUp && isPart(one));
+  const isInCluster = (other: Machine) =>
+    cluster.members.includes(other) || other.node.masterAt(other.clock) !== null;
+  const all = machines.filter((other) => other.isUp && isInCluster(other));
   const left = [...all];
   while (left.length > 0) {
     const [machine] = left.splice(Math.floor(world.random() * left.length), 1) as [Machine];
@@ -50,16 +52,16 @@ export function restartAll(world: World): void {
     const awaited = waitsForAll ? all : [machine];
     until(world, () => awaited.every(isReady), `${machine.id} is ready`);
     // These appends are not awaited here, because the operator waits only for readiness.
-    writers.push(world.addWriter(world.happens(0.5) ? 'all' : 'majority'));
+    clients.push(world.addClient(world.happens(0.5) ? 'all' : 'majority'));
   }
-  until(world, () => writers.every(isAnswered), 'all appends are acknowledged');
+  until(world, () => clients.every(isDone), 'all appends are acknowledged');
   const { node, id } = world.master as Machine;
-  for (const { texts, seq } of writers) {
-    const isThere =
+  for (const { texts, seq } of clients) {
+    const isPresent =
       seq < node.log.start || (seq <= node.length && textAt(node.log, seq) === texts[0]);
-    must('ready-has-the-log', isThere, `${id} lost the acknowledged ${texts[0]} at seq ${seq}`);
+    must('ready-has-the-log', isPresent, `${id} lost the acknowledged ${texts[0]} at seq ${seq}`);
   }
-  for (const one of world.running) one.now(() => one.node.secondary.setFaults(world.faults));
+  for (const other of world.running) other.now(() => other.node.secondary.setFaults(world.faults));
 }
 
 /** Restarts the machine, usually with an empty disk if the cluster can tolerate that. */
@@ -75,13 +77,13 @@ function restart(world: World, machine: Machine): void {
   machine.now(() => machine.node.secondary.setFaults({ delayMs }));
 }
 
-function until(world: World, isSo: () => boolean, what: string): void {
+function until(world: World, condition: () => boolean, label: string): void {
   const deadline = world.now + READY_MS_MAX;
-  while (!isSo()) {
+  while (!condition()) {
     must(
       'works-again',
       world.now < deadline,
-      `timed out after ${READY_MS_MAX} ms waiting until ${what}`,
+      `timed out after ${READY_MS_MAX} ms waiting until ${label}`,
     );
     world.clock.runUntil(world.now + 1);
   }

@@ -114,7 +114,7 @@ export class SimDisk {
    * On startup, the node rewrites and syncs everything that may not be on disk before it trusts
    * what it has read.
    */
-  writeAnew(): void {
+  rewriteUnsynced(): void {
     this.#unwrittenFrom = Number.POSITIVE_INFINITY;
     this.syncedRecords = this.records.length;
   }
@@ -194,7 +194,7 @@ export class SimJournal implements Journal {
     onSynced: () => void,
   ) {
     this.#disk = disk;
-    if (isSynced) disk.writeAnew();
+    if (isSynced) disk.rewriteUnsynced();
     this.#length = length;
     this.isDurableAtOnce = !isSynced;
     this.#start = start;
@@ -210,7 +210,7 @@ export class SimJournal implements Journal {
       if (!disk.isFull) disk.list = list;
       return !disk.isFull;
     };
-    return { disk: disk.identity, mayBeFirst: true, list: disk.list, keep };
+    return { disk: disk.identity, mayBeFirst: true, list: disk.list, save: keep };
   }
 
   begin(logId: string, { epoch, writer }: Ballot, base: LogBase): boolean {
@@ -230,9 +230,9 @@ export class SimJournal implements Journal {
     return true;
   }
 
-  noteTime(): void {}
+  recordOpenTime(): void {}
 
-  complete(): boolean {
+  markComplete(): boolean {
     if (!this.#write({ kind: 'complete' }, this.#length)) return false;
     this.#disk.completed();
     return true;
@@ -246,7 +246,7 @@ export class SimJournal implements Journal {
     return this.#write({ kind: 'epoch', ballot: { epoch, writer } }, this.#length);
   }
 
-  cut(length: number): boolean {
+  truncate(length: number): boolean {
     return this.#write({ kind: 'cut', length }, length);
   }
 

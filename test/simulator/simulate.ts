@@ -3,18 +3,18 @@
  * partition of one member, and a rolling restart.
  */
 import { seededRandom } from '../../src/lib/runtime/random.ts';
-import { strikeAll } from './bad-days.ts';
-import type { Kind } from './cluster.ts';
+import { scheduleCorrelatedFaults } from './bad-days.ts';
+import type { ClusterKind } from './cluster.ts';
 import { must, mustEqual } from './invariant-ids.ts';
 import { messagesOf } from './logs.ts';
 import type { Machine } from './machine.ts';
-import { breakThings } from './nemesis.ts';
+import { injectFaults } from './nemesis.ts';
 import { readLinearizably } from './reads.ts';
 import { trimAll, trimSometimes } from './retention.ts';
-import { restartAll } from './roll-outs.ts';
+import { rollingRestart } from './roll-outs.ts';
 import { World } from './world.ts';
 
-const STORM_MS = 20_000;
+const FAULTS_MS = 20_000;
 /** When the operator intervenes, in ms after the faults end. */
 const OPERATOR_MS = [4000, 7000, 10_000];
 /**
@@ -28,34 +28,34 @@ const CONVERGENCE_MS = 20_000;
  * How long one member is isolated at the end. Entries that it lacks may be trimmed once the master
  * stops waiting for it.
  */
-const AWAY_MS = 8000;
+const ISOLATED_MS = 8000;
 const TRIMMED_AFTER_MS = 6000;
 /** The isolated member must catch up within this time after it returns. */
-const BACK_MS = 6000;
+const CATCH_UP_MS = 6000;
 
 /**
  * Runs the simulation of this seed. Throws an `AssertionError` that names the violated invariant.
  */
-export function simulate(kind: Kind, seed: number, onWorld?: (world: World) => void): World {
+export function simulate(kind: ClusterKind, seed: number, onWorld?: (world: World) => void): World {
   const world = new World(kind, seed);
   onWorld?.(world);
   const random = seededRandom(seed + 1_000_000_007);
   const isSlow = random() < 0.3;
   const step = () => {
-    if (world.now >= STORM_MS) return;
-    for (let i = 0; i < random() * (isSlow ? 1.1 : 3) - 0.2; i += 1) world.addWriter();
+    if (world.now >= FAULTS_MS) return;
+    for (let i = 0; i < random() * (isSlow ? 1.1 : 3) - 0.2; i += 1) world.addClient();
     for (const machine of world.running) if (random() < 0.3) readLinearizably(world, machine);
-    if (world.now > 1000) breakThings(world, STORM_MS);
+    if (world.now > 1000) injectFaults(world, FAULTS_MS);
     world.after(random() * 800, step);
   };
   step();
   trimSometimes(world, seed);
-  strikeAll(world, seed);
-  world.clock.runUntil(STORM_MS);
-  calmDown(world, OPERATOR_MS);
+  scheduleCorrelatedFaults(world, seed);
+  world.clock.runUntil(FAULTS_MS);
+  healAndSettle(world, OPERATOR_MS);
   checkConverged(world);
-  letReturn(world);
-  restartAll(world);
+  isolateAndRejoin(world);
+  rollingRestart(world);
   return world;
 }
 
@@ -63,17 +63,17 @@ export function simulate(kind: Kind, seed: number, onWorld?: (world: World) => v
  * Ends all faults, lets the operator intervene at these times, and runs until all nodes must have
  * converged.
  */
-export function calmDown(world: World, operatorMs: readonly number[]): void {
+export function healAndSettle(world: World, operatorMs: readonly number[]): void {
   const since = world.now;
   world.heal();
-  const writers = [1, 2, 3].map(() => world.addWriter('majority'));
+  const clients = [1, 2, 3].map(() => world.addClient('majority'));
   let repairedAt = since;
   for (const ms of operatorMs) {
     world.clock.runUntil(since + ms);
     if (world.cluster.operate()) repairedAt = world.now;
   }
   world.clock.runUntil(repairedAt + LIVE_MS);
-  for (const { texts, isAcked } of writers) {
+  for (const { texts, isAcked } of clients) {
     must('works-again', isAcked, `${texts[0]} is not acknowledged ${LIVE_MS} ms after the faults`);
   }
   world.clock.runUntil(repairedAt + CONVERGENCE_MS);
@@ -81,7 +81,7 @@ export function calmDown(world: World, operatorMs: readonly number[]): void {
 
 /** Asserts that the cluster has converged after the faults. */
 export function checkConverged(world: World): void {
-  const { judge, cluster, retention, writers } = world;
+  const { checker, cluster, retention, clients } = world;
   const masters = world.running.filter(({ node }) => node.role === 'master');
   must('convergence', masters.length === 1, `there are ${masters.length} masters`);
   const [machine] = masters as [Machine];
@@ -94,10 +94,10 @@ export function checkConverged(world: World): void {
     isWithin,
     `seqs ${log.start} to ${length} are kept, above the limit of ${retention.messages}`,
   );
-  const start = judge.logs.startMost;
+  const start = checker.logs.maxStart;
   const texts = messagesOf(log, start);
-  for (const one of cluster.members) {
-    const { node, id } = one;
+  for (const member of cluster.members) {
+    const { node, id } = member;
     mustEqual(
       'convergence',
       messagesOf(node.log, start),
@@ -105,14 +105,14 @@ export function checkConverged(world: World): void {
       `the log of ${id} differs from the master's`,
     );
     mustEqual('convergence', node.length, length, `${id} has a different visible length`);
-    const itsKeys = node.keys.within(start, length);
+    const memberKeys = node.keys.within(start, length);
     mustEqual(
       'convergence',
-      itsKeys,
+      memberKeys,
       keys.within(start, length),
       `the keys of ${id} differ from the master's`,
     );
-    mustEqual('convergence', node.secondary.held, 0, `${id} still buffers messages`);
+    mustEqual('convergence', node.secondary.bufferedCount, 0, `${id} still buffers messages`);
     must('convergence', node.isComplete, `${id} is incomplete`);
     mustEqual('convergence', node.epoch, machine.node.epoch, `${id} has a different epoch`);
     must('convergence', node.committed === length, `the commit index of ${id} lags`);
@@ -125,31 +125,31 @@ export function checkConverged(world: World): void {
       `the log of ${id} starts at ${node.log.start}, not at ${log.start}`,
     );
     if (node.members === null) continue;
-    const known = node.masterAt(one.clock)?.id;
+    const known = node.masterAt(member.clock)?.id;
     must('convergence', known === machine.id, `${id} considers ${known} the master`);
   }
-  for (const { texts: own, isOver } of writers) {
-    must('convergence', isOver, `the client of ${own[0]} is still waiting`);
+  for (const { texts: clientTexts, isOver } of clients) {
+    must('convergence', isOver, `the client of ${clientTexts[0]} is still waiting`);
   }
-  judge.tell('converged', machine);
+  checker.emit('converged', machine);
 }
 
 /**
  * An isolated member catches up when it returns, even past trimmed entries, and does not disrupt
  * the master.
  */
-function letReturn(world: World): void {
+function isolateAndRejoin(world: World): void {
   const master = world.master as Machine;
   const { members } = world.cluster;
   if (members.length <= 2) return;
   const { epoch } = master.node;
-  const away = world.pick(members.filter((one) => one !== master));
-  world.isolate(away, AWAY_MS);
-  world.addWriter('majority');
+  const isolated = world.pick(members.filter((member) => member !== master));
+  world.isolate(isolated, ISOLATED_MS);
+  world.addClient('majority');
   world.clock.runUntil(world.now + TRIMMED_AFTER_MS);
   if (world.happens(0.5)) trimAll(world, master);
-  world.clock.runUntil(world.now + AWAY_MS - TRIMMED_AFTER_MS + BACK_MS);
+  world.clock.runUntil(world.now + ISOLATED_MS - TRIMMED_AFTER_MS + CATCH_UP_MS);
   const isSame = world.master === master && master.node.epoch === epoch;
-  must('sticky', isSame, `the return of the isolated ${away.id} caused a new epoch`);
+  must('sticky', isSame, `the return of the isolated ${isolated.id} caused a new epoch`);
   checkConverged(world);
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { KEPT_SEEDS } from './kept-seeds.ts';
+import { REGRESSION_SEEDS } from './kept-seeds.ts';
 import { KINDS, play } from './kinds.ts';
 
 const SEEDS = Number(process.env.SEEDS ?? 150);
@@ -19,7 +19,7 @@ for (const [name, title] of [
     it(`keeps every invariant in ${SEEDS} simulations, converges, and reaches all required states`, () => {
       const reached = new Set<string>();
       const seeds = Array.from({ length: SEEDS }, (_, i) => i + 1);
-      for (const seed of [...KEPT_SEEDS[name].keys(), ...seeds]) {
+      for (const seed of [...REGRESSION_SEEDS[name].keys(), ...seeds]) {
         for (const state of play(name, seed).states) reached.add(state);
       }
       const missed = states.filter((state) => !reached.has(state));

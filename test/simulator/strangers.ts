@@ -3,10 +3,10 @@
  * wrong machine.
  */
 
-import { HELD_MESSAGES_MAX } from '../../src/lib/core/log/hold-back.ts';
+import { BUFFERED_MESSAGES_MAX } from '../../src/lib/core/log/hold-back.ts';
 import { packMessages } from '../../src/lib/core/log/messages.ts';
 import type { Master } from '../../src/lib/core/master.ts';
-import { framed } from './frames.ts';
+import { frameOf } from './frames.ts';
 import { must, mustEqual } from './invariant-ids.ts';
 import type { Machine } from './machine.ts';
 import type { World } from './world.ts';
@@ -17,7 +17,7 @@ type Forgery = (world: World, machine: Machine) => void;
 const strayFrame: Forgery = (_world, machine) => {
   const { logId, epoch, length } = machine.node;
   if (logId === null) return;
-  const from = length + HELD_MESSAGES_MAX + 1000;
+  const from = length + BUFFERED_MESSAGES_MAX + 1000;
   // A manual frame, which has no writer.
   const frame = { logId, epoch, writer: '', from, messages: packMessages(['stray']), keys: [] };
   machine.receive({ ...frame, epochs: null }, ({ kind }) => {
@@ -26,14 +26,14 @@ const strayFrame: Forgery = (_world, machine) => {
 };
 
 /** A different message for an existing seq. */
-const contradict: Forgery = (_world, machine) => {
+const conflictingEntry: Forgery = (_world, machine) => {
   const { logId, epoch, secondary, log } = machine.node;
   if (logId === null || log.length < log.start) return;
   const frame = { logId, epoch, writer: secondary.writer, from: log.length, keys: [] };
   const messages = packMessages(['something else']);
   machine.receive({ ...frame, messages, epochs: null }, ({ kind }) => {
-    const what = `${machine.id}: accepted a conflicting message for an existing seq`;
-    mustEqual('total-order', kind, 'rejected', what);
+    const message = `${machine.id}: accepted a conflicting message for an existing seq`;
+    mustEqual('total-order', kind, 'rejected', message);
   });
 };
 
@@ -50,8 +50,8 @@ const skipEpochs: Forgery = (world, machine) => {
   // The offset must not accidentally continue a part that the master has just sent.
   const part = { offset: offset + 1_000_000, hasMore: false };
   machine.receive({ ...frame, epochs: log.epochs.slice(offset), part }, ({ kind }) => {
-    const what = `${machine.id}: accepted an epoch list with a missing prefix`;
-    mustEqual('total-order', kind, 'rejected', what);
+    const message = `${machine.id}: accepted an epoch list with a missing prefix`;
+    mustEqual('total-order', kind, 'rejected', message);
   });
   world.reached('epochs-skipped');
 };
@@ -74,12 +74,13 @@ const openGap: Forgery = (world, machine) => {
   const { leadership, keys } = master;
   const last = Math.min(master.length, first + 1 + Math.floor(world.random() * 4));
   if (last <= first || keys.runEnd(first) > first) return;
-  const { held } = node.secondary;
-  const { cuts } = node.log;
-  machine.receive(framed(master, leadership, first + 1, keys.runEnd(last)), () => {});
-  if (node.secondary.held === held) return;
-  machine.receive(framed(master, leadership, first, first), (answer) => {
-    if (answer.kind === 'rejected' || machine.node !== node || node.log.cuts !== cuts) return;
+  const { bufferedCount: buffered } = node.secondary;
+  const { truncations: cuts } = node.log;
+  machine.receive(frameOf(master, leadership, first + 1, keys.runEnd(last)), () => {});
+  if (node.secondary.bufferedCount === buffered) return;
+  machine.receive(frameOf(master, leadership, first, first), (response) => {
+    if (response.kind === 'rejected' || machine.node !== node || node.log.truncations !== cuts)
+      return;
     world.reached('gap-closed');
     const isShown = node.log.length > first || disk.isFull;
     must(
@@ -94,7 +95,7 @@ const openGap: Forgery = (world, machine) => {
  * Replaces this machine with one from another cluster, which has either just a log id or a complete
  * log. That log is older than all logs here, so no master adopts it.
  */
-const plugIn: Forgery = (world, machine) => {
+const foreignMachine: Forgery = (world, machine) => {
   if (!world.happens(0.2) || !world.cluster.mayLose(machine)) return;
   machine.crash(true);
   machine.start();
@@ -113,7 +114,7 @@ const plugIn: Forgery = (world, machine) => {
   });
 };
 
-const FORGERIES = [strayFrame, contradict, openGap, plugIn];
+const FORGERIES = [strayFrame, conflictingEntry, openGap, foreignMachine];
 
 /**
  * The index of the master's first epoch that starts beyond this secondary's log; below 1 if there

@@ -5,42 +5,42 @@
  * committed entries is never reset by a truncation while the durability guarantee holds.
  */
 
-import { Follower } from '../../src/lib/core/concerns/follower.ts';
-import { type ReadConcern, shownTo } from '../../src/lib/core/concerns/read-concern.ts';
+import { TailCursor } from '../../src/lib/core/concerns/follower.ts';
+import { type ReadConcern, visibleLengthFor } from '../../src/lib/core/concerns/read-concern.ts';
 import type { Log } from '../../src/lib/core/log/log.ts';
 import type { LogPosition } from '../../src/lib/core/log/log-position.ts';
 import type { Node } from '../../src/lib/core/node.ts';
 import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { must, mustEqual } from './invariant-ids.ts';
-import type { Rules } from './judge.ts';
-import { holdsEntry, idAt } from './logs.ts';
+import type { Observer } from './judge.ts';
+import { hasEntry, idAt } from './logs.ts';
 import type { Machine } from './machine.ts';
 import { startOf } from './oracle.ts';
 import type { World } from './world.ts';
 
 /** The node that the tail is connected to. */
-interface Place {
+interface Connection {
   readonly machine: Machine;
   readonly node: Node;
-  readonly follower: Follower;
+  readonly cursor: TailCursor;
 }
 
 /** Identity digests: names are not hashed. */
 const DIGESTS = { log: (name: string) => name, writer: (name: string) => name };
 
-export class Tail implements Rules {
+export class Tail implements Observer {
   readonly #world: World;
   readonly #concern: ReadConcern;
   readonly #random: () => number;
   /** The log as reconstructed from the events, as entry ids. */
-  readonly #told: (string | undefined)[] = [];
+  readonly #received: (string | undefined)[] = [];
   /** The id of that log. */
   #logId: string | null = null;
   /** The event id from which it resumes at the next node. */
   #position: LogPosition | null = null;
   /** How many of its entries were covered by the durability guarantee when it received them. */
-  #promised = 0;
-  #at: Place | null = null;
+  #committed = 0;
+  #connection: Connection | null = null;
 
   constructor(world: World, seed: number, concern: ReadConcern) {
     this.#world = world;
@@ -49,100 +49,105 @@ export class Tail implements Rules {
   }
 
   /** After each event on a machine, the tail may read from it or reconnect to it. */
-  look(machine: Machine): void {
-    const at = this.#at;
+  afterEvent(machine: Machine): void {
+    const at = this.#connection;
     const isGone = at === null || !at.machine.isUp || at.machine.node !== at.node;
     if (at?.node === machine.node) {
       if (this.#random() < 0.3) this.#read(1 + Math.floor(this.#random() * 20));
-    } else if (isGone || this.#random() < 0.005) this.#goTo(machine);
+    } else if (isGone || this.#random() < 0.005) this.#connectTo(machine);
   }
 
   /** After convergence the tail must match the log. */
   converged(machine: Machine): void {
-    this.#goTo(machine);
+    this.#connectTo(machine);
     this.#read(Number.POSITIVE_INFINITY);
     this.#read(Number.POSITIVE_INFINITY);
     const { node, id } = machine;
     const { log, logId } = node;
-    const length = shownTo(node, this.#concern);
-    if (this.#at?.follower.last === 0 && this.#told.length > length) {
+    const length = visibleLengthFor(node, this.#concern);
+    if (this.#connection?.cursor.last === 0 && this.#received.length > length) {
       // The tail received entries that were lost, under a ballot that no node remembers, so to it the node seems to lag.
       // A log without committed entries may still be replaced, so a tail of committed entries is not reset yet.
       const isBegun = length > 0 || this.#concern === 'local';
-      const isWaiting = isBegun && this.#world.judge.commitments.holds(logId);
+      const isWaiting = isBegun && this.#world.checker.durability.holds(logId);
       must('tail-is-true', !isWaiting, `a tail waits for lost entries at ${id}`);
       return;
     }
     // It never received the entries that were trimmed before it connected.
-    const from = Math.max(log.start, this.#told.lastIndexOf(undefined) + 2);
+    const from = Math.max(log.start, this.#received.lastIndexOf(undefined) + 2);
     const ids = Array.from({ length: length + 1 - from }, (_, index) => idAt(log, from + index));
-    const told = this.#told.slice(from - 1, length);
-    mustEqual('tail-is-true', told, ids, `a tail differs from the final log of ${id}`);
+    const received = this.#received.slice(from - 1, length);
+    mustEqual('tail-is-true', received, ids, `a tail differs from the final log of ${id}`);
   }
 
-  #goTo(machine: Machine): void {
+  #connectTo(machine: Machine): void {
     const { node } = machine;
-    const shown = () => shownTo(node, this.#concern);
+    const shown = () => visibleLengthFor(node, this.#concern);
     const from = this.#position ?? 1;
-    const follower = new Follower(node, shown, from, DIGESTS, this.#concern);
-    this.#at = { machine, node, follower };
+    const cursor = new TailCursor(node, shown, from, DIGESTS, this.#concern);
+    this.#connection = { machine, node, cursor };
   }
 
   #read(entriesMax: number): void {
-    const { machine, node, follower } = this.#at as Place;
-    const reset = follower.look();
+    const { machine, node, cursor } = this.#connection as Connection;
+    const reset = cursor.checkReset();
     if (reset !== null) this.#reset(machine, reset.from, reset.reason);
-    const { next, last } = follower;
+    const { next, last } = cursor;
     const to = Math.min(last, next + entriesMax - 1);
     if (to < next) return;
-    mustEqual('tail-is-true', next, this.#told.length + 1, 'a tail skipped or repeated entries');
-    for (let seq = next; seq <= to; seq += 1) this.#told.push(idAt(node.log, seq));
-    follower.told(to);
+    mustEqual(
+      'tail-is-true',
+      next,
+      this.#received.length + 1,
+      'a tail skipped or repeated entries',
+    );
+    for (let seq = next; seq <= to; seq += 1) this.#received.push(idAt(node.log, seq));
+    cursor.advanceTo(to);
     this.#check(node.log, reset !== null);
     this.#logId = node.logId;
     this.#position = positionAt(node, to);
-    if (this.#concern === 'local' || !this.#world.judge.commitments.holds(node.logId)) return;
-    this.#promised = to;
+    if (this.#concern === 'local' || !this.#world.checker.durability.holds(node.logId)) return;
+    this.#committed = to;
     this.#world.reached('tail-of-committed');
   }
 
   #reset({ id, node }: Machine, from: number, reason: string): void {
     this.#world.reached(`tail-${reason}`);
-    const isPromised = this.#concern === 'majority' && reason === 'cut' && from <= this.#promised;
-    const isBroken = isPromised && this.#world.judge.commitments.holds(this.#logId);
-    const what = `a tail of committed entries was reset to ${from} by ${id}`;
-    must('committed-is-final', !isBroken, what);
-    const got = this.#told.length;
+    const isCommitted = this.#concern === 'majority' && reason === 'cut' && from <= this.#committed;
+    const isBroken = isCommitted && this.#world.checker.durability.holds(this.#logId);
+    const message = `a tail of committed entries was reset to ${from} by ${id}`;
+    must('committed-is-final', !isBroken, message);
+    const got = this.#received.length;
     const isBack = from >= 1 && (from <= got || from === node.log.start);
     must(
       'tail-is-true',
       isBack,
       `a reset to ${from} neither revokes entries nor skips to the log start`,
     );
-    this.#told.length = from - 1;
+    this.#received.length = from - 1;
     // A reset to a different log revokes everything, including entries before its start.
-    this.#told.fill(undefined, reason === 'other-log' ? 0 : got);
+    this.#received.fill(undefined, reason === 'other-log' ? 0 : got);
     if (reason === 'trimmed') this.#forgetOthers(node.log);
-    this.#promised = Math.min(this.#promised, from - 1);
+    this.#committed = Math.min(this.#committed, from - 1);
     this.#position = from === 1 ? null : positionAt(node, from - 1);
   }
 
   /** The trimmed entries may differ from those that the tail received, as the reset indicates. */
   #forgetOthers(log: Log): void {
-    const { logs } = this.#world.judge;
-    for (const [index, id] of this.#told.entries()) {
-      if (id !== undefined && !logs.wasIn(log, id)) this.#told[index] = undefined;
+    const { logs } = this.#world.checker;
+    for (const [index, id] of this.#received.entries()) {
+      if (id !== undefined && !logs.everContained(log, id)) this.#received[index] = undefined;
     }
   }
 
   /** Checks that the received entries are in this log: all of them, or one at random. */
   #check(log: Log, isThorough: boolean): void {
-    const told = this.#told;
-    const seqs = isThorough ? told.keys() : [Math.floor(this.#random() * told.length)];
+    const received = this.#received;
+    const seqs = isThorough ? received.keys() : [Math.floor(this.#random() * received.length)];
     for (const index of seqs) {
-      const id = told[index];
-      const isThere = id === undefined || holdsEntry(log, id);
-      must('tail-is-true', isThere, `a tail kept ${id}, which is not in the log`);
+      const id = received[index];
+      const isPresent = id === undefined || hasEntry(log, id);
+      must('tail-is-true', isPresent, `a tail kept ${id}, which is not in the log`);
     }
   }
 }

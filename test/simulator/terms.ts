@@ -6,14 +6,19 @@
 
 import { type Ballot, compareBallots, isSameBallot } from '../../src/lib/core/ballot.ts';
 import type { Master } from '../../src/lib/core/master.ts';
-import { compareLists, type MemberList, names } from '../../src/lib/core/member-list.ts';
-import type { Ack, Frame, Heartbeat, HeartbeatRequest } from '../../src/lib/core/protocol.ts';
-import type { Refusal } from '../../src/lib/core/refusal.ts';
-import type { FrameAnswer } from '../../src/lib/core/secondary.ts';
-import type { Commitments } from './commitments.ts';
+import { compareLists, isVoter, type MemberList } from '../../src/lib/core/member-list.ts';
+import type {
+  Ack,
+  Frame,
+  HeartbeatRequest,
+  HeartbeatResponse,
+} from '../../src/lib/core/protocol.ts';
+import type { Rejection } from '../../src/lib/core/refusal.ts';
+import type { FrameResponse } from '../../src/lib/core/secondary.ts';
+import type { DurabilityChecks } from './commitments.ts';
 import { TIMES } from './config.ts';
 import { must } from './invariant-ids.ts';
-import type { Call, Rules } from './judge.ts';
+import type { Call, Observer } from './judge.ts';
 import { diskOf } from './lists.ts';
 import type { Machine } from './machine.ts';
 import { hasLog } from './masters.ts';
@@ -21,25 +26,25 @@ import { majorityOf } from './oracle.ts';
 import type { World } from './world.ts';
 
 /** How late an elected master may run its quorum check, in ms. */
-const LOOK_MS = 300;
+const CHECK_SLACK_MS = 300;
 const NEVER = { number: 0, at: Number.NEGATIVE_INFINITY };
 
-interface Told {
+interface PeerRecord {
   bootId: string;
   disk: string | null;
-  answered: Pick<Call, 'number' | 'at'>;
+  lastConfirmed: Pick<Call, 'number' | 'at'>;
 }
 
 interface Term {
   /** By member: the incarnation that reported to the candidate that it has no log. */
   readonly empty: Map<string, string>;
-  readonly told: Map<string, Told>;
-  readonly promises: Map<string, Heartbeat>;
+  readonly peers: Map<string, PeerRecord>;
+  readonly promises: Map<string, HeartbeatResponse>;
   /**
    * By disk id, while following this master: the acknowledged length, and in `lists` the newest
    * member list.
    */
-  readonly held: Map<string, number>;
+  readonly ackedLengths: Map<string, number>;
   readonly lists: Map<string, MemberList>;
   /** The master's machine, and the last member list that it wrote; null before it takes over. */
   machine: Machine | null;
@@ -50,9 +55,9 @@ interface Term {
   tookOverAt: number;
 }
 
-export class Terms implements Rules {
+export class ElectionChecks implements Observer {
   readonly #world: World;
-  readonly #commitments: Commitments;
+  readonly #durability: DurabilityChecks;
   readonly #terms = new Map<Master, Term>();
   /** By bootId: the disk id that the incarnation reported. */
   readonly #disks = new Map<string, string>();
@@ -69,9 +74,9 @@ export class Terms implements Rules {
   readonly #onList: (machine: Machine) => void;
 
   /** @param onList is called when a machine's member list changes */
-  constructor(world: World, commitments: Commitments, onList: (machine: Machine) => void) {
+  constructor(world: World, durability: DurabilityChecks, onList: (machine: Machine) => void) {
     this.#world = world;
-    this.#commitments = commitments;
+    this.#durability = durability;
     this.#onList = onList;
   }
 
@@ -80,9 +85,9 @@ export class Terms implements Rules {
     if (term === undefined) {
       term = {
         empty: new Map(),
-        told: new Map(),
+        peers: new Map(),
         promises: new Map(),
-        held: new Map(),
+        ackedLengths: new Map(),
         lists: new Map(),
         machine: null,
         list: null,
@@ -98,14 +103,14 @@ export class Terms implements Rules {
   /** Whether this master's member list names the disk of this incarnation. */
   isVoter(master: Master, bootId: string): boolean {
     const disk = this.#disks.get(bootId) ?? null;
-    return names(this.#listOf(master), bootId.split('/')[0] as string, disk);
+    return isVoter(this.#listOf(master), bootId.split('/')[0] as string, disk);
   }
 
   #listOf(master: Master): MemberList {
     return this.#termOf(master).machine?.node.memberList as MemberList;
   }
 
-  look(machine: Machine): void {
+  afterEvent(machine: Machine): void {
     const { node, clock } = machine;
     if (node.memberList !== this.#known.get(machine)) {
       this.#known.set(machine, node.memberList);
@@ -128,64 +133,68 @@ export class Terms implements Rules {
   #changed({ id, node }: Machine, term: Term, before: MemberList): void {
     const after = node.memberList as MemberList;
     term.list = after;
-    const seats = ({ members }: MemberList) => members.map((one) => `${one.id}=${one.disk}`);
-    const gone = seats(before).filter((seat) => !seats(after).includes(seat));
-    const come = seats(after).filter((seat) => !seats(before).includes(seat));
-    const isVacancy = [...gone, ...come].some((seat) => seat.endsWith('=null'));
+    const slots = ({ members }: MemberList) =>
+      members.map((member) => `${member.id}=${member.disk}`);
+    const removed = slots(before).filter((slot) => !slots(after).includes(slot));
+    const added = slots(after).filter((slot) => !slots(before).includes(slot));
+    const isVacancy = [...removed, ...added].some((slot) => slot.endsWith('=null'));
     const mayReplace = isVacancy || before.members.length % 2 === 0;
-    const isOne =
-      gone.length <= 1 && come.length <= 1 && (gone.length + come.length < 2 || mayReplace);
+    const isSingleChange =
+      removed.length <= 1 && added.length <= 1 && (removed.length + added.length < 2 || mayReplace);
     must(
       'one-seat-at-a-time',
-      isOne,
-      `${id}: ${seats(before)} changed to ${seats(after)} in one step`,
+      isSingleChange,
+      `${id}: ${slots(before)} changed to ${slots(after)} in one step`,
     );
-    const own = node.secondary.length;
+    const localLength = node.secondary.length;
     const needed = Math.max(term.committed, (node.log.epochs.at(-1)?.firstSeq ?? 1) - 1);
     const majority = majorityOf(before.members.length);
-    const count = (isSo: (disk: string) => boolean) =>
-      before.members.filter((one) => one.disk !== null && (one.id === id || isSo(one.disk))).length;
+    const count = (predicate: (disk: string) => boolean) =>
+      before.members.filter(
+        (member) => member.disk !== null && (member.id === id || predicate(member.disk)),
+      ).length;
     const holders =
-      count((disk) => (term.held.get(disk) ?? -1) >= needed) - (own >= needed ? 0 : 1);
+      count((disk) => (term.ackedLengths.get(disk) ?? -1) >= needed) -
+      (localLength >= needed ? 0 : 1);
     const informed = count((disk) => {
       const list = term.lists.get(disk);
       return list !== undefined && compareLists(list, before) >= 0;
     });
-    const what = `${id} changed ${seats(before)}, but only ${informed} have that list and ${holders} have the committed log`;
-    must('admitted-by-rule', Math.min(informed, holders) >= majority, what);
-    const there = after.members.filter(({ id: one, disk }) => {
-      return one === id || (disk !== null && term.told.get(one)?.disk === disk);
+    const message = `${id} changed ${slots(before)}, but only ${informed} have that list and ${holders} have the committed log`;
+    must('admitted-by-rule', Math.min(informed, holders) >= majority, message);
+    const responding = after.members.filter(({ id: member, disk }) => {
+      return member === id || (disk !== null && term.peers.get(member)?.disk === disk);
     });
-    const electable = there.length >= majorityOf(after.members.length);
+    const electable = responding.length >= majorityOf(after.members.length);
     must(
       'electable-list',
       electable,
-      `${id} wrote ${seats(after)}, but only ${there.length} of those disks have responded`,
+      `${id} wrote ${slots(after)}, but only ${responding.length} of those disks have responded`,
     );
     const more = after.members.length - before.members.length;
     if (more !== 0) this.#world.reached(more > 0 ? 'members-more' : 'members-less');
   }
 
-  asks({ machine, peer, master }: Call, request: HeartbeatRequest): void {
+  heartbeatSent({ machine, peer, master }: Call, request: HeartbeatRequest): void {
     const term = this.#termOf(master);
     const { node } = machine;
     term.wasComplete = node.isComplete;
     term.machine = machine;
     const isFirst = machine === this.#world.machines[0];
-    const mayStand = node.log.epochs.length > 0 || isFirst || machine.lossesAccepted > 0;
+    const mayCampaign = node.log.epochs.length > 0 || isFirst || machine.pendingAcceptLoss > 0;
     must(
       'no-second-log',
-      mayStand,
+      mayCampaign,
       `${machine.id} campaigns without a log, but is not the first member`,
     );
-    if (request.isBirth) {
-      const others = this.#world.cluster.members.filter((one) => one !== machine);
-      const isTold = others.every(({ id }) => term.empty.has(id));
-      const isSameRun = [null, term.empty.get(peer.id)].includes(request.bootId);
-      const isBirth = isTold && isSameRun && node.log.epochs.length === 0;
+    if (request.isBootstrap) {
+      const others = this.#world.cluster.members.filter((member) => member !== machine);
+      const areAllEmpty = others.every(({ id }) => term.empty.has(id));
+      const isSameIncarnation = [null, term.empty.get(peer.id)].includes(request.bootId);
+      const isBootstrap = areAllEmpty && isSameIncarnation && node.log.epochs.length === 0;
       must(
         'no-second-log',
-        isBirth,
+        isBootstrap,
         `${machine.id} bootstraps a log, but another member may have one`,
       );
     }
@@ -198,88 +207,93 @@ export class Terms implements Rules {
     );
     if (!peer.isUp || request.bootId !== peer.node.bootId) return;
     // Use the master's list: the peer may learn from this very request that it is a member.
-    const isMember = names(this.#listOf(master), peer.id, diskOf(peer));
-    const isWhole = isMember && peer.node.secondary.length >= node.length;
+    const isMember = isVoter(this.#listOf(master), peer.id, diskOf(peer));
+    const isInSync = isMember && peer.node.secondary.length >= node.length;
     must(
       'handover-to-the-whole',
-      isWhole,
+      isInSync,
       `${machine.id} offers leadership to ${peer.id}, which is not an in-sync member`,
     );
   }
 
-  answerComes(call: Call, request: HeartbeatRequest, answer: Heartbeat): void {
+  beforeResponse(call: Call, request: HeartbeatRequest, response: HeartbeatResponse): void {
     const { peer, master } = call;
-    const { prepare, isCandidate, bootId: asked } = request;
+    const { prepare, isCandidate, bootId: addressedTo } = request;
     const term = this.#termOf(master);
-    const { prepareReply, bootId } = answer;
-    const { disk = null, list } = answer;
-    if (answer.nodeId !== peer.id) return;
-    const ballot = { epoch: answer.epoch, writer: prepareReply?.writer ?? '' };
+    const { prepareReply, bootId } = response;
+    const { disk = null, list } = response;
+    if (response.nodeId !== peer.id) return;
+    const ballot = { epoch: response.epoch, writer: prepareReply?.writer ?? '' };
     const { leadership } = master;
     if (leadership !== null && disk !== null && isSameBallot(ballot, leadership)) {
       const known = term.lists.get(disk);
       const isNewer = !known || (list !== undefined && compareLists(list, known) > 0);
       if (list !== undefined && isNewer) term.lists.set(disk, list);
-      if (prepareReply?.isLogMatched) this.#holds(term, disk, answer.length);
+      if (prepareReply?.isLogMatched) this.#recordAck(term, disk, response.length);
     }
     if (isCandidate) {
-      if (prepare === null && !hasLog(answer)) term.empty.set(peer.id, bootId);
-      if (answer.master !== undefined) this.#world.reached('there-is-a-master');
-      const isMeant = answer.master === undefined && bootId === asked;
+      if (prepare === null && !hasLog(response)) term.empty.set(peer.id, bootId);
+      if (response.master !== undefined) this.#world.reached('there-is-a-master');
+      const isAddressed = response.master === undefined && bootId === addressedTo;
       const isPromise = prepare !== null && prepareReply?.writer === prepare.writer;
-      if (isMeant && isPromise) term.promises.set(peer.id, answer);
+      if (isAddressed && isPromise) term.promises.set(peer.id, response);
     } else if (prepare !== null && compareBallots(ballot, prepare) > 0) return;
-    const known = term.told.get(peer.id);
+    const known = term.peers.get(peer.id);
     const isNew = known?.bootId !== bootId;
     if (isNew && known !== undefined) this.#world.reached('one-member-across-restart');
     // A prepare reply that arrives after the takeover counts like a heartbeat response: it shows no
     // newer ballot.
     const isLate = prepare !== null && master.leadership !== null;
-    const answered = isCandidate && !isLate ? NEVER : call;
-    term.told.set(peer.id, { bootId, disk, answered });
+    const lastConfirmed = isCandidate && !isLate ? NEVER : call;
+    term.peers.set(peer.id, { bootId, disk, lastConfirmed });
   }
 
-  ackComes({ master }: Call, { part }: Frame, { bootId, length }: Ack): void {
+  beforeAck({ master }: Call, { part }: Frame, { bootId, length }: Ack): void {
     const disk = this.#disks.get(bootId);
-    if (disk !== undefined && !part?.hasMore) this.#holds(this.#termOf(master), disk, length);
+    if (disk !== undefined && !part?.hasMore) this.#recordAck(this.#termOf(master), disk, length);
   }
 
-  #holds({ held }: Term, disk: string, length: number): void {
-    held.set(disk, Math.max(held.get(disk) ?? -1, length));
+  #recordAck({ ackedLengths }: Term, disk: string, length: number): void {
+    ackedLengths.set(disk, Math.max(ackedLengths.get(disk) ?? -1, length));
   }
 
   /**
    * A master may serve a read only if a majority of the listed disks responded to requests sent
    * after the read arrived.
    */
-  readConfirmed(machine: Machine, master: Master, asked: number): void {
+  readConfirmed(machine: Machine, master: Master, calls: number): void {
     const list = this.#listOf(master);
-    const since = [...this.#termOf(master).told].filter(([id, { disk, answered }]) => {
-      return answered.number > asked && names(list, id, disk);
+    const since = [...this.#termOf(master).peers].filter(([id, { disk, lastConfirmed }]) => {
+      return lastConfirmed.number > calls && isVoter(list, id, disk);
     });
     const isMajority = 1 + since.length >= majorityOf(list.members.length);
-    const what = `${machine.id} served a read that only ${since.length} other members confirmed`;
-    must('linearizable', isMajority, what);
+    const message = `${machine.id} served a read that only ${since.length} other members confirmed`;
+    must('linearizable', isMajority, message);
   }
 
   /** Records the disk id that the node reports. */
-  requestCame({ node }: Machine, _request: HeartbeatRequest, answer: Heartbeat | Refusal): void {
-    if (!('kind' in answer) && answer.disk !== undefined) this.#disks.set(node.bootId, answer.disk);
+  afterRequest(
+    { node }: Machine,
+    _request: HeartbeatRequest,
+    response: HeartbeatResponse | Rejection,
+  ): void {
+    if (!('kind' in response) && response.disk !== undefined)
+      this.#disks.set(node.bootId, response.disk);
   }
 
   /**
    * Detects a node that accepts a frame from a ballot older than the one it had promised before
    * losing its disk.
    */
-  frameAnswered(machine: Machine, frame: Frame, { kind }: FrameAnswer): void {
+  frameResponded(machine: Machine, frame: Frame, { kind }: FrameResponse): void {
     const promised = this.#forgotten.get(machine);
     if (kind === 'rejected' || promised === undefined) return;
     if (compareBallots(frame, promised) < 0) this.#world.reached('promise-forgotten');
   }
 
   crashed(machine: Machine): void {
-    const { node, memoryOf } = machine;
-    if (memoryOf.get(node.bootId) === machine.memory) return;
+    const { node, generationOf } = machine;
+    if (generationOf.get(node.bootId) === machine.generation) return;
     this.#forgotten.set(machine, machine.ballot);
   }
 
@@ -294,7 +308,7 @@ export class Terms implements Rules {
   tookOver({ node: { log, logId } }: Machine): void {
     if (this.#lengthBefore === log.length) this.#world.reached('masters-write-nothing');
     this.#lengthBefore = log.length;
-    const isShown = log.length <= this.#commitments.lengthOf(logId);
+    const isShown = log.length <= this.#durability.lengthOf(logId);
     if (!isShown && log.epochs.length > 1) this.#world.reached('older-epoch-uncommitted');
   }
 
@@ -316,20 +330,21 @@ export class Terms implements Rules {
       isOwn,
       `${machine.id} took over without rewriting the member list under its ballot`,
     );
-    if (machine.lossesAccepted > 0) return;
+    if (machine.pendingAcceptLoss > 0) return;
     const nodes = list.members.length;
     const promises = [...term.promises.values()];
     const votes = [...term.promises].filter(
-      ([id, one]) => names(list, id, one.disk ?? null) && one.logId === node.logId,
+      ([id, member]) => isVoter(list, id, member.disk ?? null) && member.logId === node.logId,
     );
-    const isNewest = votes.every(([, one]) => {
-      return !hasLog(one) || one.list === undefined || compareLists(one.list, list) <= 0;
+    const isNewest = votes.every(([, member]) => {
+      return !hasLog(member) || member.list === undefined || compareLists(member.list, list) <= 0;
     });
     must('takeover-by-rule', isNewest, `${machine.id} was elected with an outdated member list`);
     const isElected = term.wasComplete && 1 + votes.length >= majorityOf(nodes);
-    const isBirth = promises.length === nodes - 1 && !promises.some(hasLog) && !term.wasComplete;
-    const what = `${machine.id} took over with only ${promises.length} promises and ${votes.length} votes`;
-    must('takeover-by-rule', isElected || isBirth, what);
+    const isBootstrap =
+      promises.length === nodes - 1 && !promises.some(hasLog) && !term.wasComplete;
+    const message = `${machine.id} took over with only ${promises.length} promises and ${votes.length} votes`;
+    must('takeover-by-rule', isElected || isBootstrap, message);
     if (isElected && votes.length < promises.length) this.#world.reached('incomplete-no-vote');
   }
 
@@ -338,18 +353,18 @@ export class Terms implements Rules {
    * timeout.
    */
   ticked(machine: Machine): void {
-    this.look(machine);
+    this.afterEvent(machine);
     const { node, clock } = machine;
     if (node.role !== 'master') return;
     const term = this.#termOf(node.master as Master);
-    const since = clock - TIMES.electionTimeoutMs - LOOK_MS;
+    const since = clock - TIMES.electionTimeoutMs - CHECK_SLACK_MS;
     const { members } = this.#listOf(node.master as Master);
     const mustHave = majorityOf(members.length) - 1;
-    const told = members.flatMap(({ id }) => term.told.get(id) ?? []);
+    const peers = members.flatMap(({ id }) => term.peers.get(id) ?? []);
     // Members that lost their disks count too: while they catch up, no other master could be
     // elected.
-    const heard = told.filter(({ answered }) => answered.at >= since);
-    const hasMajority = heard.length >= mustHave || term.tookOverAt >= since;
+    const recent = peers.filter(({ lastConfirmed }) => lastConfirmed.at >= since);
+    const hasMajority = recent.length >= mustHave || term.tookOverAt >= since;
     must(
       'steps-down',
       hasMajority,

@@ -45,7 +45,7 @@ const NO_FAULTS = {
 export type Rate = keyof typeof NO_FAULTS;
 
 /** No faults except those that the test injects itself. */
-export const FAIR_WEATHER = {
+export const FAULT_FREE = {
   ...NO_FAULTS,
   /** The number of read replicas that join the cluster. */
   readers: 0,
@@ -62,7 +62,7 @@ export const FAIR_WEATHER = {
   isReckless: false,
 };
 
-export interface Weather extends Readonly<typeof FAIR_WEATHER> {
+export interface FaultProfile extends Readonly<typeof FAULT_FREE> {
   /** The initial cluster size, including the master. */
   readonly nodes: number;
   /** `none`: logs are in memory. `always`: on a synced disk. `never`: on a disk without syncs. */
@@ -70,7 +70,7 @@ export interface Weather extends Readonly<typeof FAIR_WEATHER> {
 }
 
 /** No faults except scenarios, so that each scenario runs to its end undisturbed. */
-export const PARTS_ALONE: Partial<Weather> = { ...FAIR_WEATHER, scenarioRate: 0.05 };
+export const SCENARIOS_ONLY: Partial<FaultProfile> = { ...FAULT_FREE, scenarioRate: 0.05 };
 
 /** Zero in half of the simulations, and otherwise uniform up to `max`. */
 export function upTo(max: number, random: () => number): number {
@@ -81,9 +81,9 @@ export function upTo(max: number, random: () => number): number {
  * Generates the part of the profile that both kinds of cluster share. `random` returns numbers in
  * [0, 1).
  */
-export function drawWeather(random: () => number): typeof FAIR_WEATHER {
+export function generateProfile(random: () => number): typeof FAULT_FREE {
   return {
-    ...FAIR_WEATHER,
+    ...FAULT_FREE,
     latencyMs: 1 + random() * (random() < 0.4 ? 200 : 20),
     fsyncMs: random() < 0.7 ? random() * 10 : random() * 200,
     lossRate: upTo(0.2, random),

@@ -8,16 +8,16 @@ import type { NodeEffects } from '../../src/lib/core/node-ports.ts';
 import type {
   Ack,
   Frame,
-  Heartbeat,
   HeartbeatRequest,
+  HeartbeatResponse,
   OutgoingFrame,
 } from '../../src/lib/core/protocol.ts';
 import type { LogEvent } from '../../src/lib/core/refusal.ts';
 import { WINDOW_FRAMES_MAX } from '../../src/lib/core/replication/outgoing-stream.ts';
-import type { FrameAnswer } from '../../src/lib/core/secondary.ts';
+import type { FrameResponse } from '../../src/lib/core/secondary.ts';
 import { TIMES } from './config.ts';
 import { NO_NAME, REFUSED } from './failures.ts';
-import { exportLog, sent } from './frames.ts';
+import { exportLog, roundTrip } from './frames.ts';
 import { must } from './invariant-ids.ts';
 import type { Call } from './judge.ts';
 import type { Machine } from './machine.ts';
@@ -35,18 +35,18 @@ interface Link {
   /** Whether the stream silently drops everything, without either end noticing. */
   isHung: boolean;
   /** The arrival time of the last message in each direction; later messages never overtake it. */
-  thereAt: number;
+  forwardAt: number;
   backAt: number;
   /** The number of unacknowledged frames. */
-  unanswered: number;
+  inFlight: number;
 }
 
 /** The problems that a secondary reports with a 5xx status. */
 const SERVER_ERRORS = new Set(['injected-fault', 'disk-full', 'overloaded']);
 
-type Outcome = Heartbeat | { readonly reason: string; readonly isDown: boolean };
+type Outcome = HeartbeatResponse | { readonly reason: string; readonly isDown: boolean };
 
-export class Wires implements NodeEffects {
+export class Network implements NodeEffects {
   readonly #world: World;
   readonly #machine: Machine;
   readonly #links = new Map<number, Link>();
@@ -65,7 +65,7 @@ export class Wires implements NodeEffects {
   /** The machine at this peer index of the master. */
   #peerAt(index: number): Machine {
     const id = this.#master.addressOf(index)?.id;
-    return this.#world.machines.find((one) => one.id === id) as Machine;
+    return this.#world.machines.find((machine) => machine.id === id) as Machine;
   }
 
   /** Calls `run` after `delayMs`, unless this incarnation has ended by then. */
@@ -80,17 +80,17 @@ export class Wires implements NodeEffects {
   #call(index: number): Call {
     const [world, machine, master] = [this.#world, this.#machine, this.#master];
     world.calls += 1;
-    const runs = world.judge.masters.runsOf(master, index);
+    const incarnations = world.checker.masters.incarnationsOf(master, index);
     const peer = this.#peerAt(index);
-    return { machine, peer, index, master, number: world.calls, at: machine.clock, runs };
+    return { machine, peer, index, master, number: world.calls, at: machine.clock, incarnations };
   }
 
   // --- streams -----------------------------------------------------------------------------------
 
   openStream(index: number, stream: number): void {
     const world = this.#world;
-    const to = world.at(this.#machine, this.#peerAt(index));
-    const finds = world.finds(this.#machine, to);
+    const to = world.route(this.#machine, this.#peerAt(index));
+    const resolves = world.resolves(this.#machine, to);
     const link: Link = {
       index,
       to,
@@ -99,23 +99,23 @@ export class Wires implements NodeEffects {
       incarnation: to.incarnation,
       isBroken: false,
       isAborted: false,
-      isHung: !finds || world.isGray(this.#machine, to),
-      thereAt: 0,
+      isHung: !resolves || world.isGray(this.#machine, to),
+      forwardAt: 0,
       backAt: 0,
-      unanswered: 0,
+      inFlight: 0,
     };
     this.#links.set(index, link);
-    if (!finds) this.#fail(link, NO_NAME.reason);
+    if (!resolves) this.#fail(link, NO_NAME.reason);
     else if (!to.isUp && world.passes(this.#machine, to)) this.#fail(link, 'refused');
   }
 
   sendFrame(index: number, outgoing: OutgoingFrame): void {
     const world = this.#world;
     const link = this.#links.get(index) as Link;
-    const frame = sent(outgoing);
+    const frame = roundTrip(outgoing);
     const call = this.#call(index);
-    link.unanswered += 1;
-    const isWithin = link.unanswered <= WINDOW_FRAMES_MAX;
+    link.inFlight += 1;
+    const isWithin = link.inFlight <= WINDOW_FRAMES_MAX;
     must('bounded', isWithin, `${this.#machine.id}: the frames in flight exceed the window`);
     if (world.chance('breakRate')) this.#reset(link);
     if (link.isBroken || link.isHung) return;
@@ -124,18 +124,18 @@ export class Wires implements NodeEffects {
       link.isHung = true;
       return;
     }
-    link.thereAt = Math.max(at, link.thereAt);
-    world.clock.runAt(link.thereAt, () => {
+    link.forwardAt = Math.max(at, link.forwardAt);
+    world.clock.runAt(link.forwardAt, () => {
       if (!link.to.isUp || link.to.incarnation !== link.incarnation) return;
       link.to.now(() => {
-        link.to.receive(frame, (answer) => this.#answered(link, frame, call, answer));
+        link.to.receive(frame, (response) => this.#onFrameResponse(link, frame, call, response));
       });
     });
     if (world.chance('duplicateRate'))
       world.deliverLate(link.to, () => link.to.receive(frame, noop));
   }
 
-  #answered(link: Link, frame: Frame, call: Call, answer: FrameAnswer): void {
+  #onFrameResponse(link: Link, frame: Frame, call: Call, response: FrameResponse): void {
     const world = this.#world;
     if (link.isBroken || link.isHung) return;
     const at = world.arrival(link.to, this.#machine);
@@ -146,34 +146,34 @@ export class Wires implements NodeEffects {
     link.backAt = Math.max(at, link.backAt);
     this.#runAt(link.backAt, () => {
       if (link.isBroken && !link.isAborted) return;
-      if (answer.kind === 'rejected') {
-        const staleBy = answer.problem === 'stale-epoch' ? answer.epoch : null;
-        this.#end(link, answer.problem, staleBy, answer.problem === 'boot-mismatch');
+      if (response.kind === 'rejected') {
+        const staleBy = response.problem === 'stale-epoch' ? response.epoch : null;
+        this.#end(link, response.problem, staleBy, response.problem === 'boot-mismatch');
         return;
       }
-      if (world.chance('falseAckRate')) this.#lie(link, answer.ack);
-      link.unanswered -= 1;
+      if (world.chance('falseAckRate')) this.#sendFalseAck(link, response.ack);
+      link.inFlight -= 1;
       const { clock } = this.#machine;
-      world.judge.tell('beforeAck', call, frame, answer.ack, !link.isAborted);
-      link.master.acked(link.index, link.stream, answer.ack, clock, world.random());
+      world.checker.emit('beforeAck', call, frame, response.ack, !link.isAborted);
+      link.master.acked(link.index, link.stream, response.ack, clock, world.random());
       const isOpen = this.#links.get(link.index) === link && !link.isBroken;
-      world.judge.tell('afterAck', call, frame, answer.ack, isOpen);
+      world.checker.emit('afterAck', call, frame, response.ack, isOpen);
       this.#later(0, () => link.master.flush(this.#machine.clock));
     });
   }
 
   /** Delivers a false ack: for a different log or epoch, or with too large a length. */
-  #lie({ index, stream, master }: Link, ack: Ack): void {
+  #sendFalseAck({ index, stream, master }: Link, ack: Ack): void {
     const { length } = master;
-    const lies = [
+    const falseAcks = [
       { ...ack, logId: 'another-log', length },
       { ...ack, epoch: ack.epoch - 1, length },
       { ...ack, length: length + 1 },
     ];
-    const lie = this.#world.pick(lies);
-    this.#world.say(`${this.#machine.id}: false ack ${JSON.stringify(lie)}`);
+    const falseAck = this.#world.pick(falseAcks);
+    this.#world.log(`${this.#machine.id}: false ack ${JSON.stringify(falseAck)}`);
     this.#world.reached('told-otherwise');
-    master.acked(index, stream, lie, this.#machine.clock, 0.5);
+    master.acked(index, stream, falseAck, this.#machine.clock, 0.5);
   }
 
   closeStream(index: number): void {
@@ -186,11 +186,11 @@ export class Wires implements NodeEffects {
     if (link === undefined) return;
     link.isBroken = true;
     link.isAborted = true;
-    this.#tellEnd(link);
+    this.#notifyEnd(link);
   }
 
   /** Notifies the receiver that the stream has ended, unless the link is blocked. */
-  #tellEnd({ to, incarnation }: Link): void {
+  #notifyEnd({ to, incarnation }: Link): void {
     const world = this.#world;
     if (!world.passes(this.#machine, to)) return;
     world.clock.after(world.latency(), () => {
@@ -201,7 +201,7 @@ export class Wires implements NodeEffects {
   /** Resets the connection. Messages in flight may still arrive before the two ends notice. */
   #reset(link: Link): void {
     this.#fail(link, 'reset');
-    this.#tellEnd(link);
+    this.#notifyEnd(link);
   }
 
   #fail(link: Link, reason: string): void {
@@ -212,7 +212,7 @@ export class Wires implements NodeEffects {
     if (link.isBroken) return;
     link.isBroken = true;
     if (this.#links.get(link.index) === link) this.#links.delete(link.index);
-    if (staleBy !== null) this.#world.judge.masters.meetsNewer(link.master);
+    if (staleBy !== null) this.#world.checker.masters.sawNewerBallot(link.master);
     const failure = { reason, staleBy, isRestarted, isServerError: SERVER_ERRORS.has(reason) };
     const { clock } = this.#machine;
     link.master.streamFailed(link.index, link.stream, failure, clock, this.#world.random());
@@ -224,7 +224,7 @@ export class Wires implements NodeEffects {
    */
   crashed(machine: Machine): void {
     for (const link of this.#links.values()) {
-      if (machine === this.#machine) this.#tellEnd(link);
+      if (machine === this.#machine) this.#notifyEnd(link);
       else if (machine === link.to && this.#world.passes(machine, this.#machine)) {
         this.#fail(link, 'reset');
       }
@@ -233,24 +233,24 @@ export class Wires implements NodeEffects {
 
   // --- requests ----------------------------------------------------------------------------------
 
-  askHeartbeat(index: number, request: HeartbeatRequest, timeoutMs: number): void {
+  sendHeartbeat(index: number, request: HeartbeatRequest, timeoutMs: number): void {
     const machine = this.#machine;
-    const { judge } = this.#world;
+    const { checker } = this.#world;
     const call = this.#call(index);
     const { master } = call;
     // Requests during recovery are never misrouted, because recovery counts each node once by its
     // name.
-    const to = master.leadership === null ? call.peer : this.#world.at(machine, call.peer);
-    judge.tell('heartbeatSent', call, request);
-    this.#ask(to, request, timeoutMs, (outcome) => {
+    const to = master.leadership === null ? call.peer : this.#world.route(machine, call.peer);
+    checker.emit('heartbeatSent', call, request);
+    this.#request(to, request, timeoutMs, (outcome) => {
       if ('reason' in outcome) {
-        judge.tell('missed', call, outcome.reason);
+        checker.emit('missed', call, outcome.reason);
         master.heartbeatMissed(index, outcome.reason, outcome.isDown, machine.clock);
         return;
       }
-      judge.tell('beforeResponse', call, request, outcome);
-      master.heartbeatAnswered(index, outcome, machine.clock);
-      judge.tell('afterResponse', call, request, outcome);
+      checker.emit('beforeResponse', call, request, outcome);
+      master.heartbeatReceived(index, outcome, machine.clock);
+      checker.emit('afterResponse', call, request, outcome);
     });
   }
 
@@ -258,13 +258,13 @@ export class Wires implements NodeEffects {
     const machine = this.#machine;
     const to = this.#world.machines.find(({ id }) => id === member) as Machine;
     const poll = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
-    this.#ask(to, poll, TIMES.heartbeatTimeoutMs, (outcome) => {
-      this.#world.judge.tell('probed', machine, to, outcome);
+    this.#request(to, poll, TIMES.heartbeatTimeoutMs, (outcome) => {
+      this.#world.checker.emit('probed', machine, to, outcome);
       machine.node.probed(member, outcome, machine.clock, this.#world.random());
     });
   }
 
-  #ask(
+  #request(
     to: Machine,
     request: HeartbeatRequest,
     timeoutMs: number,
@@ -283,21 +283,21 @@ export class Wires implements NodeEffects {
       const at = world.arrival(to, machine);
       if (at !== null) this.#runAt(at, () => end(outcome));
     };
-    if (!world.finds(machine, to)) {
+    if (!world.resolves(machine, to)) {
       this.#later(world.latency(), () => end(NO_NAME));
       return;
     }
     const at = world.arrival(machine, to);
     if (at === null) return;
-    const answerOf = (): Outcome => {
-      const answer = to.heartbeat(request);
-      return 'kind' in answer ? { reason: answer.problem, isDown: false } : answer;
+    const respond = (): Outcome => {
+      const response = to.heartbeat(request);
+      return 'kind' in response ? { reason: response.problem, isDown: false } : response;
     };
     world.clock.runAt(at, () => {
       if (!to.isUp) back(REFUSED);
-      else to.now(() => back(answerOf()));
+      else to.now(() => back(respond()));
     });
-    if (world.chance('duplicateRate')) world.deliverLate(to, answerOf);
+    if (world.chance('duplicateRate')) world.deliverLate(to, respond);
   }
 
   fetchLog(index: number, fetch: number, from: number): void {
@@ -309,9 +309,9 @@ export class Wires implements NodeEffects {
     const end = (reason: string | null) => {
       if (isOver) return;
       isOver = true;
-      master.fetchOver(fetch, reason, machine.clock);
+      master.fetchEnded(fetch, reason, machine.clock);
     };
-    const part = (frames: readonly Frame[]) => {
+    const sendNext = (frames: readonly Frame[]) => {
       if (world.chance('breakRate')) this.#later(world.latency(), () => end('reset'));
       this.#later(machine.spanMs(TIMES.recoveryTimeoutMs), () => end('the fetch timed out'));
       const at = world.arrival(to, machine);
@@ -321,28 +321,28 @@ export class Wires implements NodeEffects {
         const [frame, ...rest] = frames;
         if (frame === undefined) end(null);
         else if (master.fetched(fetch, frame)) {
-          world.judge.tell('fetched', machine, master, frame);
-          part(rest);
+          world.checker.emit('fetched', machine, master, frame);
+          sendNext(rest);
         } else isOver = true;
       });
     };
     this.#later(machine.spanMs(TIMES.recoveryTimeoutMs), () => end('the fetch timed out'));
-    const at = world.finds(machine, to) ? world.arrival(machine, to) : null;
+    const at = world.resolves(machine, to) ? world.arrival(machine, to) : null;
     if (at === null) return;
     world.clock.runAt(at, () => {
-      if (to.isUp) to.now(() => part(exportLog(to.node.secondary, from).map(sent)));
+      if (to.isUp) to.now(() => sendNext(exportLog(to.node.secondary, from).map(roundTrip)));
     });
   }
 
   logEvent({ event, fields }: LogEvent): void {
-    this.#world.say(`${this.#machine.id}: ${event} ${JSON.stringify(fields)}`);
+    this.#world.log(`${this.#machine.id}: ${event} ${JSON.stringify(fields)}`);
     this.#world.reached(event);
     if (event === 'frame-refused') this.#world.reached(String(fields.problem));
-    const { judge } = this.#world;
-    judge.tell('logged', this.#machine, event, fields);
+    const { checker } = this.#world;
+    checker.emit('logged', this.#machine, event, fields);
     if (event !== 'recovered') return;
     const { answered, adoptedFrom } = fields;
-    judge.tell('tookOver', this.#machine, this.#master, answered as string[], adoptedFrom);
+    checker.emit('tookOver', this.#machine, this.#master, answered as string[], adoptedFrom);
   }
 }
 

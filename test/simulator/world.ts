@@ -7,36 +7,36 @@ import type { Faults } from '../../src/lib/core/faults.ts';
 import type { RetentionLimits } from '../../src/lib/core/retention.ts';
 import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { Clock } from './clock.ts';
-import type { Cluster, Kind } from './cluster.ts';
-import { Judge } from './judge.ts';
+import type { Cluster, ClusterKind } from './cluster.ts';
+import { Checker } from './judge.ts';
 import { Linearizer } from './linearizer.ts';
 import { Machine } from './machine.ts';
-import { drawRetention } from './retention.ts';
+import { generateRetention } from './retention.ts';
 import { Tail } from './tail.ts';
-import { FAIR_WEATHER, PARTS_ALONE, type Rate, type Weather } from './weather.ts';
-import { Writer } from './writer.ts';
+import { FAULT_FREE, type FaultProfile, type Rate, SCENARIOS_ONLY } from './weather.ts';
+import { AppendClient } from './writer.ts';
 
 const LATE_MS = 8000;
 
 export class World {
   readonly random: () => number;
-  readonly weather: Weather;
+  readonly profile: FaultProfile;
   readonly clock = new Clock();
   readonly trace: string[] = [];
   readonly states = new Set<string>();
   readonly cluster: Cluster;
   readonly machines: readonly Machine[];
-  readonly writers: Writer[] = [];
+  readonly clients: AppendClient[] = [];
   readonly tails: readonly Tail[];
-  readonly judge: Judge;
+  readonly checker: Checker;
   readonly linearizer = new Linearizer();
   /** Whether masters linger to coalesce appends, as they do in production. */
   readonly lingers: boolean;
   readonly retention: RetentionLimits;
   /** Whether clients send bulk appends. */
-  readonly hasGroups: boolean;
+  readonly hasBulkAppends: boolean;
   /** Whether all faults have ended. */
-  isCalm = false;
+  isHealed = false;
   /** The number of requests and frames that masters have sent. */
   calls = 0;
   /** By link: until when it is blocked. */
@@ -44,21 +44,21 @@ export class World {
   /** By link: until when it passes heartbeats but no streams. */
   readonly #gray = new Map<string, number>();
   /** By link: the machine that it is misrouted to, and until when. */
-  readonly #astray = new Map<string, { readonly to: Machine; readonly until: number }>();
+  readonly #misrouted = new Map<string, { readonly to: Machine; readonly until: number }>();
 
-  constructor(kind: Kind, seed: number, weather?: Partial<Weather>) {
+  constructor(kind: ClusterKind, seed: number, profile?: Partial<FaultProfile>) {
     this.lingers = seed % 2 === 0;
-    this.retention = drawRetention(seed);
-    this.hasGroups = seed % 5 === 2 || seed % 5 === 3;
+    this.retention = generateRetention(seed);
+    this.hasBulkAppends = seed % 5 === 2 || seed % 5 === 3;
     this.random = seededRandom(seed);
-    const drawn = kind.drawWeather(this.random);
-    this.weather = { ...drawn, ...(this.happens(0.2) ? PARTS_ALONE : {}), ...weather };
-    this.cluster = kind.clusterIn(this);
+    const generated = kind.generateProfile(this.random);
+    this.profile = { ...generated, ...(this.happens(0.2) ? SCENARIOS_ONLY : {}), ...profile };
+    this.cluster = kind.createCluster(this);
     this.machines = this.cluster.names.map((id) => new Machine(this, id));
     this.tails = (['local', 'local', 'majority', 'majority'] as const).map(
       (concern, index) => new Tail(this, seed + (1 + index) * 1_000_003, concern),
     );
-    this.judge = new Judge(this);
+    this.checker = new Checker(this);
     this.cluster.begin(seed);
   }
 
@@ -68,8 +68,8 @@ export class World {
 
   /** The settings of the secondaries' built-in fault injection. */
   get faults(): Faults {
-    const weather = this.isCalm ? FAIR_WEATHER : this.weather;
-    const { delayMs, errorRate, errorAfterApplyRate, reorder } = weather;
+    const profile = this.isHealed ? FAULT_FREE : this.profile;
+    const { delayMs, errorRate, errorAfterApplyRate, reorder } = profile;
     return { delayMs, errorRate, errorAfterApplyRate, reorder };
   }
 
@@ -86,18 +86,18 @@ export class World {
   }
 
   chance(rate: Rate): boolean {
-    return !this.isCalm && this.happens(this.weather[rate]);
+    return !this.isHealed && this.happens(this.profile[rate]);
   }
 
   latency(): number {
-    return this.isCalm ? 1 : this.random() * this.weather.latencyMs;
+    return this.isHealed ? 1 : this.random() * this.profile.latencyMs;
   }
 
   fsyncMs(): number {
-    return this.isCalm ? 1 : this.random() * this.weather.fsyncMs;
+    return this.isHealed ? 1 : this.random() * this.profile.fsyncMs;
   }
 
-  say(text: string): void {
+  log(text: string): void {
     this.trace.push(`${this.now.toFixed(1)} ${text}`);
   }
 
@@ -124,8 +124,8 @@ export class World {
   }
 
   /** Whether `from` can resolve the name of `to`. */
-  finds(from: Machine, to: Machine): boolean {
-    return (from.nameless.get(to.id) ?? 0) <= this.now;
+  resolves(from: Machine, to: Machine): boolean {
+    return (from.unresolvable.get(to.id) ?? 0) <= this.now;
   }
 
   isGray(from: Machine, to: Machine): boolean {
@@ -133,11 +133,11 @@ export class World {
   }
 
   /** The machine that requests from `from` to `named` actually reach. */
-  at(from: Machine, named: Machine): Machine {
-    const astray = this.#astray.get(`${from.id}>${named.id}`);
-    if (astray === undefined || astray.until <= this.now) return named;
-    this.judge.masters.goesAstray(from);
-    return astray.to;
+  route(from: Machine, named: Machine): Machine {
+    const misrouted = this.#misrouted.get(`${from.id}>${named.id}`);
+    if (misrouted === undefined || misrouted.until <= this.now) return named;
+    this.checker.masters.misrouted(from);
+    return misrouted.to;
   }
 
   /** The arrival time of a message sent now; null if it is lost. */
@@ -162,65 +162,65 @@ export class World {
 
   block(from: Machine, to: Machine, forMs: number): void {
     this.#blocked.set(`${from.id}>${to.id}`, this.now + forMs);
-    this.say(`the link from ${from.id} to ${to.id} is blocked for ${forMs.toFixed(0)} ms`);
+    this.log(`the link from ${from.id} to ${to.id} is blocked for ${forMs.toFixed(0)} ms`);
   }
 
-  cut(a: Machine, b: Machine, forMs: number): void {
+  partition(a: Machine, b: Machine, forMs: number): void {
     this.block(a, b, forMs);
     this.block(b, a, forMs);
   }
 
   isolate(machine: Machine, forMs: number): void {
-    for (const other of this.machines) if (other !== machine) this.cut(machine, other, forMs);
+    for (const other of this.machines) if (other !== machine) this.partition(machine, other, forMs);
   }
 
   /** A gray failure: only heartbeats pass for a while. */
   gray(from: Machine, to: Machine, forMs: number): void {
     this.#gray.set(`${from.id}>${to.id}`, this.now + forMs);
-    this.say(`only heartbeats pass from ${from.id} to ${to.id} for ${forMs.toFixed(0)} ms`);
+    this.log(`only heartbeats pass from ${from.id} to ${to.id} for ${forMs.toFixed(0)} ms`);
   }
 
   /** Routes requests from `from` for `named` to `to` for a while. */
-  lead(from: Machine, named: Machine, to: Machine, forMs: number): void {
-    this.#astray.set(`${from.id}>${named.id}`, { to, until: this.now + forMs });
+  misroute(from: Machine, named: Machine, to: Machine, forMs: number): void {
+    this.#misrouted.set(`${from.id}>${named.id}`, { to, until: this.now + forMs });
     this.reached('two-names');
-    this.say(`requests from ${from.id} for ${named.id} go to ${to.id} for ${forMs.toFixed(0)} ms`);
+    this.log(`requests from ${from.id} for ${named.id} go to ${to.id} for ${forMs.toFixed(0)} ms`);
   }
 
   crashed(machine: Machine): void {
-    for (const [path, { to }] of this.#astray) if (to === machine) this.#astray.delete(path);
-    this.judge.tell('crashed', machine);
-    for (const other of this.machines) other.wires?.crashed(machine);
-    for (const writer of this.writers) writer.crashed(machine);
+    for (const [path, { to }] of this.#misrouted) if (to === machine) this.#misrouted.delete(path);
+    this.checker.emit('crashed', machine);
+    for (const other of this.machines) other.network?.crashed(machine);
+    for (const client of this.clients) client.crashed(machine);
   }
 
   // --- clients and healing -----------------------------------------------------------------------
 
-  addWriter(w?: Writer['w']): Writer {
-    const number = this.writers.length + 1;
+  addClient(w?: AppendClient['w']): AppendClient {
+    const number = this.clients.length + 1;
     const count =
-      this.random() < (this.hasGroups ? 0.4 : 0.15) ? 2 + Math.floor(this.random() * 4) : 1;
+      this.random() < (this.hasBulkAppends ? 0.4 : 0.15) ? 2 + Math.floor(this.random() * 4) : 1;
     const texts = Array.from({ length: count }, (_, i) => `m${number}${i === 0 ? '' : `.${i}`}`);
     const hasKey = w !== undefined || this.random() < 0.9;
-    const isGroup = this.hasGroups && w === undefined && count > 1 && hasKey && number % 3 > 0;
-    const keys = isGroup ? texts.map((text) => `key-${text}`) : hasKey ? [`key-${number}`] : [];
-    const writer = new Writer(this, texts, keys, w);
-    this.writers.push(writer);
-    return writer;
+    const isBulk = this.hasBulkAppends && w === undefined && count > 1 && hasKey && number % 3 > 0;
+    const keys = isBulk ? texts.map((text) => `key-${text}`) : hasKey ? [`key-${number}`] : [];
+    const client = new AppendClient(this, texts, keys, w);
+    this.clients.push(client);
+    return client;
   }
 
   /**
    * Ends all faults: opens all links, resets clock rates, and starts the machines that must run.
    */
   heal(): void {
-    this.say('--- all faults end ---');
-    this.isCalm = true;
-    for (const paths of [this.#blocked, this.#gray, this.#astray]) paths.clear();
+    this.log('--- all faults end ---');
+    this.isHealed = true;
+    for (const paths of [this.#blocked, this.#gray, this.#misrouted]) paths.clear();
     for (const machine of this.machines) {
       machine.disk.isFull = false;
       machine.disk.isFullOfEntries = false;
       machine.hungUntil = 0;
-      machine.nameless.clear();
+      machine.unresolvable.clear();
       machine.setClock(0, 1);
       machine.correctList();
     }

@@ -7,15 +7,15 @@ import type { Accepted } from '../../src/lib/core/appends.ts';
 import type { WaitEnd, Waiter, WriteConcern } from '../../src/lib/core/concerns/write-concern.ts';
 import { packMessages } from '../../src/lib/core/log/messages.ts';
 import type { Master } from '../../src/lib/core/master.ts';
-import type { Refusal } from '../../src/lib/core/refusal.ts';
+import type { Rejection } from '../../src/lib/core/refusal.ts';
 import { must, mustEqual } from './invariant-ids.ts';
 import type { Operation } from './linearizer.ts';
 import { textAt } from './logs.ts';
 import type { Machine } from './machine.ts';
-import { nodesAskedFor } from './oracle.ts';
+import { nodesRequiredBy } from './oracle.ts';
 import type { World } from './world.ts';
 
-export class Writer {
+export class AppendClient {
   readonly texts: readonly string[];
   /** No key, one key for the whole batch, or one key per message of a bulk append. */
   readonly keys: readonly string[];
@@ -27,10 +27,10 @@ export class Writer {
   /** Whether it has stopped sending. */
   isOver = false;
   readonly #world: World;
-  readonly #patienceMs: number;
-  #at: Machine | null = null;
+  readonly #timeoutMs: number;
+  #target: Machine | null = null;
   /** The master named by the last response. */
-  #named: string | null = null;
+  #masterHint: string | null = null;
   /** The epoch in which an earlier attempt was stored. */
   #storedUnder: number | null = null;
   #attempt = 0;
@@ -49,18 +49,18 @@ export class Writer {
     this.#world = world;
     this.texts = texts;
     this.keys = keys;
-    const { nodes } = world.weather;
+    const { nodes } = world.profile;
     const some = 1 + Math.floor(world.random() * nodes);
     const choices: WriteConcern[] = ['majority', 'majority', 'all', 1, 1, some];
     this.w = w ?? world.pick(choices);
-    const isImpatient = w === undefined && world.happens(0.2);
-    this.#patienceMs = isImpatient ? world.random() * 3000 : Number.POSITIVE_INFINITY;
+    const hasTimeout = w === undefined && world.happens(0.2);
+    this.#timeoutMs = hasTimeout ? world.random() * 3000 : Number.POSITIVE_INFINITY;
     this.operation = operation;
     this.#try();
   }
 
   /** Whether each text is a separate append. */
-  get isGroup(): boolean {
+  get isBulk(): boolean {
     return this.keys.length > 1;
   }
 
@@ -70,18 +70,19 @@ export class Writer {
 
   #try(): void {
     const { cluster, clock } = this.#world;
-    const { doors } = cluster;
-    const machine = doors.find(({ id }) => id === this.#named) ?? this.#world.pick(doors);
-    this.#named = null;
-    this.#at = machine ?? null;
+    const { appendTargets } = cluster;
+    const machine =
+      appendTargets.find(({ id }) => id === this.#masterHint) ?? this.#world.pick(appendTargets);
+    this.#masterHint = null;
+    this.#target = machine ?? null;
     this.#attempt += 1;
     const attempt = this.#attempt;
     if (machine === undefined) {
-      this.#again();
+      this.#retry();
       return;
     }
     clock.after(this.#world.latency(), () => {
-      if (!machine.isUp && this.#attempt === attempt) this.#again();
+      if (!machine.isUp && this.#attempt === attempt) this.#retry();
       else machine.now(() => this.#arrived(machine, attempt));
     });
     // A hung connection gives no error, so the client times out and tries another machine.
@@ -89,12 +90,12 @@ export class Writer {
   }
 
   #giveUpOn(attempt: number): void {
-    if (this.#attempt === attempt && !this.isOver && !this.#world.isCalm) this.#again();
+    if (this.#attempt === attempt && !this.isOver && !this.#world.isHealed) this.#retry();
   }
 
   /** Retries after a missing response or a retryable error. That is safe only with a key. */
-  #again(): void {
-    this.#at = null;
+  #retry(): void {
+    this.#target = null;
     this.#attempt += 1;
     if (this.keys.length === 0) {
       this.isOver = true;
@@ -103,7 +104,7 @@ export class Writer {
     const attempt = this.#attempt;
     this.#world.clock.after(50 + this.#world.random() * 500, () => {
       if (this.#attempt !== attempt || this.isOver) return;
-      if (this.isGroup && this.#world.happens(0.5)) this.#regroup();
+      if (this.isBulk && this.#world.happens(0.5)) this.#regroup();
       else this.#try();
     });
   }
@@ -116,7 +117,7 @@ export class Writer {
     for (let from = 0; from < texts.length; ) {
       const to = from + 1 + Math.floor(world.random() * (texts.length - 1));
       const part = [texts.slice(from, to), keys.slice(from, to)] as const;
-      world.writers.push(new Writer(world, ...part, w, operation));
+      world.clients.push(new AppendClient(world, ...part, w, operation));
       from = to;
     }
   }
@@ -130,34 +131,34 @@ export class Writer {
     }
     const { activeMaster: master } = node;
     if (master === null) {
-      this.#refused(node.notMaster(clock), attempt);
+      this.#rejected(node.notMasterRejection(clock), attempt);
       return;
     }
-    if (this.isGroup && this.keys.some((key) => master.keys.find(key) !== undefined)) {
+    if (this.isBulk && this.keys.some((key) => master.keys.find(key) !== undefined)) {
       // Only new appends can be applied as one bulk append.
       this.#world.reached('group-repeated');
-      if (attempt === this.#attempt) this.#again();
+      if (attempt === this.#attempt) this.#retry();
       return;
     }
     const { length, epoch } = node;
     const status = master.status();
-    const deadline = clock + this.#patienceMs;
+    const deadline = clock + this.#timeoutMs;
     const messages = packMessages(this.texts);
     // The wall clocks of the machines differ by seconds.
     const time = Math.ceil(clock) + 1000 * machine.id.charCodeAt(machine.id.length - 1);
-    const own = this.isGroup ? { key: null, keys: this.keys } : { key: this.keyAt(0) };
-    const request = { messages, ...own, w: this.w, deadline };
+    const keyFields = this.isBulk ? { key: null, keys: this.keys } : { key: this.keyAt(0) };
+    const request = { messages, ...keyFields, w: this.w, deadline };
     let accepted: Accepted | null = null;
     const onEnd = (end: WaitEnd) => {
       if (accepted === null) return;
-      this.#world.judge.masters.ended(master, accepted.wait as Waiter);
+      this.#world.checker.masters.ended(master, accepted.wait as Waiter);
       this.#ended(machine, accepted, end, attempt);
     };
     const outcome = master.append(request, clock, onEnd, time);
     if (outcome.kind === 'rejected') {
-      const what = `${machine.id}: ${outcome.problem}`;
-      must('refused-is-not-appended', node.log.length === length, what);
-      this.#refused(outcome, attempt);
+      const message = `${machine.id}: ${outcome.problem}`;
+      must('refused-is-not-appended', node.log.length === length, message);
+      this.#rejected(outcome, attempt);
       return;
     }
     accepted = outcome;
@@ -173,22 +174,22 @@ export class Writer {
   #stored(machine: Machine, accepted: Accepted, epoch: number): void {
     const { id, node } = machine;
     const { seq, count, w, isDuplicate } = accepted;
-    this.#world.judge.tell('appended', machine, this, accepted);
+    this.#world.checker.emit('appended', machine, this, accepted);
     const nodes = node.master?.nodes ?? 1;
     // An elected master acknowledges a duplicate only once a majority has the entry.
-    const least = isDuplicate && node.members !== null ? nodesAskedFor('majority', nodes) : 1;
-    const asked = [this.texts.length, Math.max(least, nodesAskedFor(this.w, nodes))];
-    const what = `${id}: the receipt has the wrong message count, or the wrong node count for w=${this.w}`;
-    mustEqual('receipt-is-exact', [count, w], asked, what);
-    this.#world.say(`${id}: append ${this.texts[0]} w=${this.w} -> ${seq}`);
+    const least = isDuplicate && node.members !== null ? nodesRequiredBy('majority', nodes) : 1;
+    const expected = [this.texts.length, Math.max(least, nodesRequiredBy(this.w, nodes))];
+    const message = `${id}: the receipt has the wrong message count, or the wrong node count for w=${this.w}`;
+    mustEqual('receipt-is-exact', [count, w], expected, message);
+    this.#world.log(`${id}: append ${this.texts[0]} w=${this.w} -> ${seq}`);
     const { log } = node;
     // The first entries of a retried append may have been trimmed.
-    const isThere = this.texts.every(
+    const isPresent = this.texts.every(
       (text, i) => seq + i < log.start || textAt(log, seq + i) === text,
     );
     must(
       'receipt-is-exact',
-      isThere,
+      isPresent,
       `${id}: ${this.texts} is not at seq ${seq}, as the receipt claims`,
     );
     const before = this.#storedUnder;
@@ -206,56 +207,56 @@ export class Writer {
     const key = this.keyAt(texts.length - 1);
     if (key === null) return;
     const { length } = log;
-    const messages = packMessages([...(this.isGroup ? [] : texts.slice(1)), `not ${texts[0]}`]);
+    const messages = packMessages([...(this.isBulk ? [] : texts.slice(1)), `not ${texts[0]}`]);
     const { kind } = master.append({ messages, key, w, deadline: clock }, clock, () => {});
-    const what = `${id}: a key reused for a different message was not rejected cleanly`;
-    mustEqual('refused-is-not-appended', [kind, log.length], ['rejected', length], what);
+    const message = `${id}: a key reused for a different message was not rejected cleanly`;
+    mustEqual('refused-is-not-appended', [kind, log.length], ['rejected', length], message);
     this.#world.reached('key-reused');
   }
 
   #waits(machine: Machine, master: Master, waiter: Waiter, attempt: number): void {
-    const { judge, weather } = this.#world;
-    const mayWait = waiter.w > 1 || weather.disk === 'always';
+    const { checker, profile } = this.#world;
+    const mayWait = waiter.w > 1 || profile.disk === 'always';
     must(
       'waiters-are-answered',
       mayWait,
       `${this.texts[0]}: w=1 waits although the disk needs no sync`,
     );
-    judge.masters.waits(master, waiter);
-    if (!this.#world.happens(0.05) || this.#world.isCalm) return;
+    checker.masters.waits(master, waiter);
+    if (!this.#world.happens(0.05) || this.#world.isHealed) return;
     machine.later(this.#world.random() * 2000, () => {
       if (this.isOver || this.#attempt !== attempt) return;
       master.cancel(waiter);
-      judge.masters.ended(master, waiter);
+      checker.masters.ended(master, waiter);
       this.isOver = true;
-      this.#world.say(`client ${this.texts[0]}: disconnects`);
+      this.#world.log(`client ${this.texts[0]}: disconnects`);
     });
   }
 
-  #refused(refusal: Refusal, attempt: number): void {
+  #rejected(rejection: Rejection, attempt: number): void {
     if (attempt !== this.#attempt) return;
-    this.#world.reached(refusal.problem);
-    this.#named = refusal.problem === 'not-master' ? refusal.master.id : null;
+    this.#world.reached(rejection.problem);
+    this.#masterHint = rejection.problem === 'not-master' ? rejection.master.id : null;
     // The cluster has shrunk below w.
-    if (refusal.problem === 'w-exceeds-cluster') this.isOver = true;
+    if (rejection.problem === 'w-exceeds-cluster') this.isOver = true;
     if (this.isOver) return;
-    this.#again();
+    this.#retry();
   }
 
   #ended(machine: Machine, accepted: Accepted, end: WaitEnd, attempt: number): void {
     // A membership change may have changed how many nodes `majority` and `all` mean.
     const w = typeof accepted.wait === 'string' ? accepted.w : accepted.wait.w;
-    if (end === 'acked') this.#world.judge.tell('clientAcked', machine, this, { ...accepted, w });
+    if (end === 'acked') this.#world.checker.emit('clientAcked', machine, this, { ...accepted, w });
     if (end === 'acked' && accepted.w > 1) this.#world.reached('acked-by-others');
     if (attempt !== this.#attempt || this.isOver) return;
-    this.#world.say(`client ${this.texts[0]}: ${end}`);
+    this.#world.log(`client ${this.texts[0]}: ${end}`);
     this.isAcked = end === 'acked';
     this.isOver = end === 'acked' || end === 'time-is-up' || end === 'trimmed';
-    if (!this.isOver) this.#again();
+    if (!this.isOver) this.#retry();
   }
 
   /** Retries if the client was waiting at the machine that crashed. */
   crashed(machine: Machine): void {
-    if (this.#at === machine && !this.isOver) this.#again();
+    if (this.#target === machine && !this.isOver) this.#retry();
   }
 }

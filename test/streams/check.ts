@@ -8,7 +8,7 @@ import { it } from 'node:test';
 import { clientOf } from '../client/support.ts';
 import { CommandRun } from '../support/command.ts';
 import { startMembers } from '../support/members.ts';
-import { startFrontEnd } from './front-end.ts';
+import { startGateway } from './front-end.ts';
 
 /** The suite's version is pinned. Its six subscription tests are skipped. */
 const TESTS = 332;
@@ -20,7 +20,7 @@ const KILLED_AT = '/fc-monotonic-';
 
 it(`passes ${TESTS} conformance tests while the master is killed`, async (t) => {
   const members = await startMembers(t, 3, { ELECTION_TIMEOUT_MS: 3000 });
-  const { url } = await startFrontEnd(t, members.list);
+  const { url } = await startGateway(t, members.list);
   const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json'];
   const line = [process.execPath, ...vitest, '--config', 'test/streams/vitest.config.mjs'];
   const suite = new CommandRun(t, line, { STREAMS_URL: url });
@@ -30,8 +30,8 @@ it(`passes ${TESTS} conformance tests while the master is killed`, async (t) => 
   await (await members.master()).kill();
   const { numPassedTests, numFailedTests, testResults } = JSON.parse((await suite.ended).output);
   const failed = testResults[0].assertionResults.flatMap(
-    (one: { fullName: string; failureMessages: string[] }) =>
-      one.failureMessages.map((message) => `${one.fullName}: ${message}`),
+    (result: { fullName: string; failureMessages: string[] }) =>
+      result.failureMessages.map((message) => `${result.fullName}: ${message}`),
   );
   assert.deepEqual([numPassedTests, numFailedTests, failed], [TESTS, 0, []]);
 });

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DurableStream, IdempotentProducer, stream } from '@durable-streams/client';
 import { clientOf } from '../client/support.ts';
-import { appended, messages } from '../support/client.ts';
+import { messages, mustAppend } from '../support/client.ts';
 import { startCluster, startMaster } from '../support/local.ts';
 import { startMembers } from '../support/members.ts';
 import { freePort } from '../support/port.ts';
 import { range } from '../support/range.ts';
 import { openRaw } from '../support/raw.ts';
 import { waitFor } from '../support/wait.ts';
-import { runStreams, startFrontEnd } from './front-end.ts';
+import { runStreams, startGateway } from './front-end.ts';
 
 const TEXT = { 'content-type': 'text/plain' };
 const put = (url: string, body = '', headers = {}) =>
@@ -18,7 +18,7 @@ const put = (url: string, body = '', headers = {}) =>
 const textAt = async (url: string) => (await fetch(url)).text();
 
 /** Leaves 300 kB of garbage in the log. */
-async function litter(url: string): Promise<void> {
+async function writeGarbage(url: string): Promise<void> {
   assert.equal((await put(`${url}/garbage`, 'x'.repeat(300_000))).status, 201);
   assert.equal((await fetch(`${url}/garbage`, { method: 'DELETE' })).status, 204);
 }
@@ -26,7 +26,7 @@ async function litter(url: string): Promise<void> {
 describe('the official client', () => {
   it('writes and reads each message once, in order, while a master and a gateway are killed', async (t) => {
     const members = await startMembers(t);
-    const start = () => startFrontEnd(t, members.list, ['--garbage-bytes', '0']);
+    const start = () => startGateway(t, members.list, ['--garbage-bytes', '0']);
     const [first, second] = await Promise.all([start(), start()]);
     // Acts as a load balancer that fails over to the other gateway.
     let origin = first.url;
@@ -38,10 +38,10 @@ describe('the official client', () => {
     const reader = await stream<number>({ ...options, offset: '-1', live: 'long-poll' });
     reader.subscribeJson(({ items }) => void read.push(...items));
     // The producer retries a request without a response only if its `fetch` does.
-    const patient: typeof fetch = (...request) =>
+    const retryingFetch: typeof fetch = (...request) =>
       waitFor('a response', () => balanced(...request).catch(() => false as const));
     const producer = new IdempotentProducer(chat, 'writer', {
-      fetch: patient,
+      fetch: retryingFetch,
       lingerMs: 0,
       onError: assert.ifError,
     });
@@ -50,7 +50,7 @@ describe('the official client', () => {
       producer.append(`${number}`);
       const flushed = producer.flush();
       if (number === 100) await (await members.master()).kill();
-      if (number === 150) await litter(origin);
+      if (number === 150) await writeGarbage(origin);
       if (number === 200) {
         first.run.child.kill('SIGKILL');
         origin = second.url;
@@ -67,13 +67,13 @@ describe('the official client', () => {
 describe('a gateway', () => {
   it('coalesces concurrent writes into one message, and responds to each separately', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
-    const { url } = await startFrontEnd(t, [master]);
-    const asked = ['PUT /a', 'POST /a', 'POST /none', 'PUT /b', 'POST /a'].map((line, at) => {
+    const { url } = await startGateway(t, [master]);
+    const requests = ['PUT /a', 'POST /a', 'POST /none', 'PUT /b', 'POST /a'].map((line, at) => {
       return `${line} HTTP/1.1\r\nHost: x\r\nContent-Type: text/plain\r\nContent-Length: 1\r\n\r\n${at}`;
     });
-    const connection = openRaw(t, { url }).send(asked.join(''));
+    const connection = openRaw(t, { url }).send(requests.join(''));
     const statuses = () => connection.received.match(/(?<=HTTP\/1.1 )\d+/g) ?? [];
-    await waitFor('all responses', () => statuses().length === asked.length);
+    await waitFor('all responses', () => statuses().length === requests.length);
     assert.equal(statuses().join(), '201,204,404,201,204');
     assert.deepEqual([await textAt(`${url}/a`), (await messages(master)).length], ['014', 1]);
   });
@@ -81,7 +81,7 @@ describe('a gateway', () => {
   it('compacts the log, and a gateway started afterwards has the same streams', async (t) => {
     const { master, secondaries } = await startCluster(t);
     const nodes = [...secondaries, master];
-    const start = () => startFrontEnd(t, nodes, ['--garbage-bytes', '1000']);
+    const start = () => startGateway(t, nodes, ['--garbage-bytes', '1000']);
     const first = await start();
     const bytes = Buffer.from(range(1, 50_000).map((n) => n % 251));
     const producer = { 'producer-id': 'p', 'producer-epoch': '0', 'producer-seq': '0' };
@@ -94,24 +94,24 @@ describe('a gateway', () => {
       'the log to be trimmed',
       async () => (await clientOf([master]).read({ last: 0 })).start > 3,
     );
-    for (const one of [first, await start()]) {
-      assert.equal((await post(one)).status, 204, 'the producer state survives compaction');
-      const answer = await fetch(`${one.url}/kept?offset=${offset}`);
-      assert.deepEqual(Buffer.from(await answer.arrayBuffer()), bytes);
-      assert.equal((await fetch(`${one.url}/brief`)).status, 404);
+    for (const gateway of [first, await start()]) {
+      assert.equal((await post(gateway)).status, 204, 'the producer state survives compaction');
+      const response = await fetch(`${gateway.url}/kept?offset=${offset}`);
+      assert.deepEqual(Buffer.from(await response.arrayBuffer()), bytes);
+      assert.equal((await fetch(`${gateway.url}/brief`)).status, 404);
     }
   });
 
   it('trims foreign messages only with --drop-foreign', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
-    await appended(master, { message: 'Hello' });
-    const careful = await startFrontEnd(t, [master], ['--garbage-bytes', '0']);
-    await litter(careful.url);
+    await mustAppend(master, { message: 'Hello' });
+    const careful = await startGateway(t, [master], ['--garbage-bytes', '0']);
+    await writeGarbage(careful.url);
     await waitFor('the streams-foreign-message warning', () =>
       careful.run.output.includes('streams-foreign-message'),
     );
     assert.equal((await clientOf([master]).get(1)).message, 'Hello');
-    await startFrontEnd(t, [master], ['--garbage-bytes', '0', '--drop-foreign']);
+    await startGateway(t, [master], ['--garbage-bytes', '0', '--drop-foreign']);
     await waitFor(
       'the log to be trimmed',
       async () => (await clientOf([master]).read({ last: 0 })).start > 1,
@@ -120,7 +120,7 @@ describe('a gateway', () => {
 
   it('returns 503 for a log trimmed without a snapshot, and exits with 1 on a newer format', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
-    await put(`${(await startFrontEnd(t, [master])).url}/a`);
+    await put(`${(await startGateway(t, [master])).url}/a`);
     assert.equal(await clientOf([master]).trim(2), 2);
     const port = await freePort();
     const run = runStreams(t, [master], ['--port', `${port}`]);
@@ -131,7 +131,7 @@ describe('a gateway', () => {
     await waitFor('the failed request to be logged', () =>
       /streams-request-failed.*503/.test(run.output),
     );
-    await appended(master, { message: 'streams/3 ["id",2,{}]\n' });
+    await mustAppend(master, { message: 'streams/3 ["id",2,{}]\n' });
     const { code, errors } = await run.ended;
     assert.deepEqual(
       [code, errors],
@@ -143,7 +143,7 @@ describe('a gateway', () => {
     const port = await freePort();
     const alone = () => startMaster(t, [], { PORT: port });
     const master = await alone();
-    const { url } = await startFrontEnd(t, [master]);
+    const { url } = await startGateway(t, [master]);
     await put(`${url}/a`, 'old');
     await master.stop();
     await alone();
@@ -158,7 +158,7 @@ describe('a gateway', () => {
 
   it('ends live reads cleanly on SIGTERM, so that clients can resume at another gateway', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
-    const { url, run } = await startFrontEnd(t, [master]);
+    const { url, run } = await startGateway(t, [master]);
     await put(`${url}/a`, ' indented');
     const events = await fetch(`${url}/a?offset=-1&live=sse`);
     run.child.kill('SIGTERM');

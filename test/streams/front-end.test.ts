@@ -6,18 +6,18 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { startCluster } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { runStreams, startFrontEnd } from './front-end.ts';
+import { runStreams, startGateway } from './front-end.ts';
 
-async function served(t: TestContext, args: readonly string[] = [], variables = {}) {
+async function startAndConnect(t: TestContext, args: readonly string[] = [], variables = {}) {
   const { master } = await startCluster(t, { count: 1 });
-  const { url } = await startFrontEnd(t, [master], args, variables);
-  return async (method: string, path: string, body: string | null = null, own = {}) => {
-    const headers = { 'content-type': 'text/plain', ...own };
-    const answer = await fetch(url + path, { method, headers, body });
-    const text = await answer.text();
+  const { url } = await startGateway(t, [master], args, variables);
+  return async (method: string, path: string, body: string | null = null, extraHeaders = {}) => {
+    const headers = { 'content-type': 'text/plain', ...extraHeaders };
+    const response = await fetch(url + path, { method, headers, body });
+    const text = await response.text();
     const problem =
-      answer.status < 400 || text === '' ? '' : JSON.parse(text).type.replace('/problems/', ' ');
-    return { summary: answer.status + problem, text, headers: answer.headers };
+      response.status < 400 || text === '' ? '' : JSON.parse(text).type.replace('/problems/', ' ');
+    return { summary: response.status + problem, text, headers: response.headers };
   };
 }
 
@@ -100,11 +100,11 @@ const STEPS: readonly (readonly [string, string | null, object, string, string?]
 
 describe('replicated-log streams', () => {
   it('returns the status and headers that the protocol specifies', async (t) => {
-    const ask = await served(t, ['--long-poll', '0', '--cors', '*']);
+    const send = await startAndConnect(t, ['--long-poll', '0', '--cors', '*']);
     for (const [
       request,
       body,
-      own,
+      extraHeaders,
       expected,
       header = 'x-content-type-options: nosniff',
     ] of STEPS) {
@@ -112,24 +112,24 @@ describe('replicated-log streams', () => {
         request.split(' '),
         header.split(': '),
       ];
-      const { summary, headers } = await ask(method, path, body, own);
+      const { summary, headers } = await send(method, path, body, extraHeaders);
       assert.deepEqual(
         [summary, headers.get(name)],
         [expected, value],
-        `${request} ${JSON.stringify(own)}`,
+        `${request} ${JSON.stringify(extraHeaders)}`,
       );
     }
   });
 
   it('delivers new data and the close to long-poll and SSE readers, with binary SSE data in base64', async (t) => {
-    const ask = await served(t, ['--long-poll', '600']);
+    const send = await startAndConnect(t, ['--long-poll', '600']);
     const bytes = { 'content-type': 'application/octet-stream' };
-    const offset = (await ask('PUT', '/a', 'old', bytes)).headers.get('stream-next-offset');
+    const offset = (await send('PUT', '/a', 'old', bytes)).headers.get('stream-next-offset');
     const readers = ['long-poll', 'sse'].map((live) =>
-      ask('GET', `/a?offset=${offset}&live=${live}`),
+      send('GET', `/a?offset=${offset}&live=${live}`),
     );
-    await ask('HEAD', '/a');
-    await ask('POST', '/a', 'new', { ...bytes, ...CLOSE });
+    await send('HEAD', '/a');
+    await send('POST', '/a', 'new', { ...bytes, ...CLOSE });
     const [poll, events] = await Promise.all(readers);
     assert.deepEqual(
       [poll?.text, poll?.headers.get('cache-control')],
@@ -142,7 +142,7 @@ describe('replicated-log streams', () => {
   });
 
   it('returns 413 or 507 beyond its limits, and accepts writes again once space is freed', async (t) => {
-    const ask = await served(t, ['--max-stream-bytes', '5000', '--max-bytes', '9000']);
+    const send = await startAndConnect(t, ['--max-stream-bytes', '5000', '--max-bytes', '9000']);
     const text = 'x'.repeat(3000);
     const steps = [
       ['PUT', '/a', text, '201'],
@@ -156,18 +156,18 @@ describe('replicated-log streams', () => {
       ['PUT', '/readyz', null, '405 method-not-allowed'],
     ] as const;
     for (const [method, path, body, summary] of steps) {
-      assert.equal((await ask(method, path, body)).summary, summary, `${method} ${path}`);
+      assert.equal((await send(method, path, body)).summary, summary, `${method} ${path}`);
     }
-    assert.equal((await ask('GET', '/a')).text, text);
+    assert.equal((await send('GET', '/a')).text, text);
   });
 
   it('paginates a long stream, but returns an append larger than a log message whole', async (t) => {
-    const ask = await served(t);
+    const send = await startAndConnect(t);
     const texts = ['😀'.repeat(500_000), 'ä'.repeat(10)];
-    await ask('PUT', '/a', texts[0]);
-    await ask('POST', '/a', texts[1]);
-    const first = await ask('GET', '/a');
-    const second = await ask('GET', `/a?offset=${first.headers.get('stream-next-offset')}`);
+    await send('PUT', '/a', texts[0]);
+    await send('POST', '/a', texts[1]);
+    const first = await send('GET', '/a');
+    const second = await send('GET', `/a?offset=${first.headers.get('stream-next-offset')}`);
     assert.deepEqual([first.text, second.text], texts);
     assert.deepEqual(
       [first, second].map(({ headers }) => [
@@ -182,40 +182,43 @@ describe('replicated-log streams', () => {
   });
 
   it('preserves JSON text verbatim, and returns 410 for an offset of an earlier stream at the path', async (t) => {
-    const ask = await served(t);
+    const send = await startAndConnect(t);
     const json = { 'content-type': 'application/json' };
     const values = '12345678901234567890, {"a":"],\\""} ,1.0';
-    const offset = (await ask('PUT', '/a', `\uFEFF[${values}]\r\n`, json)).headers.get(
+    const offset = (await send('PUT', '/a', `\uFEFF[${values}]\r\n`, json)).headers.get(
       'stream-next-offset',
     );
-    assert.equal((await ask('GET', '/a')).text, `[${values}]`);
+    assert.equal((await send('GET', '/a')).text, `[${values}]`);
     const fork = {
       'stream-forked-from': '/a',
       'stream-fork-offset': '-1',
       'stream-fork-sub-offset': '2',
     };
-    await ask('PUT', '/b', null, { ...json, ...fork });
-    assert.equal((await ask('GET', '/b')).text, '[12345678901234567890, {"a":"],\\""} ]');
-    for (const path of ['/b', '/a']) await ask('DELETE', path);
-    await ask('PUT', '/a', `[${values}]`, json);
-    assert.equal((await ask('GET', `/a?offset=${offset}`)).summary, '410 old-offset');
+    await send('PUT', '/b', null, { ...json, ...fork });
+    assert.equal((await send('GET', '/b')).text, '[12345678901234567890, {"a":"],\\""} ]');
+    for (const path of ['/b', '/a']) await send('DELETE', path);
+    await send('PUT', '/a', `[${values}]`, json);
+    assert.equal((await send('GET', `/a?offset=${offset}`)).summary, '410 old-offset');
   });
 
   it('expires an idle stream, and returns 404 to its waiting reader', async (t) => {
-    const ask = await served(t, ['--lifetime', '1', '--long-poll', '600']);
-    await ask('PUT', '/kept', null, { 'stream-ttl': '600' });
-    await ask('PUT', '/a');
-    assert.equal((await ask('GET', '/a?offset=now&live=long-poll')).summary, '404 no-stream');
+    const send = await startAndConnect(t, ['--lifetime', '1', '--long-poll', '600']);
+    await send('PUT', '/kept', null, { 'stream-ttl': '600' });
+    await send('PUT', '/a');
+    assert.equal((await send('GET', '/a?offset=now&live=long-poll')).summary, '404 no-stream');
     await waitFor(
       'only one stream to remain',
-      async () => JSON.parse((await ask('GET', '/readyz')).text).streams === 1,
+      async () => JSON.parse((await send('GET', '/readyz')).text).streams === 1,
     );
   });
 
   it('returns 401 for an unknown token, and for a write with the read-only token', async (t) => {
-    const ask = await served(t, [], { STREAMS_TOKEN: 'writes', STREAMS_READ_TOKEN: 'reads' });
+    const send = await startAndConnect(t, [], {
+      STREAMS_TOKEN: 'writes',
+      STREAMS_READ_TOKEN: 'reads',
+    });
     const as = async (token: string, method: string) =>
-      (await ask(method, '/a', null, { authorization: `Bearer ${token}` })).summary;
+      (await send(method, '/a', null, { authorization: `Bearer ${token}` })).summary;
     assert.deepEqual(
       [
         await as('reads', 'PUT'),
@@ -225,14 +228,14 @@ describe('replicated-log streams', () => {
       ],
       ['401 read-only-token', '201', '200', '401 unauthorized'],
     );
-    const { headers } = await ask('GET', '/a', null, { authorization: 'Bearer reads' });
+    const { headers } = await send('GET', '/a', null, { authorization: 'Bearer reads' });
     assert.match(headers.get('cache-control') ?? '', /^private/);
   });
 
   it('allows the origins in --cors, and returns 403 for others', async (t) => {
-    const ask = await served(t, ['--cors', 'https://Chat.example:443/']);
+    const send = await startAndConnect(t, ['--cors', 'https://Chat.example:443/']);
     const from = async (origin: string, method: string) => {
-      const { summary, headers } = await ask(method, '/a', null, { origin });
+      const { summary, headers } = await send(method, '/a', null, { origin });
       return [summary, headers.get('access-control-allow-origin')];
     };
     assert.deepEqual(await from('https://other.example', 'PUT'), ['403 foreign-page', null]);

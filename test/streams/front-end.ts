@@ -4,7 +4,7 @@ import { CommandRun } from '../support/command.ts';
 import { programOf } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
 
-export interface FrontEndRun {
+export interface GatewayRun {
   readonly url: string;
   readonly run: CommandRun;
 }
@@ -16,15 +16,15 @@ export function runStreams(
   variables: NodeJS.ProcessEnv = {},
 ): CommandRun {
   const { command, env } = programOf('cli');
-  const own = ['--nodes', nodes.map(({ url }) => url).join(), '--port', '0', ...args];
+  const flags = ['--nodes', nodes.map(({ url }) => url).join(), '--port', '0', ...args];
   // Stop it gracefully, or it would write no coverage data.
   t.after(() => run.child.kill('SIGTERM') && run.ended);
-  const run = new CommandRun(t, [...command, 'streams', ...own], { ...env, ...variables });
+  const run = new CommandRun(t, [...command, 'streams', ...flags], { ...env, ...variables });
   return run;
 }
 
 /** Starts a gateway, and resolves when it has loaded the streams. */
-export async function startFrontEnd(...all: Parameters<typeof runStreams>): Promise<FrontEndRun> {
+export async function startGateway(...all: Parameters<typeof runStreams>): Promise<GatewayRun> {
   const run = runStreams(...all);
   await waitFor('the gateway to load the streams', () => run.output.includes('streams-loaded'));
   return { url: /"url":"([^"]+)"/.exec(run.output)?.[1] as string, run };

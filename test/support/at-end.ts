@@ -5,22 +5,22 @@
  */
 import { after } from 'node:test';
 
-const works: (() => unknown)[] = [];
+const cleanups: (() => unknown)[] = [];
 let isLeftToCaller = false;
 
 /** Registers a cleanup to run after all tests of this process. */
-export function atEnd(work: () => unknown): void {
-  works.push(work);
+export function atEnd(cleanup: () => unknown): void {
+  cleanups.push(cleanup);
   const isTest = process.env.NODE_TEST_CONTEXT !== undefined;
-  if (isTest && !isLeftToCaller && works.length === 1) after(doWorks);
+  if (isTest && !isLeftToCaller && cleanups.length === 1) after(runCleanups);
 }
 
 /** Disables the automatic cleanup, and returns the function that the caller must run instead. */
-export function sayWhen(): () => Promise<void> {
+export function takeOverCleanup(): () => Promise<void> {
   isLeftToCaller = true;
-  return doWorks;
+  return runCleanups;
 }
 
-async function doWorks(): Promise<void> {
-  for (const work of works.splice(0)) await work();
+async function runCleanups(): Promise<void> {
+  for (const cleanup of cleanups.splice(0)) await cleanup();
 }

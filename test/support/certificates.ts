@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 
 const KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
 
-export interface Pair {
+export interface CertificatePair {
   readonly certFile: string;
   readonly keyFile: string;
 }
@@ -34,7 +34,7 @@ export class Authority {
    * @param names the subject alternative names, such as `DNS:a.test,IP:127.0.0.1`
    * @param days the validity period; 0 for a certificate that expires immediately
    */
-  issue(name = 'node', names = 'DNS:localhost,IP:127.0.0.1', days = 2): Pair {
+  issue(name = 'node', names = 'DNS:localhost,IP:127.0.0.1', days = 2): CertificatePair {
     const path = `${this.folder}/${name}`;
     const [certFile, keyFile, request] = [`${path}.pem`, `${path}.key`, `${path}.csr`];
     openssl('req', ...KEY, '-keyout', keyFile, '-out', request, '-subj', `/CN=${name}`);

@@ -5,13 +5,13 @@
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { answersOf } from './described.ts';
+import { responseValidator } from './described.ts';
 import { DEADLINE_MS, waitFor } from './wait.ts';
 
 /** A node, a member or a fake. */
-export type At = { readonly url: string };
+export type HasUrl = { readonly url: string };
 
-export interface Answer {
+export interface TestResponse {
   readonly status: number;
   readonly headers: Headers;
   // biome-ignore lint/suspicious/noExplicitAny: tests inspect bodies of any shape
@@ -25,14 +25,14 @@ export interface RequestOptions {
   readonly signal?: AbortSignal;
 }
 
-export async function request(url: string, options: RequestOptions = {}): Promise<Answer> {
+export async function request(url: string, options: RequestOptions = {}): Promise<TestResponse> {
   const { port, pathname, search } = new URL(url);
-  const hold = answersOf(Number(port));
+  const validate = responseValidator(Number(port));
   const response = await fetch(url, options as RequestInit);
   const text = await response.text();
   const { status, headers } = response;
   const { method = 'GET' } = options;
-  hold({ method, target: `${pathname}${search}`, status, headers }, text);
+  validate({ method, target: `${pathname}${search}`, status, headers }, text);
   const isJson = /[/+]json$/.test(headers.get('content-type') ?? '');
   const body = isJson && text !== '' ? JSON.parse(text) : text;
   return { status, headers, body };
@@ -41,17 +41,17 @@ export async function request(url: string, options: RequestOptions = {}): Promis
 /**
  * Asserts the status and problem type, such as `503 no-master` or `200 ok`. Resolves with the body.
  */
-export async function is(
+export async function assertStatus(
   expected: string,
-  answer: Answer | Promise<Answer>,
-): Promise<Answer['body']> {
-  const { status, body } = await answer;
+  response: TestResponse | Promise<TestResponse>,
+): Promise<TestResponse['body']> {
+  const { status, body } = await response;
   assert.equal(`${status} ${body.type?.replace('/problems/', '') ?? 'ok'}`, expected);
   return body;
 }
 
 /** Returns a function that sends a JSON body with this method. */
-function sending(method: string) {
+function jsonSender(method: string) {
   return (url: string, body: object, headers: Record<string, string> = {}, signal?: AbortSignal) =>
     request(url, {
       method,
@@ -61,11 +61,11 @@ function sending(method: string) {
     });
 }
 
-export const post = sending('POST');
-export const put = sending('PUT');
+export const post = jsonSender('POST');
+export const put = jsonSender('PUT');
 
 /** POSTs a body to the master's `/messages`. */
-export function append(master: At, body: object, headers = {}, signal?: AbortSignal) {
+export function append(master: HasUrl, body: object, headers = {}, signal?: AbortSignal) {
   return post(`${master.url}/messages`, body, headers, signal);
 }
 
@@ -73,36 +73,36 @@ export function append(master: At, body: object, headers = {}, signal?: AbortSig
  * Appends as test setup and throws on failure. Retries on `read-only`, as clients do, because a
  * busy machine misses heartbeats and makes the master read-only for a moment.
  */
-export async function appended(...args: Parameters<typeof append>): Promise<void> {
+export async function mustAppend(...args: Parameters<typeof append>): Promise<void> {
   const deadline = performance.now() + DEADLINE_MS;
   for (;;) {
     const { status, body } = await append(...args);
     if (status < 300) return;
-    const isForAMoment = body.type === '/problems/read-only' && performance.now() < deadline;
-    if (!isForAMoment) throw new Error(`an append returned ${status}: ${JSON.stringify(body)}`);
+    const isTransient = body.type === '/problems/read-only' && performance.now() < deadline;
+    if (!isTransient) throw new Error(`an append returned ${status}: ${JSON.stringify(body)}`);
     await setTimeout(100);
   }
 }
 
 /** Sets the injected faults of a secondary that has `FAULT_INJECTION` on. */
-export async function setFaults(node: At, faults: object): Promise<void> {
+export async function setFaults(node: HasUrl, faults: object): Promise<void> {
   const { status } = await put(`${node.url}/faults`, faults);
   if (status !== 200) throw new Error(`PUT /faults returned ${status}`);
 }
 
 /** The messages that a node returns. */
-export async function messages(node: At): Promise<string[]> {
+export async function messages(node: HasUrl): Promise<string[]> {
   return (await request(`${node.url}/messages`)).body;
 }
 
 /** The body of a node's `/health`. */
 // biome-ignore lint/suspicious/noExplicitAny: tests inspect bodies of any shape
-export async function health(node: At): Promise<any> {
+export async function health(node: HasUrl): Promise<any> {
   return (await request(`${node.url}/health`)).body;
 }
 
 /** Waits until a node's `/health` has these field values. */
-export async function untilHealth(node: At, fields: object): Promise<void> {
+export async function untilHealth(node: HasUrl, fields: object): Promise<void> {
   await waitFor(`${node.url} to report ${JSON.stringify(fields)}`, async () => {
     const now = await health(node);
     return isDeepStrictEqual({ ...now, ...fields }, now);
@@ -110,7 +110,10 @@ export async function untilHealth(node: At, fields: object): Promise<void> {
 }
 
 /** Waits until each node has as many messages as `texts`, then asserts that they are equal. */
-export async function allHave(nodes: readonly At[], texts: readonly string[]): Promise<void> {
+export async function waitForMessages(
+  nodes: readonly HasUrl[],
+  texts: readonly string[],
+): Promise<void> {
   for (const node of nodes) {
     await untilHealth(node, { length: texts.length });
     assert.deepEqual(await messages(node), texts, node.url);
@@ -127,10 +130,10 @@ export const frameOf = (from: number, ...messages: string[]) => ({
 
 /** Sends frames to a secondary's `/replicate`, one line each, without a newline at the end. */
 export function replicate(
-  node: At,
+  node: HasUrl,
   frames: readonly (object | string)[],
   headers: Record<string, string> = {},
-): Promise<Answer> {
+): Promise<TestResponse> {
   const lines = frames.map((frame) => (typeof frame === 'string' ? frame : JSON.stringify(frame)));
   return request(`${node.url}/replicate`, {
     method: 'POST',
@@ -140,8 +143,8 @@ export function replicate(
 }
 
 /** The acks in a response from `/replicate`. */
-export function acks(answer: Answer): { length: number; [field: string]: unknown }[] {
-  return answer.body
+export function acks(response: TestResponse): { length: number; [field: string]: unknown }[] {
+  return response.body
     .trim()
     .split('\n')
     .map((line: string) => JSON.parse(line));

@@ -3,7 +3,7 @@ import { NodeProcess } from './node-process.ts';
 import { Starters } from './starters.ts';
 
 export { type Environment, type LogLine, NodeProcess } from './node-process.ts';
-export { FAST, isWhole } from './starters.ts';
+export { FAST, isClusterHealthy as isWhole } from './starters.ts';
 
 export const { startSecondary, startMaster, startRecovered, startCluster, startDegraded } =
   new Starters((entry, environment) => new NodeProcess(entry, environment));

@@ -1,57 +1,60 @@
 /** A validating `fetch` for code that sends its own requests to nodes, such as the client. */
-import { answersOf, eventsOf, realPorts } from './described.ts';
+import { eventValidator, realPorts, responseValidator } from './described.ts';
 
 /**
  * Wraps `fetch` to validate each response of a real node against openapi.yaml as its body is read.
  */
-export function describedFetch(ask: typeof fetch): typeof fetch {
+export function validatingFetch(baseFetch: typeof fetch): typeof fetch {
   return async (input, init) => {
     const { port, pathname, search } = new URL(String(input));
-    if (!realPorts.has(Number(port))) return ask(input, init);
-    const hold = { answer: answersOf(Number(port)), events: eventsOf(Number(port)) };
-    const response = await ask(input, init);
+    if (!realPorts.has(Number(port))) return baseFetch(input, init);
+    const validate = {
+      response: responseValidator(Number(port)),
+      events: eventValidator(Number(port)),
+    };
+    const response = await baseFetch(input, init);
     const { status, headers, body } = response;
     const { method = 'GET' } = init ?? {};
-    const answered = { method, target: `${pathname}${search}`, status, headers };
+    const head = { method, target: `${pathname}${search}`, status, headers };
     if (body === null) {
-      hold.answer(answered, '');
+      validate.response(head, '');
       return response;
     }
     const isEvents = headers.get('content-type') === 'text/event-stream';
-    const holding = isEvents
-      ? eachBlock(hold.events(answered))
-      : whole((text) => hold.answer(answered, text));
-    return new Response(body.pipeThrough(holding), response);
+    const validator = isEvents
+      ? validateEvents(validate.events(head))
+      : validateBody((text) => validate.response(head, text));
+    return new Response(body.pipeThrough(validator), response);
   };
 }
 
-type Passing = TransformStream<Uint8Array, Uint8Array>;
+type ByteTransform = TransformStream<Uint8Array, Uint8Array>;
 
 /**
  * Passes bytes through and validates the whole body at its end. An aborted body is not validated.
  */
-function whole(hold: (text: string) => void): Passing {
+function validateBody(validate: (text: string) => void): ByteTransform {
   const decoder = new TextDecoder();
   let text = '';
   return new TransformStream({
-    transform(bytes, passed) {
+    transform(bytes, controller) {
       text += decoder.decode(bytes, { stream: true });
-      passed.enqueue(bytes);
+      controller.enqueue(bytes);
     },
-    flush: () => hold(text + decoder.decode()),
+    flush: () => validate(text + decoder.decode()),
   });
 }
 
 /** Passes bytes through and validates each event before its last byte is delivered. */
-function eachBlock(hold: (block: string) => void): Passing {
+function validateEvents(validate: (block: string) => void): ByteTransform {
   const decoder = new TextDecoder();
   let rest = '';
   return new TransformStream({
-    transform(bytes, passed) {
+    transform(bytes, controller) {
       const blocks = (rest + decoder.decode(bytes, { stream: true })).split('\n\n');
       rest = blocks.pop() as string;
-      for (const block of blocks) hold(block);
-      passed.enqueue(bytes);
+      for (const block of blocks) validate(block);
+      controller.enqueue(bytes);
     },
   });
 }

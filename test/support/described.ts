@@ -17,35 +17,35 @@ import {
 export const realPorts = new Set<number>();
 
 /** The violations so far. */
-export const undescribed: unknown[] = [];
+export const schemaViolations: unknown[] = [];
 process.on('exit', () => {
-  if (undescribed.length === 0) return;
-  for (const error of undescribed) console.error(error);
+  if (schemaViolations.length === 0) return;
+  for (const error of schemaViolations) console.error(error);
   process.exitCode = 1;
 });
 
 /** A validator for complete responses from this port; a no-op unless a real node listens there. */
-export function answersOf(port: number): (answered: Answered, body: string) => void {
+export function responseValidator(port: number): (head: Answered, body: string) => void {
   if (!realPorts.has(port)) return () => {};
-  return (answered, body) => noting(() => checkResponse(answered, body));
+  return (head, body) => recording(() => checkResponse(head, body));
 }
 
 /**
  * Like `responseValidator`, for an event stream: validates the head and returns an event validator.
  */
-export function eventsOf(port: number): (answered: Answered) => (block: string) => void {
+export function eventValidator(port: number): (head: Answered) => (block: string) => void {
   if (!realPorts.has(port)) return () => () => {};
-  return (answered) => {
-    const mediaType = noting(() => checkHead(answered)) as Pointer;
-    return (block) => noting(() => checkEvent(mediaType, block, nameOf(answered)));
+  return (head) => {
+    const mediaType = recording(() => checkHead(head)) as Pointer;
+    return (block) => recording(() => checkEvent(mediaType, block, nameOf(head)));
   };
 }
 
-function noting<Value>(check: () => Value): Value {
+function recording<Value>(check: () => Value): Value {
   try {
     return check();
   } catch (error) {
-    undescribed.push(error);
+    schemaViolations.push(error);
     throw error;
   }
 }

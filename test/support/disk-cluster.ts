@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { type At, untilHealth } from './client.ts';
+import { type HasUrl, untilHealth } from './client.ts';
 import { type Environment, FAST, NodeProcess } from './cluster.ts';
 import { stopAll } from './node-process.ts';
 import { freePort } from './port.ts';
@@ -51,26 +51,29 @@ export class DiskCluster {
   }
 
   /** Spawns a secondary, always on the same port. It may still exit before it listens. */
-  async spawnSecondary(id: string, under: readonly string[] = []): Promise<NodeProcess> {
+  async spawnSecondary(id: string, wrapper: readonly string[] = []): Promise<NodeProcess> {
     const port = this.#ports.get(id) ?? (await freePort());
     this.#ports.set(id, port);
-    return this.#spawn('secondary', id, { PORT: port }, under);
+    return this.#spawn('secondary', id, { PORT: port }, wrapper);
   }
 
-  async secondary(id: string, under: readonly string[] = []): Promise<NodeProcess> {
-    return (await this.spawnSecondary(id, under)).listening();
+  async secondary(id: string, wrapper: readonly string[] = []): Promise<NodeProcess> {
+    return (await this.spawnSecondary(id, wrapper)).listening();
   }
 
   /** Spawns a master for all secondaries started so far. */
-  spawnMaster(environment: Environment = {}, under: readonly string[] = []): NodeProcess {
+  spawnMaster(environment: Environment = {}, wrapper: readonly string[] = []): NodeProcess {
     const list = [...this.#ports].map(([id, port]) => `${id}=${urlAt(port)}`);
     const all = { PORT: 0, SECONDARIES: list.join(','), ...FAST, ...environment };
-    return this.#spawn('master', 'master', all, under);
+    return this.#spawn('master', 'master', all, wrapper);
   }
 
   /** Starts a master and waits until it has recovered. */
-  async master(environment: Environment = {}, under: readonly string[] = []): Promise<NodeProcess> {
-    const node = await this.spawnMaster(environment, under).listening();
+  async master(
+    environment: Environment = {},
+    wrapper: readonly string[] = [],
+  ): Promise<NodeProcess> {
+    const node = await this.spawnMaster(environment, wrapper).listening();
     await waitFor('the master to recover', () => node.events('recovered')[0]);
     return node;
   }
@@ -79,10 +82,18 @@ export class DiskCluster {
     entry: 'master' | 'secondary',
     id: string,
     environment: Environment,
-    under: readonly string[],
+    wrapper: readonly string[],
   ): NodeProcess {
-    const own = { NODE_ID: id, DATA_DIR: this.directory(id), ...(under.length > 0 ? QUIET : {}) };
-    const node = new NodeProcess(entry, { ...own, ...environment, ...this.#environment }, under);
+    const identity = {
+      NODE_ID: id,
+      DATA_DIR: this.directory(id),
+      ...(wrapper.length > 0 ? QUIET : {}),
+    };
+    const node = new NodeProcess(
+      entry,
+      { ...identity, ...environment, ...this.#environment },
+      wrapper,
+    );
     this.#nodes.push(node);
     return node;
   }
@@ -95,6 +106,6 @@ export async function kill(...nodes: NodeProcess[]): Promise<void> {
 }
 
 /** Waits until each node has this many messages. */
-export async function allShow(nodes: readonly At[], length: number): Promise<void> {
+export async function waitForLength(nodes: readonly HasUrl[], length: number): Promise<void> {
   for (const node of nodes) await untilHealth(node, { length });
 }

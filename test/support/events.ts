@@ -5,8 +5,8 @@
 import http from 'node:http';
 import https from 'node:https';
 import type { TestContext } from 'node:test';
-import type { At } from './client.ts';
-import { answersOf, eventsOf, headersOf } from './described.ts';
+import type { HasUrl } from './client.ts';
+import { eventValidator, headersOf, responseValidator } from './described.ts';
 import { waitFor } from './wait.ts';
 
 export interface ServerEvent {
@@ -40,10 +40,13 @@ export class EventReader {
     this.#request = request(url, { headers: { accept: 'text/event-stream', ...headers } });
     const { port, pathname, search } = new URL(url);
     const target = `${pathname}${search}`;
-    const hold = { answer: answersOf(Number(port)), events: eventsOf(Number(port)) };
+    const validate = {
+      response: responseValidator(Number(port)),
+      events: eventValidator(Number(port)),
+    };
     this.#request.on('response', (response) => {
       const { statusCode: status = 0 } = response;
-      const answered = { method: 'GET', target, status, headers: headersOf(response) };
+      const head = { method: 'GET', target, status, headers: headersOf(response) };
       this.status = status;
       this.headers = response.headers;
       response.setEncoding('utf8');
@@ -52,16 +55,16 @@ export class EventReader {
         this.isClosed = true;
       });
       if (response.headers['content-type'] === 'text/event-stream') {
-        const holdEvent = this.#guarded(() => hold.events(answered));
+        const validateEvent = this.#guarded(() => validate.events(head));
         response.on('data', (text: string) => {
-          for (const block of this.#read(text)) this.#guarded(() => holdEvent?.(block));
+          for (const block of this.#read(text)) this.#guarded(() => validateEvent?.(block));
         });
       } else {
         let body = '';
         response.on('data', (text: string) => {
           body += text;
         });
-        response.on('end', () => this.#guarded(() => hold.answer(answered, body)));
+        response.on('end', () => this.#guarded(() => validate.response(head, body)));
       }
     });
     this.#request.on('error', () => {
@@ -96,19 +99,19 @@ export class EventReader {
   }
 
   async until(count: number): Promise<this> {
-    await waitFor(`${count} events`, () => this.#sound() && this.events.length >= count);
+    await waitFor(`${count} events`, () => this.#throwIfFailed() && this.events.length >= count);
     return this;
   }
 
   /** Waits until the reconstructed log equals `log`. */
   async untilLog(log: readonly string[]): Promise<this> {
-    const isThere = () => this.log.length === log.length && this.log.every((m, i) => m === log[i]);
-    await waitFor(`the log ${log}`, () => this.#sound() && isThere());
+    const matches = () => this.log.length === log.length && this.log.every((m, i) => m === log[i]);
+    await waitFor(`the log ${log}`, () => this.#throwIfFailed() && matches());
     return this;
   }
 
   async closed(): Promise<this> {
-    await waitFor('the event stream to end', () => this.#sound() && this.isClosed);
+    await waitFor('the event stream to end', () => this.#throwIfFailed() && this.isClosed);
     return this;
   }
 
@@ -131,7 +134,7 @@ export class EventReader {
     }
   }
 
-  #sound(): true {
+  #throwIfFailed(): true {
     if (this.#failure !== null) throw this.#failure;
     return true;
   }
@@ -161,6 +164,6 @@ export function watch(t: TestContext, url: string, headers = {}): EventReader {
 }
 
 /** Tails a node's log until the test ends. `after` is the `Last-Event-ID`. */
-export function follow(t: TestContext, { url }: At, after = '', query = ''): EventReader {
+export function follow(t: TestContext, { url }: HasUrl, after = '', query = ''): EventReader {
   return watch(t, `${url}/messages${query}`, { 'last-event-id': after });
 }

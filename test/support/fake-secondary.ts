@@ -76,7 +76,7 @@ export class FakeSecondary {
   }
 
   /** A correct heartbeat response. */
-  statement(): object {
+  heartbeatResponse(): object {
     const { bootId, logId, epoch, length } = this;
     return { nodeId: 'fake', bootId, logId, epoch, length };
   }
@@ -120,7 +120,7 @@ export class FakeSecondary {
 
 /** A correct secondary that ignores prepares and has no log to export. */
 export const HONEST: Behaviour = {
-  heartbeat: (res, fake) => res.end(JSON.stringify(fake.statement())),
+  heartbeat: (res, fake) => res.end(JSON.stringify(fake.heartbeatResponse())),
   fetch: (res) => res.writeHead(404).end(),
   frame: (frame, res, fake) => {
     if (frame.from <= fake.length + 1) {

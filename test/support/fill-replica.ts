@@ -21,7 +21,7 @@ const ballot = { epoch: 1, writer: 'w' };
  * Resident memory once garbage collection frees nothing more, which takes a while on a busy
  * machine.
  */
-async function resting(): Promise<number> {
+async function settledRss(): Promise<number> {
   let least = Number.POSITIVE_INFINITY;
   for (let rounds = 0, last = 0; rounds - last < 10 && rounds < 200; rounds += 1) {
     globalThis.gc?.();
@@ -45,8 +45,8 @@ function fill(replica: Replica, bytesMax: number): void {
 
 // Warm up, so that the baseline includes compiled code and the heap itself.
 fill(new Replica(), countedBytes / 8);
-const before = await resting();
+const before = await settledRss();
 const replica = new Replica();
 fill(replica, countedBytes);
-const after = await resting();
+const after = await settledRss();
 process.stdout.write(JSON.stringify({ counted: replica.bytes, grown: after - before }));

@@ -7,34 +7,34 @@ interface ProxyOptions {
   /**
    * Called when the node has responded. Returns false if it has sent a different response itself.
    */
-  readonly passes?: (res: ServerResponse, index: number) => boolean;
+  readonly shouldRelay?: (res: ServerResponse, index: number) => boolean;
   /** Whether the proxy buffers the whole request body before forwarding it. */
-  readonly holds?: boolean;
+  readonly buffersRequest?: boolean;
 }
 
 /** Returns the URL to forward a request to, or null if it has already responded. */
-type Onward = (path: string, res: ServerResponse) => string | null;
+type Router = (path: string, res: ServerResponse) => string | null;
 
 export async function startProxy(
   t: TestContext,
-  to: { readonly url: string } | Onward,
-  { passes = () => true, holds = false }: ProxyOptions = {},
+  to: { readonly url: string } | Router,
+  { shouldRelay: passes = () => true, buffersRequest: holds = false }: ProxyOptions = {},
 ) {
   const requests: IncomingMessage[] = [];
   const server = createServer((req, res) => {
     const [index, { method, headers, url = '' }] = [requests.push(req) - 1, req];
-    const onward = typeof to === 'function' ? to(url, res) : to.url + url;
-    if (onward === null) return;
-    const passed = request(onward, { method, headers }, (answer) => {
-      if (!passes(res, index)) return answer.resume();
-      res.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders();
-      return answer.pipe(res);
+    const target = typeof to === 'function' ? to(url, res) : to.url + url;
+    if (target === null) return;
+    const upstream = request(target, { method, headers }, (response) => {
+      if (!passes(res, index)) return response.resume();
+      res.writeHead(response.statusCode ?? 502, response.headers).flushHeaders();
+      return response.pipe(res);
     });
-    passed.on('error', () => res.destroy());
-    res.on('close', () => passed.destroy());
-    const held: Buffer[] = [];
-    req.on('data', (chunk: Buffer) => (holds ? held.push(chunk) : passed.write(chunk)));
-    req.on('end', () => passed.end(Buffer.concat(held)));
+    upstream.on('error', () => res.destroy());
+    res.on('close', () => upstream.destroy());
+    const buffered: Buffer[] = [];
+    req.on('data', (chunk: Buffer) => (holds ? buffered.push(chunk) : upstream.write(chunk)));
+    req.on('end', () => upstream.end(Buffer.concat(buffered)));
   });
   return { server, requests, url: `http://127.0.0.1:${await listen(t, server)}` };
 }

@@ -10,7 +10,7 @@ import { Replica } from '../../src/lib/core/log/replica.ts';
 import { createServer, type NodeServer } from '../../src/lib/http/server.ts';
 import type { NodeDriver } from '../../src/lib/runtime/driver.ts';
 import { Logger } from '../../src/lib/runtime/logger.ts';
-import { drawHashKey } from '../../src/lib/runtime/random.ts';
+import { randomHashKey } from '../../src/lib/runtime/random.ts';
 import { describe } from '../../src/lib/runtime/start.ts';
 import { realPorts } from './described.ts';
 import type { Environment, LogLine, RunningNode } from './node-process.ts';
@@ -30,7 +30,7 @@ export class LocalNode implements RunningNode {
   readonly #facts: object;
   readonly #driver: NodeDriver;
   readonly #server: NodeServer;
-  readonly #wanted: { readonly port: number; readonly host: string };
+  readonly #address: { readonly port: number; readonly host: string };
   readonly #sockets = new Set<Socket>();
   #isPaused = false;
   #port = 0;
@@ -42,12 +42,12 @@ export class LocalNode implements RunningNode {
       this.log.push(JSON.parse(line));
       onWritten();
     });
-    const { driver, routes, facts } = begin(logger, new Replica(MEMORY, null, drawHashKey()));
+    const { driver, routes, facts } = begin(logger, new Replica(MEMORY, null, randomHashKey()));
     this.#logger = logger;
     this.#facts = facts;
     this.#driver = driver;
     this.#server = createServer({ ...config, routes, logger, certificate: null });
-    this.#wanted = config;
+    this.#address = config;
     this.#server.server.on('connection', (socket) => {
       this.#sockets.add(socket);
       socket.on('close', () => this.#sockets.delete(socket));
@@ -69,7 +69,7 @@ export class LocalNode implements RunningNode {
 
   async listening(): Promise<this> {
     const { server } = this.#server;
-    await once(server.listen(this.#wanted), 'listening');
+    await once(server.listen(this.#address), 'listening');
     this.#port = (server.address() as AddressInfo).port;
     realPorts.add(this.#port);
     this.#logger.announce('listening', { url: this.url, port: this.#port, ...this.#facts });
@@ -90,7 +90,7 @@ export class LocalNode implements RunningNode {
     for (const socket of this.#sockets) handleOf(socket)?.readStop();
   }
 
-  wake(): void {
+  resume(): void {
     this.#isPaused = false;
     for (const socket of this.#sockets) handleOf(socket)?.readStart();
   }

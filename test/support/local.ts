@@ -8,7 +8,12 @@ import { Starters } from './starters.ts';
 import { isTls } from './transport.ts';
 
 export type { RunningNode } from './node-process.ts';
-export { agree, type Cluster, FAST, isWhole } from './starters.ts';
+export {
+  type Cluster,
+  FAST,
+  isClusterHealthy as isWhole,
+  waitForSameLog as agree,
+} from './starters.ts';
 
 const isLocal = process.env.RUNTIME === undefined && !isTls;
 

@@ -4,7 +4,7 @@
 import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { packMessages } from '../../src/lib/core/log/messages.ts';
-import { FORMAT, NOTHING_PROMISED } from '../../src/lib/storage/record.ts';
+import { FORMAT, HEADER_DEFAULTS } from '../../src/lib/storage/record.ts';
 import { RecordBuffer } from '../../src/lib/storage/record-buffer.ts';
 
 const PIECE_BYTES = 4 * 1024 * 1024;
@@ -15,7 +15,7 @@ export function makeManyEpochs(directory: string, epochs: number): void {
   const fd = openSync(join(directory, 'log-000001-from-1.ndjson'), 'w');
   const records = new RecordBuffer();
   const place = { logId: 'L', firstSeq: 1, start: 1, epochs: [] };
-  records.add({ format: FORMAT, ...place, ...NOTHING_PROMISED });
+  records.add({ format: FORMAT, ...place, ...HEADER_DEFAULTS });
   for (let epoch = 1; epoch <= epochs; epoch += 1) {
     records.add({ epoch, writer: writerOf(epoch), from: epoch });
     records.addEntries(epoch, packMessages([String(epoch)]), epoch, []);

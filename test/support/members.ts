@@ -2,7 +2,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { type Answer, health, post } from './client.ts';
+import { health, post, type TestResponse } from './client.ts';
 import { type Environment, FAST, NodeProcess } from './cluster.ts';
 import { stopAll } from './node-process.ts';
 import type { OldRelease } from './old-release.ts';
@@ -21,7 +21,7 @@ export class Member {
   /** The release that its next incarnations run; null for the current code. */
   release: OldRelease | null = null;
   readonly #environment: Environment;
-  readonly #runs: NodeProcess[] = [];
+  readonly #incarnations: NodeProcess[] = [];
   #isPaused = false;
 
   constructor(id: string, port: number, directory: string, environment: Environment) {
@@ -37,12 +37,12 @@ export class Member {
 
   /** The current or last incarnation. */
   get process(): NodeProcess {
-    return this.#runs.at(-1) as NodeProcess;
+    return this.#incarnations.at(-1) as NodeProcess;
   }
 
   /** All incarnations, the current one last. */
-  get runs(): readonly NodeProcess[] {
-    return this.#runs;
+  get incarnations(): readonly NodeProcess[] {
+    return this.#incarnations;
   }
 
   /** Whether it is running and not paused. */
@@ -53,11 +53,11 @@ export class Member {
   /** Starts the member, always with the same port and directory. */
   async start(environment: Environment = {}): Promise<this> {
     this.#isPaused = false;
-    const under = this.release?.under('master');
-    const node = new NodeProcess('master', { ...this.#environment, ...environment }, under);
-    this.#runs.push(node);
+    const wrapper = this.release?.wrapperFor('master');
+    const node = new NodeProcess('master', { ...this.#environment, ...environment }, wrapper);
+    this.#incarnations.push(node);
     await node.listening();
-    this.release?.exempt(node);
+    this.release?.skipValidation(node);
     return this;
   }
 
@@ -91,7 +91,7 @@ export class Member {
     this.process.signal('SIGSTOP');
   }
 
-  wake(): void {
+  resume(): void {
     this.#isPaused = false;
     this.process.signal('SIGCONT');
   }
@@ -120,8 +120,8 @@ export class Members {
   }
 
   /** All members but this one. */
-  others(than: Member): Member[] {
-    return this.list.filter((member) => member !== than);
+  others(excluded: Member): Member[] {
+    return this.list.filter((member) => member !== excluded);
   }
 
   /**
@@ -142,20 +142,20 @@ export class Members {
   /**
    * Waits until all members are complete and Healthy, so that any one may fail; returns the master.
    */
-  async whole(): Promise<Member> {
+  async waitUntilHealthy(): Promise<Member> {
     return waitFor('all members to be complete', async () => {
       const views = await this.#healths();
       const master = views.find(({ role }) => role === 'master');
-      const isWhole =
+      const isHealthy =
         views.length === this.list.length &&
         master?.status === 'ok' &&
         views.every((view) => view.complete && view.master?.id === master.nodeId);
-      return isWhole && this.member(master.nodeId);
+      return isHealthy && this.member(master.nodeId);
     });
   }
 
   /** Sends `POST /handover` to the master. Without `to`, the master picks the target. */
-  handOver(from: Member, to?: Member): Promise<Answer> {
+  handOver(from: Member, to?: Member): Promise<TestResponse> {
     return post(`${from.url}/handover`, to === undefined ? {} : { to: to.id }, this.#headers);
   }
 
@@ -163,7 +163,7 @@ export class Members {
   async changeMaster(to?: Member): Promise<Member> {
     const end = performance.now() + DEADLINE_MS;
     for (;;) {
-      const from = await this.whole();
+      const from = await this.waitUntilHealthy();
       const { status, body } = await this.handOver(from, to);
       if (status === 200) return from;
       if (performance.now() > end) throw new Error(`the handover failed: ${JSON.stringify(body)}`);
@@ -173,8 +173,8 @@ export class Members {
   /** The `/health` bodies of the members that are awake and respond. */
   // biome-ignore lint/suspicious/noExplicitAny: tests inspect bodies of any shape
   async #healths(): Promise<any[]> {
-    const asked = await Promise.allSettled(this.awake.map((member) => health(member)));
-    return asked.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
+    const results = await Promise.allSettled(this.awake.map((member) => health(member)));
+    return results.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
   }
 }
 
@@ -198,7 +198,7 @@ export async function newMembers(
   const shared = { ...ELECTION, FAULT_INJECTION: true, MEMBERS: named.join(','), ...environment };
   const list = ids.map((id, at) => new Member(id, first + at, join(path, id), shared));
   const remove = () => fs.rmSync(path, { recursive: true, force: true });
-  t.after(() => stopAll(list.flatMap(({ runs }) => runs)).finally(remove));
+  t.after(() => stopAll(list.flatMap(({ incarnations: runs }) => runs)).finally(remove));
   return list;
 }
 
@@ -212,14 +212,16 @@ export async function startMembers(
   t: TestContext,
   count = 3,
   environment: Environment = {},
-  lead: (port: number) => Promise<number> = async (port) => port,
+  advertisedPort: (port: number) => Promise<number> = async (port) => port,
   release: OldRelease | null = null,
 ): Promise<Members> {
   const ids = 'abcdefghijklmnopqrstuvwxyz'.slice(0, count).split('');
-  const list = await newMembers(t, ids, environment, async (port) => urlAt(await lead(port)));
+  const list = await newMembers(t, ids, environment, async (port) =>
+    urlAt(await advertisedPort(port)),
+  );
   for (const member of list) member.release = release;
   await Promise.all(list.map((member) => member.start()));
   const members = new Members(list, environment);
-  await members.whole();
+  await members.waitUntilHealthy();
   return members;
 }

@@ -33,7 +33,7 @@ export interface RunningNode {
   listening(): Promise<this>;
   /** Suspends the node: its connections stay open, but it does not respond until `resume`. */
   pause(): void;
-  wake(): void;
+  resume(): void;
   /** Stops the node. */
   stop(signal?: NodeJS.Signals): Promise<unknown>;
 }
@@ -68,10 +68,10 @@ export class NodeProcess implements RunningNode {
   constructor(
     entry: 'master' | 'secondary',
     environment: Environment,
-    under: readonly string[] = [],
+    wrapper: readonly string[] = [],
   ) {
     const program = programOf(entry);
-    const [command, ...args] = [...under, ...program.command] as [string, ...string[]];
+    const [command, ...args] = [...wrapper, ...program.command] as [string, ...string[]];
     const env = Object.fromEntries(Object.entries(environment).map(([k, v]) => [k, String(v)]));
     this.#child = spawn(command, args, {
       // Bun loads `.env` from its working directory, and the file from `make up` must not apply
@@ -92,7 +92,7 @@ export class NodeProcess implements RunningNode {
     });
     this.#lines = createInterface({ input: this.#child.stdout as NodeJS.ReadableStream });
     this.#lines.on('line', (line) => {
-      this.log.push(parsed(line));
+      this.log.push(parseLine(line));
     });
   }
 
@@ -148,7 +148,7 @@ export class NodeProcess implements RunningNode {
     this.signal('SIGSTOP');
   }
 
-  wake(): void {
+  resume(): void {
     this.signal('SIGCONT');
   }
 
@@ -161,13 +161,13 @@ export class NodeProcess implements RunningNode {
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
     this.signal(signal);
     // A node that a failed test left suspended could not handle the signal.
-    this.wake();
+    this.resume();
     return this.#exit;
   }
 }
 
 /** Parses a log line. SIGKILL may have truncated the last one. */
-function parsed(line: string): LogLine {
+function parseLine(line: string): LogLine {
   try {
     return JSON.parse(line);
   } catch {

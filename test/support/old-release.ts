@@ -26,9 +26,9 @@ export const FORMATS: readonly (readonly [commit: string, format: string])[] = [
 ];
 
 /** The reason to skip tests of earlier releases, or false if their commits are available. */
-export const missing = reasonOf(RELEASED);
+export const missingHistory = skipReason(RELEASED);
 
-function reasonOf(commit: string): string | false {
+function skipReason(commit: string): string | false {
   try {
     execFileSync('git', ['cat-file', '-e', `${commit}^{commit}`], { stdio: 'ignore' });
     return false;
@@ -46,10 +46,10 @@ export function releasedText(commit: string, path: string): string {
 }
 
 /** The paths in a release that end with this suffix. */
-export function releasedPaths(commit: string, end: string): string[] {
+export function releasedPaths(commit: string, suffix: string): string[] {
   const args = ['ls-tree', '-r', '--name-only', '--full-tree', commit];
   const paths = execFileSync('git', args, { encoding: 'utf8' }).split('\n');
-  return paths.filter((path) => path.endsWith(end));
+  return paths.filter((path) => path.endsWith(suffix));
 }
 
 /** Extracts these paths of a release into a folder that is removed after the test. */
@@ -91,7 +91,7 @@ export class OldRelease {
     return new OldRelease(path);
   }
 
-  under(entry: 'master' | 'secondary'): readonly string[] {
+  wrapperFor(entry: 'master' | 'secondary'): readonly string[] {
     // The wrapper ignores the current node's command that follows it, and turns coverage off.
     const program = `exec "${process.execPath}" "${this.program(entry)}"`;
     return ['sh', '-c', `unset NODE_V8_COVERAGE; ${program}`];
@@ -105,12 +105,12 @@ export class OldRelease {
   /** Starts in-memory clusters of this release. */
   get starters(): Starters<NodeProcess> {
     return new Starters((entry, environment) => {
-      return new OldNode(entry, environment, this.under(entry));
+      return new OldNode(entry, environment, this.wrapperFor(entry));
     });
   }
 
   /** Exempts a node from validation against the current openapi.yaml. */
-  exempt<Node extends { readonly port: number }>(node: Node): Node {
+  skipValidation<Node extends { readonly port: number }>(node: Node): Node {
     realPorts.delete(node.port);
     return node;
   }

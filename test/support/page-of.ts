@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
-import { answersOf, headersOf } from './described.ts';
+import { headersOf, responseValidator } from './described.ts';
 
 interface Sent {
   readonly method?: string;
@@ -15,12 +15,12 @@ export async function send(url: string, { method = 'GET', headers = {}, body }: 
   const { port, pathname, search, protocol } = new URL(url);
   const { request } = protocol === 'https:' ? https : http;
   const sent = request(url, { method, headers, agent: false }).end(body);
-  const [answer] = (await once(sent, 'response')) as [http.IncomingMessage];
-  const text = (await answer.setEncoding('utf8').toArray()).join('');
-  const { statusCode: status = 0 } = answer;
-  const answered = { method, target: `${pathname}${search}`, status, headers: headersOf(answer) };
-  if (method !== 'OPTIONS') answersOf(Number(port))(answered, text);
-  return { status, headers: answer.headers, body: text };
+  const [response] = (await once(sent, 'response')) as [http.IncomingMessage];
+  const text = (await response.setEncoding('utf8').toArray()).join('');
+  const { statusCode: status = 0 } = response;
+  const head = { method, target: `${pathname}${search}`, status, headers: headersOf(response) };
+  if (method !== 'OPTIONS') responseValidator(Number(port))(head, text);
+  return { status, headers: response.headers, body: text };
 }
 
 /**
@@ -30,21 +30,26 @@ export async function send(url: string, { method = 'GET', headers = {}, body }: 
 export async function sendFrom(origin: string, url: string, options: Sent = {}) {
   const { method = 'GET', body } = options;
   const headers = { ...options.headers, origin };
-  const permits = (got: Awaited<ReturnType<typeof send>>) =>
-    got.headers['access-control-allow-origin'] === origin &&
-    /\bOrigin\b/.test(`${got.headers.vary}`);
+  const permits = (result: Awaited<ReturnType<typeof send>>) =>
+    result.headers['access-control-allow-origin'] === origin &&
+    /\bOrigin\b/.test(`${result.headers.vary}`);
   if (method !== 'GET') {
-    const asked = {
+    const preflightHeaders = {
       'access-control-request-method': method,
       'access-control-request-headers': 'content-type',
     };
-    const first = await send(url, { method: 'OPTIONS', headers: { ...headers, ...asked } });
-    const methods = `${first.headers['access-control-allow-methods']}`.split(', ');
-    const isTyped = /\bcontent-type\b/i.test(`${first.headers['access-control-allow-headers']}`);
-    if (first.status !== 204 || !permits(first) || !methods.includes(method) || !isTyped)
+    const preflight = await send(url, {
+      method: 'OPTIONS',
+      headers: { ...headers, ...preflightHeaders },
+    });
+    const methods = `${preflight.headers['access-control-allow-methods']}`.split(', ');
+    const isTyped = /\bcontent-type\b/i.test(
+      `${preflight.headers['access-control-allow-headers']}`,
+    );
+    if (preflight.status !== 204 || !permits(preflight) || !methods.includes(method) || !isTyped)
       return null;
   }
   const type = body === undefined ? {} : { 'content-type': 'application/json' };
-  const got = await send(url, { ...options, headers: { ...headers, ...type } });
-  return permits(got) ? got : null;
+  const result = await send(url, { ...options, headers: { ...headers, ...type } });
+  return permits(result) ? result : null;
 }

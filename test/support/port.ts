@@ -30,7 +30,7 @@ export class Ports {
       this.#next += count;
       const ports = Array.from({ length: count }, (_, index) => first + index);
       const areFree = await Promise.all(ports.map(isFree));
-      if (areFree.every((one) => one)) return first;
+      if (areFree.every((free) => free)) return first;
     }
   }
 

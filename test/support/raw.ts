@@ -72,10 +72,10 @@ export class RawConnection {
     return this.#when('the connection to be closed', () => this.isClosed);
   }
 
-  async #when(what: string, isSo: () => boolean): Promise<string> {
+  async #when(what: string, condition: () => boolean): Promise<string> {
     const signal = AbortSignal.timeout(DEADLINE_MS);
     const tooLate = () => assert.fail(`waited ${DEADLINE_MS} ms for ${what}`);
-    while (!isSo()) await once(this.#events, 'news', { signal }).catch(tooLate);
+    while (!condition()) await once(this.#events, 'news', { signal }).catch(tooLate);
     return this.received;
   }
 

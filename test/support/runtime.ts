@@ -32,13 +32,15 @@ function importsOf(options: readonly string[]): string[] {
  * parses responses in WebAssembly, and optimizing that costs 0.1 s of CPU time, which pays off only
  * after thousands of responses.
  */
-const SHORT_LIFE = process.execArgv.filter((one) => one.startsWith('--wasm-tiering-budget='));
+const SHORT_LIVED_FLAGS = process.execArgv.filter((option) =>
+  option.startsWith('--wasm-tiering-budget='),
+);
 
 /** The command that runs the source file at this path. */
 export function commandOf(source: string): string[] {
   if (!isCompiled) return [...RUNTIME, source];
   const compiled = join(COMPILED, relative(ROOT, source).replace(/\.ts$/, '.js'));
-  return [process.execPath, ...SHORT_LIFE, compiled];
+  return [process.execPath, ...SHORT_LIVED_FLAGS, compiled];
 }
 
 /** A command line and its environment. */
@@ -52,11 +54,11 @@ export interface Program {
  * coverage dominates the run time of a short-lived process.
  */
 const MEASURED = { master: 4, secondary: 2, cli: 40 };
-let unmeasured = { ...MEASURED };
+let coverageBudget = { ...MEASURED };
 
 /** Resets the coverage budget. A process that runs several test files calls this before each. */
 export function beginFile(): void {
-  unmeasured = { ...MEASURED };
+  coverageBudget = { ...MEASURED };
 }
 
 /**
@@ -65,12 +67,12 @@ export function beginFile(): void {
  */
 export function programOf(entry: 'master' | 'secondary' | 'cli'): Program {
   const env = inherited();
-  const isMeasured = Boolean(env.NODE_V8_COVERAGE) && unmeasured[entry] > 0;
-  if (isMeasured) unmeasured[entry] -= 1;
+  const isMeasured = Boolean(env.NODE_V8_COVERAGE) && coverageBudget[entry] > 0;
+  if (isMeasured) coverageBudget[entry] -= 1;
   if (isMeasured || !isCompiled) return { command: commandOf(join(ROOT, `src/${entry}.ts`)), env };
-  const whole = join(COMPILED, 'whole', `${entry}.js`);
+  const bundle = join(COMPILED, 'whole', `${entry}.js`);
   return {
-    command: [process.execPath, ...SHORT_LIFE, whole],
+    command: [process.execPath, ...SHORT_LIVED_FLAGS, bundle],
     env: { ...env, NODE_V8_COVERAGE: undefined },
   };
 }

@@ -10,7 +10,7 @@ import { commandOf, inherited } from './runtime.ts';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Asserts that a command exits with 2, and returns its stderr. */
-async function refusalOf(settings: Record<string, string>, line: string[]): Promise<string> {
+async function stderrOf(settings: Record<string, string>, line: string[]): Promise<string> {
   const [command, ...args] = line as [string, ...string[]];
   const env = { ...inherited(), ...settings };
   const running = promisify(execFile)(command, args, { cwd: ROOT, env });
@@ -24,7 +24,7 @@ async function refusalOf(settings: Record<string, string>, line: string[]): Prom
 
 const lineOf = (script: string) => commandOf(join(ROOT, script));
 
-const REFUSED: [script: string, settings: Record<string, string>, message: string][] = [
+const INVALID: [script: string, settings: Record<string, string>, message: string][] = [
   ['test/simulator/main.ts', { SEEDS: 'abc' }, "SEEDS must be a whole number from 1; got 'abc'"],
   ['test/chaos/chaos.ts', { MODE: 'ram' }, "MODE must be memory or disk or both; got 'ram'"],
   [
@@ -38,18 +38,18 @@ const REFUSED: [script: string, settings: Record<string, string>, message: strin
 ];
 
 describe('a command exits with 2 for', () => {
-  for (const [script, settings, refusal] of REFUSED) {
+  for (const [script, settings, message] of INVALID) {
     it(`${script} with ${JSON.stringify(settings)}`, async () => {
-      assert.equal(await refusalOf(settings, lineOf(script)), refusal);
+      assert.equal(await stderrOf(settings, lineOf(script)), message);
     });
   }
 
   it('a report without results', async () => {
-    const refusal = await refusalOf({}, [...lineOf('bench/report/main.ts'), 'no-such.json']);
-    assert.equal(refusal, 'there is no no-such.json; results are in bench/results/');
+    const message = await stderrOf({}, [...lineOf('bench/report/main.ts'), 'no-such.json']);
+    assert.equal(message, 'there is no no-such.json; results are in bench/results/');
     const line = lineOf('bench/results.ts');
     const script = `import { newestResults } from '${line.pop()}'; newestResults('no-such/')`;
-    const newest = await refusalOf({}, [...line, '--input-type=module', '--eval', script]);
+    const newest = await stderrOf({}, [...line, '--input-type=module', '--eval', script]);
     assert.equal(newest, 'there are no results yet: run make bench');
   });
 });

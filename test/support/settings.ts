@@ -4,22 +4,22 @@
  */
 
 /** Reads an integer of at least `min`. */
-export function integerIn(name: string, otherwise: number, least = 1): number {
-  const text = process.env[name] || String(otherwise);
+export function integerIn(name: string, defaultValue: number, min = 1): number {
+  const text = process.env[name] || String(defaultValue);
   const value = Number(text);
   // `Number` alone would also accept '0x10', '1e3' and ' 7 '.
-  if (/^\d+$/.test(text) && value >= least && Number.isSafeInteger(value)) return value;
-  return stop(`${name} must be a whole number from ${least}; got '${text}'`);
+  if (/^\d+$/.test(text) && value >= min && Number.isSafeInteger(value)) return value;
+  return stop(`${name} must be a whole number from ${min}; got '${text}'`);
 }
 
 /** Reads one of a fixed set of values. */
 export function choiceIn<Choice extends string>(
   name: string,
   choices: readonly Choice[],
-  otherwise: Choice,
+  defaultValue: Choice,
 ): Choice {
-  const text = process.env[name] || otherwise;
-  const choice = choices.find((one) => one === text);
+  const text = process.env[name] || defaultValue;
+  const choice = choices.find((candidate) => candidate === text);
   return choice ?? stop(`${name} must be ${choices.join(' or ')}; got '${text}'`);
 }
 

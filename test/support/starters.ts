@@ -1,5 +1,5 @@
 import type { TestContext } from 'node:test';
-import { type At, allHave, health, messages, untilHealth } from './client.ts';
+import { type HasUrl, health, messages, untilHealth, waitForMessages } from './client.ts';
 import { type Environment, type RunningNode, stopAll } from './node-process.ts';
 import { freePort } from './port.ts';
 import { urlAt } from './transport.ts';
@@ -24,14 +24,14 @@ export interface Degraded<Node> {
 }
 
 /** Whether all nodes are Healthy and complete, so that the master may fail without data loss. */
-export async function isWhole(master: At): Promise<boolean> {
+export async function isClusterHealthy(master: HasUrl): Promise<boolean> {
   const { status, secondaries } = await health(master);
   return status === 'ok' && secondaries.every(({ complete }: { complete: boolean }) => complete);
 }
 
 /** Waits until all nodes have the same messages as the first. */
-export async function agree(first: At, ...others: At[]): Promise<void> {
-  await allHave(others, await messages(first));
+export async function waitForSameLog(first: HasUrl, ...others: HasUrl[]): Promise<void> {
+  await waitForMessages(others, await messages(first));
 }
 
 /** The nodes that each test has started. */
@@ -93,7 +93,7 @@ export class Starters<Node extends RunningNode> {
     );
     const ports = secondaries.map((node) => node.port);
     const master = await this.startMaster(t, ports, { ...FAST, ...masterEnvironment });
-    await waitFor('the cluster to be ok', () => isWhole(master));
+    await waitFor('the cluster to be ok', () => isClusterHealthy(master));
     const [s1, s2] = secondaries as Node[] as [Node, Node];
     return { master, secondaries, s1, s2 };
   };

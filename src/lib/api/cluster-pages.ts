@@ -16,16 +16,16 @@ import { originIn, portOf } from '../http/node-address.ts';
 import type { NodePort } from './ports.ts';
 
 /** How long the list of read replicas from the master is cached, in ms. */
-const READERS_MS = 5000;
+const READERS_CACHE_MS = 5000;
 
 type Request = Pick<IncomingMessage, 'headers' | 'socket'>;
 type Port = Pick<NodePort, 'core' | 'lastMasterUrl' | 'now' | 'readers'>;
 
-export class ClusterPages {
+export class CorsOrigins {
   readonly #port: Port;
   readonly #masterUrl: string | null;
   #readers: readonly Member[] = [];
-  #askedAt = Number.NEGATIVE_INFINITY;
+  #fetchedAt = Number.NEGATIVE_INFINITY;
 
   /**
    * @param masterUrl the URL at which browsers reach the web UI of a fixed master, if configured
@@ -36,12 +36,12 @@ export class ClusterPages {
   }
 
   /** Whether the request's `Origin` is the web UI of another node of this cluster. */
-  hasSent(request: Request): boolean {
+  isAllowed(request: Request): boolean {
     const { origin = '', host = '' } = request.headers;
-    const name = nameIn(host);
+    const name = hostnameOf(host);
     // A web UI that was opened at localhost may call a node that is listed at 127.0.0.1.
-    const page = isLoopback(name) ? calledAs(name, origin) : origin;
-    return this.originsFor(request).includes(page.toLowerCase());
+    const uiOrigin = isLoopback(name) ? withLoopbackName(name, origin) : origin;
+    return this.originsFor(request).includes(uiOrigin.toLowerCase());
   }
 
   /**
@@ -53,19 +53,19 @@ export class ClusterPages {
     const scheme = 'encrypted' in socket ? 'https' : 'http';
     const nodes = originsIn(this.#urls());
     const listed = [...nodes, ...originsIn([this.#masterUrl ?? ''])];
-    const name = nameIn(host);
-    if (!isLoopback(name)) return listed.filter((origin) => !isLoopback(nameIn(origin)));
-    const distance = portOf(`${scheme}://${host}`) - (socket.localPort ?? Number.NaN);
-    const moved = nodes.map((origin) => `${scheme}://${name}:${portOf(origin) + distance}`);
-    const called = listed.map((origin) => calledAs(name, origin));
-    return [...new Set([...listed, ...called, ...originsIn(moved)])];
+    const name = hostnameOf(host);
+    if (!isLoopback(name)) return listed.filter((origin) => !isLoopback(hostnameOf(origin)));
+    const portOffset = portOf(`${scheme}://${host}`) - (socket.localPort ?? Number.NaN);
+    const published = nodes.map((origin) => `${scheme}://${name}:${portOf(origin) + portOffset}`);
+    const aliases = listed.map((origin) => withLoopbackName(name, origin));
+    return [...new Set([...listed, ...aliases, ...originsIn(published)])];
   }
 
   /** The URLs of all nodes that this node knows. May include its own. */
   #urls(): string[] {
     const { core, lastMasterUrl } = this.#port;
     const { members } = core;
-    const listed = [...(members ?? core.fixedMembers), ...this.#readersNow()];
+    const listed = [...(members ?? core.fixedMembers), ...this.#cachedReaders()];
     // An elected master is already in the member list.
     const master = members === null ? lastMasterUrl : null;
     return [...listed.map(({ url }) => url), master].filter((url) => typeof url === 'string');
@@ -75,13 +75,13 @@ export class ClusterPages {
    * Only the master knows the read replicas. Other nodes refresh the list in the background, so no
    * request waits for it.
    */
-  #readersNow(): readonly Member[] {
+  #cachedReaders(): readonly Member[] {
     const port = this.#port;
     const now = port.now();
     const { activeMaster } = port.core;
     if (activeMaster !== null) return activeMaster.readers(now);
-    if (now - this.#askedAt >= READERS_MS) {
-      this.#askedAt = now;
+    if (now - this.#fetchedAt >= READERS_CACHE_MS) {
+      this.#fetchedAt = now;
       port.readers().then((readers) => {
         this.#readers = readers;
       });
@@ -96,12 +96,12 @@ function originsIn(urls: readonly string[]): string[] {
 }
 
 /** Replaces the host of a loopback origin with `name`. Returns any other origin unchanged. */
-function calledAs(name: string, origin: string): string {
-  const own = nameIn(origin);
-  return isLoopback(own) ? origin.replace(own, name) : origin;
+function withLoopbackName(name: string, origin: string): string {
+  const hostname = hostnameOf(origin);
+  return isLoopback(hostname) ? origin.replace(hostname, name) : origin;
 }
 
 /** The host name or IP address in an origin or a `Host` header. */
-function nameIn(text: string): string {
+function hostnameOf(text: string): string {
   return text.replace(/^https?:\/\/|:\d+$/g, '');
 }

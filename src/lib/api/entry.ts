@@ -9,7 +9,7 @@ import { parseWText } from '../wire/append-body.ts';
 import { writeConcernError } from './append/receipt.ts';
 import type { MasterLength } from './linearizable.ts';
 import { entryJson } from './message-writers.ts';
-import { passReadConcern, readConcernIn, requireSeq } from './messages.ts';
+import { parseReadConcern, requireSeq, resolveReadConcern } from './messages.ts';
 import { deadlineOf, type NodePort, requireMaster } from './ports.ts';
 
 /**
@@ -29,16 +29,16 @@ export async function readEntry(
     context.query,
     mayBeMaster ? ['w', 'readConcern'] : ['readConcern'],
   );
-  const wished = readConcernIn(parameters);
+  const requested = parseReadConcern(parameters);
   const wText = parameters.get('w');
   const w = wText === undefined ? null : parseWText(wText);
   if (w !== null) requireMaster(port);
-  const { concern } = await passReadConcern(port, masterLength, context, wished);
+  const { concern } = await resolveReadConcern(port, masterLength, context, requested);
   const seq = requireSeq(core, context.parameter, concern);
   if (w === null) {
     const { activeMaster: master, log } = core;
-    const members = master === null ? {} : { epoch: log.epochAt(seq), ...master.holders(seq) };
-    sendJson(context.res, 200, entryJson(log, seq, members), context.logHeaders());
+    const fields = master === null ? {} : { epoch: log.epochAt(seq), ...master.holders(seq) };
+    sendJson(context.res, 200, entryJson(log, seq, fields), context.logHeaders());
     return;
   }
   const preference = parsePrefer(context.req.headers.prefer);
@@ -72,7 +72,7 @@ function awaitEntry(
     );
   };
   const outcome = port.await(seq, w, deadlineOf(port, preference), {
-    over: (end) => respond(end, holders()),
+    onWaitEnd: (end) => respond(end, holders()),
   });
   if (outcome.kind === 'rejected') throw problemOf(outcome);
   const { wait } = outcome;
@@ -82,5 +82,5 @@ function awaitEntry(
   }
   // Read now: by the time the response is sent, a node that has the entry may turn out to have restarted.
   const fields = holders();
-  context.answerSoon(() => respond(wait, fields));
+  context.respondSoon(() => respond(wait, fields));
 }

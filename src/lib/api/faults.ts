@@ -6,12 +6,17 @@
 
 import type { Faults } from '../core/faults.ts';
 import type { Member } from '../core/member-list.ts';
-import { FAULTS_ANSWER_MS, SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
+import { FAULTS_TIMEOUT_MS, SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { decoded, parseQuery } from '../http/query.ts';
+import { decodePathSegment, parseQuery } from '../http/query.ts';
 import { type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
-import { callPeer, PeerRefusal, readAnswer, reasonOf } from '../replication/peer-answers.ts';
+import {
+  callPeer,
+  PeerRejection,
+  readResponseBody,
+  reasonOf,
+} from '../replication/peer-answers.ts';
 import { parseFaults } from '../wire/faults.ts';
 import { parseJson } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
@@ -53,30 +58,30 @@ function readFaults(
  */
 export function secondaryFaultRoutes(port: NodePort, apiToken: string | null): Route[] {
   const path = '/secondaries/{}/faults';
-  const passOn = async (context: RequestContext, faults: Partial<Faults> | null) => {
-    const answer = await ask(addressOf(context, port), apiToken, faults);
-    sendJson(context.res, 200, JSON.stringify(answer));
+  const forward = async (context: RequestContext, faults: Partial<Faults> | null) => {
+    const current = await callSecondary(addressOf(context, port), apiToken, faults);
+    sendJson(context.res, 200, JSON.stringify(current));
   };
   return [
     route('GET', path, 'client', JSON_ONLY, (context) => {
       parseQuery(context.query, []);
-      return passOn(context, null);
+      return forward(context, null);
     }),
     route('PUT', path, 'client', JSON_ONLY, (context) => {
       addressOf(context, port);
-      readFaults(context, (faults) => passOn(context, faults));
+      readFaults(context, (faults) => forward(context, faults));
     }),
   ];
 }
 
 function addressOf({ parameter }: RequestContext, port: NodePort): Member {
   const secondaries = secondariesOf(port);
-  const secondary = secondaries.find(({ id }) => id === decoded(parameter));
+  const secondary = secondaries.find(({ id }) => id === decodePathSegment(parameter));
   if (secondary !== undefined) return secondary;
   const ids = secondaries.map(({ id }) => id);
-  const there =
+  const known =
     ids.length === 0 ? 'the cluster has no secondaries' : `known secondaries: ${ids.join(', ')}`;
-  throw new HttpProblem('not-found', `no such secondary; ${there}`);
+  throw new HttpProblem('not-found', `no such secondary; ${known}`);
 }
 
 /**
@@ -89,25 +94,25 @@ function secondariesOf(port: NodePort): readonly Member[] {
   return master === null ? (members ?? []) : [...master.secondaries(now), ...master.readers(now)];
 }
 
-async function ask(
+async function callSecondary(
   { id, url }: Member,
   token: string | null,
   faults: Partial<Faults> | null,
 ): Promise<Partial<Faults>> {
-  const signal = AbortSignal.timeout(FAULTS_ANSWER_MS);
+  const signal = AbortSignal.timeout(FAULTS_TIMEOUT_MS);
   const headers = { 'content-type': 'application/json' };
   const change = faults === null ? {} : { method: 'PUT', headers, body: JSON.stringify(faults) };
   try {
     const response = await callPeer(`${url}/faults`, token, signal, change);
-    return parseFaults(parseJson(await readAnswer(response, signal)));
+    return parseFaults(parseJson(await readResponseBody(response, signal)));
   } catch (error) {
-    if (error instanceof PeerRefusal && error.status === 404) {
+    if (error instanceof PeerRejection && error.status === 404) {
       throw new HttpProblem(
         'not-found',
         `fault injection is disabled on ${id}: it needs FAULT_INJECTION=true`,
       );
     }
-    const why = reasonOf(error);
-    throw new HttpProblem('no-answer', `no valid response from ${id}: ${why}`);
+    const reason = reasonOf(error);
+    throw new HttpProblem('no-answer', `no valid response from ${id}: ${reason}`);
   }
 }

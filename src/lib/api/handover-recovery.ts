@@ -3,28 +3,28 @@
  * `POST /recovery` (forced recovery).
  */
 import type { HandoverEnd } from '../core/election/handover.ts';
-import type { MasterFacts } from '../core/node-ports.ts';
+import type { MasterInfo } from '../core/node-ports.ts';
 import { isBrowser } from '../http/foreign-pages.ts';
 import { SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { parseQuery } from '../http/query.ts';
 import { type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
-import { type BodyOf, bad, type Fields, parseJson, requireObject } from '../wire/fields.ts';
+import { type BodyOf, badRequest, type Fields, parseJson, requireObject } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
 import { type NodePort, requireMaster } from './ports.ts';
 
 /** The operator routes. They require `CLUSTER_TOKEN`. */
-export function handoverAndRecoveryRoutes(port: NodePort): Route[] {
+export function adminRoutes(port: NodePort): Route[] {
   return [
     route('POST', '/handover', 'cluster', JSON_ONLY, (context) =>
       readFields(context, 'POST /handover', "to='b'", ({ to }) =>
-        answerHandover(port, context, to),
+        handleHandover(port, context, to),
       ),
     ),
     route('POST', '/recovery', 'cluster', JSON_ONLY, (context) =>
       readFields(context, 'POST /recovery', 'acceptLoss=$true', ({ acceptLoss }) =>
-        recover(port, context, acceptLoss),
+        handleRecovery(port, context, acceptLoss),
       ),
     ),
   ];
@@ -53,15 +53,18 @@ function readFields(
  * Responds 200 with the new master and its epoch, or 503 `handover-failed` if the transfer does not
  * complete in time.
  */
-async function answerHandover(port: NodePort, context: RequestContext, to: unknown): Promise<void> {
+async function handleHandover(port: NodePort, context: RequestContext, to: unknown): Promise<void> {
   const { core } = port;
   const ids = (core.members ?? []).map(({ id }) => id);
   if (to !== undefined && !ids.includes(to as string)) {
-    throw bad(`'to' must be a member: ${ids.join(', ')}`);
+    throw badRequest(`'to' must be a member: ${ids.join(', ')}`);
   }
   requireMaster(port);
-  const here = core.masterAt(port.now());
-  const outcome = here?.id === to ? here : await handOver(port, (to as string | undefined) ?? null);
+  const currentMaster = core.masterAt(port.now());
+  const outcome =
+    currentMaster?.id === to
+      ? currentMaster
+      : await handOver(port, (to as string | undefined) ?? null);
   if (typeof outcome === 'string') throw new HttpProblem('handover-failed', outcome);
   const { id: master, epoch } = outcome as { id: string; epoch: number };
   sendJson(context.res, 200, JSON.stringify({ master, epoch }));
@@ -79,13 +82,13 @@ export function handOver(port: NodePort, to: string | null): Promise<HandoverEnd
  * Responds 200 with this node as the master and its epoch, or 503 `not-recovered` if it could not
  * become the master.
  */
-async function recover(
+async function handleRecovery(
   port: NodePort,
   context: RequestContext,
   acceptLoss: unknown,
 ): Promise<void> {
-  if (acceptLoss !== true) throw bad("'acceptLoss' must be true: messages may be lost");
-  const outcome = await new Promise<MasterFacts | string>((resolve) => {
+  if (acceptLoss !== true) throw badRequest("'acceptLoss' must be true: messages may be lost");
+  const outcome = await new Promise<MasterInfo | string>((resolve) => {
     port.core.acceptLoss(port.now(), Math.random, resolve);
     port.after();
   });

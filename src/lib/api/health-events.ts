@@ -10,25 +10,25 @@ import type { ServerResponse } from 'node:http';
 import { setImmediate as turn } from 'node:timers/promises';
 import { HEALTH_COMMENT_MS, HEALTH_PAUSE_FACTOR, HEALTH_POLL_MS } from '../http/limits.ts';
 import type { RequestContext } from '../http/request-context.ts';
-import { beginEvents } from './message-events.ts';
+import { startEventStream } from './message-events.ts';
 import type { NodePort } from './ports.ts';
 
 /** How many subscribers get an event before the broadcast yields to the event loop. */
-const TOLD_AT_ONCE = 128;
+const BROADCAST_BATCH_SIZE = 128;
 const COMMENT = Buffer.from(':\n\n');
 
 /**
  * The fields of a secondary's health that change with time. Only a deviation from their expected
  * drift counts as a change.
  */
-interface Moving {
+interface TimedFields {
   readonly lastSeenMsAgo: number | null;
   readonly nextAttemptInMs: number | null;
 }
 
 interface Body {
-  readonly secondaries?: readonly Moving[];
-  readonly readers?: readonly Moving[];
+  readonly secondaries?: readonly TimedFields[];
+  readonly readers?: readonly TimedFields[];
 }
 
 export class HealthFeed {
@@ -36,7 +36,7 @@ export class HealthFeed {
   readonly #health: () => Body;
   readonly #onTimeMs: number;
   /** The subscribers, each with the last `#event` that it was sent. */
-  readonly #watchers = new Map<ServerResponse, Buffer>();
+  readonly #subscribers = new Map<ServerResponse, Buffer>();
   /** The event for the latest change. */
   #event: Buffer = COMMENT;
   #isRunning = false;
@@ -57,33 +57,33 @@ export class HealthFeed {
   }
 
   /** Streams events until the client disconnects or the node stops. */
-  follow(context: RequestContext): void {
-    if (!beginEvents(context)) return;
+  subscribe(context: RequestContext): void {
+    if (!startEventStream(context)) return;
     const { res } = context;
     res.write(eventOf(this.#health()));
-    this.#watchers.set(res, this.#event);
-    res.once('close', () => this.#watchers.delete(res));
+    this.#subscribers.set(res, this.#event);
+    res.once('close', () => this.#subscribers.delete(res));
     if (!this.#isRunning) void this.#run();
   }
 
   async #run(): Promise<void> {
     this.#isRunning = true;
     try {
-      let told = { body: this.#health(), at: this.#port.now() };
-      let commentAt = told.at + HEALTH_COMMENT_MS;
+      let lastSent = { body: this.#health(), at: this.#port.now() };
+      let commentAt = lastSent.at + HEALTH_COMMENT_MS;
       let pauseMs = HEALTH_POLL_MS;
-      while ((await this.#pause(pauseMs)) && this.#watchers.size > 0) {
+      while ((await this.#pause(pauseMs)) && this.#subscribers.size > 0) {
         const [body, now] = [this.#health(), this.#port.now()];
-        const hasNews = isNews(told.body, body, now - told.at, this.#onTimeMs);
-        if (hasNews) [told, this.#event] = [{ body, at: now }, eventOf(body)];
-        const isForAll = hasNews || now >= commentAt;
+        const isChanged = hasChanged(lastSent.body, body, now - lastSent.at, this.#onTimeMs);
+        if (isChanged) [lastSent, this.#event] = [{ body, at: now }, eventOf(body)];
+        const isForAll = isChanged || now >= commentAt;
         if (isForAll) commentAt = now + HEALTH_COMMENT_MS;
-        await this.#tell(isForAll);
+        await this.#broadcast(isForAll);
         pauseMs = Math.max(HEALTH_POLL_MS, HEALTH_PAUSE_FACTOR * (this.#port.now() - now));
       }
     } finally {
       this.#isRunning = false;
-      for (const res of this.#watchers.keys()) if (!res.destroyed) res.end();
+      for (const res of this.#subscribers.keys()) if (!res.destroyed) res.end();
     }
   }
 
@@ -106,15 +106,15 @@ export class HealthFeed {
    * Sends the latest event to the subscribers that have not had it. If `isForAll`, the others get a
    * keep-alive comment.
    */
-  async #tell(isForAll: boolean): Promise<void> {
+  async #broadcast(isForAll: boolean): Promise<void> {
     let count = 0;
-    for (const [res, had] of this.#watchers) {
+    for (const [res, sentEvent] of this.#subscribers) {
       // A slow subscriber gets the current state later, not the backlog.
-      if ((had === this.#event && !isForAll) || res.writableNeedDrain) continue;
-      res.write(had === this.#event ? COMMENT : this.#event);
-      this.#watchers.set(res, this.#event);
+      if ((sentEvent === this.#event && !isForAll) || res.writableNeedDrain) continue;
+      res.write(sentEvent === this.#event ? COMMENT : this.#event);
+      this.#subscribers.set(res, this.#event);
       count += 1;
-      if (count % TOLD_AT_ONCE === 0) await turn();
+      if (count % BROADCAST_BATCH_SIZE === 0) await turn();
     }
   }
 }
@@ -127,28 +127,34 @@ function eventOf(body: Body): Buffer {
  * Whether `after` differs from `before` by more than `elapsedMs` of elapsed time and on-time
  * heartbeats explain.
  */
-export function isNews(before: Body, after: Body, elapsedMs: number, onTimeMs: number): boolean {
-  if (fixed(before) !== fixed(after)) return true;
+export function hasChanged(
+  before: Body,
+  after: Body,
+  elapsedMs: number,
+  onTimeMs: number,
+): boolean {
+  if (withoutTimes(before) !== withoutTimes(after)) return true;
   // The times are rounded to ms, and a timer may fire slightly early.
   const ms = elapsedMs - 5;
   // All other fields are equal, so both bodies list the same nodes in the same order.
-  const last = movingIn(before);
-  return movingIn(after).some((now, index) => {
-    const then = last[index] as Moving;
-    const isPutOff = (now.nextAttemptInMs ?? 0) > Math.max(0, (then.nextAttemptInMs ?? 0) - ms);
-    if (now.lastSeenMsAgo === null || then.lastSeenMsAgo === null) return isPutOff;
-    const [isLate, wasLate] = [now.lastSeenMsAgo > onTimeMs, then.lastSeenMsAgo > onTimeMs];
-    const wasSeen = wasLate && now.lastSeenMsAgo < then.lastSeenMsAgo + ms;
-    return isPutOff || wasSeen || (isLate && !wasLate);
+  const last = timedFieldsIn(before);
+  return timedFieldsIn(after).some((now, index) => {
+    const previous = last[index] as TimedFields;
+    const isPostponed =
+      (now.nextAttemptInMs ?? 0) > Math.max(0, (previous.nextAttemptInMs ?? 0) - ms);
+    if (now.lastSeenMsAgo === null || previous.lastSeenMsAgo === null) return isPostponed;
+    const [isLate, wasLate] = [now.lastSeenMsAgo > onTimeMs, previous.lastSeenMsAgo > onTimeMs];
+    const wasSeen = wasLate && now.lastSeenMsAgo < previous.lastSeenMsAgo + ms;
+    return isPostponed || wasSeen || (isLate && !wasLate);
   });
 }
 
-function movingIn({ secondaries = [], readers = [] }: Body): readonly Moving[] {
+function timedFieldsIn({ secondaries = [], readers = [] }: Body): readonly TimedFields[] {
   return [...secondaries, ...readers];
 }
 
 /** The body as JSON, with the time-dependent fields zeroed. */
-function fixed(body: Body): string {
+function withoutTimes(body: Body): string {
   return JSON.stringify(body, (name, value) =>
     (name === 'lastSeenMsAgo' || name === 'nextAttemptInMs') && value !== null ? 0 : value,
   );

@@ -9,7 +9,7 @@ import { type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
 import { HealthFeed } from './health-events.ts';
 import type { NodePort } from './ports.ts';
-import { isElected, isStillMaster } from './still-master.ts';
+import { confirmLeadership, isElected } from './still-master.ts';
 
 /** `GET /health`, `GET /livez` and `GET /readyz`. */
 export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | null): Route[] {
@@ -19,7 +19,7 @@ export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | 
   return [
     route('GET', '/health', 'open', [...JSON_ONLY, 'text/event-stream'], (context) => {
       parseQuery(context.query, []);
-      if (context.mediaType === 'text/event-stream') feed.follow(context);
+      if (context.mediaType === 'text/event-stream') feed.subscribe(context);
       else sendJson(context.res, 200, JSON.stringify(health()));
     }),
     route('GET', '/livez', 'open', JSON_ONLY, (context) => {
@@ -33,7 +33,7 @@ export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | 
       // Without this check a deposed master would briefly report ready at the same time as the new
       // master.
       if (role !== null && port.core.activeMaster !== null && isElected(port))
-        await isStillMaster(port);
+        await confirmLeadership(port);
       requireReady(port, role !== null);
       ok(context);
     }),
@@ -52,13 +52,13 @@ function requireReady(port: NodePort, asMaster: boolean): void {
         'not-ready',
         'this master is transferring leadership to another member',
       );
-    const refusal = core.writeRefusal(port.now());
-    if (refusal !== null) throw problemOf(refusal);
+    const rejection = core.writeRejection(port.now());
+    if (rejection !== null) throw problemOf(rejection);
     return;
   }
   if (asMaster) throw new HttpProblem('not-ready', 'this node is not the master');
   if (stopping.aborted) throw new HttpProblem('shutting-down', 'this node is stopping');
-  if (core.lack !== null) throw new HttpProblem('not-ready', core.lack);
+  if (core.notReadyReason !== null) throw new HttpProblem('not-ready', core.notReadyReason);
 }
 
 /** The body of `GET /health`. */
@@ -76,10 +76,10 @@ function healthOf(port: NodePort, nodeId: string): object {
     const identity = { status: master.status(), nodeId, ...boot, ...elected };
     return { ...identity, ...log, ...masterPart(master, port.now()), discarded };
   }
-  const { bootId, held } = core;
-  const whyNoMaster = core.noMasterReason(port.now());
+  const { bootId, bufferedCount: held } = core;
+  const noMasterReason = core.noMasterReason(port.now());
   const status = core.role === 'candidate' ? 'recovering' : 'ok';
-  const reason = whyNoMaster === null ? {} : { reason: whyNoMaster };
+  const reason = noMasterReason === null ? {} : { reason: noMasterReason };
   const identity = { status, nodeId, bootId, ...role, ...elected };
   return { ...identity, ...log, ...reason, held, discarded };
 }
@@ -91,7 +91,8 @@ const DISKS_LOST =
 function masterPart(master: Master, now: number): object {
   const { recoveryReason, fencedBy, waiting } = master;
   const readers = master.readers(now);
-  const reason = recoveryReason ?? (master.isStuck ? DISKS_LOST : master.uncalledReason);
+  const reason =
+    recoveryReason ?? (master.hasLostVoterMajority ? DISKS_LOST : master.unreachableReason);
   return {
     ...(reason === null ? {} : { reason }),
     quorum: master.quorum(),

@@ -7,7 +7,7 @@ import { requireContentType } from '../http/headers.ts';
 import { SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import type { RequestContext } from '../http/request-context.ts';
-import { inUtf8 } from '../wire/fields.ts';
+import { toUtf8 } from '../wire/fields.ts';
 import { isUnquoted } from '../wire/json-mistakes.ts';
 
 /**
@@ -31,15 +31,15 @@ export function readJsonBody(
     const isForm = type === 'application/x-www-form-urlencoded';
     if (!isForm || !(Number(length) <= SMALL_BODY_BYTES_MAX)) throw problem;
     readBody(context, SMALL_BODY_BYTES_MAX, (bytes) => {
-      throw withLine(problem, bytes, context, example);
+      throw withShellHint(problem, bytes, context, example);
     });
     return;
   }
   readBody(context, bytesMax, (bytes) => {
     try {
-      onBody(inUtf8(bytes))?.catch((error: unknown) => context.fail(error));
+      onBody(toUtf8(bytes))?.catch((error: unknown) => context.fail(error));
     } catch (problem) {
-      throw withLine(problem, bytes, context, example);
+      throw withShellHint(problem, bytes, context, example);
     }
   });
 }
@@ -48,22 +48,24 @@ export function readJsonBody(
  * Adds a working command to the problem if a shell has mangled the body. The command has no double
  * quotes, which JSON would escape.
  */
-function withLine(
+function withShellHint(
   problem: unknown,
   bytes: Uint8Array,
   { req, path }: RequestContext,
   example: string,
 ): unknown {
-  const isRefused = problem instanceof HttpProblem && /^(?:bad-json|unsupp)/.test(problem.problem);
-  if (!isRefused || !isUnquoted(Buffer.from(bytes.subarray(0, 4096)).toString())) return problem;
+  const isBodyProblem =
+    problem instanceof HttpProblem && /^(?:bad-json|unsupp)/.test(problem.problem);
+  if (!isBodyProblem || !isUnquoted(Buffer.from(bytes.subarray(0, 4096)).toString()))
+    return problem;
   const { host = '' } = req.headers;
   const scheme = 'encrypted' in req.socket ? 'https' : 'http';
   const address = /^[\w.:[\]-]+$/.test(host) ? host : '127.0.0.1:8080';
-  const line =
+  const command =
     `irm ${scheme}://${address}${path} -Method ${req.method} -ContentType 'application/json;charset=utf-8' ` +
     `-Body (ConvertTo-Json @{${example}})`;
   const detail =
     `${problem.message}${problem.status === 415 ? '. The shell has removed quotes' : ''}. In sh put single quotes ` +
-    `around the JSON. In PowerShell this line works, in cmd with the word powershell before it: ${line}`;
+    `around the JSON. In PowerShell this line works, in cmd with the word powershell before it: ${command}`;
   return new HttpProblem(problem.problem, detail, problem.fields, problem.headers);
 }

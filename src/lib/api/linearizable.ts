@@ -38,14 +38,14 @@ export function readWait(port: NodePort, { req }: RequestContext): PreferredWait
  * Returns the read index (`length`) for a request that has just arrived, and how long the request
  * may wait for it to become visible. Rejects with 503 `not-linearizable` on timeout.
  */
-export async function confirm(
+export async function getReadIndex(
   port: NodePort,
   masterLength: MasterLength | null,
   context: RequestContext,
 ): Promise<PreferredWait & { readonly length: number }> {
   const wait = readWait(port, context);
   if (port.core.role === 'master') {
-    return { length: await confirmHere(port, wait.deadline, context), ...wait };
+    return { length: await localReadIndex(port, wait.deadline, context), ...wait };
   }
   if (masterLength === null) {
     const detail =
@@ -59,7 +59,7 @@ export async function confirm(
  * The length of the log when the request arrived. Resolves once a majority has confirmed this
  * master.
  */
-async function confirmHere(
+async function localReadIndex(
   port: NodePort,
   deadline: number,
   { res }: RequestContext,
@@ -89,7 +89,7 @@ async function confirmHere(
 export function readIndexRoute(port: NodePort): Route {
   return route('GET', '/read-index', 'cluster', JSON_ONLY, async (context) => {
     const waitMs = positiveParameter(parseQuery(context.query, ['waitMs']), 'waitMs', READ_WAIT_MS);
-    const length = await confirmHere(port, port.now() + waitMs, context);
+    const length = await localReadIndex(port, port.now() + waitMs, context);
     sendJson(context.res, 200, JSON.stringify({ length, epoch: port.core.epoch }));
   });
 }

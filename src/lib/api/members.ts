@@ -3,29 +3,29 @@
  * read replica.
  */
 
-import { type Member, type MemberList, memberListOf } from '../core/member-list.ts';
-import type { MasterFacts } from '../core/node-ports.ts';
-import type { Refusal } from '../core/refusal.ts';
+import { type Member, type MemberList, parseMemberList } from '../core/member-list.ts';
+import type { MasterInfo } from '../core/node-ports.ts';
+import type { Rejection } from '../core/refusal.ts';
 import { requireConditions } from '../http/headers.ts';
 import { SMALL_BODY_BYTES_MAX, TIMER_MS_MAX } from '../http/limits.ts';
 import { isLoopback } from '../http/loopback.ts';
 import {
-  callerAt,
-  hostOf,
+  callerUrl,
   isNodeId,
   NODE_ID_RULE,
   ORIGIN_RULE,
   originIn,
+  remoteHostOf,
 } from '../http/node-address.ts';
 import { HttpProblem, problemOf } from '../http/problems.ts';
-import { decoded, parseQuery } from '../http/query.ts';
+import { decodePathSegment, parseQuery } from '../http/query.ts';
 import { type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
-import { bad, isCount, isPeerName, parseJson, requireObject } from '../wire/fields.ts';
+import { badRequest, isCount, isPeerName, parseJson, requireObject } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
 import { readWait } from './linearizable.ts';
 import { type NodePort, requireMaster } from './ports.ts';
-import { isStillMaster } from './still-master.ts';
+import { confirmLeadership } from './still-master.ts';
 
 /**
  * @param hasClusterToken whether nodes need a token; without one, read replicas on other machines
@@ -34,7 +34,7 @@ import { isStillMaster } from './still-master.ts';
 export function membersRoutes(port: NodePort, hasClusterToken: boolean): Route[] {
   const change = (isMember: boolean) => (context: RequestContext) => {
     parseQuery(context.query, []);
-    return changeMembers(port, context, decoded(context.parameter), isMember);
+    return changeMembers(port, context, decodePathSegment(context.parameter), isMember);
   };
   return [
     route('GET', '/members', 'client', JSON_ONLY, async ({ res, query }) => {
@@ -46,7 +46,7 @@ export function membersRoutes(port: NodePort, hasClusterToken: boolean): Route[]
     route('POST', '/readers', 'cluster', JSON_ONLY, (context) => {
       parseQuery(context.query, []);
       readJsonBody(context, SMALL_BODY_BYTES_MAX, "id='r1'; bootId='1'; port=8081", (body) =>
-        join(port, context, announcementIn(body), hasClusterToken),
+        join(port, context, parseJoinRequest(body), hasClusterToken),
       );
     }),
   ];
@@ -55,9 +55,9 @@ export function membersRoutes(port: NodePort, hasClusterToken: boolean): Route[]
 /** The body of `GET /members`: this node's view of the members, and the read replicas. */
 async function membersOf(port: NodePort): Promise<object> {
   const readers = (await port.readers()).map(({ id, url }) => ({ id, url }));
-  const { memberList, members: listed, fixedMembers, epoch: own } = port.core;
+  const { memberList, members: listed, fixedMembers, epoch: nodeEpoch } = port.core;
   if (memberList === null || listed === null) {
-    return { epoch: own, version: 0, members: fixedMembers, readers };
+    return { epoch: nodeEpoch, version: 0, members: fixedMembers, readers };
   }
   const { epoch, version, members } = memberList;
   return { epoch, version, members, readers };
@@ -76,31 +76,34 @@ async function changeMembers(
   const { core } = port;
   const { waitMs, applied } = readWait(port, context);
   // A read replica learns that the master is fixed when a master contacts it without a member list.
-  const isFixed = core.memberList === null || (core.members === null && core.hasHeardMaster);
+  const isFixed = core.memberList === null || (core.members === null && core.hasSeenMaster);
   if (isFixed) {
     requireConditions(context.req, []);
     throw problemOf({ kind: 'rejected', problem: 'fixed-members' });
   }
-  if (core.activeMaster !== null) await isStillMaster(port);
+  if (core.activeMaster !== null) await confirmLeadership(port);
   const master = requireMaster(port);
   requireConditions(context.req, [], core.members?.some((member) => member.id === id) === true);
-  const outcome = await new Promise<Refusal | 200 | 202>((resolve) => {
-    const onEnd = (end: MemberList | Refusal) => {
+  const outcome = await new Promise<Rejection | 200 | 202>((resolve) => {
+    const onEnd = (end: MemberList | Rejection) => {
       clearTimeout(timer);
       resolve('kind' in end ? end : 200);
     };
     const request = { id, isMember, onEnd };
     const giveUp = () => {
       clearTimeout(timer);
-      resolve(master.giveUpChange(request) ?? 202);
+      resolve(master.cancelChange(request) ?? 202);
     };
     // Even with `wait=0` the master needs one round of heartbeats to learn which disks are
     // available.
-    const timer = setTimeout(giveUp, Math.min(Math.max(waitMs, port.answerMs), TIMER_MS_MAX));
+    const timer = setTimeout(
+      giveUp,
+      Math.min(Math.max(waitMs, port.responseTimeoutMs), TIMER_MS_MAX),
+    );
     // A pending change blocks all others, so it is abandoned when its client disconnects.
     context.res.once('close', giveUp);
-    const refusal = master.changeMembers(request, port.now());
-    if (refusal !== null) onEnd(refusal);
+    const rejection = master.changeMembers(request, port.now());
+    if (rejection !== null) onEnd(rejection);
     port.tick();
   });
   if (typeof outcome !== 'number') throw problemOf(outcome);
@@ -115,56 +118,56 @@ async function changeMembers(
 async function join(
   port: NodePort,
   { req, res }: RequestContext,
-  { id, bootId, url, port: number, isSecure, list }: ReturnType<typeof announcementIn>,
+  { id, bootId, url, port: listenPort, isSecure, list }: ReturnType<typeof parseJoinRequest>,
   hasClusterToken: boolean,
 ): Promise<void> {
   const { core } = port;
-  const refusal = await port.otherCluster({ id, bootId }, list, true);
-  if (refusal !== null) throw problemOf(refusal);
+  const rejection = await port.checkCluster({ id, bootId }, list, true);
+  if (rejection !== null) throw problemOf(rejection);
   const master = core.masterAt(port.now()) ?? fixedMaster(port);
-  if (master === null) throw problemOf(core.notMaster(port.now()));
+  if (master === null) throw problemOf(core.notMasterRejection(port.now()));
   if (core.activeMaster === null) {
     sendJson(res, 200, JSON.stringify({ joined: false, master }));
     return;
   }
-  const caller = callerAt(req, number, isSecure);
+  const caller = callerUrl(req, listenPort, isSecure);
   let address: Member = { id, url: url ?? caller };
-  const from = hostOf(req);
+  const from = remoteHostOf(req);
   if (!hasClusterToken && !(isLoopback(from) && isLoopback(new URL(address.url).hostname))) {
     const detail =
       'joining from another machine needs a token, because the whole log is sent to any node that joins: set CLUSTER_TOKEN on all nodes';
     throw new HttpProblem('unauthorized', detail);
   }
-  const isTold = list === undefined;
-  let reason = await whyUnreachable(port, address, bootId);
+  const isExplicitJoin = list === undefined;
+  let reason = await unreachableReason(port, address, bootId);
   // A member may listen on a different port than the one in its own member list.
-  if (reason !== null && !isTold && number > 0 && address.url !== caller) {
+  if (reason !== null && !isExplicitJoin && listenPort > 0 && address.url !== caller) {
     address = { id, url: caller };
-    reason = await whyUnreachable(port, address, bootId);
+    reason = await unreachableReason(port, address, bootId);
   }
   if (reason !== null) throw new HttpProblem('not-reachable', reason, { ...address });
-  const refused = requireMaster(port).join(address, port.now(), isTold);
+  const joinRejection = requireMaster(port).join(address, port.now(), isExplicitJoin);
   port.tick();
-  if (refused !== null) throw problemOf(refused);
+  if (joinRejection !== null) throw problemOf(joinRejection);
   const joined = { joined: true, master: { id: master.id, epoch: master.epoch }, reader: address };
   sendJson(res, 200, JSON.stringify(joined));
 }
 
 /** Why this incarnation of the node cannot be reached at its URL; null if it can. */
-async function whyUnreachable(port: NodePort, { id, url }: Member, bootId: string) {
-  const answer = await port.look(url);
-  if ('reason' in answer) return `this node cannot reach ${url}: ${answer.reason}`;
-  const isIt = answer.nodeId === id && answer.bootId === bootId;
-  return isIt ? null : `${url} belongs to another node, ${answer.nodeId}`;
+async function unreachableReason(port: NodePort, { id, url }: Member, bootId: string) {
+  const response = await port.identify(url);
+  if ('reason' in response) return `this node cannot reach ${url}: ${response.reason}`;
+  const isSameIncarnation = response.nodeId === id && response.bootId === bootId;
+  return isSameIncarnation ? null : `${url} belongs to another node, ${response.nodeId}`;
 }
 
 /**
  * The fixed master, of which a secondary knows only the address. Null if the master is elected, or
  * has not contacted this node.
  */
-function fixedMaster({ core, masterFrom }: NodePort): MasterFacts | null {
-  const isKnown = core.memberList === null && masterFrom !== null;
-  return isKnown ? { id: 'master', url: masterFrom, epoch: core.epoch } : null;
+function fixedMaster({ core, lastMasterUrl }: NodePort): MasterInfo | null {
+  const isKnown = core.memberList === null && lastMasterUrl !== null;
+  return isKnown ? { id: 'master', url: lastMasterUrl, epoch: core.epoch } : null;
 }
 
 /**
@@ -173,17 +176,17 @@ function fixedMaster({ core, masterFrom }: NodePort): MasterFacts | null {
  * for values that `NODE_ID`, `PORT` and `ADVERTISE_URL` do not allow, because member lists are sent
  * in headers.
  */
-function announcementIn(body: Uint8Array) {
+function parseJoinRequest(body: Uint8Array) {
   const fields = requireObject(parseJson(body));
   const { id, bootId, url = null, port = 0, secure = false } = fields;
-  if (typeof id !== 'string' || !isNodeId(id)) throw bad(`'id' ${NODE_ID_RULE}`);
-  if (!isPeerName(bootId)) throw bad("'bootId' must be 1 to 255 characters");
+  if (typeof id !== 'string' || !isNodeId(id)) throw badRequest(`'id' ${NODE_ID_RULE}`);
+  if (!isPeerName(bootId)) throw badRequest("'bootId' must be 1 to 255 characters");
   const origin = typeof url === 'string' ? originIn(url) : null;
-  if (url !== null && origin === null) throw bad(`'url' ${ORIGIN_RULE}`);
+  if (url !== null && origin === null) throw badRequest(`'url' ${ORIGIN_RULE}`);
   if (!isCount(port) || port > 65_535 || (url === null && port === 0)) {
-    throw bad("'port' must be an integer from 1 to 65535, unless 'url' is given");
+    throw badRequest("'port' must be an integer from 1 to 65535, unless 'url' is given");
   }
-  const list = fields.list === undefined ? undefined : memberListOf(fields.list);
-  if (list === null) throw bad("'list' must be a list of members");
+  const list = fields.list === undefined ? undefined : parseMemberList(fields.list);
+  if (list === null) throw badRequest("'list' must be a list of members");
   return { id, bootId, url: origin, port, isSecure: secure === true, list };
 }

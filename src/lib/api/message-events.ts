@@ -4,9 +4,9 @@
  * waiter. A slow consumer delays only itself.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { Follower } from '../core/concerns/follower.ts';
+import { TailCursor } from '../core/concerns/follower.ts';
 import type { ReadEnd } from '../core/concerns/read-barrier.ts';
-import { type ReadConcern, shownTo } from '../core/concerns/read-concern.ts';
+import { type ReadConcern, visibleLengthFor } from '../core/concerns/read-concern.ts';
 import type { LogPosition, Reset } from '../core/log/log-position.ts';
 import { TAIL_COMMENT_MS } from '../http/limits.ts';
 import { type HeaderList, type RequestContext, STREAMED } from '../http/request-context.ts';
@@ -27,18 +27,18 @@ export function resumeAfter(
 }
 
 /** The first seq of a `last=N` tail. The entries before it need not be on this node yet. */
-export interface NewestStart {
+export interface LastNStart {
   readonly first: number;
   /** The newest epoch known when `first` was chosen. Entries of later epochs were not counted. */
   readonly epoch: number;
 }
 
 /** Resolves with the first seq or, after a few seconds, with the reason why it is still unknown. */
-export type LateStart = () => Promise<NewestStart | ReadEnd | 'gone'>;
+export type LateStart = () => Promise<LastNStart | ReadEnd | 'gone'>;
 
 interface TailRequest {
   /** The first seq, or the position of the last entry that the consumer received. */
-  readonly start: number | LogPosition | NewestStart | LateStart;
+  readonly start: number | LogPosition | LastNStart | LateStart;
   /** The maximum number of entries. */
   readonly limit: number;
   readonly concern: ReadConcern;
@@ -51,60 +51,60 @@ interface TailRequest {
    * Whether the same request may resolve to another position later (`last`, `since`). The consumer
    * then needs an event id up front to resume.
    */
-  readonly isFleeting: boolean;
+  readonly isRelativeStart: boolean;
 }
 
 /** Streams events until `limit` entries were sent, the consumer disconnects, or the node stops. */
 export async function tail(
   port: NodePort,
   context: RequestContext,
-  { start, limit, concern, since, isFleeting }: TailRequest,
+  { start, limit, concern, since, isRelativeStart }: TailRequest,
   headers: HeaderList,
 ): Promise<void> {
   const { res } = context;
-  if (!beginEvents(context, headers)) return;
+  if (!startEventStream(context, headers)) return;
   const { core } = port;
   const begin = typeof start === 'function' ? await lateStart(res, start) : start;
   if (begin === null) return;
   const cursorAt = (position: number | LogPosition) =>
-    new Follower(core, () => shownTo(core, concern), position, ID_DIGESTS, concern);
-  const isNewest = typeof begin === 'object' && 'first' in begin;
-  let follower = cursorAt(isNewest ? begin.first : begin);
+    new TailCursor(core, () => visibleLengthFor(core, concern), position, ID_DIGESTS, concern);
+  const isLastN = typeof begin === 'object' && 'first' in begin;
+  let cursor = cursorAt(isLastN ? begin.first : begin);
   // The cursor detects the truncation of visible entries only. Until the log reaches the start, this loop does.
-  let unreached = isNewest && begin.first - 1 > shownTo(core, concern) ? begin : null;
-  if (isFleeting) {
+  let unreached = isLastN && begin.first - 1 > visibleLengthFor(core, concern) ? begin : null;
+  if (isRelativeStart) {
     // Many consumers treat every blank line as the end of an entry. So if an entry follows
     // immediately, this id joins its event.
-    const { next, last } = follower;
+    const { next, last } = cursor;
     res.write(`id: ${idOf(core, next - 1)}\n${next > last ? '\n' : ''}`);
   }
-  let left = limit;
+  let remaining = limit;
   let commentAt = port.now() + TAIL_COMMENT_MS;
-  while (left > 0 && !res.destroyed) {
-    const reset = follower.look();
+  while (remaining > 0 && !res.destroyed) {
+    const reset = cursor.checkReset();
     if (reset !== null) res.write(resetEvent(core, reset));
     if (unreached !== null) {
       const from = firstSeqAfterEpoch(core, unreached.epoch);
-      if (from < follower.next && from <= follower.last) {
+      if (from < cursor.next && from <= cursor.last) {
         res.write(resetEvent(core, { from, reason: 'cut' }));
-        follower = cursorAt(from);
+        cursor = cursorAt(from);
       }
-      if (follower.last >= follower.next - 1) {
+      if (cursor.last >= cursor.next - 1) {
         unreached = null;
         continue;
       }
     }
-    const { next, last: shown } = follower;
+    const { next, last: visibleEnd } = cursor;
     const from = since === 0 ? next : Math.max(next, core.log.firstSince(since));
-    if (next <= shown && from > shown) follower.told(shown);
-    else if (from <= shown) {
-      const range = { from, to: Math.min(shown, from + left - 1) };
+    if (next <= visibleEnd && from > visibleEnd) cursor.advanceTo(visibleEnd);
+    else if (from <= visibleEnd) {
+      const range = { from, to: Math.min(visibleEnd, from + remaining - 1) };
       const last = await writeEntries(res, core.log, range, (seq) => eventIdAt(core, seq));
-      follower.told(last);
-      left -= last - from + 1;
+      cursor.advanceTo(last);
+      remaining -= last - from + 1;
     } else {
-      const awaited = unreached === null ? follower.awaited : shown + 1;
-      const end = await awaitShown(port, res, awaited, commentAt, concern);
+      const awaited = unreached === null ? cursor.awaitedSeq : visibleEnd + 1;
+      const end = await awaitVisible(port, res, awaited, commentAt, concern);
       if (end === 'stopping') break;
     }
     if (port.now() < commentAt) continue;
@@ -121,7 +121,7 @@ function firstSeqAfterEpoch({ log }: LogView, epoch: number): number {
 }
 
 /** Waits until the first seq is known. Returns null if the response ends first. */
-async function lateStart(res: ServerResponse, find: LateStart): Promise<NewestStart | null> {
+async function lateStart(res: ServerResponse, find: LateStart): Promise<LastNStart | null> {
   for (;;) {
     const found = await find();
     if (typeof found === 'object') return found;
@@ -145,12 +145,12 @@ function resetEvent(view: LogView, { from, reason }: Reset): string {
 /** The id of the entry at `seq`; the seq alone if this log has no such entry. */
 function idOf(view: LogView, seq: number): string {
   const { start, length } = view.log;
-  const isHere = seq > 0 && seq >= start - 1 && seq <= length;
-  return `${seq}${isHere ? eventIdAt(view, seq).rest : ''}`;
+  const isInLog = seq > 0 && seq >= start - 1 && seq <= length;
+  return `${seq}${isInLog ? eventIdAt(view, seq).rest : ''}`;
 }
 
 /** Sends the headers of an event stream. Returns false for HEAD, whose response ends there. */
-export function beginEvents({ req, res }: RequestContext, headers: HeaderList = []): boolean {
+export function startEventStream({ req, res }: RequestContext, headers: HeaderList = []): boolean {
   const fixed = ['Content-Type', 'text/event-stream', 'Cache-Control', STREAMED];
   res.writeHead(200, [...fixed, 'X-Accel-Buffering', 'no', ...headers]);
   if (req.method === 'HEAD') {
@@ -162,7 +162,7 @@ export function beginEvents({ req, res }: RequestContext, headers: HeaderList = 
 }
 
 /** Like `NodePort.awaitVisible`, but also resolves when the client disconnects. */
-export function awaitShown(
+export function awaitVisible(
   port: NodePort,
   res: ServerResponse,
   seq: number,
@@ -178,7 +178,7 @@ export function awaitShown(
       res.removeListener('close', onClose);
       resolve(end);
     };
-    const waiter = port.awaitShown(seq, deadline, onEnd, concern);
+    const waiter = port.awaitVisible(seq, deadline, onEnd, concern);
     if (waiter === null) resolve('stopping');
     else res.once('close', onClose);
   });

@@ -31,7 +31,7 @@ export async function writeList(res: ServerResponse, log: Log, range: Range): Pr
     endWith(res, [LIST_START, ...log.slices(from, to), LIST_END]);
     return;
   }
-  const { cuts } = log;
+  const { truncations: cuts } = log;
   res.write(LIST_START);
   for (let seq = from; seq <= to && !res.destroyed; ) {
     const last = log.pageEnd(seq, to, READ_CHUNK_BYTES);
@@ -41,7 +41,7 @@ export async function writeList(res: ServerResponse, log: Log, range: Range): Pr
     await readyForMore(res);
     // The log was truncated, or trimmed past this position. Abort, so that the partial list does
     // not look complete.
-    if (log.cuts !== cuts || (seq <= to && seq < log.start)) res.destroy();
+    if (log.truncations !== cuts || (seq <= to && seq < log.start)) res.destroy();
   }
   if (!res.destroyed) res.end(LIST_END);
 }
@@ -65,13 +65,13 @@ export async function writeEntries(
   { from, to }: Range,
   idOf?: IdOf,
 ): Promise<number> {
-  const { cuts } = log;
+  const { truncations: cuts } = log;
   let seq = from;
-  while (seq <= to && !res.destroyed && log.cuts === cuts && seq >= log.start) {
-    const most = Math.min(to, seq + ENTRIES_CHUNK_MAX - 1);
-    const last = log.pageEnd(seq, most, ENTRIES_CHUNK_BYTES);
+  while (seq <= to && !res.destroyed && log.truncations === cuts && seq >= log.start) {
+    const chunkLimit = Math.min(to, seq + ENTRIES_CHUNK_MAX - 1);
+    const last = log.pageEnd(seq, chunkLimit, ENTRIES_CHUNK_BYTES);
     res.cork();
-    for (const piece of encodeEntries(log, { from: seq, to: last }, idOf)) res.write(piece);
+    for (const chunk of encodeEntries(log, { from: seq, to: last }, idOf)) res.write(chunk);
     res.uncork();
     seq = last + 1;
     await readyForMore(res);
@@ -84,29 +84,29 @@ export function encodeEntries(log: Log, { from, to }: Range, idOf?: IdOf): Uint8
   const after = idOf === undefined ? LINE_END : EVENT_END;
   const textBytes = log.sliceBytes(from, to);
   if (from === to && textBytes > ENTRIES_CHUNK_BYTES) {
-    return [new Head(log, from, to, idOf).bytes, log.textAt(from), after];
+    return [new EntryPrefix(log, from, to, idOf).bytes, log.textAt(from), after];
   }
-  const heads: Head[] = [];
-  let around = 0;
+  const prefixes: EntryPrefix[] = [];
+  let framingBytes = 0;
   for (let seq = from; seq <= to; ) {
-    const head = new Head(log, seq, to, idOf);
-    heads.push(head);
-    around += (head.last - seq + 1) * (head.bytes.length + after.length);
-    seq = head.last + 1;
+    const prefix = new EntryPrefix(log, seq, to, idOf);
+    prefixes.push(prefix);
+    framingBytes += (prefix.last - seq + 1) * (prefix.bytes.length + after.length);
+    seq = prefix.last + 1;
   }
-  const bytes = Buffer.allocUnsafe(textBytes + around);
+  const bytes = Buffer.allocUnsafe(textBytes + framingBytes);
   let length = 0;
   let seq = from;
   const put = (part: Uint8Array) => {
     bytes.set(part, length);
     length += part.length;
   };
-  for (const head of heads) {
-    for (; seq <= head.last; seq += 1) {
-      put(head.bytes);
+  for (const prefix of prefixes) {
+    for (; seq <= prefix.last; seq += 1) {
+      put(prefix.bytes);
       put(log.textAt(seq));
       put(after);
-      head.countUp();
+      prefix.increment();
     }
   }
   return [bytes.subarray(0, length)];
@@ -121,8 +121,8 @@ function afterSeq(log: Log, seq: number): string {
 }
 
 /** `{"seq":3,"message":"Msg3",...}` in chunks, with `extraFields` appended. */
-export function entryJson(log: Log, seq: number, more: object = {}): Uint8Array[] {
-  const rest = JSON.stringify(more).slice(1);
+export function entryJson(log: Log, seq: number, extraFields: object = {}): Uint8Array[] {
+  const rest = JSON.stringify(extraFields).slice(1);
   const end = rest === '}' ? rest : `,${rest}`;
   return [Buffer.from(`{"seq":${seq}${afterSeq(log, seq)}`), log.textAt(seq), Buffer.from(end)];
 }
@@ -134,7 +134,7 @@ const ZERO = 0x30;
  * The bytes before an entry's message. The seq is incremented in place, which is much cheaper than
  * a new string per entry.
  */
-class Head {
+class EntryPrefix {
   readonly bytes: Buffer;
   /**
    * The last seq that this prefix can serve. The next one may have another timestamp or id, or one
@@ -158,7 +158,7 @@ class Head {
   }
 
   /** Advances to the next seq, which must not exceed `last`. */
-  countUp(): void {
+  increment(): void {
     for (const end of this.#ends) {
       let at = end - 1;
       for (; this.bytes[at] === NINE; at -= 1) this.bytes[at] = ZERO;

@@ -4,7 +4,7 @@
  * nodes.
  */
 
-import { type ReadConcern, shownTo } from '../core/concerns/read-concern.ts';
+import { type ReadConcern, visibleLengthFor } from '../core/concerns/read-concern.ts';
 import { startAt } from '../core/log/epochs.ts';
 import { matchesEtag, requireConditions } from '../http/headers.ts';
 import { HttpProblem, problemOf } from '../http/problems.ts';
@@ -17,10 +17,10 @@ import {
 } from '../http/query.ts';
 import { type HeaderList, type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
-import { confirm, type MasterLength, readWait } from './linearizable.ts';
-import { awaitShown, resumeAfter, tail } from './message-events.ts';
+import { getReadIndex, type MasterLength, readWait } from './linearizable.ts';
+import { awaitVisible, resumeAfter, tail } from './message-events.ts';
 import { listBytes, type Range, writeEntries, writeList } from './message-writers.ts';
-import { awaitNewest, startOfNewest } from './newest.ts';
+import { awaitClusterEnd, findLastNStart } from './newest.ts';
 import { type LogView, type NodePort, requireMaster } from './ports.ts';
 
 const [JSON_LIST, NDJSON, EVENTS] = [
@@ -35,11 +35,11 @@ const [JSON_LIST, NDJSON, EVENTS] = [
  */
 export function listRoute(port: NodePort, masterLength: MasterLength | null = null): Route {
   const types = [JSON_LIST, NDJSON, EVENTS];
-  const served = route('GET', '/messages', 'client', types, (context) => {
+  const listing = route('GET', '/messages', 'client', types, (context) => {
     context.log = port.core;
     return list(port, masterLength, context);
   });
-  return { ...served, isConditional: true };
+  return { ...listing, isConditional: true };
 }
 
 async function list(
@@ -50,64 +50,64 @@ async function list(
   const { req, res, mediaType } = context;
   const known = ['from', 'last', 'since', 'limit', 'minSeq', 'readConcern', 'lastEventId'];
   const parameters = parseQuery(context.query, known);
-  const wished = readConcernIn(parameters);
-  const passed = await passReadConcern(port, masterLength, context, wished);
-  const { concern } = passed;
+  const requested = parseReadConcern(parameters);
+  const resolved = await resolveReadConcern(port, masterLength, context, requested);
+  const { concern } = resolved;
   const { core } = port;
   const from = positiveParameter(parameters, 'from', 0);
-  const newest = countParameter(parameters, 'last');
+  const lastN = countParameter(parameters, 'last');
   const since = timeParameter(parameters, 'since');
-  if ([from || null, newest, since].filter((value) => value !== null).length > 1) {
+  if ([from || null, lastN, since].filter((value) => value !== null).length > 1) {
     throw new HttpProblem('bad-range', "'from', 'last' and 'since' are mutually exclusive");
   }
   const resumed = mediaType === EVENTS ? resumeAfter(req, parameters.get('lastEventId')) : null;
   const limit = positiveParameter(parameters, 'limit', Number.MAX_SAFE_INTEGER);
   const minSeq = positiveParameter(parameters, 'minSeq', 0);
   // A linearizable read has already waited for the newest entries.
-  const mustFindNewest = newest !== null && newest > 0 && wished !== 'linearizable';
-  const isNewestPage = mustFindNewest && mediaType !== EVENTS;
-  const wait = minSeq > 0 || isNewestPage ? readWait(port, context) : null;
+  const needsClusterEnd = lastN !== null && lastN > 0 && requested !== 'linearizable';
+  const isLastNPage = needsClusterEnd && mediaType !== EVENTS;
+  const wait = minSeq > 0 || isLastNPage ? readWait(port, context) : null;
   if (wait !== null) {
     const { deadline } = wait;
     const seq = Math.max(
       minSeq,
-      isNewestPage ? await newestIn(port, context, concern, deadline) : 0,
+      isLastNPage ? await requireClusterEnd(port, context, concern, deadline) : 0,
     );
-    await requireShown(port, context, { seq, concern, deadline }, () =>
+    await requireVisible(port, context, { seq, concern, deadline }, () =>
       notCaughtUp(core, seq, concern),
     );
   }
-  const isNewestTail =
-    mediaType === EVENTS && newest !== null && resumed === null && wished !== 'linearizable';
+  const isLastNTail =
+    mediaType === EVENTS && lastN !== null && resumed === null && requested !== 'linearizable';
   if (mediaType === EVENTS) requireConditions(req, []);
   // A client may append as soon as it has the headers, so the position is taken first.
-  const tailStart = isNewestTail ? await startOfNewest(port, context, concern, newest) : null;
+  const tailStart = isLastNTail ? await findLastNStart(port, context, concern, lastN) : null;
   if (res.destroyed) return;
   // The start and the end of the log are read at the moment the response begins.
-  const end = shownTo(core, concern);
+  const end = visibleLengthFor(core, concern);
   const { start } = core.log;
   const first =
-    newest !== null
-      ? Math.max(start, end - newest + 1)
+    lastN !== null
+      ? Math.max(start, end - lastN + 1)
       : since !== null
         ? core.log.firstSince(since)
         : from || start;
-  if (mediaType !== EVENTS) requireKept(core, first);
+  if (mediaType !== EVENTS) requireNotTrimmed(core, first);
   const position = ['Log-Length', String(core.length), 'Log-Epoch', String(core.logEpoch)];
-  const headers = [...position, ...context.logHeaders(), ...(wait ?? passed).applied];
+  const headers = [...position, ...context.logHeaders(), ...(wait ?? resolved).applied];
   if (mediaType === EVENTS) {
     // A consumer that resumes already has a position.
-    const isFleeting = resumed === null && (newest !== null || since !== null);
+    const isRelativeStart = resumed === null && (lastN !== null || since !== null);
     // Entries that are not visible yet may be truncated, and replaced by entries that match `since`.
     const begin = since === null ? first : Math.max(start, Math.min(first, end + 1));
-    const told = {
+    const startOptions = {
       start: resumed ?? tailStart ?? begin,
       since: resumed === null ? (since ?? 0) : 0,
     };
-    await tail(port, context, { ...told, limit, concern, isFleeting }, headers);
+    await tail(port, context, { ...startOptions, limit, concern, isRelativeStart }, headers);
   } else {
     const to = Math.min(end, first + limit - 1);
-    await page(core, context, { from: first, to }, concern, headers);
+    await sendPage(core, context, { from: first, to }, concern, headers);
   }
 }
 
@@ -128,10 +128,10 @@ export function trimRoute(port: NodePort): Route {
     }
     const { deadline, applied } = readWait(port, context);
     if (port.core.activeMaster !== null) requireConditions(context.req, logEtags(port.core));
-    const wanted = await trimmed(port, before, deadline);
+    const targetStart = await awaitTrim(port, before, deadline);
     const { start } = port.core.log;
     const headers = [...context.logHeaders(), ...applied];
-    sendJson(context.res, start < wanted ? 202 : 200, JSON.stringify({ start }), headers);
+    sendJson(context.res, start < targetStart ? 202 : 200, JSON.stringify({ start }), headers);
   };
   return { ...route('DELETE', '/messages', 'client', JSON_ONLY, trim), isConditional: true };
 }
@@ -140,9 +140,9 @@ export function trimRoute(port: NodePort): Route {
  * Resolves with the eventual start of the log, once the messages before `seq` are trimmed or at the
  * deadline.
  */
-function trimmed(port: NodePort, seq: number, deadline: number): Promise<number> {
+function awaitTrim(port: NodePort, seq: number, deadline: number): Promise<number> {
   return new Promise((resolve, reject) => {
-    const outcome = requireMaster(port).askTrim(seq, deadline, port.now(), () =>
+    const outcome = requireMaster(port).requestTrim(seq, deadline, port.now(), () =>
       resolve(outcome as number),
     );
     if (typeof outcome !== 'number') reject(problemOf(outcome));
@@ -151,7 +151,7 @@ function trimmed(port: NodePort, seq: number, deadline: number): Promise<number>
 }
 
 /** Parses `readConcern`, ignoring case. Throws 400 `bad-request` for an unknown value. */
-export function readConcernIn(
+export function parseReadConcern(
   parameters: ReadonlyMap<string, string>,
 ): ReadConcern | 'linearizable' {
   const value = (parameters.get('readConcern') ?? 'local').toLowerCase();
@@ -164,15 +164,15 @@ export function readConcernIn(
  * `majority` read, after waiting until everything that was acknowledged before the request is
  * committed here.
  */
-export async function passReadConcern(
+export async function resolveReadConcern(
   port: NodePort,
   masterLength: MasterLength | null,
   context: RequestContext,
   concern: ReadConcern | 'linearizable',
 ): Promise<{ readonly concern: ReadConcern; readonly applied: HeaderList }> {
   if (concern !== 'linearizable') return { concern, applied: [] };
-  const { length, deadline, applied } = await confirm(port, masterLength, context);
-  await requireShown(port, context, { seq: length, concern: 'majority', deadline }, () => {
+  const { length, deadline, applied } = await getReadIndex(port, masterLength, context);
+  await requireVisible(port, context, { seq: length, concern: 'majority', deadline }, () => {
     const detail = `this node's commit index is ${port.core.committed}, and has not reached the read index ${length} yet`;
     return new HttpProblem('not-linearizable', detail);
   });
@@ -180,7 +180,7 @@ export async function passReadConcern(
 }
 
 /** Responds with a page of the currently visible entries. */
-async function page(
+async function sendPage(
   view: LogView,
   { req, res, mediaType }: RequestContext,
   range: Range,
@@ -188,7 +188,7 @@ async function page(
   headers: HeaderList,
 ): Promise<void> {
   const isList = mediaType === JSON_LIST;
-  const etag = etagOf(view, range, formOf(isList, concern));
+  const etag = etagOf(view, range, etagVariant(isList, concern));
   const tagged = [...headers, 'ETag', etag, 'Cache-Control', 'no-cache'];
   requireConditions(req, [etag]);
   if (matchesEtag(req.headers['if-none-match'], etag)) {
@@ -209,7 +209,7 @@ async function page(
   }
 }
 
-function formOf(isList: boolean, concern: ReadConcern): string {
+function etagVariant(isList: boolean, concern: ReadConcern): string {
   return `${isList ? '' : '.lines'}${concern === 'local' ? '' : `.${concern}`}`;
 }
 
@@ -217,8 +217,8 @@ function formOf(isList: boolean, concern: ReadConcern): string {
 export function logEtags(view: LogView): readonly string[] {
   const whole = { from: view.log.start, to: view.length };
   const forms = [true, false].flatMap((isList) => [
-    formOf(isList, 'local'),
-    formOf(isList, 'majority'),
+    etagVariant(isList, 'local'),
+    etagVariant(isList, 'majority'),
   ]);
   return forms.map((form) => etagOf(view, whole, form));
 }
@@ -241,13 +241,13 @@ function etagOf({ log, logId }: LogView, { from, to }: Range, form: string): str
  * The last seq of the cluster's log. Throws 503 `not-caught-up` if this node cannot determine it in
  * time.
  */
-async function newestIn(
+async function requireClusterEnd(
   port: NodePort,
   context: RequestContext,
   concern: ReadConcern,
   deadline: number,
 ): Promise<number> {
-  const seq = await awaitNewest(port, context, concern, deadline);
+  const seq = await awaitClusterEnd(port, context, concern, deadline);
   if (typeof seq === 'number') return seq;
   if (seq === 'gone') return 0;
   if (seq === 'stopping') throw new HttpProblem('shutting-down', 'this node is stopping');
@@ -267,8 +267,8 @@ function notCaughtUp(
   concern: ReadConcern,
 ): HttpProblem {
   const isLocal = concern === 'local';
-  const what = isLocal ? `has ${length}` : `has committed ${committed} of its ${length}`;
-  const detail = `this node ${what} messages, not yet seq ${minSeq}; try again, or another node`;
+  const progress = isLocal ? `has ${length}` : `has committed ${committed} of its ${length}`;
+  const detail = `this node ${progress} messages, not yet seq ${minSeq}; try again, or another node`;
   return new HttpProblem('not-caught-up', detail, {
     length,
     minSeq,
@@ -280,21 +280,21 @@ function notCaughtUp(
  * Resolves when `seq` is visible at this read concern, or when the client disconnects. Rejects with
  * `timeoutProblem()` at the deadline, and with 503 `shutting-down` if the node stops.
  */
-async function requireShown(
+async function requireVisible(
   port: NodePort,
   { res }: RequestContext,
   { seq, concern, deadline }: { seq: number; concern: ReadConcern; deadline: number },
-  late: () => HttpProblem,
+  timeoutProblem: () => HttpProblem,
 ): Promise<void> {
-  while (shownTo(port.core, concern) < seq && !res.destroyed) {
-    if (port.now() >= deadline) throw late();
-    const end = await awaitShown(port, res, seq, deadline, concern);
+  while (visibleLengthFor(port.core, concern) < seq && !res.destroyed) {
+    if (port.now() >= deadline) throw timeoutProblem();
+    const end = await awaitVisible(port, res, seq, deadline, concern);
     if (end === 'stopping') throw new HttpProblem('shutting-down', 'this node is stopping');
   }
 }
 
 /** Throws 410 `trimmed` if the log starts after `seq`. */
-function requireKept({ log: { start } }: LogView, seq: number): void {
+function requireNotTrimmed({ log: { start } }: LogView, seq: number): void {
   if (seq >= start) return;
   throw new HttpProblem('trimmed', `this log begins at seq ${start}; older messages are trimmed`, {
     start,
@@ -307,10 +307,11 @@ function requireKept({ log: { start } }: LogView, seq: number): void {
  */
 export function requireSeq(view: LogView, text: string, concern: ReadConcern): number {
   const seq = parsePosition(text);
-  if (seq !== null) requireKept(view, seq);
-  if (seq !== null && seq <= shownTo(view, concern)) return seq;
+  if (seq !== null) requireNotTrimmed(view, seq);
+  if (seq !== null && seq <= visibleLengthFor(view, concern)) return seq;
   const { length, committed } = view;
-  const of = concern === 'local' ? '' : `, of which ${committed} are known to be committed`;
-  const detail = `no such message; the log's length is ${length}${of}`;
+  const committedPart =
+    concern === 'local' ? '' : `, of which ${committed} are known to be committed`;
+  const detail = `no such message; the log's length is ${length}${committedPart}`;
   throw new HttpProblem('not-found', detail, { length });
 }

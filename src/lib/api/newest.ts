@@ -4,14 +4,14 @@
  * master is available, a complete node counts from the end of its own log.
  */
 import type { ReadEnd } from '../core/concerns/read-barrier.ts';
-import { type ReadConcern, shownTo } from '../core/concerns/read-concern.ts';
+import { type ReadConcern, visibleLengthFor } from '../core/concerns/read-concern.ts';
 import type { ConfirmEnd } from '../core/concerns/read-index.ts';
 import type { Master } from '../core/master.ts';
-import type { Refusal } from '../core/refusal.ts';
-import { NEWEST_POLL_MS, READ_WAIT_MS } from '../http/limits.ts';
+import type { Rejection } from '../core/refusal.ts';
+import { LAST_N_POLL_MS, READ_WAIT_MS } from '../http/limits.ts';
 import { problemOf } from '../http/problems.ts';
 import type { RequestContext } from '../http/request-context.ts';
-import { awaitShown, type LateStart, type NewestStart } from './message-events.ts';
+import { awaitVisible, type LastNStart, type LateStart } from './message-events.ts';
 import type { NodePort } from './ports.ts';
 
 /** How long the headers of a tail wait for its position, in ms. The typed client times out after 5 s. */
@@ -29,7 +29,7 @@ type Interruption = ReadEnd | 'gone';
  * `deadline`. Returns 0 if the end of the local log applies. Rejects with 503 at a master that is
  * fenced, or recovering without a complete log.
  */
-export async function awaitNewest(
+export async function awaitClusterEnd(
   port: NodePort,
   context: RequestContext,
   concern: ReadConcern,
@@ -37,14 +37,15 @@ export async function awaitNewest(
 ): Promise<number | Interruption> {
   const { core } = port;
   if (core.activeMaster?.leadership === null && !core.mayReadWithoutMaster) {
-    throw problemOf(core.activeMaster.writeRefusal() as Refusal);
+    throw problemOf(core.activeMaster.writeRejection() as Rejection);
   }
-  const seq = await newestSeq(port, context, concern, deadline);
+  const seq = await findClusterEnd(port, context, concern, deadline);
   if (seq === 'no-master') return 0;
   if (seq === 'time-is-up' && core.mayReadWithoutMaster) return core.announcedLength;
   if (typeof seq !== 'number') return seq;
   // The master may fail before it has sent the entries.
-  const probe = () => (shownTo(core, concern) >= seq ? seq : isWithoutMaster(port) ? 0 : null);
+  const probe = () =>
+    visibleLengthFor(core, concern) >= seq ? seq : isWithoutMaster(port) ? 0 : null;
   const reached = await poll(port, context, deadline, probe, { seq, concern });
   return reached === 'time-is-up' ? seq : reached;
 }
@@ -54,12 +55,12 @@ export async function awaitNewest(
  * after them precedes the result. If the node cannot find the position in time, the result is a function that finds it
  * later. Rejects with 503 at a fenced master.
  */
-export async function startOfNewest(
+export async function findLastNStart(
   port: NodePort,
   context: RequestContext,
   concern: ReadConcern,
   count: number,
-): Promise<NewestStart | LateStart> {
+): Promise<LastNStart | LateStart> {
   const { core } = port;
   const requestTime = Date.now();
   const startAt = (end: number) => ({
@@ -67,21 +68,22 @@ export async function startOfNewest(
     epoch: end > core.length ? core.epoch : core.logEpoch,
   });
   const deadline = port.now() + (core.isComplete ? HEADERS_WAIT_MS : INCOMPLETE_HEADERS_WAIT_MS);
-  const end = await newestSeq(port, context, concern, deadline, deadline);
+  const end = await findClusterEnd(port, context, concern, deadline, deadline);
   if (typeof end === 'number') return startAt(end);
   if (core.mayReadWithoutMaster) {
     // A restarted node does not know what is committed: counting from there would replay its whole log.
-    const ownEnd = core.lack === null ? shownTo(core, concern) : core.length;
-    const needsOwnEntries = end === 'no-master' && count > 0;
-    return startAt(needsOwnEntries ? ownEnd : Math.max(ownEnd, core.announcedLength));
+    const localEnd = core.notReadyReason === null ? visibleLengthFor(core, concern) : core.length;
+    const needsLocalEntries = end === 'no-master' && count > 0;
+    return startAt(needsLocalEntries ? localEnd : Math.max(localEnd, core.announcedLength));
   }
   return async () => {
     const lateDeadline = port.now() + READ_WAIT_MS;
-    const found = await newestSeq(port, context, concern, lateDeadline);
+    const found = await findClusterEnd(port, context, concern, lateDeadline);
     // Without a master, a node that had caught up uses the end of its own log, and later entries
     // continue from there.
-    const isOwn = found === 'no-master' || (found === 'time-is-up' && core.lack === null);
-    const lateEnd = isOwn ? shownTo(core, concern) : found;
+    const usesLocalEnd =
+      found === 'no-master' || (found === 'time-is-up' && core.notReadyReason === null);
+    const lateEnd = usesLocalEnd ? visibleLengthFor(core, concern) : found;
     if (typeof lateEnd !== 'number') return lateEnd;
     // This end may include entries that were appended after the headers. Only their timestamps identify them.
     const endAtRequest = await poll(port, context, lateDeadline, () => {
@@ -98,7 +100,7 @@ export async function startOfNewest(
  * the wait ended.
  * @param confirmDeadline how long a master waits for its leadership check
  */
-function newestSeq(
+function findClusterEnd(
   port: NodePort,
   context: RequestContext,
   concern: ReadConcern,
@@ -108,10 +110,12 @@ function newestSeq(
   const { core } = port;
   return poll<number | 'no-master'>(port, context, deadline, async () => {
     const { activeMaster: master } = core;
-    const isSure = master === null || (await mayCountAsMaster(port, master, confirmDeadline));
+    const isConfirmed = master === null || (await mayCountAsMaster(port, master, confirmDeadline));
     if (isWithoutMaster(port)) return 'no-master';
-    const { toldLength } = core;
-    return isSure && toldLength !== null ? Math.max(toldLength, shownTo(core, concern)) : null;
+    const { masterLength: toldLength } = core;
+    return isConfirmed && toldLength !== null
+      ? Math.max(toldLength, visibleLengthFor(core, concern))
+      : null;
   });
 }
 
@@ -131,15 +135,18 @@ async function mayCountAsMaster(
   master: Master,
   deadline: number,
 ): Promise<boolean> {
-  if (master.fencedBy !== null) throw problemOf(master.writeRefusal() as Refusal);
+  if (master.fencedBy !== null) throw problemOf(master.writeRejection() as Rejection);
   if (master.leadership === null) return false;
   if (port.core.memberList !== null) {
-    return master.isStuck || (await checkLeadership(port, deadline)) === 'confirmed';
+    return master.hasLostVoterMajority || (await checkLeadership(port, deadline)) === 'confirmed';
   }
   const { available, required } = master.quorum();
   if (available < required) return true;
   // A heartbeat in flight may have to time out before the next one is sent.
-  const end = await checkLeadership(port, Math.min(deadline, port.now() + 2 * port.answerMs));
+  const end = await checkLeadership(
+    port,
+    Math.min(deadline, port.now() + 2 * port.responseTimeoutMs),
+  );
   return end === 'confirmed' || end === 'time-is-up';
 }
 
@@ -171,8 +178,8 @@ async function poll<Value>(
     if (port.stopping.aborted) return 'stopping';
     const now = port.now();
     if (now >= deadline) return 'time-is-up';
-    const nextAt = Math.min(deadline, now + NEWEST_POLL_MS);
-    const end = await awaitShown(port, res, wakeAt.seq, nextAt, wakeAt.concern);
+    const nextAt = Math.min(deadline, now + LAST_N_POLL_MS);
+    const end = await awaitVisible(port, res, wakeAt.seq, nextAt, wakeAt.concern);
     if (end === 'stopping' || end === 'gone') return end;
   }
 }

@@ -3,12 +3,12 @@
  * `openapi.yaml` (`npm run openapi`), and the tests validate every response against it.
  */
 import type { Route } from '../http/server.ts';
-import { readPart, staticRoute } from '../http/static-answer.ts';
+import { readSourceFile, staticRoute } from '../http/static-answer.ts';
 
 export const DESCRIPTION_FILE = new URL('openapi.json', import.meta.url);
 
 /** The route of `GET /openapi.json`. */
 export function openapiRoute(): Route {
-  const text = `${JSON.stringify(JSON.parse(readPart(DESCRIPTION_FILE)), null, 2)}\n`;
+  const text = `${JSON.stringify(JSON.parse(readSourceFile(DESCRIPTION_FILE)), null, 2)}\n`;
   return staticRoute('/openapi.json', 'application/json', text);
 }

@@ -7,7 +7,7 @@
 import type { IncomingMessage } from 'node:http';
 import { posix } from 'node:path';
 import type { Route } from '../http/server.ts';
-import { digest, readPart, staticRoute } from '../http/static-answer.ts';
+import { digest, readSourceFile, staticRoute } from '../http/static-answer.ts';
 
 const STYLES = ['base', 'log', 'forms', 'side'].map((name) => `styles/${name}.css`);
 
@@ -22,7 +22,7 @@ type Setup = Record<string, string | number>;
  * @param originsFor the origins at which the requesting browser reaches the other nodes; the web UI
  *   may connect to them
  */
-export function pageRoute(
+export function webUiRoute(
   setup: Setup,
   originsFor: (req: IncomingMessage) => readonly string[],
 ): Route {
@@ -37,11 +37,13 @@ export function pageRoute(
 
 /** Inlines the styles and the script into the document. */
 function assemble(setup: Setup) {
-  const style = STYLES.map(part).join('\n');
-  const script = joined('main.js');
-  const attributes = Object.entries(setup).map(([key, value]) => `data-${key}="${escaped(value)}"`);
+  const style = STYLES.map(readAsset).join('\n');
+  const script = bundle('main.js');
+  const attributes = Object.entries(setup).map(
+    ([key, value]) => `data-${key}="${escapeAttribute(value)}"`,
+  );
   // Use replacer functions: `$&` and similar patterns are special in a replacement string.
-  const html = part('page.html')
+  const html = readAsset('page.html')
     .replace('<html lang="en"', () => `<html lang="en" ${attributes.join(' ')}`)
     .replace('<style>', () => `<style>${style}`)
     .replace('<script type="module">', () => `<script type="module">${script}`);
@@ -58,15 +60,15 @@ const IMPORT = /^import \{\s*\w+(?:,\s*\w+)*,?\s*\} from '([^']+)';\n/gm;
  * Concatenates a module after its imports, so that the web UI needs one request and its policy one
  * hash. All modules then share one scope, so top-level names must be unique (a test checks this).
  */
-function joined(path: string, known = new Set<string>()): string {
-  if (known.has(path)) return '';
-  known.add(path);
-  const text = part(path);
+function bundle(path: string, visited = new Set<string>()): string {
+  if (visited.has(path)) return '';
+  visited.add(path);
+  const text = readAsset(path);
   const imported = [...text.matchAll(IMPORT)].map(([, other = '']) => {
-    return joined(posix.join(posix.dirname(path), other), known);
+    return bundle(posix.join(posix.dirname(path), other), visited);
   });
-  const own = text.replace(IMPORT, '').replace(/^export /gm, '');
-  return imported.join('') + withoutComments(own);
+  const body = text.replace(IMPORT, '').replace(/^export /gm, '');
+  return imported.join('') + withoutComments(body);
 }
 
 /** Strips the doc comments that are on lines of their own. */
@@ -74,7 +76,7 @@ export function withoutComments(script: string): string {
   return script.replace(/^ *\/\*\*(?:[^*]|\*(?!\/))*\*\/\n/gm, '');
 }
 
-function escaped(value: string | number): string {
+function escapeAttribute(value: string | number): string {
   return String(value).replaceAll('&', '&amp;').replaceAll('"', '&quot;');
 }
 
@@ -82,14 +84,14 @@ function escaped(value: string | number): string {
  * Origins that a CSP source list accepts: no IPv6 addresses or underscores. Browsers log an error
  * for the others.
  */
-const NAMEABLE = /^https?:\/\/[a-z\d.-]+(?::\d+)?$/;
+const CSP_ORIGIN = /^https?:\/\/[a-z\d.-]+(?::\d+)?$/;
 
 /**
  * Returns a function that builds the CSP, allowing connections to the serving node and the given
  * origins.
  */
 function policyOf(style: string, script: string): (origins: readonly string[]) => string {
-  const own = [
+  const directives = [
     "default-src 'none'",
     `script-src 'sha256-${digest(script, 'base64')}'`,
     `style-src 'sha256-${digest(style, 'base64')}'`,
@@ -98,11 +100,11 @@ function policyOf(style: string, script: string): (origins: readonly string[]) =
     "form-action 'none'",
   ].join('; ');
   return (origins) => {
-    const sources = ["'self'", ...origins.filter((origin) => NAMEABLE.test(origin))].join(' ');
-    return `${own}; connect-src ${sources}; frame-ancestors 'none'`;
+    const sources = ["'self'", ...origins.filter((origin) => CSP_ORIGIN.test(origin))].join(' ');
+    return `${directives}; connect-src ${sources}; frame-ancestors 'none'`;
   };
 }
 
-function part(name: string): string {
-  return readPart(new URL(`../ui/${name}`, import.meta.url));
+function readAsset(name: string): string {
+  return readSourceFile(new URL(`../ui/${name}`, import.meta.url));
 }

@@ -7,9 +7,9 @@ import type { WaitEnd, Waiter, WriteConcern } from '../core/concerns/write-conce
 import type { Master } from '../core/master.ts';
 import type { Member } from '../core/member-list.ts';
 import type { Node } from '../core/node.ts';
-import type { MasterFacts } from '../core/node-ports.ts';
-import type { Heartbeat } from '../core/protocol.ts';
-import type { Refusal } from '../core/refusal.ts';
+import type { MasterInfo } from '../core/node-ports.ts';
+import type { HeartbeatResponse } from '../core/protocol.ts';
+import type { Rejection } from '../core/refusal.ts';
 import type { Role } from '../core/role.ts';
 import type { WaitPreference } from '../http/headers.ts';
 import { problemOf } from '../http/problems.ts';
@@ -21,7 +21,7 @@ export type LogView = Pick<Role, 'log' | 'logId' | 'logEpoch' | 'length' | 'comm
 
 /** Called once, asynchronously, when a wait for a write concern ends. */
 export interface WaitListener {
-  over(end: WaitEnd): void;
+  onWaitEnd(end: WaitEnd): void;
 }
 
 /**
@@ -37,7 +37,7 @@ export interface NodePort extends ReplicationPort {
    * `local`), at `deadline`, or when the log is truncated and the caller must check again. Returns
    * null, and never calls `onEnd`, if the node is stopping.
    */
-  awaitShown(
+  awaitVisible(
     seq: number,
     deadline: number,
     onEnd: (end: ReadEnd) => void,
@@ -48,16 +48,16 @@ export interface NodePort extends ReplicationPort {
    * The URL of the last master that contacted this node, derived from its source address; null if
    * it sent no port.
    */
-  readonly masterFrom: string | null;
+  readonly lastMasterUrl: string | null;
   /** How long a node may take to respond to the master, in ms. */
-  readonly answerMs: number;
+  readonly responseTimeoutMs: number;
   /** Completes the waits that have ended, and sets the timer for the core's next deadline. */
   after(): void;
   /** Like `after`, but first runs all work that is due in the core. */
   tick(): void;
   /** The body of `GET /metrics`. */
   metrics(): string;
-  append(request: AppendRequest, listener: WaitListener, origin: Origin): Accepted | Refusal;
+  append(request: AppendRequest, listener: WaitListener, origin: Origin): Accepted | Rejection;
   /** @param appends how many appends share this wait, for the metrics; default 0 */
   await(
     seq: number,
@@ -65,12 +65,12 @@ export interface NodePort extends ReplicationPort {
     deadline: number,
     listener: WaitListener,
     appends?: number,
-  ): Accepted | Refusal;
+  ): Accepted | Rejection;
   /**
    * Leadership check. Calls `onEnd` once, possibly synchronously, when a majority has confirmed
    * this master or the check has failed.
    */
-  confirmMaster(deadline: number, onEnd: (end: ConfirmEnd) => void): Refusal | null;
+  confirmMaster(deadline: number, onEnd: (end: ConfirmEnd) => void): Rejection | null;
   /**
    * During a leadership transfer, returns true and calls `onEnd` once when the transfer ends.
    * Otherwise returns false.
@@ -80,17 +80,17 @@ export interface NodePort extends ReplicationPort {
    * Calls `onChange` once, asynchronously, when the node's view of the master differs from `known`
    * or the node stops. Returns a function that unsubscribes.
    */
-  whenMasterChanges(known: MasterFacts | null, onChange: () => void): () => void;
+  whenMasterChanges(known: MasterInfo | null, onChange: () => void): () => void;
   /** The read replicas, as reported by the master; empty if no master responds. */
   readers(): Promise<readonly Member[]>;
   /** Identifies the node at this URL with a heartbeat that has no side effects. */
-  look(url: string): Promise<Heartbeat | { readonly reason: string }>;
+  identify(url: string): Promise<HeartbeatResponse | { readonly reason: string }>;
 }
 
 /** The master of this node; throws 421 `not-master` or 503 `no-master` if the node has another role. */
 export function requireMaster(port: NodePort): Master {
   const { activeMaster } = port.core;
-  if (activeMaster === null) throw problemOf(port.core.notMaster(port.now()));
+  if (activeMaster === null) throw problemOf(port.core.notMasterRejection(port.now()));
   return activeMaster;
 }
 

@@ -13,17 +13,17 @@ import type { AppendOptions } from './append/bulk-append.ts';
 import { bulkRoute } from './append/bulk-route.ts';
 import { singleRoute } from './append/single-route.ts';
 import { APPENDS_GO_TO_THE_MASTER, AppendPipeline } from './append/submit.ts';
-import { ClusterPages } from './cluster-pages.ts';
+import { CorsOrigins } from './cluster-pages.ts';
 import { readEntry } from './entry.ts';
 import { faultRoutes, secondaryFaultRoutes } from './faults.ts';
 import { withForwarding } from './forward/forwarded-request.ts';
-import { handoverAndRecoveryRoutes } from './handover-recovery.ts';
+import { adminRoutes } from './handover-recovery.ts';
 import { healthRoutes } from './health.ts';
 import { type MasterLength, readIndexRoute } from './linearizable.ts';
 import { membersRoutes } from './members.ts';
 import { listRoute, trimRoute } from './messages.ts';
 import { openapiRoute } from './openapi.ts';
-import { pageRoute } from './page.ts';
+import { webUiRoute } from './page.ts';
 import type { NodePort } from './ports.ts';
 
 export interface RoutesOptions {
@@ -62,7 +62,7 @@ interface MasterOptions extends AppendOptions {
 export function nodeRoutes(
   port: NodePort,
   options: RoutesOptions,
-  pages = new ClusterPages(port, options.masterUrl),
+  corsOrigins = new CorsOrigins(port, options.masterUrl),
 ): Route[] {
   const { nodeId, faultInjection, master, masterLength } = options;
   const isMember = masterLength !== null;
@@ -70,7 +70,7 @@ export function nodeRoutes(
   const entry = (context: RequestContext) =>
     readEntry(port, masterLength, master !== null, context);
   return [
-    pageOf(port, options, pages),
+    pageOf(port, options, corsOrigins),
     ...(master === null ? [] : masterRoutes(port, master)),
     ...(master !== null && faultInjection
       ? secondaryFaultRoutes(port, options.apiToken ?? null)
@@ -90,7 +90,7 @@ export function nodeRoutes(
     ...healthRoutes(port, nodeId, master && onTimeMsOf(master.heartbeat)),
     ...(hasMaster ? replicationRoutes(port) : []),
     ...(hasMaster && faultInjection ? faultRoutes(port) : []),
-    ...(isMember ? [...handoverAndRecoveryRoutes(port), readIndexRoute(port)] : []),
+    ...(isMember ? [...adminRoutes(port), readIndexRoute(port)] : []),
   ];
 }
 
@@ -108,12 +108,14 @@ function masterRoutes(port: NodePort, master: MasterOptions): Route[] {
  * `GET /`, the web UI. Whether a read replica may become the master depends on the cluster that it
  * has joined.
  */
-function pageOf(node: NodePort, options: RoutesOptions, pages: ClusterPages): Route {
+function pageOf(node: NodePort, options: RoutesOptions, corsOrigins: CorsOrigins): Route {
   const { apiToken = null, masterUrl = null, join = null, port = 0, startedBy = 'other' } = options;
   const { master, masterLength, faultInjection } = options;
   const pageWith = (setup: Record<string, string | number>) => {
     const token = apiToken === null ? 'none' : 'needed';
-    return pageRoute({ token, 'started-by': startedBy, ...setup }, (req) => pages.originsFor(req));
+    return webUiRoute({ token, 'started-by': startedBy, ...setup }, (req) =>
+      corsOrigins.originsFor(req),
+    );
   };
   // A read replica knows only the master's internal URL. The web UI derives the browser's URL from
   // it, using the port offset.

@@ -11,7 +11,7 @@ import type { NodePort } from './ports.ts';
  * Whether the master is, or may be, elected. If so, a newer master may exist that this node does
  * not know about.
  */
-export function isElected({ core: { members, hasHeardMaster } }: NodePort): boolean {
+export function isElected({ core: { members, hasSeenMaster: hasHeardMaster } }: NodePort): boolean {
   return members !== null || !hasHeardMaster;
 }
 
@@ -20,12 +20,12 @@ export function isElected({ core: { members, hasHeardMaster } }: NodePort): bool
  * with intact disks respond, the node stays the master, and the result is false after
  * `READ_WAIT_MS`. Rejects with a 503 if the check cannot run.
  */
-export function isStillMaster(port: NodePort): Promise<boolean> {
+export function confirmLeadership(port: NodePort): Promise<boolean> {
   return new Promise((resolve, reject) => {
-    const refusal = port.confirmMaster(port.now() + READ_WAIT_MS, (end) => {
+    const rejection = port.confirmMaster(port.now() + READ_WAIT_MS, (end) => {
       if (end === 'stopping') reject(new HttpProblem('shutting-down', 'this node is stopping'));
       else resolve(end === 'confirmed');
     });
-    if (refusal !== null) reject(problemOf(refusal));
+    if (rejection !== null) reject(problemOf(rejection));
   });
 }

@@ -11,7 +11,7 @@ import {
   type Retry,
   type WriteConcern,
 } from '../../client.ts';
-import { isSilence, PATIENCE } from './cluster.ts';
+import { isAllUnreachable, THRESHOLDS } from './cluster.ts';
 import { note } from './failures.ts';
 import { PART_END } from './input.ts';
 import type { StatusLine } from './output.ts';
@@ -20,11 +20,11 @@ import type { StatusLine } from './output.ts';
  * How often a pending write concern is polled and reported, in ms. The master waits in whole
  * seconds.
  */
-const WAIT_PART_MS = 1000;
+const POLL_MS = 1000;
 /**
  * The minimum time that an append may spend on master discovery while some node responds, in ms.
  */
-const SEARCH_MS = 3000;
+const DISCOVERY_MS = 3000;
 /** The interval between progress updates, in ms. */
 const PROGRESS_MS = 250;
 
@@ -49,18 +49,18 @@ export class Appender {
   readonly #options: AppenderOptions;
   readonly #status: StatusLine;
   readonly #startedAt = performance.now();
-  #toldAt = this.#startedAt;
+  #progressAt = this.#startedAt;
   #batches = 0;
   /** Polls the last batch again; null if that batch had time to wait for `w` itself. */
-  #askAgain: ((signal: AbortSignal) => Promise<Receipt>) | null = null;
+  #repoll: ((signal: AbortSignal) => Promise<Receipt>) | null = null;
   /** When the wait for `w` ends, for the current batch and those that follow it without a pause. */
-  #end = 0;
-  #answeredAt = Number.NEGATIVE_INFINITY;
+  #deadline = 0;
+  #respondedAt = Number.NEGATIVE_INFINITY;
   /** Whether any node has ever responded. */
-  #isHeard = false;
-  #failure = 'no master responds';
+  #hasResponse = false;
+  #lastFailure = 'no master responds';
   /** The pending nodes that were last reported; cleared when a batch is acknowledged at once. */
-  #missing = '';
+  #reportedPending = '';
   /** The number of stored messages. */
   stored = 0;
   /** The number of messages that were sent but whose outcome is unknown. */
@@ -85,21 +85,21 @@ export class Appender {
     const now = performance.now();
     // A pause in the input restarts the deadline. Back-to-back batches share it, so they wait only
     // once for a node that is down.
-    if (now - this.#answeredAt > PART_END.pauseMs) this.#end = now + waitMs;
+    if (now - this.#respondedAt > PART_END.pauseMs) this.#deadline = now + waitMs;
     const limit = new AbortController();
-    const limitMs = Math.max(this.#end - now, SEARCH_MS);
+    const limitMs = Math.max(this.#deadline - now, DISCOVERY_MS);
     const timer = Number.isFinite(limitMs) && setTimeout(() => limit.abort(), limitMs);
     try {
-      const receipt = await this.#untilHeld(messages, limit.signal);
+      const receipt = await this.#appendAndPoll(messages, limit.signal);
       this.last = receipt;
-      this.#answeredAt = performance.now();
-      if (receipt.status === 'acknowledged') this.#end = this.#answeredAt + waitMs;
+      this.#respondedAt = performance.now();
+      if (receipt.status === 'acknowledged') this.#deadline = this.#respondedAt + waitMs;
       return receipt;
     } catch (error) {
       // A 421 is thrown after retries, and an earlier attempt may have stored the batch.
       if (error instanceof ProblemError && error.status !== 421) this.unsure = 0;
       if (!limit.signal.aborted) throw error;
-      throw new NoAnswerError(`waited ${Math.round(limitMs / 1000)} s: ${this.#failure}`);
+      throw new NoAnswerError(`waited ${Math.round(limitMs / 1000)} s: ${this.#lastFailure}`);
     } finally {
       clearTimeout(timer || undefined);
     }
@@ -114,11 +114,11 @@ export class Appender {
    * Polls the last batch again if earlier batches had used up its time to wait. A node that has the
    * last batch has all earlier ones too, so `last` then gives the final status of the whole input.
    */
-  async settle(): Promise<void> {
-    const limit = AbortSignal.timeout(SEARCH_MS);
-    this.#end = performance.now() + WAIT_PART_MS;
+  async refreshLast(): Promise<void> {
+    const limit = AbortSignal.timeout(DISCOVERY_MS);
+    this.#deadline = performance.now() + POLL_MS;
     // Without a response, the previous receipt is still valid.
-    this.last = (await this.#askAgain?.(limit).catch(() => null)) ?? this.last;
+    this.last = (await this.#repoll?.(limit).catch(() => null)) ?? this.last;
   }
 
   /**
@@ -128,53 +128,53 @@ export class Appender {
    */
   checkRetry(retry: Retry): void {
     const { error, failingMs, pauseMs } = retry;
-    this.#failure = error.message;
-    this.#isHeard ||= !isSilence(retry);
+    this.#lastFailure = error.message;
+    this.#hasResponse ||= !isAllUnreachable(retry);
     const { waitMs } = this.#options;
-    const patienceMs = Number.isFinite(waitMs) ? waitMs : PATIENCE.silenceMs;
-    if (!this.#isHeard && failingMs + pauseMs > patienceMs) throw error;
+    const giveUpMs = Number.isFinite(waitMs) ? waitMs : THRESHOLDS.unreachableMs;
+    if (!this.#hasResponse && failingMs + pauseMs > giveUpMs) throw error;
   }
 
   /**
    * Waits for `w` in short polls, to report the pending nodes in between. All polls use the same
    * key, so the batch is stored once.
    */
-  async #untilHeld(messages: readonly string[], signal: AbortSignal): Promise<Receipt> {
+  async #appendAndPoll(messages: readonly string[], signal: AbortSignal): Promise<Receipt> {
     const { w, key: first, expectedLength: before } = this.#options;
     const expectedLength = before === undefined ? undefined : before + this.stored;
     const key = this.#batches === 1 ? first : `${first}/${this.#batches}`;
     const content = messages.length === 1 ? (messages[0] as string) : messages;
     const beganAt = performance.now();
-    const leftMs = () => Math.max(0, this.#end - performance.now());
-    const append = (until: AbortSignal, onSent?: () => void) => {
-      const waitMs = Math.min(leftMs(), WAIT_PART_MS);
+    const leftMs = () => Math.max(0, this.#deadline - performance.now());
+    const append = (attemptSignal: AbortSignal, onSent?: () => void) => {
+      const waitMs = Math.min(leftMs(), POLL_MS);
       return this.#client.append(content, {
         w,
         key,
         expectedLength,
         waitMs,
-        signal: until,
+        signal: attemptSignal,
         onSent,
       });
     };
-    this.#askAgain = this.#options.waitMs > 0 && leftMs() === 0 ? append : null;
+    this.#repoll = this.#options.waitMs > 0 && leftMs() === 0 ? append : null;
     let receipt = await append(signal, () => {
       this.unsure = messages.length;
     });
     const { isDuplicate } = receipt;
-    this.#isHeard = true;
+    this.#hasResponse = true;
     this.unsure = 0;
     this.stored += messages.length;
     this.last = receipt;
-    if (receipt.status === 'acknowledged') this.#missing = '';
-    while (receipt.status === 'pending' && leftMs() > WAIT_PART_MS / 2) {
-      const missing = receipt.pending.join(', ');
-      const text = `waiting for ${receipt.w} nodes to acknowledge seq ${receipt.seq}; pending: ${missing}`;
+    if (receipt.status === 'acknowledged') this.#reportedPending = '';
+    while (receipt.status === 'pending' && leftMs() > POLL_MS / 2) {
+      const pendingNodes = receipt.pending.join(', ');
+      const text = `waiting for ${receipt.w} nodes to acknowledge seq ${receipt.seq}; pending: ${pendingNodes}`;
       this.#status.show(text);
-      const isLong = performance.now() - beganAt >= PATIENCE.waitMs;
-      if (isLong && missing !== this.#missing && !process.stderr.isTTY) {
+      const isLong = performance.now() - beganAt >= THRESHOLDS.warnMs;
+      if (isLong && pendingNodes !== this.#reportedPending && !process.stderr.isTTY) {
         note(text);
-        this.#missing = missing;
+        this.#reportedPending = pendingNodes;
       }
       receipt = await append(signal).catch((error) => {
         if (!signal.aborted) throw error;
@@ -187,8 +187,8 @@ export class Appender {
   /** Updates the progress line, at most every `PROGRESS_MS`. */
   showProgress(): void {
     const now = performance.now();
-    if (now - this.#toldAt < PROGRESS_MS) return;
-    this.#toldAt = now;
+    if (now - this.#progressAt < PROGRESS_MS) return;
+    this.#progressAt = now;
     const perSecond = Math.round((1000 * this.stored) / (now - this.#startedAt));
     this.#status.show(`${this.stored} messages, ${perSecond}/s`);
   }

@@ -43,13 +43,13 @@ export async function* batchesOf(groups: AsyncIterable<Group> | Group[]): AsyncG
  */
 export async function* linesOf(
   parts: AsyncIterable<Part>,
-  isFixed: boolean,
+  isDeterministic: boolean,
 ): AsyncGenerator<Group> {
   const [checked, lines] = [new InputLines(), new InputLines()];
   for await (const part of parts) {
-    for await (const some of linesIn(part, checked)) for (const _ of some);
+    for await (const chunkLines of linesIn(part, checked)) for (const _ of chunkLines);
     yield* linesIn(part, lines);
-    if (!isFixed) yield null;
+    if (!isDeterministic) yield null;
   }
 }
 

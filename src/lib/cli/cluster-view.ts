@@ -7,7 +7,7 @@ import type { Health, MasterHealth, ReaderHealth } from '../../client.ts';
 type AnyHealth = Health | ReaderHealth;
 
 /** The result of one health request; `health` is null if the node did not respond. */
-export interface Answer {
+export interface NodeResponse {
   readonly url: string;
   readonly health: AnyHealth | null;
 }
@@ -39,54 +39,54 @@ export interface ClusterView {
 type Secondary = MasterHealth['secondaries'][number];
 
 /** Merges the responses of the client's nodes. */
-export function viewOf(answers: readonly Answer[]): ClusterView {
-  const master = masterIn(answers);
-  const left = new Set([...(master?.secondaries ?? []), ...(master?.readers ?? [])]);
-  const nodes = answers.map(({ url, health }) => {
-    const known = [...left].find((one) => one.id === health?.nodeId || one.url === url);
-    if (known !== undefined) left.delete(known);
-    return rowOf({ url, health }, known, master);
+export function viewOf(responses: readonly NodeResponse[]): ClusterView {
+  const master = masterIn(responses);
+  const unmatched = new Set([...(master?.secondaries ?? []), ...(master?.readers ?? [])]);
+  const nodes = responses.map(({ url, health }) => {
+    const tracked = [...unmatched].find((peer) => peer.id === health?.nodeId || peer.url === url);
+    if (tracked !== undefined) unmatched.delete(tracked);
+    return rowOf({ url, health }, tracked, master);
   });
-  const others = [...left].map((one) => rowOf({ url: one.url, health: null }, one, master));
-  const follower = answers
+  const others = [...unmatched].map((peer) => rowOf({ url: peer.url, health: null }, peer, master));
+  const secondary = responses
     .map(({ health }) => health)
     .find((health) => health?.role === 'secondary' && health.master);
   return {
-    status: master?.status ?? (follower ? 'known-master' : 'no-master'),
-    summary: summaryOf(master, follower),
+    status: master?.status ?? (secondary ? 'known-master' : 'no-master'),
+    summary: summaryOf(master, secondary),
     nodes: [...nodes, ...others],
   };
 }
 
 /** The master with the highest epoch among those that are not fenced. */
-function masterIn(answers: readonly Answer[]): MasterHealth | undefined {
-  const masters = answers
+function masterIn(responses: readonly NodeResponse[]): MasterHealth | undefined {
+  const masters = responses
     .map(({ health }) => health)
     .filter((health) => health?.role === 'master' && health.fenced === undefined);
-  return (masters as MasterHealth[]).sort((one, other) => other.epoch - one.epoch)[0];
+  return (masters as MasterHealth[]).sort((peer, other) => other.epoch - peer.epoch)[0];
 }
 
 /** Builds a row from the node's own response and the master's view of that node. */
-function rowOf({ url, health }: Answer, known?: Secondary, master?: MasterHealth): NodeRow {
+function rowOf({ url, health }: NodeResponse, tracked?: Secondary, master?: MasterHealth): NodeRow {
   if (health !== null) {
     const { nodeId: node, role, epoch, length } = health;
     // Computed from the lengths in this table, because the master's own figure was sampled at
     // another time.
-    const isFollower = health === master || known !== undefined;
-    const lag = isFollower && master ? Math.max(0, master.length - length) : null;
-    return { node, role, status: known?.status ?? health.status, epoch, length, lag, url };
+    const isReplica = health === master || tracked !== undefined;
+    const lag = isReplica && master ? Math.max(0, master.length - length) : null;
+    return { node, role, status: tracked?.status ?? health.status, epoch, length, lag, url };
   }
-  const { id = null, status = 'no answer' } = known ?? {};
-  const role = known ? (master?.readers?.includes(known) ? 'reader' : 'secondary') : null;
+  const { id = null, status = 'no answer' } = tracked ?? {};
+  const role = tracked ? (master?.readers?.includes(tracked) ? 'reader' : 'secondary') : null;
   // The last known length of an Unhealthy node may be stale, so it is not shown.
-  const { length = null, lag = null } = known?.status === 'Unhealthy' ? {} : (known ?? {});
+  const { length = null, lag = null } = tracked?.status === 'Unhealthy' ? {} : (tracked ?? {});
   return { node: id, role, status, epoch: null, length, lag, url };
 }
 
-function summaryOf(master: MasterHealth | undefined, follower?: AnyHealth | null): string {
+function summaryOf(master: MasterHealth | undefined, secondary?: AnyHealth | null): string {
   if (master === undefined) {
-    if (!follower?.master) return 'no appends: no master responds';
-    return `appends are possible: ${follower.nodeId} forwards them to ${follower.master.id}`;
+    if (!secondary?.master) return 'no appends: no master responds';
+    return `appends are possible: ${secondary.nodeId} forwards them to ${secondary.master.id}`;
   }
   const { status, reason, quorum } = master;
   if (status === 'recovering') return `no appends yet${reason === undefined ? '' : `: ${reason}`}`;

@@ -5,15 +5,15 @@ import {
   ReplicatedLogClient,
   type Retry,
 } from '../../client.ts';
-import { Reader } from '../runtime/reader.ts';
-import type { Answer } from './cluster-view.ts';
+import { EnvParser } from '../runtime/reader.ts';
+import type { NodeResponse } from './cluster-view.ts';
 import type { Call, Options } from './command.ts';
 import { note, UsageError } from './failures.ts';
-import { ownName } from './own-name.ts';
+import { programName } from './own-name.ts';
 
 const DEFAULT_NODES = ['8080', '8081', '8082'];
 /** The timeout of a health request, in ms. */
-const ANSWER_MS = 1000;
+const HEALTH_TIMEOUT_MS = 1000;
 
 /** The `--nodes` option. */
 export const NODES: Options = {
@@ -30,38 +30,38 @@ export const TOKEN_NOTE = 'API_TOKEN is sent to the nodes, if it is set.';
  * When a call reports what it is waiting for, and when a cluster with no responding node is assumed
  * to be down; in ms.
  */
-export const PATIENCE = { waitMs: 2000, silenceMs: 5000 } as const;
+export const THRESHOLDS = { warnMs: 2000, unreachableMs: 5000 } as const;
 
 /** Reads an environment variable by the same rules as a node. */
-export function variable(name: string): string | undefined {
-  return new Reader(process.env).text(name) ?? undefined;
+export function envVar(name: string): string | undefined {
+  return new EnvParser(process.env).text(name) ?? undefined;
 }
 
 /** The nodes from `--nodes` or the environment; null if neither is set. */
-function namedNodes(call: Call): readonly string[] | null {
-  const text = call.text('nodes') || variable('REPLICATED_LOG_NODES') || '';
+function configuredNodes(call: Call): readonly string[] | null {
+  const text = call.text('nodes') || envVar('REPLICATED_LOG_NODES') || '';
   const nodes = text.split(/[\s,"']+/).filter((node) => node !== '');
   return nodes.length > 0 ? nodes : null;
 }
 
 /** Creates a client for the configured nodes. It warns on stderr when retries keep failing. */
 export function clientOf(call: Call, options: Partial<ClientOptions> = {}): ReplicatedLogClient {
-  const nodes = options.nodes ?? namedNodes(call) ?? DEFAULT_NODES;
-  const say = sayOnce();
+  const nodes = options.nodes ?? configuredNodes(call) ?? DEFAULT_NODES;
+  const warn = warnOnce();
   const onRetry = (retry: Retry) => {
     options.onRetry?.(retry);
-    say(retry);
+    warn(retry);
   };
   try {
-    return new ReplicatedLogClient({ token: variable('API_TOKEN'), ...options, nodes, onRetry });
+    return new ReplicatedLogClient({ token: envVar('API_TOKEN'), ...options, nodes, onRetry });
   } catch (error) {
     throw new UsageError((error as Error).message);
   }
 }
 
 /** Requests the health of every node in parallel. */
-export function askAll(call: Call): Promise<Answer[]> {
-  const client = clientOf(call, { timeoutMs: ANSWER_MS });
+export function fetchAllHealth(call: Call): Promise<NodeResponse[]> {
+  const client = clientOf(call, { timeoutMs: HEALTH_TIMEOUT_MS });
   return Promise.all(
     client.nodes.map(async (url) => {
       return { url, health: await client.health(url).catch(() => null) };
@@ -70,30 +70,30 @@ export function askAll(call: Call): Promise<Answer[]> {
 }
 
 /** Returns an `onRetry` that prints the nodes and the error once per series of failures. */
-function sayOnce(): (retry: Retry) => void {
-  let isTold = false;
+function warnOnce(): (retry: Retry) => void {
+  let hasWarned = false;
   return (retry) => {
     const { nodes, error, failures, failingMs, pauseMs } = retry;
-    if (failures === 1) isTold = false;
-    const patienceMs = isSilence(retry) ? PATIENCE.silenceMs : PATIENCE.waitMs;
-    if (isTold || failingMs + pauseMs < patienceMs) return;
+    if (failures === 1) hasWarned = false;
+    const warnAfterMs = isAllUnreachable(retry) ? THRESHOLDS.unreachableMs : THRESHOLDS.warnMs;
+    if (hasWarned || failingMs + pauseMs < warnAfterMs) return;
     const { message } = error;
-    const isNamed = nodes.some((url) => message.includes(url));
-    note(`still trying${isNamed ? '' : ` ${nodes.join(', ')}`}: ${message}`);
-    isTold = true;
+    const mentionsNode = nodes.some((url) => message.includes(url));
+    note(`still trying${mentionsNode ? '' : ` ${nodes.join(', ')}`}: ${message}`);
+    hasWarned = true;
   };
 }
 
 /** Whether an attempt failed because no node responded. */
-export function isSilence({ nodes, error }: Pick<Retry, 'nodes' | 'error'>): boolean {
+export function isAllUnreachable({ nodes, error }: Pick<Retry, 'nodes' | 'error'>): boolean {
   return error instanceof NoAnswerError && error.silent.length === nodes.length;
 }
 
 /**
  * Prints how to start a cluster, if the command used the default nodes and none of them responded.
  */
-export function adviseDemo(call: Call, failure: unknown): void {
+export function suggestDemo(call: Call, failure: unknown): void {
   const { silent = [] } = failure as Partial<NoAnswerError>;
-  if (call.isJson || namedNodes(call) !== null || silent.length < DEFAULT_NODES.length) return;
-  note(`to start a cluster: ${ownName()} demo`);
+  if (call.isJson || configuredNodes(call) !== null || silent.length < DEFAULT_NODES.length) return;
+  note(`to start a cluster: ${programName()} demo`);
 }

@@ -1,9 +1,9 @@
 /** Command definitions. One option table per command drives both argument parsing and `--help`. */
 import { parseArgs } from 'node:util';
 import { isDate, parseTime } from '../http/typed-time.ts';
-import { filled, inColumns } from '../runtime/help/columns.ts';
+import { formatColumns, wrapText } from '../runtime/help/columns.ts';
 import { UsageError } from './failures.ts';
-import { nearest } from './nearest.ts';
+import { didYouMean } from './nearest.ts';
 
 export interface Option {
   /** The placeholder for its value in the help; null for a boolean flag. */
@@ -28,14 +28,14 @@ export interface Command {
   run(call: Call): Promise<number>;
 }
 
-const EVERYWHERE: Options = {
+const COMMON_OPTIONS: Options = {
   json: { value: null, help: 'print JSON, one value per line' },
   help: { value: null, short: 'h', help: 'print this help' },
 };
 
 /** Parses the arguments after the command name. Throws a UsageError if they are invalid. */
 export function parseCall(command: Command, args: readonly string[]): Call {
-  const all = Object.entries({ ...command.options, ...EVERYWHERE });
+  const all = Object.entries({ ...command.options, ...COMMON_OPTIONS });
   const options = all.map(([name, { value, short }]) => {
     const type = value === null ? ('boolean' as const) : ('string' as const);
     return [name, short === undefined ? { type } : { type, short }] as const;
@@ -63,8 +63,8 @@ function hintFor(message: string, options: Options): string {
   const [, number, name] = /^Unknown option '-(?:(\d+)|-([^']+))'/.exec(message) ?? [];
   const isCount = Object.values(options).some(({ short }) => short === 'n');
   if (number !== undefined && isCount) return `; did you mean -n ${number}?`;
-  const meant = nearest(name ?? '', Object.keys(options));
-  return meant === null ? '' : `; did you mean --${meant}?`;
+  const suggestion = didYouMean(name ?? '', Object.keys(options));
+  return suggestion === null ? '' : `; did you mean --${suggestion}?`;
 }
 
 /** The parsed arguments of a command. The accessors throw a UsageError for an invalid value. */
@@ -105,7 +105,7 @@ export class Call {
   }
 
   /** An integer of at least 1. */
-  position(name: string): number | undefined {
+  positiveInt(name: string): number | undefined {
     return this.#number(name, /^[1-9][0-9]{0,14}$/, 'a positive integer');
   }
 
@@ -117,7 +117,7 @@ export class Call {
   }
 
   /** An integer of at least 0. */
-  count(name: string): number | undefined {
+  nonNegativeInt(name: string): number | undefined {
     return this.#number(name, /^(0|[1-9][0-9]{0,14})$/, 'a non-negative integer');
   }
 
@@ -138,22 +138,22 @@ export class Call {
     return seconds === undefined ? undefined : seconds * 1000;
   }
 
-  #number(name: string, form: RegExp, rule: string): number | undefined {
+  #number(name: string, pattern: RegExp, rule: string): number | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
-    if (form.test(text)) return Number(text);
+    if (pattern.test(text)) return Number(text);
     throw new UsageError(`--${name} must be ${rule}; got '${text}'`);
   }
 }
 
 /** Formats the `--help` text of a command. */
 export function helpOf({ name, summary, operands, options, notes }: Command): string {
-  const all = Object.entries({ ...options, ...EVERYWHERE });
+  const all = Object.entries({ ...options, ...COMMON_OPTIONS });
   const rows = all.map(([option, { value, short, help }]): [string, string] => {
     const names = short === undefined ? [`--${option}`] : [`--${option}`, `-${short}`];
     return [names.map((name) => (value === null ? name : `${name} ${value}`)).join(', '), help];
   });
   const usage = `Usage: replicated-log ${name} [OPTION...] ${operands}`.trimEnd();
-  const start = `${usage}\n${summary[0]?.toUpperCase()}${summary.slice(1)}.\n\n${inColumns(rows)}\n`;
-  return notes === '' ? start : `${start}\n${filled(notes)}\n`;
+  const start = `${usage}\n${summary[0]?.toUpperCase()}${summary.slice(1)}.\n\n${formatColumns(rows)}\n`;
+  return notes === '' ? start : `${start}\n${wrapText(notes)}\n`;
 }

@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline';
 const COLOURS = [32, 34, 35];
 
 /** How long lines are buffered so that they can be sorted, in ms. */
-const ORDER_MS = 100;
+const REORDER_MS = 100;
 
 interface Line {
   readonly name: string;
@@ -29,11 +29,11 @@ export class DemoLog {
     const width = Math.max(...names.map((name) => name.length));
     const { NO_COLOR, TERM } = process.env;
     const isColoured = process.stderr.isTTY && !NO_COLOR && TERM !== 'dumb';
-    const shown = names.map((name, index): [string, string] => {
+    const labels = names.map((name, index): [string, string] => {
       const text = name.padEnd(width);
       return [name, isColoured ? `\x1b[${COLOURS[index % COLOURS.length]}m${text}\x1b[0m` : text];
     });
-    this.#names = new Map(shown);
+    this.#names = new Map(labels);
     process.once('exit', () => this.#isPrinting && this.#print());
   }
 
@@ -41,7 +41,7 @@ export class DemoLog {
   follow(name: string, lines: NodeJS.ReadableStream): void {
     createInterface({ input: lines }).on('line', (text) => {
       this.#lines.push({ name, text });
-      if (this.#isPrinting && this.#lines.length === 1) setTimeout(() => this.#print(), ORDER_MS);
+      if (this.#isPrinting && this.#lines.length === 1) setTimeout(() => this.#print(), REORDER_MS);
     });
   }
 
@@ -53,7 +53,7 @@ export class DemoLog {
   }
 
   #print(): void {
-    const lines = this.#lines.sort((one, other) => timeOf(one).localeCompare(timeOf(other)));
+    const lines = this.#lines.sort((a, b) => timeOf(a).localeCompare(timeOf(b)));
     this.#lines = [];
     this.#write(lines.map((line) => `${this.#inColumns(line)}\n`).join(''));
   }

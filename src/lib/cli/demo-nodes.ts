@@ -13,9 +13,9 @@ import { DemoLog } from './demo-log.ts';
 import { CommandError, EXIT, note } from './failures.ts';
 
 /** The delay before a node is restarted, and the interval of readiness polls at startup, in ms. */
-const [AWAY_MS, LOOK_MS] = [3000, 50];
+const [RESTART_DELAY_MS, READY_POLL_MS] = [3000, 50];
 /** After how long a slow startup is reported, in ms. */
-const PATIENCE_MS = 10_000;
+const SLOW_START_MS = 10_000;
 
 interface DemoNode {
   readonly name: string;
@@ -28,7 +28,7 @@ const NAMES = ['master', 's1', 's2'];
 export class DemoNodes {
   readonly #nodes: readonly DemoNode[];
   readonly #running = new Map<string, ChildProcess>();
-  readonly #ends: Promise<void>[];
+  readonly #supervisors: Promise<void>[];
   readonly #log = new DemoLog(NAMES);
   #isReady = false;
   #isStopping = false;
@@ -36,10 +36,10 @@ export class DemoNodes {
   /** Starts a master on this port and two secondaries on the next two. */
   constructor(port: number) {
     this.#nodes = NAMES.map((name, index) => ({ name, port: port + index }));
-    this.#ends = this.#nodes.map((node) => this.#keepRunning(node));
+    this.#supervisors = this.#nodes.map((node) => this.#supervise(node));
     // Ends the line on which the terminal has echoed ^C.
     process.once('SIGINT', () => process.stderr.isTTY && process.stderr.write('\n'));
-    handleSignals({ stop: () => this.#stop(), endNow: () => this.#stopAll() });
+    handleSignals({ stop: () => this.#stop(), forceExit: () => this.#stopAll() });
   }
 
   /** The URLs of the nodes, the master first. */
@@ -56,8 +56,8 @@ export class DemoNodes {
     const slow = setTimeout(() => {
       note('the nodes are not ready yet; their logs follow:');
       this.#log.begin(NAMES);
-    }, PATIENCE_MS);
-    while (!(await isOk())) await sleep(LOOK_MS);
+    }, SLOW_START_MS);
+    while (!(await isOk())) await sleep(READY_POLL_MS);
     clearTimeout(slow);
     this.#log.begin([]);
     this.#isReady = true;
@@ -68,10 +68,10 @@ export class DemoNodes {
    * is ready.
    */
   async stopped(): Promise<void> {
-    await Promise.all(this.#ends);
+    await Promise.all(this.#supervisors);
   }
 
-  async #keepRunning(node: DemoNode): Promise<void> {
+  async #supervise(node: DemoNode): Promise<void> {
     while (!this.#isStopping) {
       const child = this.#start(node);
       this.#running.set(node.name, child);
@@ -79,14 +79,14 @@ export class DemoNodes {
       const [code, signal] = await once(child, 'close');
       this.#running.delete(node.name);
       if (this.#isStopping) return;
-      const how = `${node.name} exited (${signal ?? code})`;
+      const exitText = `${node.name} exited (${signal ?? code})`;
       if (!this.#isReady) {
         this.#stop();
         this.#log.begin([node.name]);
-        throw new CommandError(`${how}, so the demo cannot start`, code || EXIT.unavailable);
+        throw new CommandError(`${exitText}, so the demo cannot start`, code || EXIT.unavailable);
       }
-      note(`${how}; restarting it in ${AWAY_MS / 1000} s`);
-      await sleep(AWAY_MS);
+      note(`${exitText}; restarting it in ${RESTART_DELAY_MS / 1000} s`);
+      await sleep(RESTART_DELAY_MS);
     }
   }
 

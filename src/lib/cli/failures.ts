@@ -6,7 +6,7 @@ import { escapeControls, printableJson } from '../runtime/printable.ts';
 export const EXIT = {
   done: 0,
   /** A node rejected the request permanently: 4xx, or the log is full. */
-  refused: 1,
+  rejected: 1,
   /** The command line is invalid. */
   usage: 64,
   /** The input is not valid text, or a line is too long. */
@@ -14,7 +14,7 @@ export const EXIT = {
   /** No node responds, or none can serve the request now. */
   unavailable: 69,
   /** A bug in the CLI. */
-  defect: 70,
+  internalError: 70,
   /** The output cannot be written. */
   output: 74,
   /** The messages are stored, but the write concern is not met yet. */
@@ -22,7 +22,7 @@ export const EXIT = {
   /** Interrupted by Ctrl-C: 128 + SIGINT. */
   interrupted: 130,
   /** The reader of stdout has exited: 128 + SIGPIPE, as a shell reports it for other programs. */
-  readerGone: 141,
+  brokenPipe: 141,
 } as const;
 
 /** Ends the command with this message and exit code. */
@@ -48,16 +48,17 @@ export function note(text: string): void {
 }
 
 /** Prints the error to stderr and returns its exit code. `details` are added to the JSON form. */
-export function report(error: unknown, isJson: boolean, facts: object = {}): number {
+export function reportError(error: unknown, isJson: boolean, details: object = {}): number {
   const exitCode = exitCodeOf(error);
   const { message, stack } = error as Error;
-  const text = exitCode === EXIT.defect ? `internal error (this is a bug): ${stack}` : message;
+  const text =
+    exitCode === EXIT.internalError ? `internal error (this is a bug): ${stack}` : message;
   if (!isJson) note(text);
-  else process.stderr.write(`${printableJson({ error: text, ...factsOf(error), ...facts })}\n`);
+  else process.stderr.write(`${printableJson({ error: text, ...detailsOf(error), ...details })}\n`);
   return exitCode;
 }
 
-function factsOf(error: unknown): object {
+function detailsOf(error: unknown): object {
   if (!(error instanceof ProblemError)) return {};
   const { problem, status, fields } = error;
   return { problem, status, ...fields };
@@ -66,6 +67,6 @@ function factsOf(error: unknown): object {
 function exitCodeOf(error: unknown): number {
   if (error instanceof CommandError) return error.exitCode;
   if (error instanceof NoAnswerError) return EXIT.unavailable;
-  if (!(error instanceof ProblemError)) return EXIT.defect;
-  return error.status >= 500 && error.problem !== 'log-full' ? EXIT.unavailable : EXIT.refused;
+  if (!(error instanceof ProblemError)) return EXIT.internalError;
+  return error.status >= 500 && error.problem !== 'log-full' ? EXIT.unavailable : EXIT.rejected;
 }

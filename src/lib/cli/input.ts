@@ -24,9 +24,9 @@ export interface Part {
  * read as empty.
  */
 export function isFile(): boolean {
-  const found = fstatSync(STDIN);
-  if (found.isDirectory()) throw new CommandError('stdin is a directory', EXIT.badInput);
-  return found.isFile();
+  const stats = fstatSync(STDIN);
+  if (stats.isDirectory()) throw new CommandError('stdin is a directory', EXIT.badInput);
+  return stats.isFile();
 }
 
 /** The parts of stdin. `signal` aborts the reading of a file. */
@@ -49,15 +49,15 @@ export async function* partsOf(stream: AsyncIterable<Uint8Array>): AsyncGenerato
       chunks.push(value);
       bytes += value.length;
       next = source.next();
-    } while ((await isSoon(next)) && bytes < PART_END.bytes);
+    } while ((await settlesBeforePause(next)) && bytes < PART_END.bytes);
     yield { chunks: () => chunks, isLast };
   }
 }
 
-async function isSoon(event: Promise<unknown>): Promise<boolean> {
+async function settlesBeforePause(event: Promise<unknown>): Promise<boolean> {
   const pause = new AbortController();
-  const over = sleep(PART_END.pauseMs, false, { signal: pause.signal }).catch(() => false);
-  return Promise.race([event.then(() => true), over]).finally(() => pause.abort());
+  const timeout = sleep(PART_END.pauseMs, false, { signal: pause.signal }).catch(() => false);
+  return Promise.race([event.then(() => true), timeout]).finally(() => pause.abort());
 }
 
 /**
@@ -84,11 +84,11 @@ function fileOnStdin(signal: AbortSignal): Part {
  * derived from the size.
  */
 function positionOfStdin(): number {
-  const later = Buffer.alloc(64 * 1024);
+  const buffer = Buffer.alloc(64 * 1024);
   let bytes = 0;
   for (;;) {
     const { size } = fstatSync(STDIN);
-    const count = readSync(STDIN, later);
+    const count = readSync(STDIN, buffer);
     // The file may still be growing. Its size equals the offset only when a read returns nothing.
     if (count === 0) return size - bytes;
     bytes += count;

@@ -28,7 +28,7 @@ export class InputLines {
   /** The chunks of the incomplete last line. */
   #parts: Uint8Array[] = [];
   #bytes = 0;
-  #number = 1;
+  #lineNumber = 1;
 
   /**
    * Yields the lines that end in this chunk.
@@ -41,15 +41,15 @@ export class InputLines {
     // Concatenates the chunks of a long line once, not after every chunk.
     if (chunk.includes(NEWLINE) || isTooLong()) yield* this.#split(NEWLINE);
     if (!isTooLong()) return;
-    const isOld = this.#number === 1 && this.#parts[0]?.includes(RETURN);
+    const hasCrEndings = this.#lineNumber === 1 && this.#parts[0]?.includes(RETURN);
     const advice = "; if a carriage return ends each line, convert them: tr '\\r' '\\n'";
-    this.#fail(isOld ? TOO_LONG + advice : TOO_LONG);
+    this.#fail(hasCrEndings ? TOO_LONG + advice : TOO_LONG);
   }
 
   /** Yields the remaining lines at the end of the input. Throws as `push` does. */
   *end(): Generator<string> {
     yield* this.#split(NEWLINE);
-    if (this.#number === 1) yield* this.#split(RETURN);
+    if (this.#lineNumber === 1) yield* this.#split(RETURN);
     // Windows saves an empty file as a lone byte order mark.
     const text = this.#textOf(Buffer.concat(this.#parts));
     if (text !== '') yield text;
@@ -57,7 +57,7 @@ export class InputLines {
 
   *#split(lineEnd: number): Generator<string> {
     const bytes = Buffer.concat(this.#parts);
-    if (this.#number === 1) this.#encoding = encodingOf(bytes);
+    if (this.#lineNumber === 1) this.#encoding = encodingOf(bytes);
     const { width, low } = this.#encoding;
     let start = 0;
     for (let at = bytes.indexOf(lineEnd); at >= 0; at = bytes.indexOf(lineEnd, at + 1)) {
@@ -86,11 +86,11 @@ export class InputLines {
     if (text.startsWith('\0') || text.endsWith('\0')) this.#fail(HAS_NUL);
     if ((width === 1 ? bytes.length : Buffer.byteLength(text)) > MESSAGE_BYTES_CEILING)
       this.#fail(TOO_LONG);
-    this.#number += 1;
+    this.#lineNumber += 1;
     return text.endsWith('\r') ? text.slice(0, -1) : text;
   }
 
-  #fail(why: string): never {
-    throw new CommandError(`line ${this.#number} ${why}`, EXIT.badInput);
+  #fail(reason: string): never {
+    throw new CommandError(`line ${this.#lineNumber} ${reason}`, EXIT.badInput);
   }
 }

@@ -1,8 +1,8 @@
 /** Dispatches `replicated-log COMMAND [OPTION...]` to its command. */
 import { readFileSync } from 'node:fs';
-import { callDirectly } from '../http/direct-calls.ts';
-import { inColumns } from '../runtime/help/columns.ts';
-import { adviseDemo } from './cluster.ts';
+import { bypassProxy } from '../http/direct-calls.ts';
+import { formatColumns } from '../runtime/help/columns.ts';
+import { suggestDemo } from './cluster.ts';
 import { type Call, type Command, helpOf, parseCall } from './command.ts';
 import { append } from './commands/append.ts';
 import { demo } from './commands/demo.ts';
@@ -13,10 +13,10 @@ import { master, secondary } from './commands/node.ts';
 import { read } from './commands/read.ts';
 import { streams } from './commands/streams.ts';
 import { tail } from './commands/tail.ts';
-import { EXIT, note, report, UsageError } from './failures.ts';
-import { nearest } from './nearest.ts';
+import { EXIT, note, reportError, UsageError } from './failures.ts';
+import { didYouMean } from './nearest.ts';
 import { Output } from './output.ts';
-import { ownName } from './own-name.ts';
+import { programName } from './own-name.ts';
 
 export const COMMANDS: readonly Command[] = [
   demo,
@@ -33,41 +33,44 @@ export const COMMANDS: readonly Command[] = [
 
 /** Runs the command given by the arguments, and exits with its exit code. */
 export async function run(args: readonly string[]): Promise<void> {
-  callDirectly('localhost,127.0.0.1,::1');
-  const exitCode = await outcomeOf(args);
+  bypassProxy('localhost,127.0.0.1,::1');
+  const exitCode = await dispatch(args);
   // A shell aborts its script only if this process dies of SIGINT; exit code 130 is not enough.
   if (exitCode === EXIT.interrupted) process.kill(process.pid, 'SIGINT');
   else process.exit(exitCode);
 }
 
-async function outcomeOf([first, ...rest]: readonly string[]): Promise<number> {
+async function dispatch([first, ...rest]: readonly string[]): Promise<number> {
   const [name, args] = first === 'help' && rest[0] ? [rest[0], ['--help']] : [first, rest];
   const isJson = args.includes('--json');
   // Earlier Docker images were started with `src/secondary.ts`, which users' deployment files may
   // still pass.
-  const command = COMMANDS.find((one) => one.name === name || `src/${one.name}.ts` === name);
+  const command = COMMANDS.find(
+    (candidate) => candidate.name === name || `src/${candidate.name}.ts` === name,
+  );
   let call: Call | undefined;
   try {
     if (name === undefined) throw new UsageError(`missing command\n\n${overview()}`);
     if (['--help', '-h', 'help'].includes(name)) return await print(overview());
     if (name === '--version') return await print(version());
-    if (command === undefined) throw new UsageError(unknown(name));
+    if (command === undefined) throw new UsageError(unknownCommandMessage(name));
     call = parseCall(command, args);
     return call.has('help') ? await print(helpOf(command)) : await command.run(call);
   } catch (error) {
-    const exitCode = report(error, isJson);
-    if (command && error instanceof UsageError && !isJson) note(`see ${ownName()} ${name} --help`);
-    if (call) adviseDemo(call, error);
+    const exitCode = reportError(error, isJson);
+    if (command && error instanceof UsageError && !isJson)
+      note(`see ${programName()} ${name} --help`);
+    if (call) suggestDemo(call, error);
     return exitCode;
   }
 }
 
-function unknown(name: string): string {
-  const meant = nearest(
+function unknownCommandMessage(name: string): string {
+  const suggestion = didYouMean(
     name,
-    COMMANDS.map((one) => one.name),
+    COMMANDS.map((candidate) => candidate.name),
   );
-  return `unknown command '${name}'; ${meant === null ? 'see --help' : `did you mean ${meant}?`}`;
+  return `unknown command '${name}'; ${suggestion === null ? 'see --help' : `did you mean ${suggestion}?`}`;
 }
 
 async function print(text: string): Promise<number> {
@@ -81,7 +84,7 @@ async function print(text: string): Promise<number> {
 function overview(): string {
   return `Usage: replicated-log COMMAND [OPTION...]
 
-${inColumns(COMMANDS.map(({ name, summary }) => [name, summary]))}
+${formatColumns(COMMANDS.map(({ name, summary }) => [name, summary]))}
 
 To try it, run each in its own terminal:
   replicated-log demo

@@ -3,38 +3,38 @@ import { once } from 'node:events';
 import type { Entry } from '../../client.ts';
 import { escapeControls, printableJson } from '../runtime/printable.ts';
 import type { Call, Options } from './command.ts';
-import { CommandError, EXIT, report } from './failures.ts';
+import { CommandError, EXIT, reportError } from './failures.ts';
 
 /** The buffer is flushed when it has this many characters. */
-const PIECE_LENGTH = 64 * 1024;
+const FLUSH_LENGTH = 64 * 1024;
 
 /** Buffered stdout. Lines from the same event loop turn share one write. */
 export class Output {
-  #text = '';
-  #isSoon = false;
+  #buffer = '';
+  #isFlushScheduled = false;
 
   constructor() {
     process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EPIPE') process.exit(EXIT.readerGone);
-      process.exit(report(new CommandError(`stdout: ${error.message}`, EXIT.output), false));
+      if (error.code === 'EPIPE') process.exit(EXIT.brokenPipe);
+      process.exit(reportError(new CommandError(`stdout: ${error.message}`, EXIT.output), false));
     });
   }
 
   /** Writes a line, with back-pressure. */
   async line(text: string): Promise<void> {
-    this.#text += `${text}\n`;
-    if (this.#text.length >= PIECE_LENGTH) await this.flush();
-    else if (!this.#isSoon) {
-      this.#isSoon = true;
+    this.#buffer += `${text}\n`;
+    if (this.#buffer.length >= FLUSH_LENGTH) await this.flush();
+    else if (!this.#isFlushScheduled) {
+      this.#isFlushScheduled = true;
       setImmediate(() => this.flush());
     }
   }
 
   /** Writes the buffered lines, and waits for `drain` if stdout is full. */
   async flush(): Promise<void> {
-    const text = this.#text;
-    this.#text = '';
-    this.#isSoon = false;
+    const text = this.#buffer;
+    this.#buffer = '';
+    this.#isFlushScheduled = false;
     if (text !== '' && !process.stdout.write(text)) await once(process.stdout, 'drain');
   }
 
@@ -46,9 +46,9 @@ export class Output {
 }
 
 /** Prints the single result of a command, as JSON or as text. */
-export async function printResult(call: Call, value: object, words: string): Promise<void> {
+export async function printResult(call: Call, value: object, text: string): Promise<void> {
   const output = new Output();
-  await output.line(call.isJson ? printableJson(value) : escapeControls(words));
+  await output.line(call.isJson ? printableJson(value) : escapeControls(text));
   await output.end();
 }
 

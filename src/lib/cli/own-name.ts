@@ -8,7 +8,7 @@ const NAME = 'replicated-log';
  * `replicated-log`, or its equivalent if the CLI is not installed, such as
  * `npx --yes ./replicated-log-0.1.0.tgz`.
  */
-export function ownName(
+export function programName(
   env = process.env,
   [, script = NAME] = process.argv,
   options: readonly string[] = process.execArgv,
@@ -27,8 +27,8 @@ export function ownName(
 function packageOf(script: string): string {
   try {
     // The package.json above node_modules/.bin/replicated-log.
-    const kept = readFileSync(join(script, '../../../package.json'), 'utf8');
-    const [fetched] = JSON.parse(kept)._npx.packages;
+    const manifest = readFileSync(join(script, '../../../package.json'), 'utf8');
+    const [fetched] = JSON.parse(manifest)._npx.packages;
     return `--yes ${fetched}`;
   } catch {
     return NAME;

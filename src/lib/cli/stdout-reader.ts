@@ -8,27 +8,27 @@ import { EXIT } from './failures.ts';
 
 const STDOUT = 1;
 /** The polling interval, in ms. */
-const LOOK_MS = 200;
+const POLL_MS = 200;
 /**
  * The owner-read bit. On a link in /proc/PID/fd, it means that the descriptor is open for reading.
  */
 const READABLE = 0o400;
 
 /** Starts polling, if stdout is a pipe whose reader is visible in /proc. */
-export function endWithReader(): void {
+export function exitOnBrokenPipe(): void {
   const pipe = targetOf(`/proc/self/fd/${STDOUT}`);
   if (pipe === null || !fstatSync(STDOUT).isFIFO()) return;
   let reader = readerOf(pipe);
-  const look = () => {
+  const check = () => {
     if (reader !== null && targetOf(reader) === pipe) return;
     reader = readerOf(pipe);
     if (reader !== null) return;
     clearInterval(timer);
     // The pipe may have been passed to another user's process, as with sudo.
-    if (!isAnyHidden()) process.exit(EXIT.readerGone);
+    if (!isAnyHidden()) process.exit(EXIT.brokenPipe);
   };
   // A reader that was never visible may be in another container.
-  const timer = reader === null ? undefined : setInterval(look, LOOK_MS).unref();
+  const timer = reader === null ? undefined : setInterval(check, POLL_MS).unref();
 }
 
 /**
@@ -48,9 +48,9 @@ function readerOf(pipe: string): string | null {
 
 /** Whether the pipeline has a process whose descriptors we may not inspect. */
 function isAnyHidden(): boolean {
-  const own = groupOf('self');
+  const ownGroup = groupOf('self');
   return otherProcesses().some((pid) => {
-    return entriesOf(`/proc/${pid}/fd`) === null && groupOf(pid) === own;
+    return entriesOf(`/proc/${pid}/fd`) === null && groupOf(pid) === ownGroup;
   });
 }
 
@@ -61,9 +61,7 @@ function isAnyHidden(): boolean {
 function otherProcesses(): number[] {
   const distance = (pid: number) => Math.abs(pid - process.pid);
   const pids = (entriesOf('/proc') ?? []).map(Number).filter((pid) => pid > 0);
-  return pids
-    .filter((pid) => pid !== process.pid)
-    .sort((one, other) => distance(one) - distance(other));
+  return pids.filter((pid) => pid !== process.pid).sort((a, b) => distance(a) - distance(b));
 }
 
 /**

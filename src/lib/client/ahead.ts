@@ -4,10 +4,10 @@
  * polled in turn for their log length: one small request per interval, and none while entries
  * arrive.
  */
-import { type ReadConcern, shownTo } from '../core/concerns/read-concern.ts';
-import type { Caller } from './caller.ts';
-import { askPosition, type Position } from './position.ts';
-import type { Scope } from './scope.ts';
+import { type ReadConcern, visibleLengthFor } from '../core/concerns/read-concern.ts';
+import type { Transport } from './caller.ts';
+import { fetchPosition, type Position } from './position.ts';
+import type { CancelScope } from './scope.ts';
 
 /**
  * Resolves with a node that is ahead of the current one: a full interval later, the current node
@@ -19,63 +19,63 @@ import type { Scope } from './scope.ts';
  * @param concern which part of each log is compared
  * @throws the reason why the scope ended
  */
-export async function nodeAhead(
-  caller: Caller,
-  scope: Scope,
-  ours: string,
+export async function waitForNodeAhead(
+  transport: Transport,
+  scope: CancelScope,
+  currentUrl: string,
   others: readonly string[],
-  known: Position | null,
-  last: () => number,
+  initial: Position | null,
+  lastSeq: () => number,
   concern: ReadConcern,
 ): Promise<string> {
-  const ask = async (url: string): Promise<Position | null> => {
-    const position = await askPosition(caller, scope, url);
-    return position && { ...position, length: shownTo(position, concern) };
+  const fetchVisible = async (url: string): Promise<Position | null> => {
+    const position = await fetchPosition(transport, scope, url);
+    return position && { ...position, length: visibleLengthFor(position, concern) };
   };
-  let seen: { url: string; theirs: Position } | null = null;
-  let own = known;
+  let candidate: { url: string; theirs: Position } | null = null;
+  let current = initial;
   for (let turn = 0; ; turn += 1) {
-    const before = last();
-    await scope.sleep(caller.tailCheckMs);
-    const url: string = seen?.url ?? (others[turn % others.length] as string);
-    const theirs = last() === before ? await ask(url) : null;
+    const before = lastSeq();
+    await scope.sleep(transport.tailCheckMs);
+    const url: string = candidate?.url ?? (others[turn % others.length] as string);
+    const other = lastSeq() === before ? await fetchVisible(url) : null;
     // The current node is polled only if the other node may be ahead.
-    const isNews = theirs !== null && mayBeAhead(theirs, own, last());
-    const answer: Position | null = isNews ? await ask(ours) : null;
-    own = answer ?? own;
+    const isCandidate = other !== null && mayBeAhead(other, current, lastSeq());
+    const response: Position | null = isCandidate ? await fetchVisible(currentUrl) : null;
+    current = response ?? current;
     // If the current node does not respond, as when it hangs, its length is taken to be the last
     // seq received.
-    const now: Position | null =
-      isNews && own !== null ? (answer ?? { ...own, length: last() }) : null;
-    if (theirs === null || now === null || !mayBeAhead(theirs, now, last())) {
-      seen = null;
+    const latest: Position | null =
+      isCandidate && current !== null ? (response ?? { ...current, length: lastSeq() }) : null;
+    if (other === null || latest === null || !mayBeAhead(other, latest, lastSeq())) {
+      candidate = null;
       continue;
     }
-    if (seen !== null && isAhead(theirs, now, seen.theirs)) return url;
-    seen = { url, theirs };
+    if (candidate !== null && isAhead(other, latest, candidate.theirs)) return url;
+    candidate = { url, theirs: other };
   }
 }
 
-function isOtherLog(theirs: Position, own: Position): boolean {
-  return theirs.logId !== null && theirs.logId !== own.logId;
+function isOtherLog(other: Position, current: Position): boolean {
+  return other.logId !== null && other.logId !== current.logId;
 }
 
 /** Whether the two nodes should be compared again after another interval. */
-function mayBeAhead(theirs: Position, own: Position | null, last: number): boolean {
-  if (own === null || isOtherLog(theirs, own)) return true;
+function mayBeAhead(other: Position, current: Position | null, lastSeq: number): boolean {
+  if (current === null || isOtherLog(other, current)) return true;
   // A longer log from an older epoch does not count: its extra entries may be those that the
   // current node has truncated.
-  return theirs.epoch > own.epoch || (theirs.epoch === own.epoch && theirs.length > last);
+  return other.epoch > current.epoch || (other.epoch === current.epoch && other.length > lastSeq);
 }
 
 /** @param otherBefore the position of the other node one interval ago */
-function isAhead(theirs: Position, own: Position, theirsBefore: Position): boolean {
+function isAhead(other: Position, current: Position, otherBefore: Position): boolean {
   // With two different logs, prefer the one that grows: it has an active master.
-  if (isOtherLog(theirs, own)) {
-    const isGrowing = theirs.logId === theirsBefore.logId && theirs.length > theirsBefore.length;
-    return isGrowing || (own.logId === null && theirs.length > own.length);
+  if (isOtherLog(other, current)) {
+    const isGrowing = other.logId === otherBefore.logId && other.length > otherBefore.length;
+    return isGrowing || (current.logId === null && other.length > current.length);
   }
   // Compares with the other node's earlier position, so that the tail stays at a node that lags but
   // makes progress.
-  return own.epoch < theirsBefore.epoch || own.length < theirsBefore.length;
+  return current.epoch < otherBefore.epoch || current.length < otherBefore.length;
 }

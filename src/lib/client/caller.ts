@@ -4,19 +4,19 @@
  */
 import { chunksOf } from '../http/chunks.ts';
 import { withoutQuotes } from '../http/quoted-string.ts';
-import { sendToken } from '../http/token-forms.ts';
-import { sentOnce } from '../replication/sent-once.ts';
-import { tlsProblemOf } from '../replication/tls-problems.ts';
+import { sendWithToken } from '../http/token-forms.ts';
+import { oneShotBody } from '../replication/sent-once.ts';
+import { describeTlsError } from '../replication/tls-problems.ts';
 import { NoAnswerError, OtherLogError, ProblemError, problemOf } from './errors.ts';
-import { Retries, type RetryOptions } from './retries.ts';
-import { Scope } from './scope.ts';
-import { Wait } from './silence.ts';
+import { Backoff, type RetryOptions } from './retries.ts';
+import { CancelScope } from './scope.ts';
+import { StallWarning } from './silence.ts';
 
 /** How much of an error body is read; a proxy may send a whole HTML page. */
-const REFUSAL_BYTES_MAX = 64 * 1024;
+const ERROR_BODY_BYTES_MAX = 64 * 1024;
 
 /** Rejections that describe the node's log, so they are valid only if it is the expected log. */
-const OF_THE_LOG = ['not-found', 'trimmed', 'not-caught-up'];
+const LOG_SPECIFIC_PROBLEMS = ['not-found', 'trimmed', 'not-caught-up'];
 
 /** A request to any node. */
 export interface NodeRequest {
@@ -35,27 +35,27 @@ export interface NodeRequest {
 }
 
 /** A successful response whose body has not been read yet. The caller must close its scope. */
-export interface OpenAnswer {
+export interface OpenResponse {
   readonly response: Response;
-  readonly scope: Scope;
+  readonly scope: CancelScope;
 }
 
-interface CallerOptions extends RetryOptions {
+interface TransportOptions extends RetryOptions {
   readonly token: string | undefined;
   readonly timeoutMs: number;
   readonly tailCheckMs: number;
 }
 
-export class Caller {
+export class Transport {
   /** How long a node may send nothing, beyond the wait that the request asks for, in ms. */
   readonly timeoutMs: number;
   /** How long a tail may be idle before it checks another node's position, in ms. */
   readonly tailCheckMs: number;
-  readonly #options: CallerOptions;
+  readonly #options: TransportOptions;
   readonly #headers: Readonly<Record<string, string>>;
 
   /** @throws TypeError if the token is invalid */
-  constructor(options: CallerOptions) {
+  constructor(options: TransportOptions) {
     this.#options = options;
     this.timeoutMs = options.timeoutMs;
     this.tailCheckMs = options.tailCheckMs;
@@ -77,8 +77,13 @@ export class Caller {
    * @throws ProblemError for a non-2xx status; NoAnswerError if there is no response; OtherLogError
    *   if the node has a different log
    */
-  async open(outer: Scope, url: string, request: NodeRequest, waitMs = 0): Promise<OpenAnswer> {
-    const scope = new Scope([outer]);
+  async open(
+    outer: CancelScope,
+    url: string,
+    request: NodeRequest,
+    waitMs = 0,
+  ): Promise<OpenResponse> {
+    const scope = new CancelScope([outer]);
     scope.expireIn(waitMs + this.timeoutMs);
     const { method = 'GET', path, headers = {}, body, logId = null } = request;
     try {
@@ -88,17 +93,20 @@ export class Caller {
           headers,
           redirect: 'error',
           signal: scope.signal,
-          ...sentOnce(body),
+          ...oneShotBody(body),
         });
-      const response = await scope.within(sendToken(url, { ...this.#headers, ...headers }, send));
-      const refusal = response.ok ? null : await refusalIn(response, scope);
-      if (refusal === null || OF_THE_LOG.includes(refusal.problem)) requireLog(response, logId);
-      if (refusal !== null) throw refusal;
-      scope.rest();
+      const response = await scope.within(
+        sendWithToken(url, { ...this.#headers, ...headers }, send),
+      );
+      const rejection = response.ok ? null : await rejectionIn(response, scope);
+      if (rejection === null || LOG_SPECIFIC_PROBLEMS.includes(rejection.problem))
+        requireLog(response, logId);
+      if (rejection !== null) throw rejection;
+      scope.clearDeadline();
       return { response, scope };
     } catch (error) {
       scope.close();
-      throw noAnswerUnlessProblem(url, error);
+      throw toClientError(url, error);
     }
   }
 
@@ -107,8 +115,8 @@ export class Caller {
    * it is invalid.
    * @throws ProblemError for a non-2xx status; NoAnswerError if the response is missing or invalid
    */
-  async ask<Value>(
-    outer: Scope,
+  async requestJson<Value>(
+    outer: CancelScope,
     url: string,
     request: NodeRequest,
     // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
@@ -124,7 +132,7 @@ export class Caller {
       return read(JSON.parse(text), response);
     } catch (error) {
       scope.close();
-      throw noAnswerUnlessProblem(url, error);
+      throw toClientError(url, error);
     }
   }
 
@@ -134,29 +142,38 @@ export class Caller {
    *   has a time limit
    * @param since when the call began; default now
    */
-  retries(nodes: readonly string[], scope: Scope, call: string | null, since?: number): Retries {
-    const isTold = call === null || this.hasOnRetry;
-    return new Retries(
+  retries(
+    nodes: readonly string[],
+    scope: CancelScope,
+    call: string | null,
+    since?: number,
+  ): Backoff {
+    const skipsWarning = call === null || this.hasOnRetry;
+    return new Backoff(
       nodes,
       this.#options,
-      isTold ? null : new Wait(call, nodes, scope, since),
+      skipsWarning ? null : new StallWarning(call, nodes, scope, since),
       since,
     );
   }
 
   /** Warns if appends stall before `scope` ends. Null if the program has an `onRetry`. */
-  stallWarning(nodes: readonly string[], scope: Scope, since?: number): Wait | null {
-    return this.hasOnRetry ? null : new Wait('append', nodes, scope, since);
+  stallWarning(nodes: readonly string[], scope: CancelScope, since?: number): StallWarning | null {
+    return this.hasOnRetry ? null : new StallWarning('append', nodes, scope, since);
   }
 }
 
 /** Reads the response body. Fails if no chunk arrives for `idleTimeoutMs`. */
-async function textOf(response: Response, scope: Scope, silenceMs: number): Promise<string> {
+async function textOf(
+  response: Response,
+  scope: CancelScope,
+  idleTimeoutMs: number,
+): Promise<string> {
   const decoder = new TextDecoder();
   let text = '';
   for await (const chunk of chunksOf(response, scope.signal)) {
     text += decoder.decode(chunk, { stream: true });
-    scope.expireIn(silenceMs);
+    scope.expireIn(idleTimeoutMs);
   }
   return text + decoder.decode();
 }
@@ -166,8 +183,8 @@ async function textOf(response: Response, scope: Scope, silenceMs: number): Prom
  * a file may have.
  * @throws TypeError if the token is invalid
  */
-export function authorization(given: string | undefined): Readonly<Record<string, string>> {
-  const token = withoutQuotes((given ?? '').trim());
+export function authorization(rawToken: string | undefined): Readonly<Record<string, string>> {
+  const token = withoutQuotes((rawToken ?? '').trim());
   if (token === '') return {};
   if (!/^[\x21-\x7e]+$/.test(token)) {
     throw new TypeError('a token must be printable ASCII without spaces');
@@ -179,7 +196,7 @@ export function authorization(given: string | undefined): Readonly<Record<string
  * The log id of a response. Null if the node has no log yet, or omits the header, as older versions
  * do for a single entry.
  */
-export function logIn(headers: Headers): string | null {
+export function logIdIn(headers: Headers): string | null {
   return headers.get('log-id');
 }
 
@@ -187,44 +204,44 @@ export function logIn(headers: Headers): string | null {
  * Throws an OtherLogError if the response is from a different log.
  * @param expectedLogId null for any
  */
-function requireLog({ url, headers }: Response, wanted: string | null): void {
-  const logId = logIn(headers);
-  if (wanted !== null && logId !== null && logId !== wanted)
-    throw new OtherLogError(url, logId, wanted);
+function requireLog({ url, headers }: Response, expectedLogId: string | null): void {
+  const logId = logIdIn(headers);
+  if (expectedLogId !== null && logId !== null && logId !== expectedLogId)
+    throw new OtherLogError(url, logId, expectedLogId);
 }
 
-async function refusalIn(response: Response, scope: Scope): Promise<ProblemError> {
+async function rejectionIn(response: Response, scope: CancelScope): Promise<ProblemError> {
   return problemOf(response.status, response.headers, await errorText(response, scope));
 }
 
 /** The body of an error response, or the beginning of a long one. */
-export async function errorText(response: Response, scope: Scope): Promise<string> {
+export async function errorText(response: Response, scope: CancelScope): Promise<string> {
   const decoder = new TextDecoder();
   let text = '';
   let bytes = 0;
   for await (const chunk of chunksOf(response, scope.signal)) {
     text += decoder.decode(chunk, { stream: true });
     bytes += chunk.length;
-    if (bytes > REFUSAL_BYTES_MAX) break;
+    if (bytes > ERROR_BODY_BYTES_MAX) break;
   }
   return text + decoder.decode();
 }
 
 /** Returns a node's rejection unchanged, and wraps any other failure in a NoAnswerError. */
-export function noAnswerUnlessProblem(url: string, error: unknown): ProblemError | NoAnswerError {
+export function toClientError(url: string, error: unknown): ProblemError | NoAnswerError {
   if (error instanceof ProblemError || error instanceof OtherLogError) return error;
   if (error instanceof NoAnswerError && error.silent.includes(url)) return error;
   const { message, cause } = error as FetchError;
-  const told = cause?.code === undefined ? message : `${message}: ${cause.code}`;
-  const why = tlsProblemOf(error) ?? told;
-  return new NoAnswerError(`no response from ${url}: ${why}`, { cause: error, silent: [url] });
+  const detail = cause?.code === undefined ? message : `${message}: ${cause.code}`;
+  const reason = describeTlsError(error) ?? detail;
+  return new NoAnswerError(`no response from ${url}: ${reason}`, { cause: error, silent: [url] });
 }
 
 /** An error thrown by `fetch`. Node puts the code on its cause, and Bun on the error itself. */
 type FetchError = Error & { readonly code?: string; readonly cause?: { readonly code?: string } };
 
 /** Errors that occur before a connection is established. */
-const UNCONNECTED = [
+const CONNECT_ERROR_CODES = [
   'ECONNREFUSED',
   'ConnectionRefused', // Bun
   'ENOTFOUND',
@@ -238,5 +255,8 @@ const UNCONNECTED = [
 export function isUnsent(error: unknown): boolean {
   if (!(error instanceof NoAnswerError) || !(error.cause instanceof Error)) return false;
   const { code, cause } = error.cause as FetchError;
-  return UNCONNECTED.includes(cause?.code ?? code ?? '') || tlsProblemOf(error.cause) !== null;
+  return (
+    CONNECT_ERROR_CODES.includes(cause?.code ?? code ?? '') ||
+    describeTlsError(error.cause) !== null
+  );
 }

@@ -2,7 +2,7 @@
 import { chunksOf } from '../http/chunks.ts';
 import { FRAME_LINE_BYTES_MAX } from '../http/limits.ts';
 import { LineSplitter } from '../wire/lines.ts';
-import type { OpenAnswer } from './caller.ts';
+import type { OpenResponse } from './caller.ts';
 import { NoAnswerError } from './errors.ts';
 import { type Entry, type LogReset, readEntry, readReset } from './receipt.ts';
 
@@ -12,8 +12,8 @@ import { type Entry, type LogReset, readEntry, readReset } from './receipt.ts';
  *   count
  * @throws NoAnswerError if the response is interrupted or contains anything but entries
  */
-export function entriesIn(answer: OpenAnswer, quietMsMax: number): AsyncGenerator<Entry> {
-  return itemsIn(answer, quietMsMax, (line) => readEntry(JSON.parse(line)));
+export function entriesIn(opened: OpenResponse, idleTimeoutMs: number): AsyncGenerator<Entry> {
+  return itemsIn(opened, idleTimeoutMs, (line) => readEntry(JSON.parse(line)));
 }
 
 /**
@@ -28,10 +28,10 @@ export type LogEvent = { readonly id: string } & (
 );
 
 /** As `entriesIn`, for server-sent events. Nodes write `data` as the last line of each event. */
-export function eventsIn(answer: OpenAnswer, quietMsMax: number): AsyncGenerator<LogEvent> {
+export function eventsIn(opened: OpenResponse, idleTimeoutMs: number): AsyncGenerator<LogEvent> {
   let [id, type] = ['', 'message'];
   let isFirst = true;
-  return itemsIn(answer, quietMsMax, (line) => {
+  return itemsIn(opened, idleTimeoutMs, (line) => {
     const colon = line.indexOf(':');
     const field = colon < 0 ? line : line.slice(0, colon);
     const value = colon < 0 ? '' : line.slice(colon + 1).replace(/^ /, '');
@@ -52,8 +52,8 @@ export function eventsIn(answer: OpenAnswer, quietMsMax: number): AsyncGenerator
 
 /** Yields the result of `read` for each line of the response, skipping nulls. */
 async function* itemsIn<Item>(
-  { response, scope }: OpenAnswer,
-  quietMsMax: number,
+  { response, scope }: OpenResponse,
+  idleTimeoutMs: number,
   read: (line: string) => Item | null,
 ): AsyncGenerator<Item> {
   const decoder = new TextDecoder('utf-8', { fatal: true });
@@ -61,23 +61,23 @@ async function* itemsIn<Item>(
   const chunks = chunksOf(response, scope.signal);
   try {
     for (;;) {
-      scope.expireIn(quietMsMax);
-      const { done, value } = await unbroken(chunks.next());
-      scope.rest();
+      scope.expireIn(idleTimeoutMs);
+      const { done, value } = await wrapReadError(chunks.next());
+      scope.clearDeadline();
       if (done) return;
-      yield* understood(() =>
+      yield* wrapParseError(() =>
         Array.from(lines.push(value), (line) => read(decoder.decode(line))).filter(
           (item) => item !== null,
         ),
       );
     }
   } finally {
-    scope.rest();
+    scope.clearDeadline();
     await chunks.return(undefined);
   }
 }
 
-function understood<Value>(read: () => Value): Value {
+function wrapParseError<Value>(read: () => Value): Value {
   try {
     return read();
   } catch (error) {
@@ -85,7 +85,7 @@ function understood<Value>(read: () => Value): Value {
   }
 }
 
-async function unbroken<Value>(reading: Promise<Value>): Promise<Value> {
+async function wrapReadError<Value>(reading: Promise<Value>): Promise<Value> {
   try {
     return await reading;
   } catch (error) {

@@ -77,7 +77,7 @@ export class OtherLogError extends NoAnswerError {
 }
 
 /** The error for a call that no node responded to. `last` is the failure of one of the nodes. */
-export function noneAnswers(urls: readonly string[], last: NoAnswerError): NoAnswerError {
+export function allNodesUnreachable(urls: readonly string[], last: NoAnswerError): NoAnswerError {
   const message = `no response from any of ${urls.join(', ')}; last error: ${last.message}`;
   return new NoAnswerError(message, { cause: last, silent: urls });
 }
@@ -103,7 +103,7 @@ export class LogResetError extends Error implements LogReset {
   readonly id: string;
 
   constructor({ from, logId, reason }: LogReset, id: string) {
-    super(`${WHY_RESET[reason](from)} (${logId})`);
+    super(`${RESET_MESSAGES[reason](from)} (${logId})`);
     this.from = from;
     this.logId = logId;
     this.reason = reason;
@@ -111,7 +111,7 @@ export class LogResetError extends Error implements LogReset {
   }
 }
 
-const WHY_RESET = {
+const RESET_MESSAGES = {
   cut: (from) => `entries that the tail returned from seq ${from} on were truncated`,
   'other-log': (from) => `the tail resumes at seq ${from} of a different log`,
   trimmed: (from) =>
@@ -123,7 +123,7 @@ const WHY_RESET = {
  * log is not retryable, because it needs an operator. Neither is a different log, which is
  * permanent.
  */
-export function mayPass(error: unknown): error is ProblemError | NoAnswerError {
+export function isRetryable(error: unknown): error is ProblemError | NoAnswerError {
   if (error instanceof NoAnswerError) return !(error instanceof OtherLogError);
   return error instanceof ProblemError && error.status >= 500 && error.problem !== 'log-full';
 }
@@ -138,12 +138,12 @@ export function retryAfterMs(error: unknown): number {
  * no response. `bad-request` ranks lowest, because it may come from a node that can never serve a
  * request that another node could.
  */
-export function moreTelling(before: unknown, now: unknown): unknown {
+export function mostSpecificError(previous: unknown, current: unknown): unknown {
   const weightOf = (error: unknown) => {
     if (error instanceof ProblemError) return error.problem === 'bad-request' ? 0 : 3;
     return error instanceof OtherLogError ? 2 : 1;
   };
-  return before !== undefined && weightOf(before) > weightOf(now) ? before : now;
+  return previous !== undefined && weightOf(previous) > weightOf(current) ? previous : current;
 }
 
 /** Builds the error for a non-2xx response with an arbitrary body. */

@@ -1,10 +1,10 @@
 /** Leadership transfer: asks an elected master to hand over to another member. */
-import { authorization, type Caller, type NodeRequest } from './caller.ts';
+import { authorization, type NodeRequest, type Transport } from './caller.ts';
 import { NoAnswerError } from './errors.ts';
-import type { Nodes } from './nodes.ts';
+import type { NodePool } from './nodes.ts';
 import type { CallOptions } from './options.ts';
-import type { Scope } from './scope.ts';
-import { masterNamedIn, untilSucceeded } from './writing.ts';
+import type { CancelScope } from './scope.ts';
+import { abortOnNewMaster, masterHintIn } from './writing.ts';
 
 /**
  * How long the master may take to respond, in ms. Its `ELECTION_TIMEOUT_MS` is usually much
@@ -31,9 +31,9 @@ export interface Successor {
  * leadership again.
  */
 export async function handOver(
-  caller: Caller,
-  allNodes: Nodes,
-  scope: Scope,
+  transport: Transport,
+  allNodes: NodePool,
+  scope: CancelScope,
   { to, clusterToken }: HandoverOptions,
 ): Promise<Successor> {
   const nodes = allNodes.withoutForwarding();
@@ -46,8 +46,8 @@ export async function handOver(
   for (let isFirst = true; ; isFirst = false) {
     const master = await nodes.master(scope);
     try {
-      return await untilSucceeded(nodes, scope, master, (attempt) =>
-        caller.ask(attempt, master.url, request, readSuccessor, HANDOVER_MS_MAX),
+      return await abortOnNewMaster(nodes, scope, master, (attempt) =>
+        transport.requestJson(attempt, master.url, request, readSuccessor, HANDOVER_MS_MAX),
       );
     } catch (error) {
       // The transfer may be complete although the old master has not responded yet.
@@ -56,8 +56,8 @@ export async function handOver(
         return { master: next.id, epoch: next.epoch };
       }
       // A `not-master` rejection has no effect, so it is safe to follow its master hint once.
-      const named = masterNamedIn(error);
-      if (!isFirst || named === null || !nodes.follow(named, master.url)) throw error;
+      const hint = masterHintIn(error);
+      if (!isFirst || hint === null || !nodes.followHint(hint, master.url)) throw error;
     } finally {
       nodes.forgetMaster(master.url);
     }

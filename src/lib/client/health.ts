@@ -138,7 +138,7 @@ export function isMember(health: Health): boolean {
 // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
 export function readKnownMaster(value: any): KnownMaster | null {
   const { id, url, epoch } = value ?? {};
-  const isOne =
+  const isValid =
     typeof id === 'string' && typeof url === 'string' && Number.isSafeInteger(epoch) && epoch >= 0;
-  return isOne ? { id, url, epoch } : null;
+  return isValid ? { id, url, epoch } : null;
 }

@@ -4,7 +4,7 @@
  * success wins, and the other requests are cancelled.
  */
 import { ProblemError } from './errors.ts';
-import { Scope } from './scope.ts';
+import { CancelScope } from './scope.ts';
 
 /** How long a node may take to send response headers before the next node is tried as well, in ms. */
 export const HEDGE_MS = 500;
@@ -16,7 +16,7 @@ const CONCLUSIVE = ['not-found', 'trimmed', 'bad-range'];
 export interface Attempt {
   readonly url: string;
   /** Ends when another attempt wins. */
-  readonly scope: Scope;
+  readonly scope: CancelScope;
   /** Whether a request to an earlier node was still pending when this one started. */
   readonly isHedge: boolean;
   /** To be called if the attempt goes on after the response headers, so that a long download is not hedged. */
@@ -40,12 +40,12 @@ export interface Winner<Value> {
   readonly url: string;
   readonly value: Value;
   /** The scope of the attempt, still open so that a body can be streamed. The caller must close it. */
-  readonly scope: Scope;
+  readonly scope: CancelScope;
 }
 
 interface AttemptState {
   readonly url: string;
-  readonly scope: Scope;
+  readonly scope: CancelScope;
   phase: 'waiting' | 'downloading' | 'failed';
   error?: unknown;
 }
@@ -54,7 +54,10 @@ interface AttemptState {
  * Sends a hedged request.
  * @throws the first error in the order of `urls` that is not retryable, otherwise `errorOf`; the reason of an abort
  */
-export function hedge<Value>(outer: Scope, options: HedgeOptions<Value>): Promise<Winner<Value>> {
+export function hedge<Value>(
+  outer: CancelScope,
+  options: HedgeOptions<Value>,
+): Promise<Winner<Value>> {
   const { urls, isRetryable } = options;
   const attempts: AttemptState[] = [];
   let timer: NodeJS.Timeout | undefined;
@@ -94,11 +97,11 @@ export function hedge<Value>(outer: Scope, options: HedgeOptions<Value>): Promis
         return fail(error);
       }
       // Any other rejection, such as a 403 from one node's proxy, counts only when the earlier nodes have failed.
-      const decisive = attempts.find((one) => one === pending || !isRetryable(one.error));
+      const decisive = attempts.find((state) => state === pending || !isRetryable(state.error));
       if (decisive?.phase === 'failed') return fail(decisive.error);
       const isLast = options.failsFast || attempts.length === urls.length;
       if (pending === undefined && isLast) {
-        return fail(options.errorOf(attempts.map((one) => one.error)));
+        return fail(options.errorOf(attempts.map((state) => state.error)));
       }
       startNext();
     };
@@ -109,7 +112,7 @@ export function hedge<Value>(outer: Scope, options: HedgeOptions<Value>): Promis
       if (url === undefined || isSettled) return;
       if (attempts.some(({ phase }) => phase === 'downloading')) return;
       const isHedge = attempts.some(({ phase }) => phase === 'waiting');
-      const attempt: AttemptState = { url, scope: new Scope([outer]), phase: 'waiting' };
+      const attempt: AttemptState = { url, scope: new CancelScope([outer]), phase: 'waiting' };
       attempts.push(attempt);
       if (attempts.length < urls.length) timer = setTimeout(startNext, HEDGE_MS);
       const onHeaders = () => {

@@ -3,11 +3,11 @@
  * itself whenever the client can reach it, and otherwise a member that forwards. An elected master is identified by its id:
  * the addresses that members use for each other may be wrong from where the client runs.
  */
-import type { Caller } from './caller.ts';
+import type { Transport } from './caller.ts';
 import { ProblemError } from './errors.ts';
 import { type Health, type KnownMaster, readHealth, readKnownMaster } from './health.ts';
 import { type AssumedMaster, findMaster } from './master-search.ts';
-import { Scope } from './scope.ts';
+import { CancelScope } from './scope.ts';
 import { reportUnresponsive } from './unresponsive.ts';
 
 /** How often the route of a pending request is checked, and the timeout of each health request for that check, in ms. */
@@ -26,7 +26,7 @@ const FORWARDING_PROBE = {
 
 /** A check of one node that concurrent requests share. It is cancelled when the last of them ends. */
 interface RouteCheck {
-  readonly scope: Scope;
+  readonly scope: CancelScope;
   readonly startedAt: number;
   /** Whether the node is unresponsive and another route works. */
   readonly isReplaced: Promise<boolean>;
@@ -35,7 +35,7 @@ interface RouteCheck {
 
 export class MasterRouter {
   readonly #urls: readonly string[];
-  readonly #caller: Caller;
+  readonly #transport: Transport;
   readonly #signal: AbortSignal | undefined;
   /** The `nodeId` that was last seen at each URL. */
   readonly #ids = new Map<string, string>();
@@ -44,22 +44,27 @@ export class MasterRouter {
   /** The searches in progress, by whether they accept a forwarding member. */
   readonly #searches = new Map<boolean, Promise<AssumedMaster>>();
   readonly #checks = new Map<string, RouteCheck>();
-  #newest: { readonly asked: Promise<KnownMaster | null>; readonly at: number } | null = null;
+  #newest: { readonly result: Promise<KnownMaster | null>; readonly at: number } | null = null;
   #directRetryAt = 0;
 
-  constructor(urls: readonly string[], caller: Caller, signal: AbortSignal | undefined) {
+  constructor(urls: readonly string[], transport: Transport, signal: AbortSignal | undefined) {
     this.#urls = urls;
-    this.#caller = caller;
+    this.#transport = transport;
     this.#signal = signal;
   }
 
   /** The health of a node. Throws a NoAnswerError or ProblemError. */
   async health(
-    scope: Scope,
+    scope: CancelScope,
     url: string,
     headers: Readonly<Record<string, string>> = {},
   ): Promise<Health> {
-    const health = await this.#caller.ask(scope, url, { path: '/health', headers }, readHealth);
+    const health = await this.#transport.requestJson(
+      scope,
+      url,
+      { path: '/health', headers },
+      readHealth,
+    );
     if (this.#urls.includes(url)) this.#ids.set(url, health.nodeId);
     return health;
   }
@@ -68,7 +73,7 @@ export class MasterRouter {
    * The cached route, or the result of a search that concurrent calls share and that outlives `scope`.
    * @throws NoAnswerError if there is no route now, but there may be one later
    */
-  async route(scope: Scope, mayForward: boolean): Promise<AssumedMaster> {
+  async route(scope: CancelScope, mayForward: boolean): Promise<AssumedMaster> {
     const cached = this.cached(mayForward);
     if (cached !== null) return cached;
     let search = this.#searches.get(mayForward);
@@ -95,16 +100,16 @@ export class MasterRouter {
 
   /** Searches for a route and caches it; the search ends with `outer`. Throws as `route` does. */
   async search(
-    outer: Scope | AbortSignal | undefined,
+    outer: CancelScope | AbortSignal | undefined,
     mayForward: boolean,
   ): Promise<AssumedMaster> {
-    const scope = new Scope([outer]);
+    const scope = new CancelScope([outer]);
     try {
       // A pooled connection may still lead to a node that has since left this address, so each
       // search uses new connections.
-      const ask = (url: string) => this.health(scope, url, { connection: 'close' });
+      const fetchHealth = (url: string) => this.health(scope, url, { connection: 'close' });
       const forwards = mayForward ? (url: string) => this.#forwards(scope, url) : undefined;
-      const found = await findMaster(this.#urls, ask, scope, forwards);
+      const found = await findMaster(this.#urls, fetchHealth, scope, forwards);
       // A cancelled search has not seen all responses.
       scope.throwIfOver();
       this.#cache(found);
@@ -124,11 +129,11 @@ export class MasterRouter {
   }
 
   /** Whether the member forwards requests and reaches the master. Members of the first release return 421 instead. */
-  async #forwards(outer: Scope, url: string): Promise<boolean> {
-    const scope = new Scope([outer]);
+  async #forwards(outer: CancelScope, url: string): Promise<boolean> {
+    const scope = new CancelScope([outer]);
     scope.expireIn(PROBE_MS);
     try {
-      await this.#caller.open(scope, url, FORWARDING_PROBE);
+      await this.#transport.open(scope, url, FORWARDING_PROBE);
       return true;
     } catch (error) {
       return error instanceof ProblemError && error.status < 500 && error.status !== 421;
@@ -139,7 +144,7 @@ export class MasterRouter {
 
   async #retryDirect(): Promise<void> {
     this.#directRetryAt = performance.now() + DIRECT_RETRY_MS;
-    const scope = new Scope([this.#signal]);
+    const scope = new CancelScope([this.#signal]);
     scope.expireIn(ROUTE_CHECK_MS);
     await this.search(scope, false).catch(() => {}); // The master is still unreachable.
     scope.close();
@@ -151,12 +156,13 @@ export class MasterRouter {
   }
 
   /** See `NodePool.followHint`. */
-  follow({ id, url, epoch }: KnownMaster, refused: string): boolean {
-    this.forget(refused);
+  followHint({ id, url, epoch }: KnownMaster, rejectedBy: string): boolean {
+    this.forget(rejectedBy);
     // Another call may have found a newer master.
     if (this.#route !== null && (this.#route.epoch ?? 0) >= epoch) return true;
-    const named = this.#urls.find((given) => this.#ids.get(given) === id) ?? this.#sameUrl(url, id);
-    if (named === undefined || named === refused) return false;
+    const named =
+      this.#urls.find((configured) => this.#ids.get(configured) === id) ?? this.#sameUrl(url, id);
+    if (named === undefined || named === rejectedBy) return false;
     this.#route = { url: named, isKnown: true, epoch };
     return true;
   }
@@ -164,14 +170,20 @@ export class MasterRouter {
   /** The configured URL that equals `url`, unless a node with another id has responded there. */
   #sameUrl(url: string, id: string): string | undefined {
     const plain = url.replace(/\/+$/, '');
-    return this.#urls.find((given) => given === plain && (this.#ids.get(given) ?? id) === id);
+    return this.#urls.find(
+      (configured) => configured === plain && (this.#ids.get(configured) ?? id) === id,
+    );
   }
 
   /** See `NodePool.untilObsolete`. */
-  async untilObsolete(outer: Scope, route: AssumedMaster, mayForward: boolean): Promise<void> {
+  async untilObsolete(
+    outer: CancelScope,
+    route: AssumedMaster,
+    mayForward: boolean,
+  ): Promise<void> {
     // Most requests end before the first check, and pay only for this timer.
     await outer.sleep(ROUTE_CHECK_MS);
-    const scope = new Scope([outer]);
+    const scope = new CancelScope([outer]);
     const poll = async (isObsolete: () => Promise<boolean>) => {
       while (!(await isObsolete())) await scope.sleep(ROUTE_CHECK_MS);
     };
@@ -181,11 +193,11 @@ export class MasterRouter {
     await Promise.race(polls).finally(() => scope.close());
   }
 
-  async #hasSuccessor(scope: Scope, { url, epoch }: AssumedMaster): Promise<boolean> {
+  async #hasSuccessor(scope: CancelScope, { url, epoch }: AssumedMaster): Promise<boolean> {
     return ((await scope.within(this.newestMaster(url)))?.epoch ?? 0) > (epoch ?? 0);
   }
 
-  async #joinCheck(scope: Scope, url: string): Promise<boolean> {
+  async #joinCheck(scope: CancelScope, url: string): Promise<boolean> {
     const check = this.#checkOf(url);
     check.waiters += 1;
     try {
@@ -200,13 +212,13 @@ export class MasterRouter {
   #checkOf(url: string): RouteCheck {
     const [last, now] = [this.#checks.get(url), performance.now()];
     if (last && (!last.scope.isOver || now - last.startedAt < ROUTE_CHECK_MS / 2)) return last;
-    const scope = new Scope([this.#signal]);
+    const scope = new CancelScope([this.#signal]);
     const check = { scope, startedAt: now, isReplaced: this.#isReplaced(scope, url), waiters: 0 };
     this.#checks.set(url, check);
     return check;
   }
 
-  async #isReplaced(scope: Scope, url: string): Promise<boolean> {
+  async #isReplaced(scope: CancelScope, url: string): Promise<boolean> {
     try {
       if (await this.#responds(scope, url)) return false;
       reportUnresponsive(url);
@@ -217,8 +229,8 @@ export class MasterRouter {
     }
   }
 
-  async #responds(outer: Scope, url: string): Promise<boolean> {
-    const scope = new Scope([outer]);
+  async #responds(outer: CancelScope, url: string): Promise<boolean> {
+    const scope = new CancelScope([outer]);
     scope.expireIn(PING_MS);
     try {
       await this.health(scope, url);
@@ -237,20 +249,20 @@ export class MasterRouter {
   newestMaster(master: string): Promise<KnownMaster | null> {
     const now = performance.now();
     if (this.#newest === null || now - this.#newest.at >= ROUTE_CHECK_MS / 2) {
-      this.#newest = { asked: this.#askMasters(master), at: now };
+      this.#newest = { result: this.#pollNewestMaster(master), at: now };
     }
-    return this.#newest.asked;
+    return this.#newest.result;
   }
 
-  async #askMasters(master: string): Promise<KnownMaster | null> {
-    const scope = new Scope([this.#signal]);
+  async #pollNewestMaster(master: string): Promise<KnownMaster | null> {
+    const scope = new CancelScope([this.#signal]);
     scope.expireIn(ROUTE_CHECK_MS);
     const others = this.#urls.filter((url) => url !== master);
-    const asked = others.map((url) => this.health(scope, url).catch(() => null));
-    const healths = await Promise.all(asked).finally(() => scope.close());
+    const requests = others.map((url) => this.health(scope, url).catch(() => null));
+    const healths = await Promise.all(requests).finally(() => scope.close());
     const named = healths.map((health) => readKnownMaster(health?.master));
     return named.reduce(
-      (one, other) => ((other?.epoch ?? 0) > (one?.epoch ?? 0) ? other : one),
+      (newest, reported) => ((reported?.epoch ?? 0) > (newest?.epoch ?? 0) ? reported : newest),
       null,
     );
   }

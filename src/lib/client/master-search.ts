@@ -7,15 +7,15 @@
  * forwards to it. A probe must succeed first, because members keep reporting a master for a while
  * after it has died.
  */
-import { ElectionError, NoAnswerError, noneAnswers } from './errors.ts';
+import { allNodesUnreachable, ElectionError, NoAnswerError } from './errors.ts';
 import { type Health, isMember, type KnownMaster, readKnownMaster } from './health.ts';
-import type { Scope } from './scope.ts';
+import type { CancelScope } from './scope.ts';
 
 /**
  * How long an elected master's claim waits for the responses of the other nodes, in ms; some may
  * never respond.
  */
-const CLAIM_MS = 200;
+const CLAIM_GRACE_MS = 200;
 /**
  * How long the master may take to respond after a member has reported it, before members are probed
  * for forwarding, in ms.
@@ -45,13 +45,13 @@ interface Claim extends AssumedMaster {
  */
 export function findMaster(
   urls: readonly string[],
-  ask: (url: string) => Promise<Health>,
-  scope: Scope,
+  fetchHealth: (url: string) => Promise<Health>,
+  scope: CancelScope,
   forwards?: (url: string) => Promise<boolean>,
 ): Promise<AssumedMaster> {
   const search = new MasterSearch(urls);
   return new Promise((resolve, reject) => {
-    const look = (isLate: boolean) => {
+    const resolveIfFound = (isLate: boolean) => {
       const found = search.found(isLate);
       if (found !== null) resolve(found);
     };
@@ -68,17 +68,18 @@ export function findMaster(
         probes.set(member.url, probe);
       }
     };
-    const answers = urls.map(async (url) => {
-      await ask(url).then(
-        (health) => search.add(url, health),
-        (error) => search.miss(error),
+    const responses = urls.map(async (url) => {
+      await fetchHealth(url).then(
+        (health) => search.addHealth(url, health),
+        (error) => search.addFailure(error),
       );
-      look(false);
-      if (search.isFirstClaim) scope.sleep(CLAIM_MS).then(() => look(true), ignored);
+      resolveIfFound(false);
+      if (search.isFirstClaim)
+        scope.sleep(CLAIM_GRACE_MS).then(() => resolveIfFound(true), ignored);
       if (search.forwarders.length > 0)
         scope.sleep(FORWARD_AFTER_MS).then(probeForwarders, ignored);
     });
-    Promise.all(answers)
+    Promise.all(responses)
       .then(async () => {
         probeForwarders();
         if (search.forwarders.length > 0) await Promise.all(probes.values());
@@ -104,20 +105,20 @@ class MasterSearch {
   }
 
   /** Records a failed health request. */
-  miss(error: unknown): void {
+  addFailure(error: unknown): void {
     this.#failure = error;
   }
 
   /** Records the health of a node. */
-  add(url: string, health: Health): void {
+  addHealth(url: string, health: Health): void {
     this.#healths.set(url, health);
-    const named = readKnownMaster(health.master);
-    if (named !== null && named.epoch > (this.#newest?.epoch ?? -1)) this.#newest = named;
+    const reported = readKnownMaster(health.master);
+    if (reported !== null && reported.epoch > (this.#newest?.epoch ?? -1)) this.#newest = reported;
     if (health.role !== 'master' || health.fenced !== undefined) return;
     const isWritable = ['ok', 'degraded'].includes(health.status);
     const epoch = isMember(health) ? health.epoch : null;
     this.#claims.push({ url, isKnown: true, epoch, isWritable, rank: health.epoch });
-    this.#claims.sort((one, other) => other.rank - one.rank);
+    this.#claims.sort((a, b) => b.rank - a.rank);
   }
 
   /** Whether exactly one node has claimed to be the master so far. */
@@ -127,7 +128,7 @@ class MasterSearch {
 
   /** The master, if it can be determined before all nodes have responded. */
   found(isLate: boolean): AssumedMaster | null {
-    const claim = this.#valid.find(({ isWritable }) => isWritable);
+    const claim = this.#validClaims.find(({ isWritable }) => isWritable);
     if (claim === undefined) return null;
     const isEnough = isLate || claim.epoch === null || 2 * this.#healths.size > this.#urls.length;
     return isEnough ? claim : null;
@@ -136,7 +137,7 @@ class MasterSearch {
   /** The members that follow the newest master, while that master has not responded and may be at a URL that has not. */
   get forwarders(): AssumedMaster[] {
     const [master, healths] = [this.#newest, [...this.#healths]];
-    if (master === null || this.#valid.length > 0) return [];
+    if (master === null || this.#validClaims.length > 0) return [];
     if (healths.some(([, { nodeId }]) => nodeId === master.id)) return [];
     if (this.#urls.every((url) => this.#healths.has(url))) return [];
     return healths
@@ -147,12 +148,12 @@ class MasterSearch {
   /** The result once every node has responded or failed. */
   result(): AssumedMaster {
     // A master that is not writable yet may become writable soon.
-    const found = this.found(true) ?? this.#valid[0];
+    const found = this.found(true) ?? this.#validClaims[0];
     if (found !== undefined) return found;
-    const refusing = this.#refusing();
-    if (refusing !== undefined) return { url: refusing, isKnown: false, epoch: null };
+    const rejecting = this.#rejectingNode();
+    if (rejecting !== undefined) return { url: rejecting, isKnown: false, epoch: null };
     if (this.#healths.size === 0 && this.#failure instanceof NoAnswerError) {
-      throw noneAnswers(this.#urls, this.#failure);
+      throw allNodesUnreachable(this.#urls, this.#failure);
     }
     if (this.#isElection) throw this.#electionError();
     const { message } = (this.#failure ?? {}) as Partial<Error>;
@@ -168,7 +169,7 @@ class MasterSearch {
   }
 
   /** The claims that no reported epoch supersedes. */
-  get #valid(): Claim[] {
+  get #validClaims(): Claim[] {
     const newest = this.#newest?.epoch ?? 0;
     return this.#claims.filter(({ epoch }) => epoch === null || epoch >= newest);
   }
@@ -183,7 +184,7 @@ class MasterSearch {
    * If all nodes respond and the master is not among them: a node whose rejection will explain that
    * to the caller.
    */
-  #refusing(): string | undefined {
+  #rejectingNode(): string | undefined {
     const healths = [...this.#healths.values()];
     const isMissing = this.#urls.some((url) => !this.#healths.has(url));
     if (isMissing || healths.some(({ role }) => role === 'master')) return undefined;

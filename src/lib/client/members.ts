@@ -1,20 +1,20 @@
 /** Reads and changes the cluster membership. Only the master makes changes. */
-import { authorization, type Caller } from './caller.ts';
-import { mayPass, ProblemError } from './errors.ts';
+import { authorization, type Transport } from './caller.ts';
+import { isRetryable, ProblemError } from './errors.ts';
 import type { Member } from './health.ts';
 import { HEDGE_MS } from './hedge.ts';
-import type { Nodes } from './nodes.ts';
+import type { NodePool } from './nodes.ts';
 import { type CallOptions, requireWaitMs } from './options.ts';
-import { askAny } from './reading.ts';
-import { type Held, heldBy } from './receipt.ts';
-import { Scope } from './scope.ts';
-import { askMaster, type MasterRequest } from './writing.ts';
+import { readFromAny } from './reading.ts';
+import { type AckStatus, ackStatusOf } from './receipt.ts';
+import { CancelScope } from './scope.ts';
+import { type MasterRequest, retryUntilAcked } from './writing.ts';
 
 /**
  * Rejections that are retried: the read replica is still catching up, or another change is in
  * progress.
  */
-const FOR_NOW = ['reader-behind', 'change-under-way'];
+const TRANSIENT_PROBLEMS = ['reader-behind', 'change-under-way'];
 
 export interface ListedMember {
   readonly id: string;
@@ -46,7 +46,7 @@ export interface ChangedMembers extends MemberList {
    * `pending`: the change is in effect, but `waitMs` passed before a majority stored it. Repeat the
    * call to confirm it.
    */
-  readonly status: Held;
+  readonly status: AckStatus;
 }
 
 export interface ChangeOptions extends CallOptions {
@@ -60,15 +60,20 @@ export interface ChangeOptions extends CallOptions {
 }
 
 /** Reads the list of the master, which is the newest, or that of any other node if the master fails or is slow to respond. */
-export async function readMembers(caller: Caller, nodes: Nodes, outer: Scope): Promise<MemberList> {
-  const scope = new Scope([outer]);
-  const ask = (scope: Scope, url: string) => caller.ask(scope, url, { path: '/members' }, readList);
-  const fromMaster = nodes.masterWithin(scope).then(({ url }) => ask(scope, url));
+export async function readMembers(
+  transport: Transport,
+  nodes: NodePool,
+  outer: CancelScope,
+): Promise<MemberList> {
+  const scope = new CancelScope([outer]);
+  const fetchList = (scope: CancelScope, url: string) =>
+    transport.requestJson(scope, url, { path: '/members' }, readList);
+  const fromMaster = nodes.masterWithin(scope).then(({ url }) => fetchList(scope, url));
   try {
     // Twice the usual delay, for the search and the request.
     const list = await Promise.race([fromMaster, scope.sleep(2 * HEDGE_MS)]).catch(ignoreRetryable);
     if (list !== undefined) return list;
-    const fromAny = askAny(nodes, scope, (attempt) => ask(attempt.scope, attempt.url));
+    const fromAny = readFromAny(nodes, scope, (attempt) => fetchList(attempt.scope, attempt.url));
     const preferred = fromMaster.catch(ignoreRetryable).then((list) => list ?? fromAny);
     // A secondary of a fixed master has an empty list, which is no reason to stop waiting for the master.
     const hedged = fromAny.then(
@@ -82,7 +87,7 @@ export async function readMembers(caller: Caller, nodes: Nodes, outer: Scope): P
 }
 
 function ignoreRetryable(error: unknown): undefined {
-  if (!mayPass(error)) throw error;
+  if (!isRetryable(error)) throw error;
 }
 
 /**
@@ -90,9 +95,9 @@ function ignoreRetryable(error: unknown): undefined {
  * idempotent.
  */
 export async function changeMembers(
-  caller: Caller,
-  nodes: Nodes,
-  scope: Scope,
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
   id: string,
   isMember: boolean,
   { clusterToken, waitMs = Number.POSITIVE_INFINITY }: ChangeOptions,
@@ -105,17 +110,25 @@ export async function changeMembers(
     headers: authorization(clusterToken),
   };
   const read = (body: unknown, { status }: Response) => {
-    return { ...readList(body), status: heldBy(status) };
+    return { ...readList(body), status: ackStatusOf(status) };
   };
-  const retries = caller.retries(nodes.urls, scope, request.call);
+  const retries = transport.retries(nodes.urls, scope, request.call);
   const deadline = performance.now() + waitMs;
   for (;;) {
     const leftMs = Math.max(0, deadline - performance.now());
     try {
-      return await askMaster(caller, nodes.withoutForwarding(), scope, request, read, leftMs);
+      return await retryUntilAcked(
+        transport,
+        nodes.withoutForwarding(),
+        scope,
+        request,
+        read,
+        leftMs,
+      );
     } catch (error) {
-      const isForNow = error instanceof ProblemError && FOR_NOW.includes(error.problem);
-      if (!isForNow || performance.now() >= deadline) throw error;
+      const isTransient =
+        error instanceof ProblemError && TRANSIENT_PROBLEMS.includes(error.problem);
+      if (!isTransient || performance.now() >= deadline) throw error;
       await retries.pause(scope, error);
     }
   }

@@ -6,41 +6,41 @@
  * unreachable from the client, or lead to another host. So the client calls only its configured
  * URLs, and never sends its token elsewhere.
  */
-import { isRefusedPort, REFUSED_PORT_RULE } from '../http/refused-ports.ts';
-import type { Caller } from './caller.ts';
+import { BLOCKED_PORT_RULE, isBlockedPort } from '../http/refused-ports.ts';
+import type { Transport } from './caller.ts';
 import type { Health, KnownMaster } from './health.ts';
 import { MasterRouter } from './master-router.ts';
 import type { AssumedMaster } from './master-search.ts';
-import type { Scope } from './scope.ts';
+import type { CancelScope } from './scope.ts';
 
-export class Nodes {
+export class NodePool {
   readonly urls: readonly string[];
-  readonly #caller: Caller;
+  readonly #transport: Transport;
   #router: MasterRouter;
   /** Whether `master` may return a member that forwards to the master. */
   #mayForward = true;
-  #reader = 0;
+  #readIndex = 0;
 
   /** @throws TypeError if `urls` is empty or contains an invalid URL */
-  constructor(urls: readonly string[], caller: Caller, signal: AbortSignal | undefined) {
+  constructor(urls: readonly string[], transport: Transport, signal: AbortSignal | undefined) {
     if (!Array.isArray(urls) || urls.length === 0) {
       throw new TypeError('nodes must be a list of at least one URL');
     }
     this.urls = urls.map(urlOfNode);
-    this.#caller = caller;
-    this.#router = new MasterRouter(this.urls, caller, signal);
+    this.#transport = transport;
+    this.#router = new MasterRouter(this.urls, transport, signal);
   }
 
   /** A view for requests that members do not forward. It shares the cached master with these nodes. */
-  withoutForwarding(): Nodes {
-    const view = new Nodes(this.urls, this.#caller, undefined);
+  withoutForwarding(): NodePool {
+    const view = new NodePool(this.urls, this.#transport, undefined);
     view.#router = this.#router;
     view.#mayForward = false;
     return view;
   }
 
   /** The health of a node. Throws a NoAnswerError or ProblemError. */
-  health(scope: Scope, url: string): Promise<Health> {
+  health(scope: CancelScope, url: string): Promise<Health> {
     return this.#router.health(scope, url);
   }
 
@@ -50,12 +50,12 @@ export class Nodes {
    * that.
    * @throws NoAnswerError if no master responds now, but one may later
    */
-  master(scope: Scope): Promise<AssumedMaster> {
+  master(scope: CancelScope): Promise<AssumedMaster> {
     return this.#router.route(scope, this.#mayForward);
   }
 
   /** As `master`, but a search is not shared with other calls, and is cancelled when the scope ends. */
-  async masterWithin(scope: Scope): Promise<AssumedMaster> {
+  async masterWithin(scope: CancelScope): Promise<AssumedMaster> {
     return this.#router.cached(this.#mayForward) ?? this.#router.search(scope, this.#mayForward);
   }
 
@@ -69,8 +69,8 @@ export class Nodes {
    * known to lead to that master, so that a search is needed.
    * @param rejectedBy the URL that returned the rejection
    */
-  follow(named: KnownMaster, refused: string): boolean {
-    return this.#router.follow(named, refused);
+  followHint(hint: KnownMaster, rejectedBy: string): boolean {
+    return this.#router.followHint(hint, rejectedBy);
   }
 
   /**
@@ -79,8 +79,8 @@ export class Nodes {
    * connections open.
    * @throws the reason why the scope ended
    */
-  succeeded(scope: Scope, asked: AssumedMaster): Promise<void> {
-    return this.#router.untilObsolete(scope, asked, this.#mayForward);
+  untilObsolete(scope: CancelScope, route: AssumedMaster): Promise<void> {
+    return this.#router.untilObsolete(scope, route, this.#mayForward);
   }
 
   /**
@@ -92,18 +92,19 @@ export class Nodes {
   }
 
   /** All URLs, starting with the current read node. */
-  readers(): string[] {
-    return [...this.urls.slice(this.#reader), ...this.urls.slice(0, this.#reader)];
+  readOrder(): string[] {
+    return [...this.urls.slice(this.#readIndex), ...this.urls.slice(0, this.#readIndex)];
   }
 
   /** Makes `url` the read node. */
   readFrom(url: string): void {
-    this.#reader = this.urls.indexOf(url);
+    this.#readIndex = this.urls.indexOf(url);
   }
 
   /** Moves reads to the next node, if `url` is still the read node. */
-  leaveReader(url: string): void {
-    if (this.urls[this.#reader] === url) this.#reader = (this.#reader + 1) % this.urls.length;
+  rotateReadNode(url: string): void {
+    if (this.urls[this.#readIndex] === url)
+      this.#readIndex = (this.#readIndex + 1) % this.urls.length;
   }
 }
 
@@ -113,20 +114,20 @@ export class Nodes {
  * under which a proxy serves the node.
  * @throws TypeError if the address is invalid
  */
-export function urlOfNode(given: string): string {
-  const text = /^\d+$/.test(given.trim()) ? `127.0.0.1:${given.trim()}` : given.trim();
-  const written = text.includes('://') ? text : `http://${text}`;
-  const url = URL.canParse(written) ? new URL(written) : null;
+export function urlOfNode(address: string): string {
+  const text = /^\d+$/.test(address.trim()) ? `127.0.0.1:${address.trim()}` : address.trim();
+  const withScheme = text.includes('://') ? text : `http://${text}`;
+  const url = URL.canParse(withScheme) ? new URL(withScheme) : null;
   const isPlain = url !== null && /^https?:$/.test(url.protocol) && url.username === '';
   if (!isPlain || url.search !== '' || url.hash !== '') {
     // Keeps credentials out of the error message.
-    const shown = given.replace(/\/\/[^/]*@/, '//...@');
-    throw new TypeError(`a node must be http://host:port; got '${shown}'`);
+    const redacted = address.replace(/\/\/[^/]*@/, '//...@');
+    throw new TypeError(`a node must be http://host:port; got '${redacted}'`);
   }
   // Port 0 cannot be connected to either; newer versions of the WHATWG list of bad ports include
   // it.
-  if (url.port === '0' || isRefusedPort(Number(url.port))) {
-    throw new TypeError(`the port of a node ${REFUSED_PORT_RULE}; got '${given}'`);
+  if (url.port === '0' || isBlockedPort(Number(url.port))) {
+    throw new TypeError(`the port of a node ${BLOCKED_PORT_RULE}; got '${address}'`);
   }
   return url.href.replace(/\/(messages|health)?\/*$/, '');
 }

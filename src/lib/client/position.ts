@@ -2,9 +2,9 @@
  * A node's log position (log id, epoch, start, length and commit index), parsed from the headers of
  * `/messages`.
  */
-import { type Caller, logIn } from './caller.ts';
+import { logIdIn, type Transport } from './caller.ts';
 import { NoAnswerError } from './errors.ts';
-import type { Scope } from './scope.ts';
+import type { CancelScope } from './scope.ts';
 
 export interface Position {
   /** The seq of the first retained message. */
@@ -37,19 +37,19 @@ export function positionIn(headers: Headers): Position {
   if (!Number.isSafeInteger(length) || !Number.isSafeInteger(epoch)) {
     throw new NoAnswerError('the response is not from a node: Log-Length or Log-Epoch is missing');
   }
-  return { start, length, committed, epoch, logId: logIn(headers) };
+  return { start, length, committed, epoch, logId: logIdIn(headers) };
 }
 
 /** Fetches a node's position with a HEAD request; null on any failure. */
-export async function askPosition(
-  caller: Caller,
-  scope: Scope,
+export async function fetchPosition(
+  transport: Transport,
+  scope: CancelScope,
   url: string,
 ): Promise<Position | null> {
   try {
-    const answer = await caller.open(scope, url, { method: 'HEAD', path: '/messages' });
-    answer.scope.close();
-    return positionIn(answer.response.headers);
+    const opened = await transport.open(scope, url, { method: 'HEAD', path: '/messages' });
+    opened.scope.close();
+    return positionIn(opened.response.headers);
   } catch {
     return null;
   }

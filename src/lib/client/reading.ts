@@ -1,23 +1,23 @@
 /**
  * Reads with failover: the next node is tried when one fails, lags too far, or is slow to respond.
  */
-import { shownTo } from '../core/concerns/read-concern.ts';
-import type { Caller, NodeRequest, OpenAnswer } from './caller.ts';
+import { visibleLengthFor } from '../core/concerns/read-concern.ts';
+import type { NodeRequest, OpenResponse, Transport } from './caller.ts';
 import { entriesIn } from './entries.ts';
 import {
-  mayPass,
-  moreTelling,
+  allNodesUnreachable,
+  isRetryable,
+  mostSpecificError,
   NoAnswerError,
-  noneAnswers,
   OtherLogError,
   ProblemError,
 } from './errors.ts';
 import { type Attempt, hedge, type Winner } from './hedge.ts';
-import type { Nodes } from './nodes.ts';
+import type { NodePool } from './nodes.ts';
 import type { Range, ReadConcern } from './options.ts';
 import { type Position, positionIn } from './position.ts';
 import { type Entry, readEntry } from './receipt.ts';
-import type { Scope } from './scope.ts';
+import type { CancelScope } from './scope.ts';
 import { reportLength, reportUnresponsive } from './unresponsive.ts';
 import { preferWait } from './writing.ts';
 
@@ -46,29 +46,29 @@ export interface Page {
  * Sends a hedged read. Later reads start at the node that has responded.
  * @throws the most informative failure if no node served the read; the reason of an abort
  */
-export function askAny<Answer>(
-  nodes: Nodes,
-  scope: Scope,
-  ask: (attempt: Attempt) => Promise<Answer>,
-): Promise<Answer> {
-  return resultOf(hedgeRead(nodes, scope, ask));
+export function readFromAny<Result>(
+  nodes: NodePool,
+  scope: CancelScope,
+  send: (attempt: Attempt) => Promise<Result>,
+): Promise<Result> {
+  return resultOf(hedgeRead(nodes, scope, send));
 }
 
 /**
  * As `readFromAny`, but the caller must close the scope of the winner.
  * @param triesNextNode whether another node is tried after this failure
  */
-async function hedgeRead<Answer>(
-  nodes: Nodes,
-  scope: Scope,
-  send: (attempt: Attempt) => Promise<Answer>,
-  isPassedOver: (error: unknown) => boolean = mayPass,
-): Promise<Winner<Answer>> {
+async function hedgeRead<Result>(
+  nodes: NodePool,
+  scope: CancelScope,
+  send: (attempt: Attempt) => Promise<Result>,
+  triesNextNode: (error: unknown) => boolean = isRetryable,
+): Promise<Winner<Result>> {
   try {
     return await hedge(scope, {
-      urls: nodes.readers(),
+      urls: nodes.readOrder(),
       send,
-      isRetryable: (error) => isPassedOver(error) || error instanceof OtherLogError,
+      isRetryable: (error) => triesNextNode(error) || error instanceof OtherLogError,
       onResponse: (url, overtaken) => {
         nodes.readFrom(url);
         for (const slow of overtaken) reportUnresponsive(slow);
@@ -83,14 +83,14 @@ async function hedgeRead<Answer>(
 
 /** The error of a read that has failed at every node. */
 function readErrorOf(urls: readonly string[], errors: readonly unknown[]): unknown {
-  const failure = errors.reduce(moreTelling);
+  const failure = errors.reduce(mostSpecificError);
   if (!(failure instanceof NoAnswerError) || failure instanceof OtherLogError) return failure;
   const isOutage = urls.length > 1 && errors.every((error) => error instanceof NoAnswerError);
-  return isOutage ? noneAnswers(urls, failure) : failure;
+  return isOutage ? allNodesUnreachable(urls, failure) : failure;
 }
 
 /** The result of a read whose response is complete. */
-async function resultOf<Answer>(read: Promise<Winner<Answer>>): Promise<Answer> {
+async function resultOf<Result>(read: Promise<Winner<Result>>): Promise<Result> {
   const { value, scope } = await read;
   scope.close();
   return value;
@@ -102,19 +102,19 @@ async function resultOf<Answer>(read: Promise<Winner<Answer>>): Promise<Answer> 
  * so that a node that cannot reach the master or is still catching up does not use up the budget. A
  * hedge runs concurrently with other requests, so it may use all that is left.
  */
-class Patience {
-  readonly #partMs: number | null;
+class WaitBudget {
+  readonly #shareMs: number | null;
   readonly #deadline: number;
 
-  constructor(nodes: Nodes, waitMs: number, isInParts: boolean) {
-    this.#partMs = isInParts ? Math.ceil(waitMs / nodes.urls.length) : null;
+  constructor(nodes: NodePool, waitMs: number, isSplit: boolean) {
+    this.#shareMs = isSplit ? Math.ceil(waitMs / nodes.urls.length) : null;
     this.#deadline = performance.now() + waitMs;
   }
 
   /** How long the node of an attempt that starts now may wait, in ms. */
   msFor({ isHedge }: Attempt): number {
-    if (this.#partMs === null) return this.leftMs;
-    return isHedge ? Math.max(this.#partMs, this.leftMs) : this.#partMs;
+    if (this.#shareMs === null) return this.leftMs;
+    return isHedge ? Math.max(this.#shareMs, this.leftMs) : this.#shareMs;
   }
 
   get leftMs(): number {
@@ -123,20 +123,20 @@ class Patience {
 }
 
 /** Builds the request for a range. */
-class RangeQuestion {
+class RangeRequest {
   readonly #range: Range;
   readonly #mayWait: boolean;
-  readonly wait: Patience;
+  readonly wait: WaitBudget;
 
-  constructor(nodes: Nodes, range: Range) {
+  constructor(nodes: NodePool, range: Range) {
     this.#range = range;
     const { minSeq, waitMs, readConcern, last = 0 } = range;
-    const isInParts = last > 0 || readConcern === 'linearizable';
-    this.#mayWait = minSeq > 0 || isInParts;
-    this.wait = new Patience(nodes, this.#mayWait ? waitMs : 0, isInParts);
+    const isSplit = last > 0 || readConcern === 'linearizable';
+    this.#mayWait = minSeq > 0 || isSplit;
+    this.wait = new WaitBudget(nodes, this.#mayWait ? waitMs : 0, isSplit);
   }
 
-  question(accept: string, waitMs: number): NodeRequest {
+  build(accept: string, waitMs: number): NodeRequest {
     const { from, last, since, limit, minSeq, readConcern, logId } = this.#range;
     const query = new URLSearchParams(from === null ? {} : { from: String(from) });
     if (last !== undefined) query.set('last', String(last));
@@ -154,21 +154,21 @@ class RangeQuestion {
  * because an election may be in progress. It skips nodes that can never confirm it, such as the
  * secondaries of a fixed master.
  */
-async function askFor<Answer>(
-  caller: Caller,
-  nodes: Nodes,
-  scope: Scope,
-  { wait, concern }: { readonly wait: Patience; readonly concern: ReadConcern },
-  ask: (attempt: Attempt) => Promise<Answer>,
-): Promise<Winner<Answer>> {
-  if (concern !== 'linearizable') return hedgeRead(nodes, scope, ask);
-  const isPassed = (error: unknown) => mayPass(error) || isUnableToConfirm(error);
-  const retries = caller.retries(nodes.urls, scope, null);
+async function readWithConcern<Result>(
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
+  { wait, concern }: { readonly wait: WaitBudget; readonly concern: ReadConcern },
+  send: (attempt: Attempt) => Promise<Result>,
+): Promise<Winner<Result>> {
+  if (concern !== 'linearizable') return hedgeRead(nodes, scope, send);
+  const triesNextNode = (error: unknown) => isRetryable(error) || isUnableToConfirm(error);
+  const retries = transport.retries(nodes.urls, scope, null);
   for (;;) {
     try {
-      return await hedgeRead(nodes, scope, ask, isPassed);
+      return await hedgeRead(nodes, scope, send, triesNextNode);
     } catch (error) {
-      if (!mayPass(error) || wait.leftMs === 0) throw error;
+      if (!isRetryable(error) || wait.leftMs === 0) throw error;
       await retries.pause(scope, error, 0);
     }
   }
@@ -187,9 +187,9 @@ function isUnableToConfirm(error: unknown): boolean {
  * @param logId the required log id; null for any
  */
 export function readOne(
-  caller: Caller,
-  nodes: Nodes,
-  scope: Scope,
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
   seq: number,
   waitMs: number,
   concern: ReadConcern,
@@ -197,18 +197,20 @@ export function readOne(
 ): Promise<Entry> {
   const path = `/messages/${seq}${concern === 'local' ? '' : `?readConcern=${concern}`}`;
   if (concern !== 'linearizable') {
-    const ask = ({ scope, url, onHeaders }: Attempt) =>
-      caller.ask(scope, url, { path, logId, onHeaders }, readEntry);
+    const send = ({ scope, url, onHeaders }: Attempt) =>
+      transport.requestJson(scope, url, { path, logId, onHeaders }, readEntry);
     // After a 404, another node may already have the entry.
-    return resultOf(hedgeRead(nodes, scope, ask, (error) => mayPass(error) || isNotFound(error)));
+    return resultOf(
+      hedgeRead(nodes, scope, send, (error) => isRetryable(error) || isNotFound(error)),
+    );
   }
-  const wait = new Patience(nodes, waitMs, true);
-  const ask = (attempt: Attempt) => {
+  const wait = new WaitBudget(nodes, waitMs, true);
+  const send = (attempt: Attempt) => {
     const ms = wait.msFor(attempt);
     const request = { path, headers: preferWait(ms), logId, onHeaders: attempt.onHeaders };
-    return caller.ask(attempt.scope, attempt.url, request, readEntry, ms + 1000);
+    return transport.requestJson(attempt.scope, attempt.url, request, readEntry, ms + 1000);
   };
-  return resultOf(askFor(caller, nodes, scope, { wait, concern }, ask));
+  return resultOf(readWithConcern(transport, nodes, scope, { wait, concern }, send));
 }
 
 function isNotFound(error: unknown): boolean {
@@ -217,25 +219,31 @@ function isNotFound(error: unknown): boolean {
 
 /** Reads one page from any node. */
 export async function readPage(
-  caller: Caller,
-  nodes: Nodes,
-  scope: Scope,
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
   range: Range,
 ): Promise<Page> {
-  const asking = new RangeQuestion(nodes, range);
-  const { wait } = asking;
+  const rangeRequest = new RangeRequest(nodes, range);
+  const { wait } = rangeRequest;
   const read = (body: unknown, { headers }: Response): Page => {
     if (!Array.isArray(body)) throw new TypeError('the response is not a JSON array');
     const position = positionIn(headers);
-    const length = lengthShown(position, range.readConcern);
+    const length = visibleLength(position, range.readConcern);
     return { messages: body as string[], ...position, length };
   };
-  const ask = (attempt: Attempt) => {
+  const send = (attempt: Attempt) => {
     const ms = wait.msFor(attempt);
-    const request = { ...asking.question('application/json', ms), onHeaders: attempt.onHeaders };
-    return caller.ask(attempt.scope, attempt.url, request, read, ms + 1000);
+    const request = { ...rangeRequest.build('application/json', ms), onHeaders: attempt.onHeaders };
+    return transport.requestJson(attempt.scope, attempt.url, request, read, ms + 1000);
   };
-  const winner = await askFor(caller, nodes, scope, { wait, concern: range.readConcern }, ask);
+  const winner = await readWithConcern(
+    transport,
+    nodes,
+    scope,
+    { wait, concern: range.readConcern },
+    send,
+  );
   winner.scope.close();
   reportLength(winner.value.length, winner.url, nodes.urls);
   return winner.value;
@@ -246,59 +254,65 @@ export async function readPage(
  * interrupted response is resumed at another node that has the same log up to that end.
  */
 export async function* readEntries(
-  caller: Caller,
-  nodes: Nodes,
-  scope: Scope,
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
   range: Range,
 ): AsyncGenerator<Entry> {
   let { from: next, minSeq, readConcern, logId } = range;
   const { last, since } = range;
-  let left = range.limit ?? Number.MAX_SAFE_INTEGER;
+  let remaining = range.limit ?? Number.MAX_SAFE_INTEGER;
   let end: number | null = null;
-  let fruitless = 0;
-  while (left > 0 && (end === null || next === null || next <= end)) {
+  let attemptsWithoutProgress = 0;
+  while (remaining > 0 && (end === null || next === null || next <= end)) {
     const rest: Partial<Range> =
       end === null || next === null
         ? {}
         : { from: next, last: undefined, since: undefined, limit: end - next + 1 };
-    const asking = new RangeQuestion(nodes, { ...range, ...rest, minSeq, readConcern, logId });
-    const { wait } = asking;
+    const rangeRequest = new RangeRequest(nodes, { ...range, ...rest, minSeq, readConcern, logId });
+    const { wait } = rangeRequest;
     const concern = readConcern;
-    const winner = await askFor(caller, nodes, scope, { wait, concern }, async (attempt) => {
-      const ms = wait.msFor(attempt);
-      const request = asking.question('application/x-ndjson', ms);
-      const answer = await caller.open(attempt.scope, attempt.url, request, ms + 1000);
-      return { answer, ...extentIn(answer, concern) };
-    });
+    const winner = await readWithConcern(
+      transport,
+      nodes,
+      scope,
+      { wait, concern },
+      async (attempt) => {
+        const ms = wait.msFor(attempt);
+        const request = rangeRequest.build('application/x-ndjson', ms);
+        const opened = await transport.open(attempt.scope, attempt.url, request, ms + 1000);
+        return { answer: opened, ...extentIn(opened, concern) };
+      },
+    );
     const { url } = winner;
-    const { answer, shown, position } = winner.value;
+    const { answer: opened, visibleEnd: shown, position } = winner.value;
     // The first response has confirmed the log up to `end`, so a resumed read needs only
     // `majority`.
     if (concern === 'linearizable') readConcern = 'majority';
     logId ??= position.logId;
     // With `last` or `since`, the start is known only from the first entry.
     if (last === undefined && since === undefined) next ??= position.start;
-    end ??= next === null ? shown : Math.min(shown, next + left - 1);
+    end ??= next === null ? shown : Math.min(shown, next + remaining - 1);
     minSeq = Math.max(minSeq, end);
-    fruitless += 1;
+    attemptsWithoutProgress += 1;
     try {
-      for await (const entry of entriesIn(answer, caller.timeoutMs)) {
+      for await (const entry of entriesIn(opened, transport.timeoutMs)) {
         if (entry.seq !== (next ?? entry.seq))
           throw new NoAnswerError(`${url} returned seq ${entry.seq}; expected ${next}`);
         next = entry.seq + 1;
-        left -= 1;
-        fruitless = 0;
+        remaining -= 1;
+        attemptsWithoutProgress = 0;
         yield entry;
       }
       if (next === null) return;
-      if (left > 0 && next <= end)
+      if (remaining > 0 && next <= end)
         throw new NoAnswerError(`the response from ${url} ended before seq ${end}`);
     } catch (error) {
       scope.throwIfOver();
-      if (!mayPass(error) || fruitless > nodes.urls.length) throw error;
-      nodes.leaveReader(url);
+      if (!isRetryable(error) || attemptsWithoutProgress > nodes.urls.length) throw error;
+      nodes.rotateReadNode(url);
     } finally {
-      answer.scope.close();
+      opened.scope.close();
       winner.scope.close();
     }
   }
@@ -308,18 +322,18 @@ export async function* readEntries(
  * The last seq that is visible at this read concern. A linearizable read sees only committed
  * entries.
  */
-function lengthShown(position: Pick<Page, 'length' | 'committed'>, concern: ReadConcern): number {
-  return shownTo(position, concern === 'local' ? 'local' : 'majority');
+function visibleLength(position: Pick<Page, 'length' | 'committed'>, concern: ReadConcern): number {
+  return visibleLengthFor(position, concern === 'local' ? 'local' : 'majority');
 }
 
 /** The node's position, and the last seq that this response may contain. */
 function extentIn(
-  { response, scope }: OpenAnswer,
+  { response, scope }: OpenResponse,
   concern: ReadConcern,
-): { readonly position: Position; readonly shown: number } {
+): { readonly position: Position; readonly visibleEnd: number } {
   try {
     const position = positionIn(response.headers);
-    return { position, shown: lengthShown(position, concern) };
+    return { position, visibleEnd: visibleLength(position, concern) };
   } catch (error) {
     scope.close();
     throw error;

@@ -7,11 +7,11 @@ export type WriteConcern = number | 'majority' | 'all';
  * `pending`: the wait ended before the write concern was met. The message is stored and continues
  * to replicate.
  */
-export type Held = 'acknowledged' | 'pending';
+export type AckStatus = 'acknowledged' | 'pending';
 
 /** The result of an append. */
 export interface Receipt {
-  readonly status: Held;
+  readonly status: AckStatus;
   /** The seq of the message, or of the first message of a batch. */
   readonly seq: number;
   readonly count: number;
@@ -69,7 +69,7 @@ export interface LogReset {
 
 /** An entry with its replication status: which nodes have acknowledged it. */
 export interface HeldEntry extends Entry {
-  readonly status: Held;
+  readonly status: AckStatus;
   readonly epoch: number;
   readonly acked: readonly string[];
   readonly pending: readonly string[];
@@ -85,7 +85,7 @@ export function readReceipt(body: any, status: number, key: string): Receipt {
   if (!Array.isArray(body.acked)) throw new TypeError('the response is not a receipt');
   const { seq, count = 1, epoch, w, acked, pending, duplicate = false } = body;
   return {
-    status: heldBy(status),
+    status: ackStatusOf(status),
     seq,
     count,
     epoch,
@@ -119,7 +119,7 @@ export function readHeldEntry(body: any, status: number): HeldEntry {
   if (!Array.isArray(body.acked))
     throw new TypeError("the response is not from a master: 'acked' is missing");
   const { epoch, acked, pending } = body;
-  return { ...entry, status: heldBy(status), epoch, acked, pending };
+  return { ...entry, status: ackStatusOf(status), epoch, acked, pending };
 }
 
 /**
@@ -136,7 +136,7 @@ export function readReset(data: any): LogReset {
   return { from, logId, reason };
 }
 
-export function heldBy(status: number): Held {
+export function ackStatusOf(status: number): AckStatus {
   return status === 202 ? 'pending' : 'acknowledged';
 }
 

@@ -5,11 +5,11 @@
  */
 import { backoffMs } from '../core/replication/backoff.ts';
 import { ElectionError, type NoAnswerError, type ProblemError, retryAfterMs } from './errors.ts';
-import type { Scope } from './scope.ts';
-import type { Wait } from './silence.ts';
+import type { CancelScope } from './scope.ts';
+import type { StallWarning } from './silence.ts';
 
 /** The maximum backoff during an election, in ms. Elections usually take less than a second. */
-const ELECTION_PAUSE_MS_MAX = 250;
+const ELECTION_BACKOFF_MS_MAX = 250;
 
 /** The argument of `onRetry`: a failed attempt and the backoff that follows it. */
 export interface Retry {
@@ -31,7 +31,7 @@ export interface RetryOptions {
   readonly onRetry: ((retry: Retry) => void) | undefined;
 }
 
-export class Retries {
+export class Backoff {
   readonly #nodes: readonly string[];
   readonly #options: RetryOptions;
   #failures = 0;
@@ -39,19 +39,19 @@ export class Retries {
   /**
    * Warns if the call stalls; null if the program has an `onRetry`, or the call has a time limit.
    */
-  readonly wait: Wait | null;
+  readonly stallWarning: StallWarning | null;
 
   /** @param nodes the URLs that are tried */
   constructor(
     nodes: readonly string[],
     options: RetryOptions,
-    wait: Wait | null,
+    stallWarning: StallWarning | null,
     since = performance.now(),
   ) {
     this.#since = since;
     this.#nodes = nodes;
     this.#options = options;
-    this.wait = wait;
+    this.stallWarning = stallWarning;
   }
 
   /** Records progress, which resets the backoff. */
@@ -61,9 +61,9 @@ export class Retries {
   }
 
   /** Records that a node was responding until now, even if it sent nothing new. */
-  heard(): void {
+  noteResponse(): void {
     this.#since = performance.now();
-    this.wait?.heard();
+    this.stallWarning?.noteResponse();
   }
 
   /**
@@ -71,18 +71,18 @@ export class Retries {
    * @param minMs the minimum backoff; by default the `Retry-After` of the error
    */
   async pause(
-    scope: Scope,
+    scope: CancelScope,
     error: ProblemError | NoAnswerError,
-    leastMs = retryAfterMs(error),
+    minMs = retryAfterMs(error),
   ): Promise<void> {
     this.#failures += 1;
-    this.wait?.failed(error);
+    this.stallWarning?.failed(error);
     const { backoffBaseMs, backoffMaxMs, onRetry } = this.#options;
     const isElection = error instanceof ElectionError;
-    const mostMs = isElection ? Math.min(ELECTION_PAUSE_MS_MAX, backoffMaxMs) : backoffMaxMs;
-    const delayMs = backoffMs(this.#failures, backoffBaseMs, mostMs, Math.random());
+    const maxMs = isElection ? Math.min(ELECTION_BACKOFF_MS_MAX, backoffMaxMs) : backoffMaxMs;
+    const delayMs = backoffMs(this.#failures, backoffBaseMs, maxMs, Math.random());
     // The jitter is added to `Retry-After`, or all clients that got the same value would retry together.
-    const pauseMs = leastMs + delayMs;
+    const pauseMs = minMs + delayMs;
     const failingMs = performance.now() - this.#since;
     onRetry?.({ nodes: this.#nodes, error, failures: this.#failures, failingMs, pauseMs });
     await scope.sleep(pauseMs);

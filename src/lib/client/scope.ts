@@ -7,7 +7,7 @@
 import { NoAnswerError } from './errors.ts';
 
 /** Shared, because creating an Error captures a stack trace. */
-const OVER = new Error('the operation was cancelled');
+const CLOSED = new Error('the operation was cancelled');
 /** The maximum timer delay, in ms. Node fires a longer timer immediately. */
 const DELAY_MS_MAX = 2 ** 31 - 1;
 
@@ -26,8 +26,8 @@ export function listenTo(
   signal.addEventListener('abort', listener);
 }
 
-export class Scope {
-  readonly #outer: readonly (AbortSignal | Scope)[];
+export class CancelScope {
+  readonly #outer: readonly (AbortSignal | CancelScope)[];
   /** Called once when the scope ends. */
   readonly #listeners = new Set<() => void>();
   /** Created lazily, because an AbortController costs more than the rest of the scope. */
@@ -40,11 +40,11 @@ export class Scope {
    * @param outer the scopes and signals that end this scope with their reason; undefined items are
    *   ignored
    */
-  constructor(outer: readonly (AbortSignal | Scope | undefined)[]) {
-    this.#outer = outer.filter((one) => one !== undefined);
-    for (const one of this.#outer) {
-      if (one instanceof Scope) one.#listeners.add(this.#onOuterEnd);
-      else listenTo(one, this.#onOuterEnd);
+  constructor(outer: readonly (AbortSignal | CancelScope | undefined)[]) {
+    this.#outer = outer.filter((parent) => parent !== undefined);
+    for (const parent of this.#outer) {
+      if (parent instanceof CancelScope) parent.#listeners.add(this.#onOuterEnd);
+      else listenTo(parent, this.#onOuterEnd);
     }
     this.#onOuterEnd();
   }
@@ -83,7 +83,7 @@ export class Scope {
   }
 
   /** Stops the timer of `expireIn`. */
-  rest(): void {
+  clearDeadline(): void {
     clearTimeout(this.#timer);
   }
 
@@ -100,10 +100,10 @@ export class Scope {
   /** Sleeps for `ms`; rejects with the reason if the scope ends first. */
   async sleep(ms: number): Promise<void> {
     let timer: NodeJS.Timeout | undefined;
-    const over = new Promise<void>((resolve) => {
+    const elapsed = new Promise<void>((resolve) => {
       timer = setTimeout(resolve, Math.min(ms, DELAY_MS_MAX));
     });
-    await this.within(over).finally(() => clearTimeout(timer));
+    await this.within(elapsed).finally(() => clearTimeout(timer));
   }
 
   /**
@@ -118,11 +118,11 @@ export class Scope {
   /** Ends the scope: removes its timer and listeners, and cancels the work in progress. */
   close(): void {
     clearTimeout(this.#timer);
-    for (const one of this.#outer) {
-      if (one instanceof Scope) one.#listeners.delete(this.#onOuterEnd);
-      else one.removeEventListener('abort', this.#onOuterEnd);
+    for (const parent of this.#outer) {
+      if (parent instanceof CancelScope) parent.#listeners.delete(this.#onOuterEnd);
+      else parent.removeEventListener('abort', this.#onOuterEnd);
     }
-    this.#end(OVER);
+    this.#end(CLOSED);
   }
 
   #end(reason: unknown): void {
@@ -136,10 +136,10 @@ export class Scope {
   }
 
   readonly #onOuterEnd = () => {
-    for (const one of this.#outer) {
-      if (one instanceof Scope) {
-        if (one.#isOver) this.#end(one.#reason);
-      } else if (one.aborted) this.#end(one.reason);
+    for (const parent of this.#outer) {
+      if (parent instanceof CancelScope) {
+        if (parent.#isOver) this.#end(parent.#reason);
+      } else if (parent.aborted) this.#end(parent.reason);
     }
   };
 }

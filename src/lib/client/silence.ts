@@ -3,49 +3,54 @@
  * program that has no `onRetry` would hang silently while the cluster is down or a port is
  * mistyped. There is one warning per outage, however many calls and clients are waiting.
  */
-import type { Held } from './receipt.ts';
-import type { Scope } from './scope.ts';
+import type { AckStatus } from './receipt.ts';
+import type { CancelScope } from './scope.ts';
 
 /** How long a call may stall before the warning, in ms. */
-const SILENCE_MS = 3000;
+const STALL_MS = 3000;
 /** How often the calls are checked, in ms. */
-const LOOK_MS = 250;
+const CHECK_MS = 250;
 
 /** The replication status of an entry or of a change, as the master reports it. */
-export interface Holding {
-  readonly status: Held;
+export interface AckProgress {
+  readonly status: AckStatus;
   readonly acked?: readonly string[];
   readonly pending?: readonly string[];
 }
 
-const waiting = new Set<Wait>();
+const active = new Set<StallWarning>();
 /** The clusters and nodes that a warning has named and that have not recovered since. */
-const told = new Set<string>();
+const reported = new Set<string>();
 let timer: ReturnType<typeof setInterval> | undefined;
 
 /** Tracks what one call is waiting for. */
-export class Wait {
+export class StallWarning {
   readonly #call: string;
   readonly #nodes: string;
-  readonly #scope: Scope;
+  readonly #scope: CancelScope;
   readonly #beganAt: number;
   /** When the stall began; Infinity if no warning is due. */
   #since: number;
-  #isAnswered = false;
+  #hasResponse = false;
   #failure: string;
   /** The nodes that the write concern is still waiting for. */
-  #lacking: readonly string[] = [];
+  #pendingNodes: readonly string[] = [];
 
   /** @param call the name of the client method, which runs until `scope` ends */
-  constructor(call: string, nodes: readonly string[], scope: Scope, beganAt = performance.now()) {
+  constructor(
+    call: string,
+    nodes: readonly string[],
+    scope: CancelScope,
+    beganAt = performance.now(),
+  ) {
     this.#beganAt = beganAt;
     this.#since = beganAt;
     this.#call = call;
     this.#nodes = nodes.join(', ');
     this.#scope = scope;
     this.#failure = `no response yet from ${this.#nodes}`;
-    waiting.add(this);
-    timer ??= setInterval(lookAtAll, LOOK_MS);
+    active.add(this);
+    timer ??= setInterval(checkAll, CHECK_MS);
     // The timer must not keep the process alive.
     timer.unref?.();
   }
@@ -55,22 +60,22 @@ export class Wait {
   }
 
   failed({ message }: Error): void {
-    if (this.#isAnswered) this.#since = performance.now();
-    this.#isAnswered = false;
+    if (this.#hasResponse) this.#since = performance.now();
+    this.#hasResponse = false;
     this.#failure = message.includes('://') ? message : `${this.#nodes}: ${message}`;
-    this.#lacking = [];
+    this.#pendingNodes = [];
   }
 
   /** Records a response, which restarts the stall timer. */
-  heard(): void {
+  noteResponse(): void {
     this.#since = performance.now();
-    this.#isAnswered = true;
-    told.delete(this.#nodes);
+    this.#hasResponse = true;
+    reported.delete(this.#nodes);
   }
 
   /** Records a response, and disables the warning until the next `noteResponse` or `failed`. */
-  rests(): void {
-    this.heard();
+  suspend(): void {
+    this.noteResponse();
     this.#since = Number.POSITIVE_INFINITY;
   }
 
@@ -79,26 +84,27 @@ export class Wait {
    * @param waitMs the call's limit for the write concern. With a finite limit there is no warning,
    *   because the receipt will list the pending nodes
    */
-  held({ acked = [], pending = [] }: Holding, waitMs: number): void {
-    this.rests();
-    if (told.size > 0) for (const node of acked) told.delete(this.#named(node));
+  noteAcks({ acked = [], pending = [] }: AckProgress, waitMs: number): void {
+    this.suspend();
+    if (reported.size > 0) for (const node of acked) reported.delete(this.#nodeKey(node));
     if (waitMs !== Number.POSITIVE_INFINITY || pending.length === 0) return;
     this.#since = this.#beganAt;
-    this.#lacking = pending;
+    this.#pendingNodes = pending;
   }
 
   /** Warns if the call has stalled, unless the same cause has already been reported. */
-  look(now: number): void {
-    if (now - this.#since < SILENCE_MS) return;
+  check(now: number): void {
+    if (now - this.#since < STALL_MS) return;
     this.#since = Number.POSITIVE_INFINITY;
-    const lacking = this.#lacking.join(', ');
-    const causes = lacking === '' ? [this.#nodes] : this.#lacking.map((node) => this.#named(node));
-    if (causes.every((cause) => told.has(cause))) return;
-    for (const cause of causes) told.add(cause);
+    const pendingNodes = this.#pendingNodes.join(', ');
+    const causes =
+      pendingNodes === '' ? [this.#nodes] : this.#pendingNodes.map((node) => this.#nodeKey(node));
+    if (causes.every((cause) => reported.has(cause))) return;
+    for (const cause of causes) reported.add(cause);
     const reason =
-      lacking === ''
+      pendingNodes === ''
         ? `keeps retrying until it succeeds or is aborted: ${this.#failure}`
-        : `is waiting for its write concern w (default: the master's DEFAULT_W); pending: ${lacking}`;
+        : `is waiting for its write concern w (default: the master's DEFAULT_W); pending: ${pendingNodes}`;
     // Keeps the warning on one line, whatever a node or proxy has returned.
     const text = `${this.#call}() ${reason}`.replace(/[\s\p{Cc}]+/gu, ' ');
     // Browsers have no process.
@@ -110,18 +116,18 @@ export class Wait {
    * The key of a node in `reported`. It includes the cluster, because node ids are not unique
    * across clusters.
    */
-  #named(node: string): string {
+  #nodeKey(node: string): string {
     return `${this.#nodes} ${node}`;
   }
 }
 
-function lookAtAll(): void {
+function checkAll(): void {
   const now = performance.now();
-  for (const wait of waiting) {
-    if (wait.isOver) waiting.delete(wait);
-    else wait.look(now);
+  for (const wait of active) {
+    if (wait.isOver) active.delete(wait);
+    else wait.check(now);
   }
-  if (waiting.size > 0) return;
+  if (active.size > 0) return;
   clearInterval(timer);
   timer = undefined;
 }

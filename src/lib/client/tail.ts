@@ -6,16 +6,16 @@
  */
 import type { ReadConcern } from '../core/concerns/read-concern.ts';
 import { TAIL_COMMENT_MS } from '../http/limits.ts';
-import { nodeAhead } from './ahead.ts';
-import type { Caller, NodeRequest, OpenAnswer } from './caller.ts';
+import { waitForNodeAhead } from './ahead.ts';
+import type { NodeRequest, OpenResponse, Transport } from './caller.ts';
 import { eventsIn, type LogEvent } from './entries.ts';
-import { LogResetError, mayPass, NoAnswerError } from './errors.ts';
+import { isRetryable, LogResetError, NoAnswerError } from './errors.ts';
 import { HEDGE_MS, hedge, type Winner } from './hedge.ts';
-import type { Nodes } from './nodes.ts';
+import type { NodePool } from './nodes.ts';
 import type { TailOptions } from './options.ts';
-import { askPosition, positionOrNull } from './position.ts';
+import { fetchPosition, positionOrNull } from './position.ts';
 import type { Entry, TailEntry } from './receipt.ts';
-import { Scope } from './scope.ts';
+import { CancelScope } from './scope.ts';
 import { watchTail } from './unresponsive.ts';
 
 /**
@@ -25,14 +25,14 @@ import { watchTail } from './unresponsive.ts';
  *   `onReset`
  */
 export async function* followEntries(
-  caller: Caller,
-  nodes: Nodes,
-  scope: Scope,
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
   options: TailOptions,
 ): AsyncGenerator<TailEntry> {
   // A node sends a keep-alive comment at least every TAIL_COMMENT_MS. This allows for one late
   // comment.
-  const quietMsMax = 2 * TAIL_COMMENT_MS + caller.timeoutMs;
+  const idleTimeoutMs = 2 * TAIL_COMMENT_MS + transport.timeoutMs;
   const { readConcern = 'local', onReset } = options;
   const query = new URLSearchParams(readConcern === 'local' ? {} : { readConcern });
   // `Last-Event-ID` overrides all three once there is an id. The node checks that at most one of
@@ -42,26 +42,26 @@ export async function* followEntries(
   if (last !== undefined) query.set('last', String(last));
   if (since !== undefined) query.set('since', since.toISOString());
   const path = `/messages?${query}`;
-  const place = new Place(options);
-  const retries = caller.retries(nodes.urls, scope, 'tail');
+  const cursor = new TailCursor(options);
+  const retries = transport.retries(nodes.urls, scope, 'tail');
   let failures = 0;
   for (;;) {
-    let [url] = nodes.readers() as [string];
+    let [url] = nodes.readOrder() as [string];
     try {
-      const resume = place.id === null ? {} : { 'last-event-id': place.id };
+      const resume = cursor.id === null ? {} : { 'last-event-id': cursor.id };
       const headers = { accept: 'text/event-stream', ...resume };
-      const winner = await connect(caller, nodes, scope, { path, headers });
-      const answer = winner.value;
+      const winner = await connect(transport, nodes, scope, { path, headers });
+      const opened = winner.value;
       url = winner.url;
       // A server that is not a node will never send entries, so the stall warning stays armed for
       // it.
-      if (positionOrNull(answer.response.headers) !== null) retries.wait?.rests();
-      leaveWhenBehind(caller, nodes, answer, url, () => place.last, readConcern);
-      leaveWhenUnresponsive(caller, nodes, answer, url, () => place.last);
+      if (positionOrNull(opened.response.headers) !== null) retries.stallWarning?.suspend();
+      failOverWhenStale(transport, nodes, opened, url, () => cursor.last, readConcern);
+      failOverWhenUnresponsive(transport, nodes, opened, url, () => cursor.last);
       try {
-        for await (const event of eventsIn(answer, quietMsMax)) {
-          const hasBegun = place.id !== null;
-          if (!place.isMoved(event, url)) continue;
+        for await (const event of eventsIn(opened, idleTimeoutMs)) {
+          const hasBegun = cursor.id !== null;
+          if (!cursor.advance(event, url)) continue;
           failures = 0;
           retries.succeeded();
           // A resumed stream has all entries after the id, including those before `since`.
@@ -73,15 +73,15 @@ export async function* followEntries(
           else onReset(event.reset);
         }
       } finally {
-        answer.scope.close();
+        opened.scope.close();
         winner.scope.close();
-        retries.heard();
+        retries.noteResponse();
       }
       throw new NoAnswerError(`${url} closed the event stream`);
     } catch (error) {
       scope.throwIfOver();
-      if (!mayPass(error)) throw error;
-      nodes.leaveReader(url);
+      if (!isRetryable(error)) throw error;
+      nodes.rotateReadNode(url);
       failures += 1;
       if (failures % nodes.urls.length === 0) await retries.pause(scope, error);
     }
@@ -90,15 +90,15 @@ export async function* followEntries(
 
 /** Opens the event stream at the current read node, or by a hedged request at another node if that one is slow to respond. */
 function connect(
-  caller: Caller,
-  nodes: Nodes,
-  scope: Scope,
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
   request: NodeRequest,
-): Promise<Winner<OpenAnswer>> {
+): Promise<Winner<OpenResponse>> {
   return hedge(scope, {
-    urls: nodes.readers(),
-    send: (attempt) => caller.open(attempt.scope, attempt.url, request),
-    isRetryable: mayPass,
+    urls: nodes.readOrder(),
+    send: (attempt) => transport.open(attempt.scope, attempt.url, request),
+    isRetryable,
     failsFast: true,
     onResponse: (url, overtaken) => {
       if (overtaken.length > 0) nodes.readFrom(url);
@@ -112,7 +112,7 @@ function isBefore({ time }: Entry, since: Date | undefined): boolean {
 }
 
 /** The position of a tail. */
-class Place {
+class TailCursor {
   /** The seq of the last entry that is still valid. */
   last: number;
   /**
@@ -120,7 +120,7 @@ class Place {
    * query.
    */
   id: string | null;
-  readonly #isAtEnd: boolean;
+  readonly #isRelativeStart: boolean;
 
   /** @throws TypeError if `after` is not an entry id */
   constructor({ after, from, last, since }: TailOptions) {
@@ -129,18 +129,18 @@ class Place {
     }
     this.id = after ?? (from === undefined ? null : String(from - 1));
     this.last = Number.parseInt(this.id ?? '0', 10);
-    this.#isAtEnd = last !== undefined || since !== undefined;
+    this.#isRelativeStart = last !== undefined || since !== undefined;
   }
 
   /**
    * Applies an event. Returns false for a duplicate entry or a bare id.
    * @throws NoAnswerError if the event would leave a gap
    */
-  isMoved({ id, entry, reset }: LogEvent, url: string): boolean {
+  advance({ id, entry, reset }: LogEvent, url: string): boolean {
     if (entry === undefined && reset === undefined) {
       // The log grows while the tail is disconnected, so a tail with `last` or `since` must pin its
       // start.
-      if (this.#isAtEnd) this.id ??= id;
+      if (this.#isRelativeStart) this.id ??= id;
       this.last = Math.max(this.last, Number.parseInt(this.id ?? '0', 10));
       return false;
     }
@@ -161,17 +161,25 @@ class Place {
  * Closes the connection when its node keeps lagging behind another node, so that the tail resumes
  * there.
  */
-function leaveWhenBehind(
-  caller: Caller,
-  nodes: Nodes,
-  { response, scope }: OpenAnswer,
+function failOverWhenStale(
+  transport: Transport,
+  nodes: NodePool,
+  { response, scope }: OpenResponse,
   url: string,
   last: () => number,
   concern: ReadConcern,
 ): void {
   const others = nodes.urls.filter((other) => other !== url);
   if (others.length === 0) return;
-  nodeAhead(caller, scope, url, others, positionOrNull(response.headers), last, concern).then(
+  waitForNodeAhead(
+    transport,
+    scope,
+    url,
+    others,
+    positionOrNull(response.headers),
+    last,
+    concern,
+  ).then(
     (ahead) => {
       nodes.readFrom(ahead);
       scope.close();
@@ -181,26 +189,28 @@ function leaveWhenBehind(
 }
 
 /** Closes the connection when another call suspects its node, and that node fails a check that another node passes. */
-function leaveWhenUnresponsive(
-  caller: Caller,
-  nodes: Nodes,
-  { scope: connection }: OpenAnswer,
+function failOverWhenUnresponsive(
+  transport: Transport,
+  nodes: NodePool,
+  { scope: connection }: OpenResponse,
   url: string,
   lastSeq: () => number,
 ): void {
   const others = nodes.urls.filter((other) => other !== url);
   if (others.length === 0) return;
   const findReplacement = async (): Promise<string | null> => {
-    const scope = new Scope([connection]);
+    const scope = new CancelScope([connection]);
     const ping = async (node: string) => {
-      if ((await askPosition(caller, scope, node)) === null) throw new NoAnswerError();
+      if ((await fetchPosition(transport, scope, node)) === null) throw new NoAnswerError();
       return node;
     };
     try {
-      const own = ping(url);
-      const isAlive = await Promise.race([own, scope.sleep(HEDGE_MS)]).catch(() => undefined);
+      const currentPing = ping(url);
+      const isAlive = await Promise.race([currentPing, scope.sleep(HEDGE_MS)]).catch(
+        () => undefined,
+      );
       if (isAlive !== undefined || scope.isOver) return null;
-      const first = await Promise.any([own, ...others.map(ping)]).catch(() => url);
+      const first = await Promise.any([currentPing, ...others.map(ping)]).catch(() => url);
       return first === url ? null : first;
     } finally {
       scope.close();

@@ -4,7 +4,7 @@
  * a program may read with one client and tail with another, as the streams gateway does. A report is only a suspicion: each tail
  * checks its own node before it moves.
  */
-import type { Scope } from './scope.ts';
+import type { CancelScope } from './scope.ts';
 
 /** How long a suspected tail may take to deliver an entry before its node is checked, in ms. */
 const GRACE_MS = 100;
@@ -23,7 +23,7 @@ export interface OpenTail {
 const tails = new Map<OpenTail, () => void>();
 
 /** Registers a tail until the scope of its connection ends. */
-export function watchTail(connection: Scope, tail: OpenTail): void {
+export function watchTail(connection: CancelScope, tail: OpenTail): void {
   if (connection.isOver) return;
   let isChecking = false;
   const check = async () => {

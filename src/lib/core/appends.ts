@@ -15,7 +15,7 @@ import { bytesOf } from './log/log.ts';
 import type { PackedMessages } from './log/messages.ts';
 import type { Replica } from './log/replica.ts';
 import type { Prepare } from './protocol.ts';
-import type { Refusal } from './refusal.ts';
+import type { Rejection } from './refusal.ts';
 
 export interface AppendLimits {
   /** Memory limit for the log and its keys, in bytes; 0 for no limit. */
@@ -60,7 +60,7 @@ export interface Accepted {
  * The position of appended entries and their write concern: `concern` as requested, `w` as a number
  * of nodes.
  */
-interface Place extends Pick<Accepted, 'seq' | 'count' | 'w' | 'isDuplicate'> {
+interface Placement extends Pick<Accepted, 'seq' | 'count' | 'w' | 'isDuplicate'> {
   readonly concern: WriteConcern;
 }
 
@@ -76,7 +76,7 @@ export class Appends {
   }
 
   /** Whether the number of waiting clients has reached `waitingMax`. */
-  get isCrowded(): boolean {
+  get isAtWaiterLimit(): boolean {
     return this.#tracker.waiting >= this.#limits.waitingMax;
   }
 
@@ -84,12 +84,12 @@ export class Appends {
    * Handles an append whose idempotency key is already in the log. Returns null if the key is new
    * or absent.
    */
-  repeat(
+  deduplicate(
     { messages, key, deadline, w: concern }: AppendRequest,
     w: number,
     now: number,
     onEnd: (end: WaitEnd) => void,
-  ): Accepted | Refusal | null {
+  ): Accepted | Rejection | null {
     const earlier = key === null ? undefined : this.#replica.keys.find(key);
     if (earlier === undefined) return null;
     const { log } = this.#replica;
@@ -111,19 +111,19 @@ export class Appends {
     leadership: Prepare,
     now: number,
     time: number,
-  ): Refusal | null {
-    const { messages, key, keys: own = [], deadline, expectedLength = null } = request;
+  ): Rejection | null {
+    const { messages, key, keys: entryKeys = [], deadline, expectedLength = null } = request;
     const { length } = this.#replica.log;
     if (expectedLength !== null && expectedLength !== length) {
       return { kind: 'rejected', problem: 'length-differs', length };
     }
     const willWait = (w > 1 || !this.#replica.isDurableAtOnce) && deadline > now;
-    const refusal = this.#refusalOfSize(request) ?? (willWait ? this.#refusalToWait() : null);
-    if (refusal !== null) return refusal;
+    const rejection = this.#checkLogSize(request) ?? (willWait ? this.#checkWaiterLimit() : null);
+    if (rejection !== null) return rejection;
     const seq = length + 1;
     const keys =
       key === null
-        ? own.map((one, i) => [seq + i, one] as const)
+        ? entryKeys.map((entryKey, i) => [seq + i, entryKey] as const)
         : messages.ends.map((_, i) => [seq + i, key] as const);
     // Timestamps must not decrease, even if the clock is set back or the previous master's was
     // ahead.
@@ -138,37 +138,41 @@ export class Appends {
    * yet.
    */
   accept(
-    { concern, ...place }: Place,
+    { concern, ...placement }: Placement,
     deadline: number,
     now: number,
     onEnd: (end: WaitEnd) => void,
-  ): Accepted | Refusal {
-    const { seq, count, w } = place;
-    const accepted = { kind: 'accepted', ...place } as const;
+  ): Accepted | Rejection {
+    const { seq, count, w } = placement;
+    const accepted = { kind: 'accepted', ...placement } as const;
     const last = seq + count - 1;
     if (this.#tracker.isAckedBy(last, w)) return { ...accepted, wait: 'acked' };
     // `w` exceeds the cluster size if members were removed after the original append.
     if (deadline <= now || w > this.#tracker.nodes) return { ...accepted, wait: 'time-is-up' };
-    const refusal = this.#refusalToWait();
+    const rejection = this.#checkWaiterLimit();
     // A duplicate is in the log even though its wait is rejected.
-    if (refusal !== null) return place.isDuplicate ? { ...refusal, appended: true } : refusal;
+    if (rejection !== null)
+      return placement.isDuplicate ? { ...rejection, appended: true } : rejection;
     const wait: Waiter = { seq: last, w, concern, deadline, since: now, onEnd };
     this.#tracker.add(wait);
     return { ...accepted, wait };
   }
 
-  #refusalOfSize({ messages, key, keys = [] }: AppendRequest): Refusal | null {
+  #checkLogSize({ messages, key, keys = [] }: AppendRequest): Rejection | null {
     const { logBytesMax } = this.#limits;
     if (logBytesMax === 0) return null;
     const used = this.#replica.bytes;
-    const own = key === null ? keys : [key];
-    const more = own.reduce((sum, one) => sum + bytesOfKey(one), bytesOf(messages));
-    if (used + more <= logBytesMax) return null;
+    const entryKeys = key === null ? keys : [key];
+    const added = entryKeys.reduce(
+      (sum, entryKey) => sum + bytesOfKey(entryKey),
+      bytesOf(messages),
+    );
+    if (used + added <= logBytesMax) return null;
     return { kind: 'rejected', problem: 'log-full', limit: logBytesMax, used };
   }
 
-  #refusalToWait(): (Refusal & { readonly problem: 'overloaded' }) | null {
-    if (!this.isCrowded) return null;
+  #checkWaiterLimit(): (Rejection & { readonly problem: 'overloaded' }) | null {
+    if (!this.isAtWaiterLimit) return null;
     return { kind: 'rejected', problem: 'overloaded', limit: this.#limits.waitingMax };
   }
 }

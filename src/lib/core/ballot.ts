@@ -38,13 +38,15 @@ export function isSameBallot(a: Ballot | undefined, b: Ballot): boolean {
  * Whether `received` counts as the `known` ballot. An empty writer in `received` matches every
  * writer of its epoch.
  */
-export function goesWith(told: Ballot, known: Ballot): boolean {
-  return told.epoch === known.epoch && (told.writer === known.writer || told.writer === '');
+export function ballotMatches(received: Ballot, known: Ballot): boolean {
+  return (
+    received.epoch === known.epoch && (received.writer === known.writer || received.writer === '')
+  );
 }
 
 /** Whether the two can be the same ballot: `ballotMatches` in either direction. */
-export function goTogether(a: Ballot, b: Ballot): boolean {
-  return goesWith(a, b) || goesWith(b, a);
+export function ballotsCompatible(a: Ballot, b: Ballot): boolean {
+  return ballotMatches(a, b) || ballotMatches(b, a);
 }
 
 /** The newer of two ballots; `a` if they are equal. */
@@ -64,15 +66,18 @@ export function isEpoch(value: unknown): value is number {
  */
 export function nextBallot(seen: Ballot, writer: string): Ballot {
   if (seen.epoch < EPOCH_MAX) return { epoch: seen.epoch + 1, writer };
-  const isBehind = seen.writer < writer;
-  return { epoch: EPOCH_MAX, writer: isBehind ? writer : `${beginBehind(seen.writer)}${writer}` };
+  const sortsAfter = seen.writer < writer;
+  return {
+    epoch: EPOCH_MAX,
+    writer: sortsAfter ? writer : `${prefixSortingAfter(seen.writer)}${writer}`,
+  };
 }
 
 /**
  * A short prefix that sorts after `name`; `name` itself if none of its characters can be
  * incremented.
  */
-function beginBehind(name: string): string {
+function prefixSortingAfter(name: string): string {
   for (let i = 0; i < name.length; i += 1) {
     const code = name.charCodeAt(i);
     // The code units from 0xd800 on are surrogates, which are not valid on their own.

@@ -5,7 +5,7 @@
  */
 import { copyMessages, packMessages } from './log/messages.ts';
 import type { Frame } from './protocol.ts';
-import { frameEvent, type LogEvent, type Refusal } from './refusal.ts';
+import { frameEvent, type LogEvent, type Rejection } from './refusal.ts';
 
 /** Limit on the bytes of delayed frames. Further frames are rejected. */
 export const DELAYED_BYTES_MAX = 64 * 1024 * 1024;
@@ -37,14 +37,14 @@ export interface Faults {
 }
 
 /** Two random numbers in [0, 1), one for each error rate, generated when the frame arrives. */
-export type FaultDraws = readonly [before: number, after: number];
+export type FaultRolls = readonly [before: number, after: number];
 
 /** A queued frame. `reply` is the secondary's handle for responding to it. */
 interface Delayed<Reply> {
   readonly frame: Frame;
   /** When the frame's delay starts. */
   readonly arrivedAt: number;
-  readonly draws: FaultDraws;
+  readonly rolls: FaultRolls;
   readonly reply: Reply;
 }
 
@@ -56,7 +56,7 @@ export class FaultInjector<Reply> {
   /** The last queued frame, if it is waiting to be overtaken. */
   #overtaken: Delayed<Reply> | null = null;
   /** The first seq of the last frame that was stripped of its messages. */
-  #sentBack = 0;
+  #strippedFrom = 0;
   readonly #logEvent: (event: LogEvent) => void;
 
   constructor(faults: Faults, logEvent: (event: LogEvent) => void) {
@@ -75,18 +75,18 @@ export class FaultInjector<Reply> {
    * Queues a frame, or rejects it if the queue is full. Copies its bytes unless it is due
    * immediately.
    */
-  admit(arrived: Frame, draws: FaultDraws, now: number, reply: Reply): Refusal | null {
+  admit(arrived: Frame, rolls: FaultRolls, now: number, reply: Reply): Rejection | null {
     const { delayMs, reorder } = this.faults;
-    const frame = reorder ? this.#sentBackOnce(arrived) : arrived;
+    const frame = reorder ? this.#stripFirstFrame(arrived) : arrived;
     const bytes = costOf(frame);
     if (this.#delayedBytes + bytes > DELAYED_BYTES_MAX && this.delayed.length > 0) {
       return { kind: 'rejected', problem: 'overloaded', limit: DELAYED_BYTES_MAX };
     }
     const isDue = this.delayed.length === 0 && delayMs === 0 && !reorder;
-    const own = isDue ? frame : { ...frame, messages: copyMessages(frame.messages) };
-    const delayed = { frame: own, arrivedAt: now, rolls: draws, reply };
+    const retained = isDue ? frame : { ...frame, messages: copyMessages(frame.messages) };
+    const delayed = { frame: retained, arrivedAt: now, rolls, reply };
     this.#delayedBytes += bytes;
-    if (reorder) this.#mix(delayed);
+    if (reorder) this.#reorder(delayed);
     else this.delayed.push(delayed);
     return null;
   }
@@ -109,7 +109,7 @@ export class FaultInjector<Reply> {
   /**
    * The error to inject before the frame is applied, or after if `applied` is true; null for none.
    */
-  errorOf({ frame, draws: [before, after] }: Delayed<Reply>, applied: boolean): Refusal | null {
+  errorOf({ frame, rolls: [before, after] }: Delayed<Reply>, applied: boolean): Rejection | null {
     const { errorRate, errorAfterApplyRate } = this.faults;
     if (applied ? after >= errorAfterApplyRate : before >= errorRate) return null;
     const event = applied ? 'fault-after-apply' : 'fault-before-apply';
@@ -122,10 +122,10 @@ export class FaultInjector<Reply> {
    * for its ack before sending more. It is therefore applied without its messages, which the master
    * resends in the next frame.
    */
-  #sentBackOnce(frame: Frame): Frame {
+  #stripFirstFrame(frame: Frame): Frame {
     const isFirst = frame.epochs !== null && frame.messages.ends.length > 0;
-    if (!isFirst || this.#overtaken !== null || frame.from === this.#sentBack) return frame;
-    this.#sentBack = frame.from;
+    if (!isFirst || this.#overtaken !== null || frame.from === this.#strippedFrom) return frame;
+    this.#strippedFrom = frame.from;
     this.#logEvent(frameEvent(frame, 'fault-sent-back'));
     return { ...frame, ...NO_MESSAGES };
   }
@@ -134,16 +134,16 @@ export class FaultInjector<Reply> {
    * Holds back every second frame with messages until the next frame arrives, and applies that one
    * first.
    */
-  #mix(delayed: Delayed<Reply>): void {
+  #reorder(delayed: Delayed<Reply>): void {
     const { frame, arrivedAt } = delayed;
-    const atOnce = { ...delayed, arrivedAt: LONG_AGO };
+    const immediate = { ...delayed, arrivedAt: LONG_AGO };
     const overtaken = this.#overtaken;
     if (overtaken !== null) {
       this.#overtaken = null;
       // Keep the gap open for the configured delay, so that it can be observed.
-      this.delayed.splice(-1, 1, atOnce, { ...overtaken, arrivedAt });
+      this.delayed.splice(-1, 1, immediate, { ...overtaken, arrivedAt });
     } else if (frame.epochs !== null || frame.messages.ends.length === 0) {
-      this.delayed.push(atOnce);
+      this.delayed.push(immediate);
     } else {
       this.#overtaken = delayed;
       this.delayed.push(delayed);

@@ -14,7 +14,7 @@ export interface MasterConfig extends RecoveryConfig, ClusterConfig, AppendLimit
   /** Whether appends require a quorum. If false, a fixed master also takes over without one. */
   readonly quorumAppend: boolean;
   /** How long an unreachable read replica is remembered, in ms; default one day. */
-  readonly readerGoneMs?: number;
+  readonly readerExpiryMs?: number;
   /** How much of the log is retained; default everything. */
   readonly retention?: RetentionLimits;
 }
@@ -32,9 +32,9 @@ export interface ElectedMember {
   /** Called when the candidate becomes the master. */
   tookOver(): void;
   /** Called with the member list of a heartbeat response. */
-  met(list: MemberList): void;
+  sawMemberList(list: MemberList): void;
   /**
    * Called when the campaign fails or the master steps down. The `Master` is inactive afterwards.
    */
-  over(reason: string): void;
+  ended(reason: string): void;
 }

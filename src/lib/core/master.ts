@@ -14,7 +14,7 @@
  */
 
 import { type Accepted, type AppendRequest, Appends } from './appends.ts';
-import { LongWait } from './concerns/long-wait.ts';
+import { StallDetector } from './concerns/long-wait.ts';
 import { type ConfirmEnd, ReadIndex, type ReadWait } from './concerns/read-index.ts';
 import {
   nodesRequired,
@@ -35,23 +35,23 @@ import type {
   MasterEffects,
 } from './master-ports.ts';
 import type { Member } from './member-list.ts';
-import type { Ack, Frame, Heartbeat, Prepare } from './protocol.ts';
+import type { Ack, Frame, HeartbeatResponse, Prepare } from './protocol.ts';
 import { majorityOf } from './quorum.ts';
 import { Recovery } from './recovery/recovery.ts';
-import type { Refusal } from './refusal.ts';
+import type { Rejection } from './refusal.ts';
 import { Cluster, type Holders, type Quorum, type StreamFailure } from './replication/cluster.ts';
 import type { Peer } from './replication/peer.ts';
 import type { SecondaryHealth } from './replication/secondary-health.ts';
-import { tellsOfNewer } from './replication/statements.ts';
+import { reportsNewerBallot } from './replication/statements.ts';
 import { KEEP_ALL, Retention } from './retention.ts';
 import { Role } from './role.ts';
 import { FixedVoters } from './voters.ts';
 
 /** How long an unreachable read replica is remembered, in ms. */
-const READER_GONE_MS = 24 * 60 * 60 * 1000;
+const READER_EXPIRY_MS = 24 * 60 * 60 * 1000;
 /** How long a stopping master keeps replicating to healthy secondaries that lag, in ms. */
 export const FLUSH_ON_STOP_MS_MAX = 1000;
-const FIXED_MEMBERS: Refusal = { kind: 'rejected', problem: 'fixed-members' };
+const FIXED_MEMBERS: Rejection = { kind: 'rejected', problem: 'fixed-members' };
 
 export class Master extends Role {
   readonly #config: MasterConfig;
@@ -59,10 +59,10 @@ export class Master extends Role {
   readonly #cluster: Cluster;
   readonly #tracker: WriteConcernTracker;
   readonly #appends: Appends;
-  readonly #longWait = new LongWait();
+  readonly #stallDetector = new StallDetector();
   readonly #reads = new ReadIndex();
   /** Pending leadership checks. Unlike reads, they do not wait for a length to be committed. */
-  readonly #doubts = new ReadIndex();
+  readonly #leadershipChecks = new ReadIndex();
   readonly #retention: Retention;
   readonly #recovery: Recovery;
   /** This field and `#changes` are null for a fixed master. */
@@ -115,7 +115,7 @@ export class Master extends Role {
         if (member !== null) this.stepDown(reason);
       },
     });
-    this.#recount();
+    this.#advanceCommit();
   }
 
   get length(): number {
@@ -152,8 +152,8 @@ export class Master extends Role {
   }
 
   /** Whether the number of waiting clients has reached `waitingMax`. */
-  get isCrowded(): boolean {
-    return this.#appends.isCrowded;
+  get isAtWaiterLimit(): boolean {
+    return this.#appends.isAtWaiterLimit;
   }
 
   /** The age of the oldest wait, in ms; 0 if no client is waiting. */
@@ -168,7 +168,7 @@ export class Master extends Role {
   status(): (typeof CLUSTER_STATUSES)[number] {
     if (this.fencedBy !== null) return 'read-only';
     if (this.leadership === null) return 'recovering';
-    if (this.#lacksQuorum()) return 'read-only';
+    if (this.#isQuorumMissing()) return 'read-only';
     return this.#cluster.members.every((peer) => peer.status === 'Healthy') ? 'ok' : 'degraded';
   }
 
@@ -190,16 +190,19 @@ export class Master extends Role {
    * Adds a read replica or updates a node's address; see `Cluster.join`. The caller must have
    * verified that the node responds at that address, and must call `tick` next.
    */
-  join(address: Member, now: number, isTold = true): Refusal | null {
-    return this.#unready() ?? this.#cluster.join(address, this.leadership as Prepare, now, isTold);
+  join(address: Member, now: number, isExplicit = true): Rejection | null {
+    return (
+      this.#checkReady() ?? this.#cluster.join(address, this.leadership as Prepare, now, isExplicit)
+    );
   }
 
   /** Starts adding or removing a member; see `MemberChanges`. The caller must call `tick` next. */
-  changeMembers(request: ChangeRequest, now: number): Refusal | null {
-    const refusal = this.#unready() ?? (this.#changes ? this.#changes.ask(request) : FIXED_MEMBERS);
-    if (refusal !== null) return refusal;
-    this.#cluster.wantAnswers(now);
-    this.#learned(now);
+  changeMembers(request: ChangeRequest, now: number): Rejection | null {
+    const rejection =
+      this.#checkReady() ?? (this.#changes ? this.#changes.submit(request) : FIXED_MEMBERS);
+    if (rejection !== null) return rejection;
+    this.#cluster.heartbeatNow(now);
+    this.#onPeerProgress(now);
     return null;
   }
 
@@ -207,38 +210,38 @@ export class Master extends Role {
    * Whether too many members have lost their disks. Their replacements respond, so this node stays
    * the master, but nothing can be committed and the replacements cannot be given voter slots.
    */
-  get isStuck(): boolean {
+  get hasLostVoterMajority(): boolean {
     return this.leadership !== null && this.#changes?.canElect === false;
   }
 
   /**
    * Whether the nodes that can connect to this master, including itself, are fewer than a majority.
    */
-  get isOutOfReach(): boolean {
+  get isUnreachableByMajority(): boolean {
     return (
-      this.leadership !== null && this.nodes - this.#uncalledBy.length < majorityOf(this.nodes)
+      this.leadership !== null && this.nodes - this.#unreachableFrom.length < majorityOf(this.nodes)
     );
   }
 
   /** Which members report that they cannot connect to this master, and why; null if none does. */
-  get uncalledReason(): string | null {
-    const reasons = this.#uncalledBy.map(
+  get unreachableReason(): string | null {
+    const reasons = this.#unreachableFrom.map(
       ({ id, progress }) =>
-        `${id} cannot reach ${this.#config.nodeId} at ${progress.calling.cannotCall}`,
+        `${id} cannot reach ${this.#config.nodeId} at ${progress.reachability.cannotCall}`,
     );
     return reasons.join('; ') || null;
   }
 
-  get #uncalledBy(): readonly Peer[] {
+  get #unreachableFrom(): readonly Peer[] {
     const { members } = this.#cluster;
     return members.filter(
-      ({ isAvailable, progress }) => isAvailable && progress.calling.cannotCall,
+      ({ isAvailable, progress }) => isAvailable && progress.reachability.cannotCall,
     );
   }
 
   /** Cancels a membership change; see `MemberChanges.cancel`. */
-  giveUpChange(request: ChangeRequest): Refusal | null {
-    return this.#changes ? this.#changes.giveUp(request) : FIXED_MEMBERS;
+  cancelChange(request: ChangeRequest): Rejection | null {
+    return this.#changes ? this.#changes.cancel(request) : FIXED_MEMBERS;
   }
 
   /** Which nodes have acknowledged the entry at `seq`, and which have not. */
@@ -256,32 +259,33 @@ export class Master extends Role {
    * @param time the wall-clock time in ms since 1970; if omitted, the entries have no timestamp
    */
   append(
-    wished: AppendRequest,
+    original: AppendRequest,
     now: number,
     onEnd: (end: WaitEnd) => void,
     time = 0,
-  ): Accepted | Refusal {
-    const isRepeat = this.#isRepeat(wished);
-    const request = isRepeat || wished.expectedLength != null ? this.#proven(wished) : wished;
+  ): Accepted | Rejection {
+    const isRetry = this.#isRetry(original);
+    const request =
+      isRetry || original.expectedLength != null ? this.#raiseToMajority(original) : original;
     const w = nodesRequired(request.w, this.nodes);
-    const answer =
-      this.#unready(isRepeat ? 1 : w) ??
-      this.#appends.repeat(request, w, now, onEnd) ??
-      this.writeRefusal() ??
+    const outcome =
+      this.#checkReady(isRetry ? 1 : w) ??
+      this.#appends.deduplicate(request, w, now, onEnd) ??
+      this.writeRejection() ??
       this.#appends.write(request, w, this.leadership as Prepare, now, time);
-    if (answer !== null) return answer;
-    this.#recount();
+    if (outcome !== null) return outcome;
+    this.#advanceCommit();
     const count = request.messages.ends.length;
     const seq = this.length - count + 1;
-    const place = { seq, count, w, concern: request.w, isDuplicate: false };
-    return this.#appends.accept(place, request.deadline, now, onEnd);
+    const placement = { seq, count, w, concern: request.w, isDuplicate: false };
+    return this.#appends.accept(placement, request.deadline, now, onEnd);
   }
 
   /**
    * Whether an elected master already has this append. A retry may request more nodes than the
    * cluster has, because members may have been removed since the original append.
    */
-  #isRepeat({ key }: AppendRequest): boolean {
+  #isRetry({ key }: AppendRequest): boolean {
     return this.#member !== null && key !== null && this.keys.find(key) !== undefined;
   }
 
@@ -290,7 +294,7 @@ export class Master extends Role {
    * master is active. The result is certain only once a majority has acknowledged the entry, so an
    * elected master raises `w` to a majority.
    */
-  #proven(request: AppendRequest): AppendRequest {
+  #raiseToMajority(request: AppendRequest): AppendRequest {
     const isEnough = nodesRequired(request.w, this.nodes) >= majorityOf(this.nodes);
     return this.#member === null || isEnough ? request : { ...request, w: 'majority' };
   }
@@ -302,10 +306,10 @@ export class Master extends Role {
     deadline: number,
     now: number,
     onEnd: (end: WaitEnd) => void,
-  ): Accepted | Refusal {
+  ): Accepted | Rejection {
     const required = nodesRequired(w, this.nodes);
-    const place = { seq, count: 1, w: required, concern: w, isDuplicate: false };
-    return this.#unready(required) ?? this.#appends.accept(place, deadline, now, onEnd);
+    const placement = { seq, count: 1, w: required, concern: w, isDuplicate: false };
+    return this.#checkReady(required) ?? this.#appends.accept(placement, deadline, now, onEnd);
   }
 
   /** Removes the waiter of a client that has disconnected. Its message stays in the log. */
@@ -318,28 +322,36 @@ export class Master extends Role {
    * acknowledged entries are committed and a majority has confirmed this master, or when the wait
    * fails. Schedules heartbeats, so the caller must call `tick` next.
    */
-  confirmRead(deadline: number, now: number, onEnd: (end: ConfirmEnd) => void): ReadWait | Refusal {
+  confirmRead(
+    deadline: number,
+    now: number,
+    onEnd: (end: ConfirmEnd) => void,
+  ): ReadWait | Rejection {
     return this.#confirm(this.#reads, { length: this.length, deadline, onEnd }, now);
   }
 
   /** Like `confirmRead`, but only confirms that no newer master was active. */
-  confirmMaster(
+  confirmLeadership(
     deadline: number,
     now: number,
     onEnd: (end: ConfirmEnd) => void,
-  ): ReadWait | Refusal {
-    return this.#confirm(this.#doubts, { length: 0, deadline, onEnd }, now);
+  ): ReadWait | Rejection {
+    return this.#confirm(this.#leadershipChecks, { length: 0, deadline, onEnd }, now);
   }
 
-  #confirm(waits: ReadIndex, wish: Omit<ReadWait, 'heartbeatId'>, now: number): ReadWait | Refusal {
-    const refusal = this.#unready();
-    if (refusal !== null) return refusal;
+  #confirm(
+    waits: ReadIndex,
+    params: Omit<ReadWait, 'heartbeatId'>,
+    now: number,
+  ): ReadWait | Rejection {
+    const rejection = this.#checkReady();
+    if (rejection !== null) return rejection;
     const { waitingMax: limit } = this.#config;
     if (waits.waiting >= limit) return { kind: 'rejected', problem: 'overloaded', limit };
-    const wait = { ...wish, heartbeatId: this.#cluster.questions.last };
+    const wait = { ...params, heartbeatId: this.#cluster.heartbeatIds.last };
     waits.add(wait);
-    this.#cluster.wantAnswers(now);
-    this.#recount();
+    this.#cluster.heartbeatNow(now);
+    this.#advanceCommit();
     return wait;
   }
 
@@ -352,14 +364,16 @@ export class Master extends Role {
    * Requests deletion of the messages before `seq`; see `Retention.requestTrim`. The caller must
    * call `tick` next.
    */
-  askTrim(seq: number, deadline: number, now: number, onEnd: () => void): number | Refusal {
-    return this.#unready() ?? this.#retention.ask(seq, deadline, now, onEnd);
+  requestTrim(seq: number, deadline: number, now: number, onEnd: () => void): number | Rejection {
+    return this.#checkReady() ?? this.#retention.requestTrim(seq, deadline, now, onEnd);
   }
 
   /** The rejection that every append would get now; null if appends are accepted. */
-  writeRefusal(): Refusal | null {
+  writeRejection(): Rejection | null {
     if (this.#stop !== null) return { kind: 'rejected', problem: 'shutting-down' };
-    return this.#unready() ?? (this.#lacksQuorum() ? this.#cluster.refusalWithoutQuorum() : null);
+    return (
+      this.#checkReady() ?? (this.#isQuorumMissing() ? this.#cluster.noQuorumRejection() : null)
+    );
   }
 
   // --- replication -----------------------------------------------------------------------------
@@ -378,7 +392,7 @@ export class Master extends Role {
       return;
     }
     if (peer !== null) this.#cluster.acked(peer, ack, now, random);
-    this.#learned(now);
+    this.#onPeerProgress(now);
   }
 
   /**
@@ -409,17 +423,17 @@ export class Master extends Role {
   /**
    * Handles a well-formed heartbeat response. Returns false if it seems to come from another node.
    */
-  heartbeatAnswered(secondary: number, answer: Heartbeat, now: number): boolean {
-    if (answer.list !== undefined) this.#member?.met(answer.list);
-    const isOutbid = this.leadership !== null && tellsOfNewer(answer, this.leadership);
-    if (isOutbid && this.fencedBy === null) this.#fence(answer.epoch);
+  heartbeatReceived(secondary: number, response: HeartbeatResponse, now: number): boolean {
+    if (response.list !== undefined) this.#member?.sawMemberList(response.list);
+    const isSuperseded = this.leadership !== null && reportsNewerBallot(response, this.leadership);
+    if (isSuperseded && this.fencedBy === null) this.#fence(response.epoch);
     const peer = this.#cluster.peerAt(secondary);
     if (this.fencedBy !== null || peer === undefined) return true;
-    const problem = this.#cluster.problemOfAnswer(peer, answer);
-    if (answer.logId === this.logId) this.#retention.learn(answer.start ?? 1);
-    this.#heard(peer, problem ?? answer, false, now);
-    this.#learned(now);
-    return problem === null && !this.#cluster.isNameOfAnother(peer, answer.nodeId);
+    const problem = this.#cluster.validateIdentity(peer, response);
+    if (response.logId === this.logId) this.#retention.adoptStart(response.start ?? 1);
+    this.#handleHeartbeatOutcome(peer, problem ?? response, false, now);
+    this.#onPeerProgress(now);
+    return problem === null && !this.#cluster.isIdOfOtherNode(peer, response.nodeId);
   }
 
   /**
@@ -429,7 +443,8 @@ export class Master extends Role {
    */
   heartbeatMissed(secondary: number, reason: string, isDown: boolean, now: number): void {
     const peer = this.#cluster.peerAt(secondary);
-    if (this.fencedBy === null && peer !== undefined) this.#heard(peer, reason, isDown, now);
+    if (this.fencedBy === null && peer !== undefined)
+      this.#handleHeartbeatOutcome(peer, reason, isDown, now);
   }
 
   /**
@@ -441,8 +456,8 @@ export class Master extends Role {
   }
 
   /** Handles the end of a fetch. `reason` is the error, or null if the fetch finished. */
-  fetchOver(fetch: number, reason: string | null, now: number): void {
-    if (this.fencedBy === null) this.#recovery.fetchOver(fetch, reason, now);
+  fetchEnded(fetch: number, reason: string | null, now: number): void {
+    if (this.fencedBy === null) this.#recovery.fetchEnded(fetch, reason, now);
   }
 
   /** Handles a completed fsync, and ends the waits that depended on it. */
@@ -451,7 +466,7 @@ export class Master extends Role {
     // End these waits first: a secondary whose log restarts after the trimmed entries would count
     // as storing them.
     this.#tracker.endAll('trimmed', this.log.start - 1);
-    this.#recount();
+    this.#advanceCommit();
   }
 
   // --- time ------------------------------------------------------------------------------------
@@ -460,7 +475,7 @@ export class Master extends Role {
   tick(now: number, random: () => number): void {
     this.#tracker.expire(now);
     this.#reads.expire(now);
-    this.#doubts.expire(now);
+    this.#leadershipChecks.expire(now);
     if (this.#stop !== null) {
       this.#isFlushOver = now >= this.#stop.flushEndsAt;
       if (now >= this.#stop.waitsEndAt) this.#endWaits('stopping');
@@ -470,17 +485,17 @@ export class Master extends Role {
     else if (this.#hasLostQuorum(now))
       this.stepDown('no majority responded within the election timeout');
     else {
-      this.#retention.look(now, this.#cluster.members);
+      this.#retention.enforce(now, this.#cluster.members);
       this.#tracker.endAll('trimmed', this.log.start - 1);
-      this.#cluster.forgetGone(now, this.#config.readerGoneMs ?? READER_GONE_MS);
+      this.#cluster.expireReaders(now, this.#config.readerExpiryMs ?? READER_EXPIRY_MS);
       for (const peer of this.#cluster.peers) peer.tick(now, random);
-      this.#tellLongWait(now);
+      this.#logStall(now);
     }
   }
 
-  #tellLongWait(now: number): void {
+  #logStall(now: number): void {
     const { firstAwaited: seq } = this.#tracker;
-    const pending = this.#longWait.look(now, seq, (of) => this.holders(of).pending);
+    const pending = this.#stallDetector.check(now, seq, (awaited) => this.holders(awaited).pending);
     if (pending.length === 0) return;
     const fields = { seq, pending, waiting: this.waiting };
     this.#effects.logEvent({ level: 'info', event: 'waiting-for-nodes', fields });
@@ -494,9 +509,9 @@ export class Master extends Role {
     if (this.fencedBy !== null) return at;
     if (this.leadership === null) return Math.min(at, this.#recovery.attemptAt);
     const checkAt = this.#quorumCheck?.nextAt ?? Number.POSITIVE_INFINITY;
-    const readsAt = Math.min(this.#reads.nextDeadline, this.#doubts.nextDeadline);
-    const own = Math.min(readsAt, checkAt, this.#retention.nextAt);
-    return Math.min(at, own, this.#cluster.nextWakeAt());
+    const readsAt = Math.min(this.#reads.nextDeadline, this.#leadershipChecks.nextDeadline);
+    const timersAt = Math.min(readsAt, checkAt, this.#retention.nextAt);
+    return Math.min(at, timersAt, this.#cluster.nextWakeAt());
   }
 
   /**
@@ -523,8 +538,8 @@ export class Master extends Role {
     );
     if (successor === undefined) return null;
     const { epoch, writer } = this.leadership as Prepare;
-    successor.offered = { epoch, writer };
-    successor.heartbeats.hasten(now);
+    successor.handoverOffer = { epoch, writer };
+    successor.heartbeats.expedite(now);
     return successor.id;
   }
 
@@ -535,7 +550,7 @@ export class Master extends Role {
 
   /** Withdraws any offer of leadership that has not been sent yet. */
   withdrawHandover(): void {
-    for (const peer of this.#cluster.peers) peer.offered = undefined;
+    for (const peer of this.#cluster.peers) peer.handoverOffer = undefined;
   }
 
   /** Whether shutdown can finish: no client is waiting, and replication is done or out of time. */
@@ -548,11 +563,11 @@ export class Master extends Role {
 
   #takeOver(leadership: Prepare, now: number): void {
     this.#leadership = leadership;
-    this.#recount();
+    this.#advanceCommit();
     if (this.#member === null) return;
     this.#quorumCheck = new QuorumCheck(this.#member.timeoutMs, now);
     // Announce the new master immediately.
-    this.#cluster.wantAnswers(now);
+    this.#cluster.heartbeatNow(now);
     this.#member.tookOver();
   }
 
@@ -573,27 +588,32 @@ export class Master extends Role {
   #end(epoch: number, reason: string): void {
     this.#fencedBy = epoch;
     this.#retention.end();
-    this.#changes?.over();
+    this.#changes?.abort();
     for (const peer of this.#cluster.peers) peer.end();
     this.#endWaits('fenced');
-    this.#recount();
-    this.#member?.over(reason);
+    this.#advanceCommit();
+    this.#member?.ended(reason);
   }
 
   #endWaits(end: 'stopping' | 'fenced'): void {
-    for (const waits of [this.#tracker, this.#reads, this.#doubts]) waits.endAll(end);
+    for (const waits of [this.#tracker, this.#reads, this.#leadershipChecks]) waits.endAll(end);
   }
 
   /** `outcome` is the heartbeat response, or the reason why there is no valid one. */
-  #heard(peer: Peer, outcome: Heartbeat | string, isDown: boolean, now: number): void {
+  #handleHeartbeatOutcome(
+    peer: Peer,
+    outcome: HeartbeatResponse | string,
+    isDown: boolean,
+    now: number,
+  ): void {
     const from = peer.status;
-    if (this.leadership === null) this.#recovery.pollAnswered(peer.number, outcome, isDown, now);
+    if (this.leadership === null) this.#recovery.pollEnded(peer.number, outcome, isDown, now);
     else if (typeof outcome === 'string') peer.heartbeatMissed(outcome, now);
-    else peer.heartbeatAnswered(outcome, now);
+    else peer.heartbeatReceived(outcome, now);
     // Each campaign creates new peers, several times a second, so their first response is not a
     // real status change.
-    const isAttempt = this.#member !== null && this.leadership === null;
-    if (peer.status === from || isAttempt) return;
+    const isCandidate = this.#member !== null && this.leadership === null;
+    if (peer.status === from || isCandidate) return;
     this.#effects.logEvent({
       level: peer.status === 'Healthy' ? 'info' : 'warn',
       event: 'secondary-status',
@@ -602,7 +622,7 @@ export class Master extends Role {
   }
 
   /** The rejection for any request that needs `w` nodes; null if this master can serve it. */
-  #unready(w = 1): Refusal | null {
+  #checkReady(w = 1): Rejection | null {
     if (w > this.nodes) return { kind: 'rejected', problem: 'w-exceeds-cluster', n: this.nodes };
     const { fencedBy: epoch } = this;
     if (epoch !== null) return { kind: 'rejected', problem: 'fenced', epoch };
@@ -613,12 +633,12 @@ export class Master extends Role {
   /** Whether a majority, or the local disk, has not responded for an election timeout. */
   #hasLostQuorum(now: number): boolean {
     if (this.#quorumCheck === null) return false;
-    const { askedAt } = this.#cluster.answered();
-    return this.#quorumCheck.isLost(now, askedAt, this.replica.durableLength, this.length);
+    const { sentAt } = this.#cluster.confirmedByAny();
+    return this.#quorumCheck.isLost(now, sentAt, this.replica.durableLength, this.length);
   }
 
   /** Whether appends require a quorum and there is none. */
-  #lacksQuorum(): boolean {
+  #isQuorumMissing(): boolean {
     const { required, available } = this.quorum();
     return this.#config.quorumAppend && available < required;
   }
@@ -626,28 +646,28 @@ export class Master extends Role {
   /**
    * Re-evaluates membership changes and the committed length after an ack or a heartbeat response.
    */
-  #learned(now: number): void {
-    if (this.leadership !== null && this.#changes?.review(now)) {
+  #onPeerProgress(now: number): void {
+    if (this.leadership !== null && this.#changes?.advance(now)) {
       // The new list takes effect immediately, and is sent to all peers at once.
       this.#cluster.setMembers((this.#member as ElectedMember).membership.others);
       this.#tracker.resize(this.nodes);
-      this.#cluster.wantAnswers(now);
+      this.#cluster.heartbeatNow(now);
     }
-    this.#recount();
+    this.#advanceCommit();
   }
 
   /**
    * Recomputes the committed length from the acked lengths, and ends the waits that are now
    * satisfied.
    */
-  #recount(): void {
+  #advanceCommit(): void {
     this.#tracker.update(this.#cluster.countedLengths());
     if (this.leadership === null) return;
     const committed = this.#tracker.lengthOn(majorityOf(this.nodes));
     this.replica.commit(committed);
-    if (this.#reads.waiting + this.#doubts.waiting === 0) return;
-    const { question } = this.#cluster.confirmed();
-    this.#reads.settle(question, committed);
-    this.#doubts.settle(question, committed);
+    if (this.#reads.waiting + this.#leadershipChecks.waiting === 0) return;
+    const { heartbeatId } = this.#cluster.confirmedByComplete();
+    this.#reads.settle(heartbeatId, committed);
+    this.#leadershipChecks.settle(heartbeatId, committed);
   }
 }

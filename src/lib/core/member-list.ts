@@ -42,7 +42,7 @@ export interface MemberStore {
   /** The newest saved list; null if there is none. */
   readonly list: MemberList | null;
   /** Saves a list. Durable when it returns true; returns false if the disk is full. */
-  keep(list: MemberList): boolean;
+  save(list: MemberList): boolean;
 }
 
 /** The disk id of a member that was present when the log was created. */
@@ -67,7 +67,7 @@ export function compareLists(a: MemberList, b: MemberList): number {
 }
 
 /** Whether `disk` occupies the voter slot of the member `id`. */
-export function names({ members }: MemberList, id: string, disk: string | null): boolean {
+export function isVoter({ members }: MemberList, id: string, disk: string | null): boolean {
   return disk !== null && members.some((member) => member.id === id && member.disk === disk);
 }
 
@@ -77,24 +77,24 @@ const MEMBERS_MAX = 100;
 const PRINTABLE = /^[\x21-\x7e]{1,255}$/;
 
 /** Validates a member list parsed from JSON. Returns null if it is invalid. */
-export function memberListOf(value: unknown): MemberList | null {
+export function parseMemberList(value: unknown): MemberList | null {
   const { logId, epoch, writer, version, members } = (value ?? {}) as Record<string, unknown>;
   const isFirst = logId === null && epoch === 0;
   if (!isFirst && (typeof logId !== 'string' || !isEpoch(epoch))) return null;
   if (typeof writer !== 'string' || !Number.isSafeInteger(version)) return null;
   if (!Array.isArray(members) || members.length > MEMBERS_MAX) return null;
-  const listed = members.map(memberOf);
-  const ids = new Set(listed.map((one) => one?.id));
-  if (!listed.every((one) => one !== null) || ids.size < listed.length) return null;
+  const listed = members.map(parseMember);
+  const ids = new Set(listed.map((member) => member?.id));
+  if (!listed.every((member) => member !== null) || ids.size < listed.length) return null;
   return { logId, epoch, writer, version: version as number, members: listed } as MemberList;
 }
 
-function memberOf(value: unknown): ListedMember | null {
+function parseMember(value: unknown): ListedMember | null {
   const { id, url, disk } = (value ?? {}) as Record<string, unknown>;
-  if (!isText(id) || !isText(url) || !/^https?:\/\/[^/]+$/.test(url)) return null;
-  return disk === null || isText(disk) ? { id, url, disk } : null;
+  if (!isPrintable(id) || !isPrintable(url) || !/^https?:\/\/[^/]+$/.test(url)) return null;
+  return disk === null || isPrintable(disk) ? { id, url, disk } : null;
 }
 
-function isText(value: unknown): value is string {
+function isPrintable(value: unknown): value is string {
   return typeof value === 'string' && PRINTABLE.test(value);
 }

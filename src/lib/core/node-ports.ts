@@ -14,7 +14,7 @@ export interface NodeConfig {
   /** The configuration to use as a master; null for a secondary that never becomes one. */
   readonly master: Omit<MasterConfig, 'writer' | 'handover' | 'handedOverBy'> | null;
   /** Generates a unique writer id for a campaign. */
-  readonly drawWriter: () => string;
+  readonly newWriterId: () => string;
   /** Null if roles are fixed. */
   readonly election: MembersConfig | null;
 }
@@ -32,12 +32,12 @@ export interface NodeEffects extends MasterEffects {
  * The result of a member's request to an incarnation of the master at `url`. `problem` is null on
  * success.
  */
-export interface Called extends Member {
+export interface MasterCallResult extends Member {
   readonly bootId: string;
   readonly problem: string | null;
 }
 
 /** The current master, as reported to clients and operators. */
-export interface MasterFacts extends Member {
+export interface MasterInfo extends Member {
   readonly epoch: number;
 }

@@ -15,22 +15,22 @@ import { ElectionTimer, type KnownMaster, type ProbeOutcome } from './election/e
 import { Handover, type HandoverEnd } from './election/handover.ts';
 import type { MembersConfig } from './election/membership.ts';
 import { Membership } from './election/membership.ts';
-import { Tally } from './election/tally.ts';
-import type { FaultDraws } from './faults.ts';
+import { ElectionStats } from './election/tally.ts';
+import type { FaultRolls } from './faults.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
 import { Master } from './master.ts';
 import type { Member, MemberList } from './member-list.ts';
-import type { Called, MasterFacts, NodeConfig, NodeEffects, ROLES } from './node-ports.ts';
-import type { Frame, HeardMaster, Heartbeat, HeartbeatRequest, Sender } from './protocol.ts';
+import type { MasterCallResult, MasterInfo, NodeConfig, NodeEffects, ROLES } from './node-ports.ts';
+import type { Frame, HeartbeatRequest, HeartbeatResponse, LiveMaster, Sender } from './protocol.ts';
 import { majorityOf } from './quorum.ts';
-import { MAY_LACK } from './recovery/completeness.ts';
-import type { LogEvent, Refusal } from './refusal.ts';
+import { INCOMPLETE_REASON } from './recovery/completeness.ts';
+import type { LogEvent, Rejection } from './refusal.ts';
 import { Role } from './role.ts';
-import { type FrameAnswer, Secondary } from './secondary.ts';
+import { type FrameResponse, Secondary } from './secondary.ts';
 
 /** The minimum interval between two abdications of this node, in election timeouts. */
-const LEAVES_AGAIN = 10;
+const ABDICATION_COOLDOWN_TIMEOUTS = 10;
 /** The longest name that other nodes accept, in characters. */
 const NAME_LENGTH_MAX = 255;
 /** Matches the last error of a peer whose host is up but runs no node. The second form is Bun's. */
@@ -56,7 +56,7 @@ export class Node extends Role {
   #now = 0;
   #random: () => number = () => 0.5;
   /** When the last heartbeat or frame from a master arrived, in ms. */
-  #heardAt = Number.NEGATIVE_INFINITY;
+  #lastContactAt = Number.NEGATIVE_INFINITY;
   /**
    * When a master's stream to this node last ended, in ms. That master may have been replaced
    * since.
@@ -71,13 +71,13 @@ export class Node extends Role {
   #deposedInEpoch: number | null = null;
   #isStopping = false;
   /** The result of this node's latest request to a master. */
-  #called: Called | null = null;
+  #lastMasterCall: MasterCallResult | null = null;
   /** The earliest time for the next `#abdicate`, in ms. */
-  #leavesAt = 0;
+  #mayAbdicateAt = 0;
   /** The log's length and truncation count when this node last stepped down as the master. */
-  #shown = { length: 0, truncations: 0 };
+  #visibleAsMaster = { length: 0, truncations: 0 };
   /** Election and leadership transfer statistics of this incarnation. */
-  readonly tally = new Tally();
+  readonly stats = new ElectionStats();
 
   constructor(config: NodeConfig, effects: NodeEffects, replica = new Replica()) {
     super(replica);
@@ -87,15 +87,15 @@ export class Node extends Role {
     this.#applier = new Applier(replica, config.bootId, this.#logEvent);
     this.secondary = new Secondary(config, this.#logEvent, replica, this.#applier);
     this.#timer = config.election && new ElectionTimer(config.election);
-    const own = { id: config.nodeId, bootId: config.bootId };
+    const self = { id: config.nodeId, bootId: config.bootId };
     this.#membership =
-      config.election && new Membership(config.election, own, replica, this.#logEvent);
+      config.election && new Membership(config.election, self, replica, this.#logEvent);
     if (this.#timer === null && config.master !== null) {
-      const master = { ...config.master, writer: config.drawWriter() };
+      const master = { ...config.master, writer: config.newWriterId() };
       this.#master = new Master(master, effects, replica, this.#applier);
     }
     // Campaign at once, so that the log is created as soon as all members respond.
-    if (this.#beginsLog) this.#timer?.gone(0, 0);
+    if (this.#shouldBootstrap) this.#timer?.masterDown(0, 0);
   }
 
   // --- state -----------------------------------------------------------------------------------
@@ -122,13 +122,16 @@ export class Node extends Role {
    */
   get length(): number {
     if (this.role === 'master') return this.log.length;
-    const { length, truncations: cuts } = this.#shown;
-    return Math.max(this.secondary.length, Math.min(length, this.log.lowestCutSince(cuts)));
+    const { length, truncations } = this.#visibleAsMaster;
+    return Math.max(
+      this.secondary.length,
+      Math.min(length, this.log.lowestTruncationSince(truncations)),
+    );
   }
 
   /** The number of messages received but not yet visible. */
-  get held(): number {
-    return this.secondary.held - (this.length - this.secondary.length);
+  get bufferedCount(): number {
+    return this.secondary.bufferedCount - (this.length - this.secondary.length);
   }
 
   get bootId(): string {
@@ -164,12 +167,12 @@ export class Node extends Role {
   }
 
   /** Whether this incarnation has had contact with a master, or has been the master. */
-  get hasHeardMaster(): boolean {
+  get hasSeenMaster(): boolean {
     // A master's first request to a new read replica does not reveal whether it was elected.
     const isUnbound = this.#membership?.isUnbound ?? true;
     return this.#timer === null || isUnbound
-      ? this.#heardAt !== Number.NEGATIVE_INFINITY
-      : this.#timer.hasHeardMaster;
+      ? this.#lastContactAt !== Number.NEGATIVE_INFINITY
+      : this.#timer.hasSeenMaster;
   }
 
   /**
@@ -177,13 +180,13 @@ export class Node extends Role {
    * last copy of a message, or the majority needed for an election. A master is ready once it
    * accepts appends; see `writeRejection`.
    */
-  get lack(): string | null {
-    const { hasCaughtUp, needed } = this.#applier;
+  get notReadyReason(): string | null {
+    const { hasCaughtUp, catchUpLength: needed } = this.#applier;
     const { length } = this.secondary;
     if (!hasCaughtUp) {
-      if (!this.hasHeardMaster) return 'no contact with a master since this node started';
+      if (!this.hasSeenMaster) return 'no contact with a master since this node started';
       return length < needed
-        ? `this node has ${grouped(length)} of ${grouped(needed)} messages`
+        ? `this node has ${formatCount(length)} of ${formatCount(needed)} messages`
         : "this node has not compared its log with the master's yet";
     }
     const isReplaced = this.#membership?.isListed === true && !this.isComplete;
@@ -195,8 +198,8 @@ export class Node extends Role {
    * while unknown: this node has no frame from the current master, or is the master and still
    * recovering.
    */
-  get toldLength(): number | null {
-    if (this.role !== 'master') return this.#applier.toldLength;
+  get masterLength(): number | null {
+    if (this.role !== 'master') return this.#applier.masterLength;
     return this.#master?.leadership === null ? null : this.committed;
   }
 
@@ -204,7 +207,7 @@ export class Node extends Role {
    * The length that the current master has announced in frames or heartbeats; 0 if there is none.
    */
   get announcedLength(): number {
-    return this.toldLength ?? this.#applier.needed;
+    return this.masterLength ?? this.#applier.catchUpLength;
   }
 
   /**
@@ -214,22 +217,23 @@ export class Node extends Role {
    */
   get mayReadWithoutMaster(): boolean {
     if (this.activeMaster?.leadership || this.#deposedInEpoch === this.logEpoch) return false;
-    return this.isComplete || this.replica.isComplete || this.lack === null;
+    return this.isComplete || this.replica.isComplete || this.notReadyReason === null;
   }
 
   /** How long this node has been without a heartbeat or frame from a master, in ms. */
   masterSilenceMs(now: number): number {
     this.#awaitsMasterSince ??= now;
-    return now - Math.max(this.#heardAt, this.#awaitsMasterSince);
+    return now - Math.max(this.#lastContactAt, this.#awaitsMasterSince);
   }
 
   /**
    * Whether a master has made contact in the last `ms` and after the last stream ended. Always true
    * on a master or candidate.
    */
-  hasHeardWithin(ms: number, now: number): boolean {
-    const isHeard = now - this.#heardAt < ms && this.#heardAt > this.#streamEndedAt;
-    return this.#master !== null || isHeard;
+  hasContactWithin(ms: number, now: number): boolean {
+    const isFromMaster =
+      now - this.#lastContactAt < ms && this.#lastContactAt > this.#streamEndedAt;
+    return this.#master !== null || isFromMaster;
   }
 
   /** Whether this node is an elected master and another member could take over. */
@@ -240,31 +244,33 @@ export class Node extends Role {
   /** The total time for which this incarnation has known no master, in ms. */
   withoutMasterMs(now: number): number {
     const hasMaster = this.#timer === null || this.masterAt(now) !== null;
-    return this.tally.withoutMasterMs(now, hasMaster);
+    return this.stats.withoutMasterMs(now, hasMaster);
   }
 
   /** The current master as far as this node knows; null if it knows none. */
-  masterAt(now: number): MasterFacts | null {
-    if (this.role === 'master') return this.#factsOf(this.#config.nodeId, this.epoch);
+  masterAt(now: number): MasterInfo | null {
+    if (this.role === 'master') return this.#masterInfo(this.#config.nodeId, this.epoch);
     const known = this.#timer?.masterAt(now) ?? null;
-    return known && this.#factsOf(known.id, known.epoch);
+    return known && this.#masterInfo(known.id, known.epoch);
   }
 
   /**
    * The incarnation of the master that this node follows and can forward requests to; null if there
    * is none.
    */
-  heardMaster(now: number): KnownMaster | null {
+  followedMaster(now: number): KnownMaster | null {
     return this.#master === null ? (this.#timer?.masterAt(now) ?? null) : null;
   }
 
   /** Records the result of a request to the master that this node follows. */
-  called(called: Called): void {
-    const { id, bootId, url, problem } = called;
-    const isNews = this.#called?.bootId !== bootId || this.#called.problem !== problem;
-    this.#called = called;
-    if (problem === null && this.#membership?.urlOf(id) !== url) this.#membership?.moved(id, url);
-    if (problem === null || !isNews) return;
+  recordMasterCall(call: MasterCallResult): void {
+    const { id, bootId, url, problem } = call;
+    const isChanged =
+      this.#lastMasterCall?.bootId !== bootId || this.#lastMasterCall.problem !== problem;
+    this.#lastMasterCall = call;
+    if (problem === null && this.#membership?.urlOf(id) !== url)
+      this.#membership?.updateAddress(id, url);
+    if (problem === null || !isChanged) return;
     const fields = { master: id, url, reason: problem };
     this.#logEvent({ level: 'warn', event: 'master-not-reachable', fields });
   }
@@ -272,13 +278,13 @@ export class Node extends Role {
   /**
    * Why this node cannot connect to the master that it follows; null if it can, or follows none.
    */
-  #problemOfCalls(now: number): string | null {
-    const called = this.#called;
-    if (!called?.problem || this.heardMaster(now)?.bootId !== called.bootId) return null;
-    return `this node cannot reach ${called.id} at ${called.url}: ${called.problem}`;
+  #masterCallError(now: number): string | null {
+    const call = this.#lastMasterCall;
+    if (!call?.problem || this.followedMaster(now)?.bootId !== call.bootId) return null;
+    return `this node cannot reach ${call.id} at ${call.url}: ${call.problem}`;
   }
 
-  #factsOf(id: string, epoch: number): MasterFacts {
+  #masterInfo(id: string, epoch: number): MasterInfo {
     return { id, url: this.#membership?.urlOf(id) ?? '', epoch };
   }
 
@@ -288,27 +294,27 @@ export class Node extends Role {
   }
 
   /** The rejection that every append would get now; null if appends are accepted. */
-  writeRefusal(now: number): Refusal | null {
+  writeRejection(now: number): Rejection | null {
     const { activeMaster } = this;
-    if (activeMaster !== null) return activeMaster.writeRefusal();
+    if (activeMaster !== null) return activeMaster.writeRejection();
     if (this.#isStopping) return { kind: 'rejected', problem: 'shutting-down' };
-    return this.notMaster(now);
+    return this.notMasterRejection(now);
   }
 
   /** Why this node has not become the master while there is none; null if no reason is known. */
   noMasterReason(now: number): string | null {
-    const problem = this.#problemOfCalls(now);
+    const problem = this.#masterCallError(now);
     if (problem !== null) return problem;
     const isFixed = this.#timer === null || this.role === 'reader';
-    const mayStand = isFixed || this.isComplete || !this.replica.hasLog;
-    return this.tally.lastFailure ?? (mayStand || this.masterAt(now) ? null : MAY_LACK);
+    const mayCampaign = isFixed || this.isComplete || !this.replica.hasLog;
+    return this.stats.lastFailure ?? (mayCampaign || this.masterAt(now) ? null : INCOMPLETE_REASON);
   }
 
   /**
    * The rejection for a request that needs the master: `not-master` if one is known, otherwise
    * `no-master`.
    */
-  notMaster(now: number): Refusal {
+  notMasterRejection(now: number): Rejection {
     const master = this.masterAt(now);
     if (master !== null) return { kind: 'rejected', problem: 'not-master', master };
     return { kind: 'rejected', problem: 'no-master', reason: this.noMasterReason(now) };
@@ -321,76 +327,81 @@ export class Node extends Role {
     request: HeartbeatRequest | null,
     now: number,
     random: () => number,
-  ): Heartbeat | Refusal {
-    this.#at(now, random);
+  ): HeartbeatResponse | Rejection {
+    this.#setClock(now, random);
     const membership = this.#membership;
     if (membership === null) {
-      if (request !== null) this.#noteMaster(request);
+      if (request !== null) this.#noteMasterContact(request);
       return this.secondary.heartbeat(request);
     }
     if (request === null) return { ...this.secondary.heartbeat(null), members: membership.digest };
-    this.#learn(request.list);
-    const refusal = membership.refusalOf(request);
-    if (refusal !== null) return refusal;
-    const answer = this.#answer(request, membership);
+    this.#adoptMemberList(request.list);
+    const rejection = membership.checkSender(request);
+    if (rejection !== null) return rejection;
+    const response = this.#respond(request, membership);
     const { list, digest: members, disk } = membership;
-    return { ...answer, members, list, disk, ...this.#callingOf(request) };
+    return { ...response, members, list, disk, ...this.#reachabilityReport(request) };
   }
 
   /**
    * Reports to the master that this node cannot reach it, or reaches it at an address other than
    * the listed one.
    */
-  #callingOf({ sender, list }: HeartbeatRequest): Pick<Heartbeat, 'calledAt' | 'cannotCall'> {
-    const called = this.#called;
-    if (called === null || called.bootId !== sender?.bootId) return {};
-    const { url, problem } = called;
+  #reachabilityReport({
+    sender,
+    list,
+  }: HeartbeatRequest): Pick<HeartbeatResponse, 'calledAt' | 'cannotCall'> {
+    const call = this.#lastMasterCall;
+    if (call === null || call.bootId !== sender?.bootId) return {};
+    const { url, problem } = call;
     if (problem !== null) return { cannotCall: `${url}: ${problem}`.slice(0, NAME_LENGTH_MAX) };
-    const isListed = list?.members.some((one) => one.id === sender.id && one.url === url);
+    const isListed = list?.members.some((member) => member.id === sender.id && member.url === url);
     return isListed ? {} : { calledAt: url };
   }
 
   /**
    * Adopts a newer member list. A candidate or master that relies on the older list must step down.
    */
-  #learn(list: MemberList | undefined): void {
+  #adoptMemberList(list: MemberList | undefined): void {
     if (this.#membership?.learn(list)) this.#master?.stepDown('superseded by a newer member list');
   }
 
-  #answer(request: HeartbeatRequest, membership: Membership): Heartbeat {
-    const isLook = request.prepare === null && request.sender === undefined;
-    const heard = isLook || request.isCandidate ? this.#heardInsteadOf(request) : null;
-    const isBehind = request.isCandidate === true && membership.isBehind(request);
+  #respond(request: HeartbeatRequest, membership: Membership): HeartbeatResponse {
+    const isAnonymousPoll = request.prepare === null && request.sender === undefined;
+    const liveMaster = isAnonymousPoll || request.isCandidate ? this.#stickyMaster(request) : null;
+    const hasStaleList = request.isCandidate === true && membership.hasStaleList(request);
     // A node that has taken over another member's address may send requests to itself. It responds
     // with its id, and must not treat the sender as another master.
-    if (heard !== null || isBehind || request.sender?.id === this.#config.nodeId) {
-      const master = heard === null ? {} : { master: { id: heard.id, epoch: heard.epoch } };
+    if (liveMaster !== null || hasStaleList || request.sender?.id === this.#config.nodeId) {
+      const master =
+        liveMaster === null ? {} : { master: { id: liveMaster.id, epoch: liveMaster.epoch } };
       return { ...this.secondary.heartbeat({ ...request, prepare: null }), ...master };
     }
     const { prepare } = request;
-    if (prepare !== null && this.#isFor(request)) this.#yieldTo(prepare, prepare.logId);
-    const answer = this.secondary.heartbeat(request);
-    this.#noteMaster(request);
+    if (prepare !== null && this.#isForThisIncarnation(request))
+      this.#yieldTo(prepare, prepare.logId);
+    const response = this.secondary.heartbeat(request);
+    this.#noteMasterContact(request);
     const isPromised = prepare !== null && compareBallots(prepare, this.replica.ballot) === 0;
-    if (isPromised && this.#isFor(request)) {
+    if (isPromised && this.#isForThisIncarnation(request)) {
       // The promise revokes the previous master, so this node no longer follows it.
-      if (request.isCandidate) this.#timer?.giveWay(this.#now, this.#random());
+      if (request.isCandidate) this.#timer?.postpone(this.#now, this.#random());
       // A fixed master sends no sender, and is followed anyway.
-      else if (request.sender !== undefined) this.#hear(request, request.sender, prepare);
+      else if (request.sender !== undefined) this.#followMaster(request, request.sender, prepare);
     }
-    return answer;
+    return response;
   }
 
   /**
    * Records contact with a master. A heartbeat addressed to an earlier incarnation does not count.
    */
-  #noteMaster(request: HeartbeatRequest): void {
+  #noteMasterContact(request: HeartbeatRequest): void {
     const isMaster = request.prepare !== null && !request.isCandidate;
-    if (isMaster && this.#isFor(request)) this.#heardAt = this.#now;
+    if (isMaster && this.#isForThisIncarnation(request)) this.#lastContactAt = this.#now;
   }
 
   /** Requests addressed to another incarnation of this node must have no effect. */
-  #isFor({ bootId }: HeartbeatRequest | Frame): boolean {
+  #isForThisIncarnation({ bootId }: HeartbeatRequest | Frame): boolean {
     return (bootId ?? this.bootId) === this.bootId;
   }
 
@@ -398,11 +409,11 @@ export class Node extends Role {
    * Leader stickiness: the live master because of which a candidate is ignored; null if the
    * candidate may be considered.
    */
-  #heardInsteadOf(request: HeartbeatRequest): HeardMaster | null {
+  #stickyMaster(request: HeartbeatRequest): LiveMaster | null {
     const { activeMaster } = this;
-    if (activeMaster === null) return this.#timer?.heardInsteadOf(request, this.#now) ?? null;
+    if (activeMaster === null) return this.#timer?.stickyMaster(request, this.#now) ?? null;
     if (this.#handover?.isOfferedTo(request)) return null;
-    return this.#factsOf(this.#config.nodeId, this.epoch);
+    return this.#masterInfo(this.#config.nodeId, this.epoch);
   }
 
   /** Steps down in favour of a master, or an accepted candidate, with a newer ballot. */
@@ -417,57 +428,57 @@ export class Node extends Role {
    * Handles a heartbeat from the master whose ballot this node has promised, including an offer of
    * leadership.
    */
-  #hear({ handover }: HeartbeatRequest, { id, bootId }: Sender, prepare: Ballot): void {
+  #followMaster({ handover }: HeartbeatRequest, { id, bootId }: Sender, prepare: Ballot): void {
     const { epoch, writer } = prepare;
     const before = this.#timer?.masterAt(this.#now);
-    this.#hearInTime({ id, bootId, epoch, writer });
-    this.tally.lastFailure = null;
-    this.#handover?.heard(this.#factsOf(id, epoch));
+    this.#recordMasterContact({ id, bootId, epoch, writer });
+    this.stats.lastFailure = null;
+    this.#handover?.sawMaster(this.#masterInfo(id, epoch));
     if (before?.id !== id || before.epoch !== epoch) {
       const fields = { master: id, epoch };
       this.#logEvent({ level: 'info', event: 'master-heard', fields });
     }
     const isSuccessor =
       isSameBallot(handover, prepare) && this.#hasWholeLog && this.#master === null;
-    if (isSuccessor) this.#stand({ why: 'handover', of: prepare, from: id });
+    if (isSuccessor) this.#startCampaign({ cause: 'handover', ballot: prepare, from: id });
   }
 
   /**
    * Resets the election timer. A candidate that has not yet sent its prepare abandons the campaign,
    * unless this master is transferring leadership to it.
    */
-  #hearInTime(master: KnownMaster): void {
+  #recordMasterContact(master: KnownMaster): void {
     const campaign = this.#campaign;
-    const isSuccessor = campaign?.why === 'handover' && isSameBallot(campaign.of, master);
+    const isSuccessor = campaign?.cause === 'handover' && isSameBallot(campaign.ballot, master);
     if (!isSuccessor) this.#master?.stepDown('another master is active');
-    this.#timer?.heard(master, this.#now);
+    this.#timer?.recordContact(master, this.#now);
   }
 
   /** Handles a frame; see `Secondary.receive`. */
   receive(
     frame: Frame,
-    draws: FaultDraws,
+    rolls: FaultRolls,
     now: number,
-    onAnswer: (answer: FrameAnswer) => void,
+    onResponse: (response: FrameResponse) => void,
   ): void {
     this.#now = now;
-    const isForThis = this.#isFor(frame);
+    const isForThis = this.#isForThisIncarnation(frame);
     if (isForThis) {
-      this.#heardAt = now;
+      this.#lastContactAt = now;
       this.#yieldTo(frame, frame.logId);
     }
-    this.secondary.receive(frame, draws, now, onAnswer);
-    const isHeard = isForThis && isSameBallot(this.replica.ballot, frame);
-    const known = isHeard ? this.#timer?.masterOf(frame) : null;
-    if (known) this.#hearInTime(known);
+    this.secondary.receive(frame, rolls, now, onResponse);
+    const isFromMaster = isForThis && isSameBallot(this.replica.ballot, frame);
+    const known = isFromMaster ? this.#timer?.masterOf(frame) : null;
+    if (known) this.#recordMasterContact(known);
   }
 
   /** Handles the end of a master's stream to this node. */
   streamEnded(now: number): void {
     this.#streamEndedAt = now;
     // A probe is pointless if this node cannot connect to the master, so assume that it is down.
-    if (this.#problemOfCalls(now) === null) this.#timer?.probeSoon(now);
-    else this.#timer?.gone(now, this.#random());
+    if (this.#masterCallError(now) === null) this.#timer?.probeSoon(now);
+    else this.#timer?.masterDown(now, this.#random());
   }
 
   /** Handles the outcome of a probe of the master. */
@@ -478,7 +489,7 @@ export class Node extends Role {
 
   // --- role changes ----------------------------------------------------------------------------
 
-  #stand(campaign: Campaign): void {
+  #startCampaign(campaign: Campaign): void {
     if (this.#isStopping) return;
     const membership = this.#membership as Membership;
     const { timeoutMs } = this.#config.election as MembersConfig;
@@ -486,44 +497,45 @@ export class Node extends Role {
     const master: Master = new Master(config, this.#effects, this.replica, this.#applier, {
       membership,
       timeoutMs,
-      acceptsLoss: campaign.why === 'accept-loss',
-      tookOver: () => this.#tookOver(),
-      over: (reason) => this.#over(master, reason),
-      met: (list) => this.#learn(list),
+      acceptsLoss: campaign.cause === 'accept-loss',
+      tookOver: () => this.#becomeMaster(),
+      ended: (reason) => this.#becomeSecondary(master, reason),
+      sawMemberList: (list) => this.#adoptMemberList(list),
     });
     this.#master = master;
     this.#campaign = campaign;
     master.tick(this.#now, this.#random);
   }
 
-  #tookOver(): void {
+  #becomeMaster(): void {
     this.#timer?.won();
-    this.tally.elections.won += 1;
-    this.tally.lastFailure = null;
+    this.stats.elections.won += 1;
+    this.stats.lastFailure = null;
     this.#logEvent({ level: 'info', event: 'elected', fields: { epoch: this.epoch } });
-    this.#endCampaign(this.#factsOf(this.#config.nodeId, this.epoch));
+    this.#endCampaign(this.#masterInfo(this.#config.nodeId, this.epoch));
   }
 
-  #over(master: Master, reason: string): void {
+  #becomeSecondary(master: Master, reason: string): void {
     const wasMaster = master.leadership !== null;
-    if (wasMaster) this.#shown = { length: this.log.length, truncations: this.log.cuts };
+    if (wasMaster)
+      this.#visibleAsMaster = { length: this.log.length, truncations: this.log.truncations };
     if (wasMaster) this.#noteStepDown(master);
     this.#master = null;
     if (wasMaster) this.#handover?.steppedDown();
-    const isNews = reason !== this.tally.lastFailure;
-    this.tally.lastFailure = reason;
-    if (!wasMaster) this.tally.elections.lost += 1;
-    if (wasMaster) this.#timer?.giveWay(this.#now, this.#random());
+    const isChanged = reason !== this.stats.lastFailure;
+    this.stats.lastFailure = reason;
+    if (!wasMaster) this.stats.elections.lost += 1;
+    if (wasMaster) this.#timer?.postpone(this.#now, this.#random());
     // A successor whose transfer was cancelled has promised nothing, and still follows the old
     // master.
     else if (!isSameBallot(this.#timer?.masterAt(this.#now) ?? undefined, this.replica.ballot))
       this.#timer?.lost(this.#now, this.#random(), !this.replica.hasLog);
     // Promise the fencing epoch, so that the next campaign uses a higher one. Otherwise a read
     // replica that was once a member would depose one master after another.
-    const met = { epoch: master.fencedBy as number, writer: '' };
-    if (compareBallots(met, this.replica.ballot) > 0) this.replica.promise(met);
+    const fencingBallot = { epoch: master.fencedBy as number, writer: '' };
+    if (compareBallots(fencingBallot, this.replica.ballot) > 0) this.replica.promise(fencingBallot);
     this.#logEvent({
-      level: wasMaster || isNews ? 'warn' : 'debug',
+      level: wasMaster || isChanged ? 'warn' : 'debug',
       event: wasMaster ? 'stepped-down' : 'not-elected',
       fields: { reason, epoch: this.epoch },
     });
@@ -544,10 +556,10 @@ export class Node extends Role {
   }
 
   /** Ends the campaign, and reports the outcome to the operator who forced it, if any. */
-  #endCampaign(end: MasterFacts | string): void {
+  #endCampaign(end: MasterInfo | string): void {
     const campaign = this.#campaign;
     this.#campaign = null;
-    if (campaign?.why === 'accept-loss') campaign.onEnd(end);
+    if (campaign?.cause === 'accept-loss') campaign.onEnd(end);
   }
 
   /**
@@ -559,8 +571,8 @@ export class Node extends Role {
   }
 
   /** Only one member creates the log of a new cluster, so that there is no race. */
-  get #beginsLog(): boolean {
-    return !this.replica.hasLog && this.#membership?.isFirst === true;
+  get #shouldBootstrap(): boolean {
+    return !this.replica.hasLog && this.#membership?.isBootstrapper === true;
   }
 
   /**
@@ -568,18 +580,18 @@ export class Node extends Role {
    * (`POST /recovery`). Calls `onEnd` once, with this node as the new master or with the reason for
    * the failure.
    */
-  acceptLoss(now: number, random: () => number, onEnd: (end: MasterFacts | string) => void): void {
-    this.#at(now, random);
-    const master = this.activeMaster?.isStuck ? null : this.masterAt(now);
-    const whyNot = master === null ? READER : `there is a master: ${master.id}`;
+  acceptLoss(now: number, random: () => number, onEnd: (end: MasterInfo | string) => void): void {
+    this.#setClock(now, random);
+    const master = this.activeMaster?.hasLostVoterMajority ? null : this.masterAt(now);
+    const reason = master === null ? READER : `there is a master: ${master.id}`;
     if (master !== null || this.#isStopping || this.role === 'reader') {
-      onEnd(this.#isStopping ? STOPPING : whyNot);
+      onEnd(this.#isStopping ? STOPPING : reason);
       return;
     }
-    const of = this.activeMaster?.leadership ?? null;
+    const ballot = this.activeMaster?.leadership ?? null;
     this.#master?.stepDown('an operator forced a takeover, accepting data loss');
     this.#logEvent({ level: 'error', event: 'loss-accepted', fields: {} });
-    this.#stand({ why: 'accept-loss', of, onEnd });
+    this.#startCampaign({ cause: 'accept-loss', ballot, onEnd });
   }
 
   /**
@@ -601,7 +613,7 @@ export class Node extends Role {
     const deadline = now + election.timeoutMs;
     this.#handover = new Handover(master, to, deadline, this.#logEvent, (end) => {
       this.#handover = null;
-      this.tally.handovers[typeof end === 'string' ? 'failed' : 'done'] += 1;
+      this.stats.handovers[typeof end === 'string' ? 'failed' : 'done'] += 1;
       onEnd(end);
     });
   }
@@ -610,11 +622,11 @@ export class Node extends Role {
    * Steps down because too few members can connect to this master to forward appends. A leadership
    * transfer would not work, because the successor has to connect to this master.
    */
-  #leave(master: Master, now: number): void {
+  #abdicate(master: Master, now: number): void {
     const { timeoutMs } = this.#config.election as MembersConfig;
     // If no member is reachable either, the cooldown keeps leadership from rotating continuously.
-    this.#leavesAt = now + LEAVES_AGAIN * timeoutMs;
-    master.stepDown(`too few members can reach this master: ${master.uncalledReason}`);
+    this.#mayAbdicateAt = now + ABDICATION_COOLDOWN_TIMEOUTS * timeoutMs;
+    master.stepDown(`too few members can reach this master: ${master.unreachableReason}`);
   }
 
   // --- time ------------------------------------------------------------------------------------
@@ -625,22 +637,26 @@ export class Node extends Role {
   }
 
   tick(now: number, random: () => number): void {
-    this.#at(now, random);
+    this.#setClock(now, random);
     this.secondary.tick(now);
     this.#master?.tick(now, random);
     this.#handover?.tick(now);
-    if (this.activeMaster?.isOutOfReach && this.mayHandOver && now >= this.#leavesAt) {
-      this.#leave(this.activeMaster, now);
+    if (
+      this.activeMaster?.isUnreachableByMajority &&
+      this.mayHandOver &&
+      now >= this.#mayAbdicateAt
+    ) {
+      this.#abdicate(this.activeMaster, now);
     }
     this.withoutMasterMs(now);
-    if (this.#master === null && this.#timer !== null) this.#elect(this.#timer);
+    if (this.#master === null && this.#timer !== null) this.#runElectionTimer(this.#timer);
   }
 
   /** Starts a campaign or probes the master, if either is due. */
-  #elect(timer: ElectionTimer): void {
+  #runElectionTimer(timer: ElectionTimer): void {
     const now = this.#now;
-    if (now >= timer.standAt(now, this.#random)) {
-      if (this.#hasWholeLog || this.#beginsLog) this.#stand({ why: 'no-master' });
+    if (now >= timer.campaignAt(now, this.#random)) {
+      if (this.#hasWholeLog || this.#shouldBootstrap) this.#startCampaign({ cause: 'no-master' });
       else timer.lost(now, this.#random(), false);
       return;
     }
@@ -652,9 +668,9 @@ export class Node extends Role {
   nextWakeAt(): number {
     const never = Number.POSITIVE_INFINITY;
     // A stopping node does not campaign.
-    const standsAt = this.#isStopping ? never : (this.#timer?.nextWakeAt ?? never);
-    const own = this.#master?.nextWakeAt() ?? standsAt;
-    return Math.min(own, this.secondary.nextWakeAt(), this.#handover?.nextWakeAt ?? never);
+    const electionAt = this.#isStopping ? never : (this.#timer?.nextWakeAt ?? never);
+    const roleAt = this.#master?.nextWakeAt() ?? electionAt;
+    return Math.min(roleAt, this.secondary.nextWakeAt(), this.#handover?.nextWakeAt ?? never);
   }
 
   /**
@@ -672,15 +688,15 @@ export class Node extends Role {
     return this.activeMaster?.isDrained ?? true;
   }
 
-  #at(now: number, random: () => number): void {
+  #setClock(now: number, random: () => number): void {
     this.#now = now;
     this.#random = random;
     this.#awaitsMasterSince ??= now;
-    if (this.#config.master?.retention?.ms) this.replica.noteAge(now);
+    if (this.#config.master?.retention?.ms) this.replica.recordAge(now);
   }
 }
 
 /** Formats a number with thousands separators: `1,200`. */
-function grouped(count: number): string {
+function formatCount(count: number): string {
   return count.toLocaleString('en');
 }

@@ -109,7 +109,7 @@ export interface HeartbeatRequest {
    * Whether this prepare creates the log, after all members have reported that they have none. An
    * incarnation that promises it, and still has no log, becomes complete.
    */
-  readonly isBirth?: boolean;
+  readonly isBootstrap?: boolean;
   /** The sender's identity, in a cluster with elections. */
   readonly sender?: Sender;
   /** The sender's member list; absent in versions without member lists. */
@@ -133,7 +133,7 @@ export interface Sender {
 }
 
 /** The live master that a member follows. */
-export interface HeardMaster {
+export interface LiveMaster {
   readonly id: string;
   readonly epoch: number;
 }
@@ -142,7 +142,7 @@ export interface HeardMaster {
  * A heartbeat response, which reports a length as an ack does. An empty node has `logId` null and
  * `epoch` 0.
  */
-export interface Heartbeat {
+export interface HeartbeatResponse {
   readonly nodeId: string;
   readonly bootId: string;
   readonly logId: string | null;
@@ -183,7 +183,7 @@ export interface Heartbeat {
    * Set if the node follows this live master and has therefore ignored the candidate. The response
    * is then not a vote.
    */
-  readonly master?: HeardMaster;
+  readonly master?: LiveMaster;
 }
 
 export interface PrepareReply {

@@ -8,7 +8,7 @@ import type { Frame } from './protocol.ts';
  * Why an append, a read or a frame was rejected. A rejected request has changed nothing, unless
  * `applied` is true.
  */
-export type Refusal = { readonly kind: 'rejected' } & (
+export type Rejection = { readonly kind: 'rejected' } & (
   | { readonly problem: 'w-exceeds-cluster'; readonly n: number }
   | { readonly problem: 'idempotency-key-reused'; readonly seq: number }
   | { readonly problem: 'length-differs'; readonly length: number }
@@ -63,13 +63,13 @@ export interface LogEvent {
  * The entries `from..to` as log fields. A single entry is logged as `seq`, so that a search for
  * that seq finds it.
  */
-export function placeOf(from: number, to: number): Readonly<Record<string, number>> {
+export function seqFields(from: number, to: number): Readonly<Record<string, number>> {
   if (to < from) return {};
   return from === to ? { seq: from } : { from, to };
 }
 
 /** A debug event about the entries of a frame. */
 export function frameEvent({ from, messages }: Frame, event: string, more = {}): LogEvent {
-  const fields = { ...placeOf(from, from + messages.ends.length - 1), ...more };
+  const fields = { ...seqFields(from, from + messages.ends.length - 1), ...more };
   return { level: 'debug', event, fields };
 }

@@ -4,7 +4,7 @@
  * entries are trimmed, and never those that an available secondary still needs, as long as it makes
  * progress.
  */
-import { type Replica, TIME_NOTED_EVERY_MS } from './log/replica.ts';
+import { OPEN_TIME_INTERVAL_MS, type Replica } from './log/replica.ts';
 
 /** The minimum to retain; 0 disables a limit. */
 export interface RetentionLimits {
@@ -18,10 +18,10 @@ export const KEEP_ALL: RetentionLimits = { messages: 0, bytes: 0, ms: 0 };
 /**
  * The minimum interval between retention passes, in ms. Trimming many messages at once is cheaper.
  */
-export const LOOK_AGAIN_MS = 100;
+export const TRIM_INTERVAL_MS = 100;
 
 /** The part of `Peer` that retention needs. */
-interface Needy {
+interface RetentionPeer {
   readonly isAvailable: boolean;
   readonly progress: { readonly acked: number };
 }
@@ -40,7 +40,7 @@ export class Retention {
   readonly #limits: RetentionLimits;
   readonly #replica: Replica;
   /** The log start requested by a client or decided by an earlier master. */
-  #asked = 1;
+  #requestedStart = 1;
   /** The earliest time for the next pass. */
   #nextAt = Number.NEGATIVE_INFINITY;
   /** When the first entry is old enough to be trimmed. */
@@ -62,9 +62,9 @@ export class Retention {
    * the resulting log start. Calls `onEnd` once, asynchronously, when they are trimmed or at
    * `deadline`. The trim proceeds even after the deadline.
    */
-  ask(seq: number, deadline: number, now: number, onEnd: () => void): number {
+  requestTrim(seq: number, deadline: number, now: number, onEnd: () => void): number {
     const start = Math.min(seq, this.#replica.committed + 1);
-    this.#asked = Math.max(this.#asked, start);
+    this.#requestedStart = Math.max(this.#requestedStart, start);
     this.#waits.push({ start, deadline, onEnd });
     this.#nextAt = now;
     return start;
@@ -74,8 +74,11 @@ export class Retention {
    * Adopts the log start of another node. An earlier master may have sent its last trim to only
    * some nodes.
    */
-  learn(start: number): void {
-    this.#asked = Math.max(this.#asked, Math.min(start, this.#replica.committed + 1));
+  adoptStart(start: number): void {
+    this.#requestedStart = Math.max(
+      this.#requestedStart,
+      Math.min(start, this.#replica.committed + 1),
+    );
   }
 
   /** Ends all waits, because this master will not trim again. */
@@ -94,28 +97,28 @@ export class Retention {
   get nextAt(): number {
     const { messages, bytes, ms } = this.#limits;
     const { log, committed } = this.#replica;
-    if (this.#asked > log.start || this.#waits.length > 0) return this.#nextAt;
+    if (this.#requestedStart > log.start || this.#waits.length > 0) return this.#nextAt;
     if (messages + bytes + ms === 0) return Number.POSITIVE_INFINITY;
     const { length, committed: before } = this.#seen;
-    const isNews = log.length !== length || committed !== before;
-    return isNews || this.#isBlocked ? this.#nextAt : this.#expiresAt;
+    const isChanged = log.length !== length || committed !== before;
+    return isChanged || this.#isBlocked ? this.#nextAt : this.#expiresAt;
   }
 
   /** Runs a retention pass if one is due. */
-  look(now: number, secondaries: readonly Needy[]): void {
+  enforce(now: number, secondaries: readonly RetentionPeer[]): void {
     if (now < this.nextAt) return;
     const { log, committed, ages } = this.#replica;
     const { ms } = this.#limits;
-    if (ms > 0) this.#replica.noteAge(now);
-    const wanted = Math.max(this.#asked, this.#startWanted(now));
-    const start = Math.min(wanted, committed + 1, this.#neededBy(secondaries, now));
+    if (ms > 0) this.#replica.recordAge(now);
+    const wanted = Math.max(this.#requestedStart, this.#startByLimits(now));
+    const start = Math.min(wanted, committed + 1, this.#firstNeededBy(secondaries, now));
     this.#isBlocked = !this.#replica.trim(start) || start < wanted;
     this.#seen = { length: log.length, committed };
-    this.#nextAt = now + LOOK_AGAIN_MS;
+    this.#nextAt = now + TRIM_INTERVAL_MS;
     const expiresAt = ms === 0 ? Number.POSITIVE_INFINITY : ages.timeOf(start) + ms;
     // Wake up even when idle, to journal the log's open time.
-    const isIdle = Number.isFinite(expiresAt) && expiresAt > now + TIME_NOTED_EVERY_MS;
-    this.#expiresAt = Math.max(isIdle ? now + TIME_NOTED_EVERY_MS : expiresAt, this.#nextAt);
+    const isIdle = Number.isFinite(expiresAt) && expiresAt > now + OPEN_TIME_INTERVAL_MS;
+    this.#expiresAt = Math.max(isIdle ? now + OPEN_TIME_INTERVAL_MS : expiresAt, this.#nextAt);
     this.#endWaits((wait) => log.start >= wait.start || now >= wait.deadline);
   }
 
@@ -123,7 +126,7 @@ export class Retention {
    * The first seq still needed by an available secondary that has made progress recently; Infinity
    * if there is none.
    */
-  #neededBy(secondaries: readonly Needy[], now: number): number {
+  #firstNeededBy(secondaries: readonly RetentionPeer[], now: number): number {
     let needed = Number.POSITIVE_INFINITY;
     for (const [index, { isAvailable, progress }] of secondaries.entries()) {
       const { acked } = progress;
@@ -139,7 +142,7 @@ export class Retention {
   }
 
   /** The log start that the limits alone would allow. */
-  #startWanted(now: number): number {
+  #startByLimits(now: number): number {
     const { messages, bytes, ms } = this.#limits;
     const { log, ages } = this.#replica;
     return Math.max(

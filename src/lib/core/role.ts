@@ -31,7 +31,7 @@ export abstract class Role {
    * node may have promised a newer epoch without knowing yet which of its entries that master has.
    */
   get logEpoch(): number {
-    return this.replica.newest.epoch;
+    return this.replica.newestEpochStart.epoch;
   }
 
   /**

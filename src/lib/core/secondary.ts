@@ -6,14 +6,14 @@
  */
 
 import { type Ballot, compareBallots } from './ballot.ts';
-import { type FaultDraws, FaultInjector, type Faults } from './faults.ts';
+import { FaultInjector, type FaultRolls, type Faults } from './faults.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
-import type { Ack, Frame, Heartbeat, HeartbeatRequest, PrepareReply } from './protocol.ts';
-import { frameEvent, type LogEvent, placeOf, type Refusal } from './refusal.ts';
+import type { Ack, Frame, HeartbeatRequest, HeartbeatResponse, PrepareReply } from './protocol.ts';
+import { frameEvent, type LogEvent, type Rejection, seqFields } from './refusal.ts';
 import { Role } from './role.ts';
 
-export type FrameAnswer = { readonly kind: 'ack'; readonly ack: Ack } | Refusal;
+export type FrameResponse = { readonly kind: 'ack'; readonly ack: Ack } | Rejection;
 
 export interface SecondaryConfig {
   readonly nodeId: string;
@@ -23,10 +23,10 @@ export interface SecondaryConfig {
   readonly isVerbose?: boolean;
 }
 
-interface Unanswered {
+interface PendingFrame {
   /** Null until the frame is applied or rejected. */
   outcome: Outcome | null;
-  readonly onAnswer: (answer: FrameAnswer) => void;
+  readonly onResponse: (response: FrameResponse) => void;
 }
 
 /** The result of applying or rejecting a frame, kept until the response is sent. */
@@ -36,22 +36,22 @@ interface Outcome extends Ballot {
   readonly isPartial: boolean;
   /** The length that must be durable before an ack. */
   readonly length: number;
-  readonly refusal: Refusal | null;
+  readonly rejection: Rejection | null;
 }
 
 export class Secondary extends Role {
   readonly #config: SecondaryConfig;
   readonly #logEvent: (event: LogEvent) => void;
   readonly #applier: Applier;
-  readonly #injector: FaultInjector<Unanswered>;
+  readonly #injector: FaultInjector<PendingFrame>;
   /**
    * The frames awaiting a response, in arrival order. The first is not yet applied or not yet
    * durable.
    */
-  readonly #unanswered: Unanswered[] = [];
+  readonly #pending: PendingFrame[] = [];
   #receivedBytes = 0;
   #applied = 0;
-  #refused = 0;
+  #rejected = 0;
 
   /** @param applier applies frames to `replica` */
   constructor(
@@ -82,11 +82,11 @@ export class Secondary extends Role {
   }
 
   /** The number of messages received but not yet visible: delayed, behind a gap, or not durable. */
-  get held(): number {
+  get bufferedCount(): number {
     const { length, log } = this;
     const { delayed } = this.#injector;
-    if (delayed.length === 0 && log.length === length) return this.#applier.heldCount;
-    const ranges = Array.from(this.#applier.heldSeqs(), (seq) => [seq, seq] as const);
+    if (delayed.length === 0 && log.length === length) return this.#applier.bufferedCount;
+    const ranges = Array.from(this.#applier.bufferedSeqs(), (seq) => [seq, seq] as const);
     ranges.push([length + 1, log.length]);
     for (const { frame } of delayed) {
       const to = frame.from + frame.messages.ends.length - 1;
@@ -100,7 +100,7 @@ export class Secondary extends Role {
    */
   get counts(): { applied: number; refused: number; duplicates: number } {
     const { duplicates } = this.#applier;
-    return { applied: this.#applied, refused: this.#refused, duplicates };
+    return { applied: this.#applied, refused: this.#rejected, duplicates };
   }
 
   get faults(): Faults {
@@ -110,10 +110,10 @@ export class Secondary extends Role {
   /**
    * Handles a heartbeat, and promises its prepare. `request` is null if the caller is not a master.
    */
-  heartbeat(request: HeartbeatRequest | null = null): Heartbeat {
+  heartbeat(request: HeartbeatRequest | null = null): HeartbeatResponse {
     if (request !== null) {
-      this.#applier.hear(request);
-      this.#settle();
+      this.#applier.applyHeartbeat(request);
+      this.#flushResponses();
     }
     const { logId, length } = this;
     const { nodeId, bootId } = this.#config;
@@ -121,16 +121,16 @@ export class Secondary extends Role {
     const { epoch } = this.replica.durableBallot;
     const { start } = this.log;
     const trimmed = start === 1 ? {} : { start };
-    const statement = { nodeId, bootId, logId, epoch, length, ...trimmed };
-    if (request === null) return { ...statement, prepareReply: null };
+    const report = { nodeId, bootId, logId, epoch, length, ...trimmed };
+    if (request === null) return { ...report, prepareReply: null };
     const receivedBytes = this.#receivedBytes;
     const prepareReply = this.#prepareReply(request);
-    const answer = { ...statement, prepareReply, held: this.held };
-    return receivedBytes === 0 ? answer : { ...answer, receivedBytes };
+    const response = { ...report, prepareReply, held: this.bufferedCount };
+    return receivedBytes === 0 ? response : { ...response, receivedBytes };
   }
 
   #prepareReply({ prepare }: HeartbeatRequest): PrepareReply {
-    const { newest, isComplete, durableBallot } = this.replica;
+    const { newestEpochStart: newest, isComplete, durableBallot } = this.replica;
     const isLogMatched =
       prepare !== null && prepare.logId === this.logId && this.#applier.isLogMatchedBy(prepare);
     const { epoch: lastEpoch, writer: lastWriter } = newest;
@@ -160,20 +160,20 @@ export class Secondary extends Role {
    */
   receive(
     frame: Frame,
-    draws: FaultDraws,
+    rolls: FaultRolls,
     now: number,
-    onAnswer: (answer: FrameAnswer) => void,
+    onResponse: (response: FrameResponse) => void,
   ): void {
     const count = frame.messages.ends.length;
     if (this.#config.isVerbose && count > 0)
       this.#logEvent(frameEvent(frame, 'frame', { from: frame.from, count }));
-    const unanswered = { outcome: null, onResponse: onAnswer };
-    const refusal = this.#injector.admit(frame, draws, now, unanswered);
-    if (refusal !== null) {
-      onAnswer(refusal);
+    const pending = { outcome: null, onResponse };
+    const rejection = this.#injector.admit(frame, rolls, now, pending);
+    if (rejection !== null) {
+      onResponse(rejection);
       return;
     }
-    this.#unanswered.push(unanswered);
+    this.#pending.push(pending);
     this.tick(now);
   }
 
@@ -182,54 +182,57 @@ export class Secondary extends Role {
     const injector = this.#injector;
     while (injector.nextAt <= now) {
       const next = injector.shift();
-      const { frame, reply: unanswered } = next;
-      let refusal: Refusal | null;
+      const { frame, reply: pending } = next;
+      let rejection: Rejection | null;
       try {
-        refusal =
+        rejection =
           injector.errorOf(next, false) ?? this.#apply(frame) ?? injector.errorOf(next, true);
       } catch (error) {
         // Out of memory: this frame gets no response, and must not block the responses to later
         // frames.
-        this.#unanswered.splice(this.#unanswered.indexOf(unanswered), 1);
+        this.#pending.splice(this.#pending.indexOf(pending), 1);
         throw error;
       }
-      if (refusal === null) {
+      if (rejection === null) {
         this.#applied += 1;
         this.#logTraces(frame);
-      } else this.#refused += 1;
+      } else this.#rejected += 1;
       const { logId, part } = frame;
       // A frame without a writer is attributed to the master that this node follows.
       const { epoch, writer } = this.replica.ballot;
       const isPartial = part?.hasMore === true;
       const { length } = this.log;
-      unanswered.outcome = { logId, epoch, writer, isPartial, length, refusal };
-      this.#settle();
+      pending.outcome = { logId, epoch, writer, isPartial, length, rejection };
+      this.#flushResponses();
     }
   }
 
   /** Handles a completed fsync, and acknowledges the frames that waited for it. */
   synced(): void {
-    this.#applier.settle();
-    this.#settle();
+    this.#applier.refresh();
+    this.#flushResponses();
   }
 
   nextWakeAt(): number {
     return this.#injector.nextAt;
   }
 
-  #apply(frame: Frame): Refusal | null {
+  #apply(frame: Frame): Rejection | null {
     const { duplicates } = this.#applier;
-    const refusal = this.#applier.take(frame);
-    if (refusal !== null) {
-      const { kind: _, ...fields } = refusal;
+    const rejection = this.#applier.applyFrame(frame);
+    if (rejection !== null) {
+      const { kind: _, ...fields } = rejection;
       const { from } = frame;
       this.#logEvent({ level: 'warn', event: 'frame-refused', fields: { from, ...fields } });
-      return refusal;
+      return rejection;
     }
     const dropped = this.#applier.duplicates - duplicates;
     if (dropped > 0) {
       // The duplicates are the first entries of the frame.
-      const fields = { ...placeOf(frame.from, frame.from + dropped - 1), length: this.log.length };
+      const fields = {
+        ...seqFields(frame.from, frame.from + dropped - 1),
+        length: this.log.length,
+      };
       this.#logEvent({ level: 'info', event: 'frame-repeated', fields });
     }
     if (this.#config.isVerbose) this.#logApplied(frame, dropped);
@@ -250,7 +253,7 @@ export class Secondary extends Role {
       this.#logEvent(frameEvent(frame, 'frame-held-back', { missing: length + 1, length }));
     } else if (duplicates < count) {
       this.#logEvent(frameEvent(frame, 'frame-applied', { length }));
-      const fields = { ...placeOf(next, length), length };
+      const fields = { ...seqFields(next, length), length };
       if (next <= length) this.#logEvent({ level: 'debug', event: 'gap-closed', fields });
     }
   }
@@ -265,18 +268,18 @@ export class Secondary extends Role {
   }
 
   /** Sends responses in order, stopping at the first frame that is not yet applied or durable. */
-  #settle(): void {
-    for (let first = this.#unanswered[0]; first !== undefined; first = this.#unanswered[0]) {
+  #flushResponses(): void {
+    for (let first = this.#pending[0]; first !== undefined; first = this.#pending[0]) {
       const { outcome } = first;
-      const answer = outcome && (outcome.refusal ?? this.#answerTo(outcome));
-      if (answer === null) return;
-      this.#unanswered.shift();
-      first.onAnswer(answer);
+      const response = outcome && (outcome.rejection ?? this.#responseTo(outcome));
+      if (response === null) return;
+      this.#pending.shift();
+      first.onResponse(response);
     }
   }
 
   /** The response to an applied frame; null while its entries are not durable. */
-  #answerTo(frame: Outcome): FrameAnswer | null {
+  #responseTo(frame: Outcome): FrameResponse | null {
     // A newer master may have truncated the frame's entries since it was applied.
     const { ballot } = this.replica;
     if (compareBallots(frame, ballot) < 0) {

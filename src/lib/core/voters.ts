@@ -6,11 +6,11 @@
 
 import type { Replica } from './log/replica.ts';
 import { firstDisk } from './member-list.ts';
-import type { Heartbeat, HeartbeatRequest, Prepare } from './protocol.ts';
+import type { HeartbeatRequest, HeartbeatResponse, Prepare } from './protocol.ts';
 import { mayTakeOver, type PolledMember, type Verdict } from './recovery/completeness.ts';
 
 /** What a node reports about its storage. */
-export interface Claim {
+export interface StorageClaim {
   /** The id of its disk; null if not reported. */
   readonly disk: string | null;
   /** Null if not reported. */
@@ -21,7 +21,7 @@ export interface Claim {
  * Extracts the claim from a response. A node of a version without member lists occupies its initial
  * slot while it is complete.
  */
-export function claimOf(id: string, { disk, prepareReply }: Heartbeat): Claim {
+export function claimOf(id: string, { disk, prepareReply }: HeartbeatResponse): StorageClaim {
   const isComplete = prepareReply?.isComplete ?? null;
   return { disk: disk ?? (isComplete ? firstDisk(id) : null), isComplete };
 }
@@ -38,16 +38,16 @@ export interface Voters {
    */
   readonly isElection: boolean;
   /** This node's own claim. */
-  readonly own: Claim;
+  readonly ownClaim: StorageClaim;
   /** The sender fields of every heartbeat request; empty with a fixed master. */
-  readonly told: Pick<HeartbeatRequest, 'sender' | 'list'>;
+  readonly senderInfo: Pick<HeartbeatRequest, 'sender' | 'list'>;
   /**
    * Whether the node `id` has lost nothing that it has acknowledged or promised. Only such nodes
    * count in a takeover or a read.
    */
-  isComplete(id: string, claim: Claim): boolean;
+  isComplete(id: string, claim: StorageClaim): boolean;
   /** Returns why this response must be ignored, or null if it is valid. */
-  problemOf(id: string, answer: Heartbeat): string | null;
+  validate(id: string, response: HeartbeatResponse): string | null;
   /**
    * Whether these responses are enough to continue the log `logId` (null if there is no log).
    * `polled` begins with this node.
@@ -58,14 +58,14 @@ export interface Voters {
    * is full.
    * @param isBootstrap whether the log is being created, with the promises of all members
    */
-  takeOver(prepare: Prepare, polled: readonly PolledMember[], isBirth: boolean): boolean;
+  takeOver(prepare: Prepare, polled: readonly PolledMember[], isBootstrap: boolean): boolean;
 }
 
 /** The voters of a cluster with a fixed master: the master and all configured secondaries. */
 export class FixedVoters implements Voters {
   readonly isElection = false;
   readonly isFixed = true;
-  readonly told = {};
+  readonly senderInfo = {};
   readonly #replica: Replica;
   readonly #needsQuorum: boolean;
 
@@ -78,15 +78,15 @@ export class FixedVoters implements Voters {
     this.#needsQuorum = needsQuorum;
   }
 
-  get own(): Claim {
+  get ownClaim(): StorageClaim {
     return { disk: null, isComplete: this.#replica.isComplete };
   }
 
-  isComplete(_: string, { isComplete }: Claim): boolean {
+  isComplete(_: string, { isComplete }: StorageClaim): boolean {
     return isComplete === true;
   }
 
-  problemOf(): null {
+  validate(): null {
     return null;
   }
 

@@ -8,10 +8,10 @@ import { ByteBudget, ByteBuffer, TooManyBytes } from './byte-buffer.ts';
 import { BODIES_BYTES_MAX, BODY_TIMEOUT_MS } from './limits.ts';
 import { HttpProblem } from './problems.ts';
 import type { RequestContext } from './request-context.ts';
-import { afterTurn } from './turn.ts';
+import { onImmediate } from './turn.ts';
 
 /** The memory budget shared by all request bodies that are being received. */
-export const allBodies = new ByteBudget(BODIES_BYTES_MAX);
+export const bodyBudget = new ByteBudget(BODIES_BYTES_MAX);
 
 /**
  * Calls `onBody` once the whole body has arrived, usually within this turn of the event loop. The
@@ -30,43 +30,43 @@ export function readBody(
 ): void {
   const { req } = context;
   if (Number(req.headers['content-length'] ?? 0) > bytesMax) throw tooLarge(bytesMax);
-  const body = new Body(context, bytesMax, onBody);
+  const body = new BodyReader(context, bytesMax, onBody);
   if (req instanceof BufferedRequest) req.bufferInto(body);
   else {
-    req.on('data', (piece: Buffer) => body.onPiece(piece));
+    req.on('data', (chunk: Buffer) => body.onChunk(chunk));
     req.on('end', () => body.onEnd());
   }
   // A body that arrived in the same packet as its headers is complete by then, and needs no timer.
-  afterTurn(() => body.watch());
+  onImmediate(() => body.watch());
 }
 
-class Body implements BodySink {
+class BodyReader implements BodySink {
   readonly #context: RequestContext;
   readonly #bytesMax: number;
   readonly #onBody: (bytes: Uint8Array) => void;
   readonly #bytes: ByteBuffer;
-  #isOver = false;
+  #isDone = false;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(context: RequestContext, bytesMax: number, onBody: (bytes: Uint8Array) => void) {
     this.#context = context;
     this.#bytesMax = bytesMax;
     this.#onBody = onBody;
-    this.#bytes = new ByteBuffer(bytesMax, allBodies);
+    this.#bytes = new ByteBuffer(bytesMax, bodyBudget);
   }
 
-  onPiece(piece: Uint8Array): void {
-    if (this.#isOver) return;
+  onChunk(chunk: Uint8Array): void {
+    if (this.#isDone) return;
     try {
-      this.#bytes.push(piece);
+      this.#bytes.push(chunk);
     } catch (error) {
       this.#fail(error instanceof TooManyBytes ? tooLarge(this.#bytesMax) : error);
     }
   }
 
   onEnd(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isDone) return;
+    this.#isDone = true;
     clearTimeout(this.#timer);
     try {
       this.#onBody(this.#bytes.takeAll());
@@ -78,7 +78,7 @@ class Body implements BodySink {
 
   /** Starts the timeout for the rest of the body, and cancels it when the connection closes. */
   watch(): void {
-    if (this.#isOver) return;
+    if (this.#isDone) return;
     if (this.#context.req.destroyed) {
       this.#end();
       return;
@@ -93,7 +93,7 @@ class Body implements BodySink {
   }
 
   #end(): void {
-    this.#isOver = true;
+    this.#isDone = true;
     this.#bytes.clear();
     clearTimeout(this.#timer);
   }

@@ -8,7 +8,7 @@ import { IncomingMessage } from 'node:http';
 
 /** Receives the chunks of a body. */
 export interface BodySink {
-  onPiece(piece: Uint8Array): void;
+  onChunk(chunk: Uint8Array): void;
   onEnd(): void;
 }
 
@@ -24,11 +24,11 @@ export class BufferedRequest extends IncomingMessage {
   }
 
   /** Called by the parser with each chunk of the body, and with null at its end. */
-  override push(piece: Uint8Array | null, encoding?: BufferEncoding): boolean {
+  override push(chunk: Uint8Array | null, encoding?: BufferEncoding): boolean {
     const sink = this.#sink;
-    if (sink === null) return super.push(piece, encoding);
-    if (piece === null) sink.onEnd();
-    else sink.onPiece(piece);
+    if (sink === null) return super.push(chunk, encoding);
+    if (chunk === null) sink.onEnd();
+    else sink.onChunk(chunk);
     // No backpressure is needed: a sink keeps a bounded number of bytes and discards the rest.
     return true;
   }

@@ -6,8 +6,8 @@
 import { BUFFER_FREE_BYTES } from './limits.ts';
 import { HttpProblem } from './problems.ts';
 
-const NOTHING = new Uint8Array(0);
-const FIRST_RUN_BYTES = 4096;
+const EMPTY = new Uint8Array(0);
+const INITIAL_CAPACITY_BYTES = 4096;
 /** Buffers in this size range are reused. */
 const [SPARE_BYTES_MIN, SPARE_BYTES_MAX] = [64 * 1024, 4 * 1024 * 1024];
 
@@ -18,7 +18,7 @@ const [SPARE_BYTES_MIN, SPARE_BYTES_MAX] = [64 * 1024, 4 * 1024 * 1024];
 export class ByteBudget {
   readonly bytesMax: number;
   #used = 0;
-  #spare: Uint8Array = NOTHING;
+  #spare: Uint8Array = EMPTY;
 
   constructor(bytesMax: number) {
     this.bytesMax = bytesMax;
@@ -29,13 +29,13 @@ export class ByteBudget {
   }
 
   /** Reserves `bytes`. Returns false, and reserves nothing, if the budget has fewer left. */
-  take(bytes: number): boolean {
+  reserve(bytes: number): boolean {
     if (this.#used + bytes > this.bytesMax) return false;
     this.#used += bytes;
     return true;
   }
 
-  give(bytes: number): void {
+  release(bytes: number): void {
     this.#used -= bytes;
   }
 
@@ -43,15 +43,15 @@ export class ByteBudget {
   takeSpare(bytes: number): Uint8Array | null {
     const spare = this.#spare;
     if (spare.length < bytes) return null;
-    this.#spare = NOTHING;
+    this.#spare = EMPTY;
     return spare;
   }
 
   /** Offers a buffer that is no longer in use as the spare. */
-  giveSpare(run: Uint8Array): void {
-    const { length } = run;
+  offerSpare(buffer: Uint8Array): void {
+    const { length } = buffer;
     if (length > this.#spare.length && length >= SPARE_BYTES_MIN && length <= SPARE_BYTES_MAX) {
-      this.#spare = run;
+      this.#spare = buffer;
     }
   }
 }
@@ -62,17 +62,17 @@ export class TooManyBytes extends Error {}
 export class ByteBuffer {
   readonly #bytesMax: number;
   readonly #budget: ByteBudget | null;
-  #run: Uint8Array = NOTHING;
+  #buffer: Uint8Array = EMPTY;
   #length = 0;
   /** Whether `#buffer` is the caller's chunk rather than memory allocated here. */
-  #isPiece = true;
+  #isBorrowed = true;
   /** The buffer behind the last result of `takeAll`. */
-  #given: Uint8Array = NOTHING;
+  #lent: Uint8Array = EMPTY;
   /**
    * Bytes reserved from the budget. The first `BUFFER_FREE_BYTES` are exempt, so that small bodies
    * are always accepted.
    */
-  #taken = 0;
+  #reserved = 0;
 
   constructor(bytesMax: number, budget: ByteBudget | null = null) {
     this.#bytesMax = bytesMax;
@@ -86,27 +86,27 @@ export class ByteBuffer {
   /**
    * Appends a chunk. Throws `TooManyBytes`, or 503 `overloaded` if the shared budget is exhausted.
    */
-  push(piece: Uint8Array): void {
-    const length = this.#length + piece.length;
+  push(chunk: Uint8Array): void {
+    const length = this.#length + chunk.length;
     if (length > this.#bytesMax) throw new TooManyBytes();
     if (this.#length === 0) {
       // Most bodies are a single chunk, which needs no copy.
-      this.#take(piece.length);
-      this.#run = piece;
-      this.#isPiece = true;
+      this.#reserve(chunk.length);
+      this.#buffer = chunk;
+      this.#isBorrowed = true;
     } else {
-      if (length > this.#run.length) this.#grow(length);
-      this.#run.set(piece, this.#length);
+      if (length > this.#buffer.length) this.#grow(length);
+      this.#buffer.set(chunk, this.#length);
     }
     this.#length = length;
   }
 
   /** Returns all bytes, and empties the buffer. */
   takeAll(): Uint8Array {
-    const bytes = this.#run.subarray(0, this.#length);
-    const given = this.#isPiece ? NOTHING : this.#run;
+    const bytes = this.#buffer.subarray(0, this.#length);
+    const lent = this.#isBorrowed ? EMPTY : this.#buffer;
     this.clear();
-    this.#given = given;
+    this.#lent = lent;
     return bytes;
   }
 
@@ -114,36 +114,36 @@ export class ByteBuffer {
    * Recycles the buffer behind the last `takeAll`. Call it when those bytes are no longer in use.
    */
   reuse(): void {
-    this.#budget?.giveSpare(this.#given);
-    this.#given = NOTHING;
+    this.#budget?.offerSpare(this.#lent);
+    this.#lent = EMPTY;
   }
 
   clear(): void {
-    this.#run = NOTHING;
-    this.#given = NOTHING;
+    this.#buffer = EMPTY;
+    this.#lent = EMPTY;
     this.#length = 0;
-    this.#budget?.give(this.#taken);
-    this.#taken = 0;
+    this.#budget?.release(this.#reserved);
+    this.#reserved = 0;
   }
 
   #grow(length: number): void {
-    const room = Math.max(FIRST_RUN_BYTES, 2 * this.#run.length, length);
-    const bytes = Math.min(room, this.#bytesMax);
-    this.#take(bytes);
-    const run = this.#budget?.takeSpare(length) ?? new Uint8Array(bytes);
-    run.set(this.#run.subarray(0, this.#length));
-    this.#run = run;
-    this.#isPiece = false;
+    const capacity = Math.max(INITIAL_CAPACITY_BYTES, 2 * this.#buffer.length, length);
+    const bytes = Math.min(capacity, this.#bytesMax);
+    this.#reserve(bytes);
+    const buffer = this.#budget?.takeSpare(length) ?? new Uint8Array(bytes);
+    buffer.set(this.#buffer.subarray(0, this.#length));
+    this.#buffer = buffer;
+    this.#isBorrowed = false;
   }
 
-  #take(bytes: number): void {
-    const missing = Math.max(0, bytes - BUFFER_FREE_BYTES) - this.#taken;
+  #reserve(bytes: number): void {
+    const missing = Math.max(0, bytes - BUFFER_FREE_BYTES) - this.#reserved;
     if (missing <= 0 || this.#budget === null) return;
-    if (!this.#budget.take(missing)) {
+    if (!this.#budget.reserve(missing)) {
       const { bytesMax } = this.#budget;
       const detail = `concurrent request bodies exceed the limit of ${bytesMax} bytes; try again later`;
       throw new HttpProblem('overloaded', detail, { limit: bytesMax });
     }
-    this.#taken += missing;
+    this.#reserved += missing;
   }
 }

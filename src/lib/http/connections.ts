@@ -5,13 +5,13 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { DISCARD_MS, UNANSWERED_MAX } from './limits.ts';
+import { DISCARD_MS, IN_FLIGHT_REQUESTS_MAX } from './limits.ts';
 import type { RequestContext } from './request-context.ts';
 
 export class ConnectionTracker {
   /** The in-flight requests of each connection, in order. */
   readonly #bySocket = new Map<Socket, RequestContext[]>();
-  #unanswered = 0;
+  #inFlight = 0;
   readonly #onIdle: (() => void)[] = [];
   /**
    * Connections that sent invalid data, and close after the responses to their earlier requests.
@@ -26,13 +26,13 @@ export class ConnectionTracker {
   track(context: RequestContext): boolean {
     const { socket } = context.req;
     const open = this.#bySocket.get(socket) ?? this.#begin(socket);
-    if (this.#unanswered >= UNANSWERED_MAX && open.length > 0) return false;
+    if (this.#inFlight >= IN_FLIGHT_REQUESTS_MAX && open.length > 0) return false;
     const before = open.at(-1);
-    if (before !== undefined) before.isFollowed = true;
+    if (before !== undefined) before.hasPipelinedNext = true;
     open.push(context);
-    this.#unanswered += 1;
+    this.#inFlight += 1;
     // 'close' is emitted after every response, and also when the response cannot be sent.
-    context.res.on('close', () => this.#over(open, context));
+    context.res.on('close', () => this.#untrack(open, context));
     return true;
   }
 
@@ -48,14 +48,14 @@ export class ConnectionTracker {
     return open;
   }
 
-  #over(open: RequestContext[], context: RequestContext): void {
+  #untrack(open: RequestContext[], context: RequestContext): void {
     const index = open.indexOf(context);
     if (index < 0) return;
     if (open.length === 1) open.pop();
     else open.splice(index, 1);
-    this.#unanswered -= 1;
+    this.#inFlight -= 1;
     if (!context.req.complete) limitDiscarding(context.req);
-    if (this.#unanswered === 0) for (const resolve of this.#onIdle.splice(0)) resolve();
+    if (this.#inFlight === 0) for (const resolve of this.#onIdle.splice(0)) resolve();
   }
 
   /** Whether the connection closes after the response to its last request. */
@@ -64,7 +64,7 @@ export class ConnectionTracker {
   }
 
   /** Whether this connection has a request in flight. */
-  isAwaited(socket: Socket): boolean {
+  hasRequestInFlight(socket: Socket): boolean {
     return (this.#bySocket.get(socket)?.length ?? 0) > 0;
   }
 
@@ -79,7 +79,7 @@ export class ConnectionTracker {
       last.isLast = true;
       last.res.shouldKeepAlive = false;
     }
-    if (this.#unanswered === 0) return Promise.resolve();
+    if (this.#inFlight === 0) return Promise.resolve();
     return new Promise((resolve) => {
       this.#onIdle.push(resolve);
     });
@@ -90,19 +90,19 @@ export class ConnectionTracker {
    * requests, or immediately if only a partly sent response is in flight. Returns false if neither
    * applies: the caller can then respond to the invalid data.
    */
-  endAfterAnswers(socket: Socket): boolean {
+  endAfterResponses(socket: Socket): boolean {
     // The parser reports the error again for every later chunk.
     if (this.#ending.has(socket)) return true;
     const open = this.#bySocket.get(socket) ?? [];
-    const whole = open.filter(({ req }) => req.complete);
-    let left = whole.length;
-    for (const { res } of whole) {
+    const received = open.filter(({ req }) => req.complete);
+    let remaining = received.length;
+    for (const { res } of received) {
       res.once('finish', () => {
-        left -= 1;
-        if (left === 0) socket.destroySoon();
+        remaining -= 1;
+        if (remaining === 0) socket.destroySoon();
       });
     }
-    if (left > 0) {
+    if (remaining > 0) {
       this.#ending.add(socket);
       return true;
     }

@@ -7,7 +7,7 @@
  * Adds these hosts to `NO_PROXY`, so that later requests to them bypass any proxy; `*` for all
  * hosts.
  */
-export function callDirectly(hosts: string, env: NodeJS.ProcessEnv = process.env): void {
+export function bypassProxy(hosts: string, env: NodeJS.ProcessEnv = process.env): void {
   const before = env.no_proxy ?? env.NO_PROXY;
   const all = hosts === '*' || !before ? hosts : `${before},${hosts}`;
   env.no_proxy = all;

@@ -15,7 +15,7 @@ import { hostname } from 'node:os';
 import { HttpProblem } from './problems.ts';
 
 /** Domain suffixes of local networks, under which an outsider cannot register a name. */
-const LOCAL_ENDS = [
+const LOCAL_SUFFIXES = [
   ...['localhost', 'local', 'internal', 'home.arpa', 'lan', 'home', 'corp', 'intranet'],
   ...['private', 'localdomain', 'fritz.box', 'ts.net'],
 ];
@@ -37,16 +37,16 @@ export function isBrowser({ headers }: Pick<IncomingMessage, 'headers'>): boolea
  * Rejects a browser's request with 403, unless it comes from the node's own web UI or a permitted
  * origin, or the user typed the URL.
  */
-export function refuseForeignPage(
+export function rejectCrossSite(
   { headers, method }: Pick<IncomingMessage, 'headers' | 'method'>,
   isPermitted: boolean,
 ): void {
   const { origin, host = '', 'sec-fetch-site': site } = headers;
-  const isOwn = isPermitted || site === 'same-origin' || site === 'none';
+  const isTrusted = isPermitted || site === 'same-origin' || site === 'none';
   // Without `Sec-Fetch-Site`, a cross-site write is caught by its content type: see
   // `requireContentType`.
-  const isUnasked = site !== undefined || method === 'GET' || method === 'HEAD';
-  if (!isOwn && isUnasked) {
+  const mustRejectHere = site !== undefined || method === 'GET' || method === 'HEAD';
+  if (!isTrusted && mustRejectHere) {
     throw new HttpProblem(
       'foreign-page',
       'this route is for nodes and operators; cross-site browser requests are not allowed',
@@ -54,8 +54,8 @@ export function refuseForeignPage(
   }
   // Over HTTPS the certificate proves the host name. Browsers send `Sec-Fetch-Site` only over HTTPS
   // and to loopback.
-  const isProved = origin === undefined ? site !== undefined : origin.startsWith('https://');
-  if (isProved || isLocalName(host)) return;
+  const isHostVerified = origin === undefined ? site !== undefined : origin.startsWith('https://');
+  if (isHostVerified || isLocalName(host)) return;
   throw new HttpProblem(
     'foreign-page',
     "over plain HTTP without a token, a browser must use the node's IP address or a local name, because any site could " +
@@ -67,5 +67,8 @@ export function refuseForeignPage(
 export function isLocalName(host: string): boolean {
   const name = host.toLowerCase().replace(/:\d*$/, '').replace(/\.$/, '');
   if (name.startsWith('[') || isIP(name) !== 0 || !name.includes('.')) return true;
-  return name === hostname().toLowerCase() || LOCAL_ENDS.some((end) => name.endsWith(`.${end}`));
+  return (
+    name === hostname().toLowerCase() ||
+    LOCAL_SUFFIXES.some((suffix) => name.endsWith(`.${suffix}`))
+  );
 }

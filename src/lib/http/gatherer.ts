@@ -10,7 +10,7 @@ import { BATCH_MESSAGES_MAX } from './limits.ts';
  */
 const GROUP_BYTES_MAX = 512 * 1024;
 
-export interface Gathered {
+export interface Coalescable {
   /** The approximate size; Infinity if the item must be sent alone. */
   readonly bytes: number;
 }
@@ -28,16 +28,16 @@ interface Lane<Item> {
   bytes: number;
 }
 
-export class Gatherer<Item extends Gathered> {
+export class Coalescer<Item extends Coalescable> {
   /** The lanes with queued or in-flight items, by name. */
   readonly #lanes = new Map<string, Lane<Item>>();
   readonly #send: Send<Item>;
-  readonly #soon: (work: () => void) => void;
+  readonly #defer: (work: () => void) => void;
 
   /** @param defer runs a callback after the current turn of the event loop */
-  constructor(send: Send<Item>, soon: (work: () => void) => void) {
+  constructor(send: Send<Item>, defer: (work: () => void) => void) {
     this.#send = send;
-    this.#soon = soon;
+    this.#defer = defer;
   }
 
   /**
@@ -49,7 +49,7 @@ export class Gatherer<Item extends Gathered> {
     if (lane === undefined) {
       lane = { groups: [], bytes: 0 };
       this.#lanes.set(name, lane);
-      this.#soon(() => this.#next(name));
+      this.#defer(() => this.#next(name));
     }
     const last = lane.groups.at(-1);
     lane.bytes += item.bytes;
@@ -71,10 +71,10 @@ export class Gatherer<Item extends Gathered> {
     let timer: ReturnType<typeof setTimeout> | undefined;
     const onTaken = () => {
       clearTimeout(timer);
-      if (!isTaken) this.#soon(() => this.#next(name));
+      if (!isTaken) this.#defer(() => this.#next(name));
       isTaken = true;
     };
-    const patienceMs = this.#send(items, onTaken);
-    if (!isTaken) timer = setTimeout(onTaken, patienceMs);
+    const lingerMs = this.#send(items, onTaken);
+    if (!isTaken) timer = setTimeout(onTaken, lingerMs);
   }
 }

@@ -120,10 +120,10 @@ export function parseIdempotencyKey(req: IncomingMessage): string | null {
 
 /** Whether `If-None-Match` matches this entity tag, by weak comparison (RFC 9110, 13.1.2). */
 export function matchesEtag(header: string | undefined, etag: string): boolean {
-  return header !== undefined && namesEtag(header.replaceAll('W/', ''), etag);
+  return header !== undefined && listsEtag(header.replaceAll('W/', ''), etag);
 }
 
-function namesEtag(header: string, etag: string): boolean {
+function listsEtag(header: string, etag: string): boolean {
   return header.trim() === '*' || header.split(',').some((item) => item.trim() === etag);
 }
 
@@ -155,17 +155,17 @@ export function unmetCondition(
     const value = headers[name];
     if (value === undefined || (isRead && name === 'if-none-match')) continue;
     const isWildcard = value.trim() === '*';
-    const compare = name === 'if-match' ? namesEtag : matchesEtag;
+    const compare = name === 'if-match' ? listsEtag : matchesEtag;
     const isMatch = isWildcard ? exists : etags.some((etag) => compare(value, etag));
     if (isMatch === (name === 'if-match')) continue;
-    const why = isWildcard
+    const reason = isWildcard
       ? `the resource ${exists ? 'exists' : 'does not exist'}`
       : etags.length === 0
         ? 'the resource has no entity tag'
         : 'the resource has changed';
     return new HttpProblem(
       'precondition-failed',
-      `'${name}' is not met: ${why}; nothing was changed`,
+      `'${name}' is not met: ${reason}; nothing was changed`,
     );
   }
   return null;

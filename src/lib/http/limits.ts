@@ -27,7 +27,7 @@ export const LOOKUP_MS_MAX = 1000;
 /** The age at which a request triggers a refresh of the cached addresses, in ms. */
 export const LOOKUP_REFRESH_MS = 10_000;
 /** The minimum time between a DNS lookup and the next one that a failed request triggers, in ms. */
-export const LOOKUP_PAUSE_MS = 500;
+export const LOOKUP_INTERVAL_MS_MIN = 500;
 /** The maximum number of messages in one append. */
 export const BATCH_MESSAGES_MAX = 10_000;
 /** The maximum size of an append's body, unless `MAX_MESSAGE_BYTES` requires more. */
@@ -35,7 +35,7 @@ export const APPEND_BODY_BYTES_MAX = 16 * 1024 * 1024;
 /** JSON escaping can expand one byte of a message to six (`\u0001`). */
 const JSON_ESCAPE_FACTOR = 6;
 /** Room in an append's body for everything but its largest message. */
-const APPEND_AROUND_BYTES = 4096;
+const APPEND_OVERHEAD_BYTES = 4096;
 /**
  * The upper bound of `MAX_MESSAGE_BYTES`. A fully escaped message of this size still fits in a
  * frame.
@@ -70,7 +70,7 @@ export const DISCARD_MS = 10_000;
  * The bytes of a frame that are written to the connection at a time. Small, so that progress on a
  * slow connection is visible.
  */
-export const FRAME_PIECE_BYTES = 64 * 1024;
+export const FRAME_CHUNK_BYTES = 64 * 1024;
 /**
  * How long a secondary may take to end its response after the master has closed the stream, in ms.
  */
@@ -85,20 +85,20 @@ export const FRAME_LINES_BYTES_MAX = 128 * 1024 * 1024;
 /** How long a partial line of a replication stream may stall, in ms. */
 export const FRAME_LINE_STALL_MS = 30_000;
 /** The maximum number of messages in a received frame. */
-export const FRAME_MESSAGES_TAKEN_MAX = 100_000;
+export const FRAME_MESSAGES_ACCEPTED_MAX = 100_000;
 /** The number of unacknowledged frames on one stream at which the secondary stops reading. */
 export const FRAMES_PENDING_MAX = 64;
 /**
  * The maximum size of an ack, a heartbeat response or a problem body that a master reads from a
  * peer.
  */
-export const PEER_ANSWER_BYTES_MAX = 16 * 1024;
+export const PEER_RESPONSE_BYTES_MAX = 16 * 1024;
 /** The number of in-flight requests at which the server stops accepting pipelined requests. */
-export const UNANSWERED_MAX = 32_768;
+export const IN_FLIGHT_REQUESTS_MAX = 32_768;
 /** The maximum number of connections. Further connections are closed. */
 export const CONNECTIONS_MAX = 16_000;
 /** How long a client may go without reading its response before the connection is closed, in ms. */
-export const READER_STALL_MS = 120_000;
+export const CLIENT_STALL_MS = 120_000;
 /**
  * A response up to this size is copied into one buffer. A larger response is written as views of
  * the log.
@@ -118,7 +118,7 @@ export const ENTRIES_CHUNK_MAX = 2048;
 /** How long a read without a `Prefer` header waits for `minSeq`, in ms. */
 export const READ_WAIT_MS = 5000;
 /** How often a `last=N` read checks whether the node knows the end of the cluster's log, in ms. */
-export const NEWEST_POLL_MS = 50;
+export const LAST_N_POLL_MS = 50;
 /** The interval of keep-alive comments on a tail, in ms. */
 export const TAIL_COMMENT_MS = 15_000;
 /** How often a node recomputes its health while `/health` has subscribers, in ms. */
@@ -133,25 +133,25 @@ export const HEALTH_COMMENT_MS = 2000;
  */
 export const HEALTH_PAUSE_FACTOR = 3;
 /** The timeout of a fault injection request that the master forwards to a secondary, in ms. */
-export const FAULTS_ANSWER_MS = 5000;
+export const FAULTS_TIMEOUT_MS = 5000;
 /**
  * How long a node that is shutting down waits for the master's responses to forwarded requests, in
  * ms.
  */
-export const LAST_ANSWERS_MS = 1000;
+export const SHUTDOWN_FORWARD_GRACE_MS = 1000;
 /** The maximum length of a logId, bootId or node id received from a peer, in characters. */
 export const PEER_NAME_LENGTH_MAX = 255;
 /**
  * Room in a frame for everything but messages and epochs: numbers, names, and the key and trace of
  * one append.
  */
-const FRAME_AROUND_BYTES = 16 * 1024;
+const FRAME_OVERHEAD_BYTES = 16 * 1024;
 
 /** The maximum size of an append's body for this message size limit, in bytes. */
 export function appendBodyBytesMax(messageBytesMax: number): number {
   return Math.max(
     APPEND_BODY_BYTES_MAX,
-    messageBytesMax * JSON_ESCAPE_FACTOR + APPEND_AROUND_BYTES,
+    messageBytesMax * JSON_ESCAPE_FACTOR + APPEND_OVERHEAD_BYTES,
   );
 }
 
@@ -169,6 +169,6 @@ export function appendBodyBytesMax(messageBytesMax: number): number {
 export function frameLineBytesMax(messageBytesMax: number): number {
   const nameBytesMax = PEER_NAME_LENGTH_MAX * JSON_ESCAPE_FACTOR + '"",'.length;
   const epochBytesMax = '[281474976710656,9007199254740991],'.length + nameBytesMax;
-  const around = FRAME_AROUND_BYTES + FRAME_EPOCHS_MAX * epochBytesMax;
-  return appendBodyBytesMax(messageBytesMax) + around;
+  const overhead = FRAME_OVERHEAD_BYTES + FRAME_EPOCHS_MAX * epochBytesMax;
+  return appendBodyBytesMax(messageBytesMax) + overhead;
 }

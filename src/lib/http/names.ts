@@ -9,7 +9,7 @@
  * change is detected even if the old address silently drops all packets.
  */
 import type { LookupAddress } from 'node:dns';
-import { LOOKUP_MS_MAX, LOOKUP_PAUSE_MS, LOOKUP_REFRESH_MS } from './limits.ts';
+import { LOOKUP_INTERVAL_MS_MIN, LOOKUP_MS_MAX, LOOKUP_REFRESH_MS } from './limits.ts';
 
 /**
  * The OS lookup of all addresses of a name. Rejects with an error that has a `code`, such as
@@ -29,7 +29,7 @@ export class NameError extends Error {
   }
 }
 
-interface Known {
+interface CacheEntry {
   /** The cached addresses; empty while none is known. */
   addresses: readonly LookupAddress[];
   /** The error of the last finished lookup; null if it succeeded. */
@@ -40,13 +40,13 @@ interface Known {
   beganAt: number;
   endedAt: number;
   /** Whether the last request to this name failed. */
-  isLost: boolean;
+  isFailing: boolean;
 }
 
-export class Names {
+export class DnsCache {
   readonly #lookup: Lookup;
   readonly #now: () => number;
-  readonly #known = new Map<string, Known>();
+  readonly #entries = new Map<string, CacheEntry>();
 
   /** @param now in ms */
   constructor(lookup: Lookup, now = () => performance.now()) {
@@ -58,92 +58,92 @@ export class Names {
    * Returns the cached addresses immediately, or else waits a limited time for a lookup. Throws a
    * `NameError` if there is no address when the wait ends or the signal aborts.
    */
-  async find(name: string, signal?: AbortSignal): Promise<readonly LookupAddress[]> {
-    const known = this.#of(name);
-    if (known.addresses.length > 0) {
-      if (this.#now() - known.endedAt > LOOKUP_REFRESH_MS) this.#look(name, known);
-      return known.addresses;
+  async resolve(name: string, signal?: AbortSignal): Promise<readonly LookupAddress[]> {
+    const entry = this.#entryOf(name);
+    if (entry.addresses.length > 0) {
+      if (this.#now() - entry.endedAt > LOOKUP_REFRESH_MS) this.#startLookup(name, entry);
+      return entry.addresses;
     }
-    this.#look(name, known);
+    this.#startLookup(name, entry);
     // The timeout counts from the start of the lookup, so that a hanging lookup does not delay each
     // request in turn.
-    const leftMs = known.beganAt + LOOKUP_MS_MAX - this.#now();
-    if (leftMs > 0) await untilTime(known.pending, leftMs, signal);
-    const problem = this.problemOf(name);
+    const leftMs = entry.beganAt + LOOKUP_MS_MAX - this.#now();
+    if (leftMs > 0) await waitAtMost(entry.pending, leftMs, signal);
+    const problem = this.errorOf(name);
     if (problem !== null) throw problem;
-    return known.addresses;
+    return entry.addresses;
   }
 
   /**
    * Why the name does not resolve now; null if an address is cached, or the name was never looked
    * up.
    */
-  problemOf(name: string): NameError | null {
-    const known = this.#known.get(name);
-    if (known === undefined || known.addresses.length > 0) return null;
-    const silent = () => new NameError('EAI_AGAIN', `the name ${name} did not resolve in time`);
-    return known.pending === null ? (known.error ?? silent()) : silent();
+  errorOf(name: string): NameError | null {
+    const entry = this.#entries.get(name);
+    if (entry === undefined || entry.addresses.length > 0) return null;
+    const timedOut = () => new NameError('EAI_AGAIN', `the name ${name} did not resolve in time`);
+    return entry.pending === null ? (entry.error ?? timedOut()) : timedOut();
   }
 
   /** The cached addresses of a name; may be empty. */
-  known(name: string): readonly LookupAddress[] {
-    return this.#known.get(name)?.addresses ?? [];
+  cached(name: string): readonly LookupAddress[] {
+    return this.#entries.get(name)?.addresses ?? [];
   }
 
   /** Records a successful request to the name. */
-  reached(name: string): void {
-    this.#of(name).isLost = false;
+  reportSuccess(name: string): void {
+    this.#entryOf(name).isFailing = false;
   }
 
   /** Records a failed request to the name: rotates to the next address, and starts a lookup. */
-  failed(name: string): void {
-    const known = this.#of(name);
-    known.isLost = true;
-    const [first, ...others] = known.addresses;
-    if (first !== undefined) known.addresses = [...others, first];
-    if (this.#now() - known.endedAt > LOOKUP_PAUSE_MS) this.#look(name, known);
+  reportFailure(name: string): void {
+    const entry = this.#entryOf(name);
+    entry.isFailing = true;
+    const [first, ...others] = entry.addresses;
+    if (first !== undefined) entry.addresses = [...others, first];
+    if (this.#now() - entry.endedAt > LOOKUP_INTERVAL_MS_MIN) this.#startLookup(name, entry);
   }
 
-  #of(name: string): Known {
-    let known = this.#known.get(name);
-    if (known === undefined) {
+  #entryOf(name: string): CacheEntry {
+    let entry = this.#entries.get(name);
+    if (entry === undefined) {
       const never = Number.NEGATIVE_INFINITY;
-      known = {
+      entry = {
         addresses: [],
         error: null,
         pending: null,
         beganAt: never,
         endedAt: never,
-        isLost: false,
+        isFailing: false,
       };
-      this.#known.set(name, known);
+      this.#entries.set(name, entry);
     }
-    return known;
+    return entry;
   }
 
   /** Starts a lookup, unless one is in flight. */
-  #look(name: string, known: Known): void {
-    if (known.pending !== null) return;
-    known.beganAt = this.#now();
-    known.pending = this.#lookup(name)
+  #startLookup(name: string, entry: CacheEntry): void {
+    if (entry.pending !== null) return;
+    entry.beganAt = this.#now();
+    entry.pending = this.#lookup(name)
       .then(
         (addresses) => {
           // An unchanged set of addresses keeps its order, in which the failed ones come last.
-          if (addresses.length > 0 && !isSameSet(addresses, known.addresses)) {
-            known.addresses = addresses;
+          if (addresses.length > 0 && !isSameSet(addresses, entry.addresses)) {
+            entry.addresses = addresses;
           }
-          known.error = addresses.length > 0 ? null : noAddress(name, 'ENOTFOUND');
+          entry.error = addresses.length > 0 ? null : noAddress(name, 'ENOTFOUND');
         },
         (error: { code?: unknown }) => {
-          known.error = noAddress(name, String(error?.code ?? error));
+          entry.error = noAddress(name, String(error?.code ?? error));
         },
       )
       .then(() => {
-        known.pending = null;
-        known.endedAt = this.#now();
+        entry.pending = null;
+        entry.endedAt = this.#now();
         // A name server failure does not invalidate the cache. `ENOTFOUND` does, but only if
         // requests fail too.
-        if (known.error?.code === 'ENOTFOUND' && known.isLost) known.addresses = [];
+        if (entry.error?.code === 'ENOTFOUND' && entry.isFailing) entry.addresses = [];
       });
   }
 }
@@ -158,7 +158,11 @@ function noAddress(name: string, code: string): NameError {
 }
 
 /** Resolves when `pending` does, after `ms`, or when the signal aborts. */
-function untilTime(pending: Promise<void> | null, ms: number, signal?: AbortSignal): Promise<void> {
+function waitAtMost(
+  pending: Promise<void> | null,
+  ms: number,
+  signal?: AbortSignal,
+): Promise<void> {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, ms);
     const done = () => {

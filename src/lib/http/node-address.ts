@@ -26,12 +26,16 @@ export function portOf(origin: string): number {
 }
 
 /** The source address of a request, formatted for use in a URL. */
-export function hostOf({ socket }: IncomingMessage): string {
+export function remoteHostOf({ socket }: IncomingMessage): string {
   const from = (socket.remoteAddress ?? '').replace(/^::ffff:/, '');
   return isIPv6(from) ? `[${from}]` : from;
 }
 
 /** The URL of the node that sent this request, given the port that it listens on. */
-export function callerAt(req: IncomingMessage, port: number, isSecure = 'encrypted' in req.socket) {
-  return `http${isSecure ? 's' : ''}://${hostOf(req)}:${port}`;
+export function callerUrl(
+  req: IncomingMessage,
+  port: number,
+  isSecure = 'encrypted' in req.socket,
+) {
+  return `http${isSecure ? 's' : ''}://${remoteHostOf(req)}:${port}`;
 }

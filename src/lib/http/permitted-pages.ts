@@ -4,16 +4,16 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 export const METHODS = 'GET, HEAD, POST, PUT, DELETE';
 const REQUEST_HEADERS =
   'Authorization, Content-Type, Idempotency-Key, Log-After-Key, Prefer, If-Match, If-None-Match, Last-Event-ID, Traceparent, X-Request-Id, Accept';
-const ANSWER_HEADERS =
+const EXPOSED_HEADERS =
   'Log-Id, Log-Committed, Log-Start, Log-Length, Log-Epoch, ETag, Location, Retry-After, X-Request-Id, Preference-Applied, Allow';
 /**
  * How long a browser may cache a preflight result, in seconds. Limited, because the membership can
  * change.
  */
-const ASKED_FOR_S = 600;
+const PREFLIGHT_MAX_AGE_S = 600;
 
 /** Whether the request's `Origin` differs from its `Host`. */
-export function isOfOtherOrigin({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
+export function isCrossOrigin({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
   const { origin, host } = headers;
   return origin !== undefined && !origin.endsWith(`//${host}`);
 }
@@ -22,22 +22,22 @@ export function isOfOtherOrigin({ headers }: Pick<IncomingMessage, 'headers'>): 
  * Sets the CORS headers that allow the request's origin. Returns true for a preflight, which is
  * then fully handled.
  */
-export function permitPage(req: IncomingMessage, res: ServerResponse): boolean {
+export function allowOrigin(req: IncomingMessage, res: ServerResponse): boolean {
   res.setHeader('Access-Control-Allow-Origin', req.headers.origin as string);
   res.setHeader('Vary', 'Origin');
-  const isAsked = req.headers['access-control-request-method'] !== undefined;
-  if (req.method !== 'OPTIONS' || !isAsked) {
-    res.setHeader('Access-Control-Expose-Headers', ANSWER_HEADERS);
+  const hasRequestMethod = req.headers['access-control-request-method'] !== undefined;
+  if (req.method !== 'OPTIONS' || !hasRequestMethod) {
+    res.setHeader('Access-Control-Expose-Headers', EXPOSED_HEADERS);
     return false;
   }
-  answerPreflight(res, REQUEST_HEADERS);
+  sendPreflight(res, REQUEST_HEADERS);
   return true;
 }
 
 /** Responds to a preflight, allowing these request headers with any method. */
-export function answerPreflight(res: ServerResponse, headers: string): void {
+export function sendPreflight(res: ServerResponse, headers: string): void {
   res.setHeader('Access-Control-Allow-Methods', METHODS);
   res.setHeader('Access-Control-Allow-Headers', headers);
-  res.setHeader('Access-Control-Max-Age', ASKED_FOR_S);
+  res.setHeader('Access-Control-Max-Age', PREFLIGHT_MAX_AGE_S);
   res.writeHead(204).end();
 }

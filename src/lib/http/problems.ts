@@ -3,7 +3,7 @@
  * `HttpProblem`, or convert a rejection of the core into one. No handler writes an error status
  * itself.
  */
-import type { Refusal } from '../core/refusal.ts';
+import type { Rejection } from '../core/refusal.ts';
 
 /** The status and title of every problem. */
 export const PROBLEMS = {
@@ -113,47 +113,47 @@ export class HttpProblem extends Error {
 
 /** The headers of every problem with this status. */
 export function problemHeaders(status: number, requestId: string): Record<string, string> {
-  const isPassing = status === 503 || status === 504;
+  const isRetryable = status === 503 || status === 504;
   return {
     'Content-Type': 'application/problem+json',
     'X-Request-Id': requestId,
-    ...(isPassing ? { 'Retry-After': String(RETRY_AFTER_S) } : {}),
+    ...(isRetryable ? { 'Retry-After': String(RETRY_AFTER_S) } : {}),
   };
 }
 
 /** Converts a rejection of the core into a problem. */
-export function problemOf(refusal: Refusal): HttpProblem {
-  const { kind: _, problem, ...fields } = refusal;
+export function problemOf(rejection: Rejection): HttpProblem {
+  const { kind: _, problem, ...fields } = rejection;
   // Clients see a full disk as a full log.
   const name = problem === 'disk-full' ? 'log-full' : problem;
-  return new HttpProblem(name, detailOf(refusal), fields);
+  return new HttpProblem(name, detailOf(rejection), fields);
 }
 
-function detailOf(refusal: Refusal): string {
-  switch (refusal.problem) {
+function detailOf(rejection: Rejection): string {
+  switch (rejection.problem) {
     case 'w-exceeds-cluster':
-      return `w must be at most ${refusal.n}: the cluster has ${refusal.n} nodes, the master included`;
+      return `w must be at most ${rejection.n}: the cluster has ${rejection.n} nodes, the master included`;
     case 'idempotency-key-reused':
-      return `this key was used for another message, at seq ${refusal.seq}`;
+      return `this key was used for another message, at seq ${rejection.seq}`;
     case 'length-differs':
-      return `the length of the log is ${refusal.length}; nothing was appended`;
+      return `the length of the log is ${rejection.length}; nothing was appended`;
     case 'read-only':
       return (
-        `appends need ${refusal.required} available nodes, the master included; available: ` +
-        `${refusal.available}; missing: ${refusal.missing.join(', ')}`
+        `appends need ${rejection.required} available nodes, the master included; available: ` +
+        `${rejection.available}; missing: ${rejection.missing.join(', ')}`
       );
     case 'recovering':
-      return `this master has just started and is recovering its log${refusal.reason === null ? '' : `: ${refusal.reason}`}`;
+      return `this master has just started and is recovering its log${rejection.reason === null ? '' : `: ${rejection.reason}`}`;
     case 'fenced':
-      return `${refusal.epoch === 0 ? 'another master' : `a master of epoch ${refusal.epoch}`} has taken over; this node no longer accepts appends`;
+      return `${rejection.epoch === 0 ? 'another master' : `a master of epoch ${rejection.epoch}`} has taken over; this node no longer accepts appends`;
     case 'not-master':
-      return `send this request to the master, which is ${refusal.master.id} at ${refusal.master.url}`;
+      return `send this request to the master, which is ${rejection.master.id} at ${rejection.master.url}`;
     case 'no-master':
-      return `this node knows of no master${refusal.reason === null ? '' : `: ${refusal.reason}`}`;
+      return `this node knows of no master${rejection.reason === null ? '' : `: ${rejection.reason}`}`;
     case 'members-mismatch':
-      return `this node's member list is ${refusal.members}`;
+      return `this node's member list is ${rejection.members}`;
     case 'other-cluster':
-      return refusal.reason;
+      return rejection.reason;
     case 'fixed-members':
       return 'the secondaries are set by SECONDARIES: change that setting and restart the master';
     case 'change-under-way':
@@ -167,33 +167,33 @@ function detailOf(refusal: Refusal): string {
     case 'name-taken':
       return 'another running node has this id; set NODE_ID to a unique value';
     case 'no-such-reader':
-      return `no read replica has the id ${refusal.id}: start it with --join, and check GET /members`;
+      return `no read replica has the id ${rejection.id}: start it with --join, and check GET /members`;
     case 'reader-behind':
-      return `the read replica has ${refusal.length} of the ${refusal.needed} committed messages`;
+      return `the read replica has ${rejection.length} of the ${rejection.needed} committed messages`;
     case 'too-few-members':
-      return `${refusal.available} members would be available, and ${refusal.required} are required`;
+      return `${rejection.available} members would be available, and ${rejection.required} are required`;
     case 'disk-full':
       return 'this node is out of disk space or memory; nothing was written';
     case 'boot-mismatch':
-      return `the stream is for a previous incarnation of this node; the current one is ${refusal.bootId}`;
+      return `the stream is for a previous incarnation of this node; the current one is ${rejection.bootId}`;
     case 'epochs-missing':
       return "the first frame of a stream must carry the 'epochs' of its writer's log";
     case 'shutting-down':
       return 'this node is stopping and no longer accepts appends';
     case 'overloaded':
-      return `the limit of ${refusal.limit} is reached; try again later`;
+      return `the limit of ${rejection.limit} is reached; try again later`;
     case 'log-full':
-      return `the log uses ${refusal.used} of at most ${refusal.limit} bytes of memory, and this append does not fit`;
+      return `the log uses ${rejection.used} of at most ${rejection.limit} bytes of memory, and this append does not fit`;
     case 'stale-epoch':
-      return `this node has seen epoch ${refusal.epoch}`;
+      return `this node has seen epoch ${rejection.epoch}`;
     case 'log-mismatch':
-      return `this node stores the log ${refusal.logId}`;
+      return `this node stores the log ${rejection.logId}`;
     case 'diverged':
-      return `this node's log conflicts with the frame from seq ${refusal.seq} on`;
+      return `this node's log conflicts with the frame from seq ${rejection.seq} on`;
     case 'gap':
-      return `this node has ${refusal.length} messages, and the frame is too far ahead to buffer`;
+      return `this node has ${rejection.length} messages, and the frame is too far ahead to buffer`;
     case 'injected-fault':
-      return refusal.applied
+      return rejection.applied
         ? 'the frame was applied, but its ack was dropped'
         : 'nothing was applied';
   }

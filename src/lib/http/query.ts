@@ -47,12 +47,12 @@ export function countParameter(values: ReadonlyMap<string, string>, name: string
 export function timeParameter(values: ReadonlyMap<string, string>, name: string): number | null {
   const text = values.get(name);
   if (text === undefined) return null;
-  const typed = parseTime(text, 'Z');
-  if (typed?.isClear) return typed.time;
+  const parsed = parseTime(text, 'Z');
+  if (parsed?.isUnambiguous) return parsed.time;
   const detail =
-    typed === null
+    parsed === null
       ? 'must be a time, such as 2026-12-24T18:00:00Z, 10m, 1h or seconds since 1970'
-      : `must include a time zone; in UTC it would be ${new Date(typed.time).toISOString()}`;
+      : `must include a time zone; in UTC it would be ${new Date(parsed.time).toISOString()}`;
   throw new HttpProblem('bad-range', `'${name}' ${detail}`);
 }
 
@@ -82,7 +82,7 @@ export function parsePosition(text: string): number | null {
  * Percent-decodes a path segment. A malformed segment is returned unchanged, and so matches no node
  * id.
  */
-export function decoded(text: string): string {
+export function decodePathSegment(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {

@@ -2,7 +2,7 @@
  * The ports that `fetch` blocks (WHATWG Fetch, "bad port"). A configuration with such a port is
  * rejected at startup, because every request would otherwise fail as if the peer were down.
  */
-const REFUSED = new Set([
+const BLOCKED_PORTS = new Set([
   1, 7, 9, 11, 13, 15, 17, 19, 20, 21, 22, 23, 25, 37, 42, 43, 53, 69, 77, 79, 87, 95, 101, 102,
   103, 104, 109, 110, 111, 113, 115, 117, 119, 123, 135, 137, 139, 143, 161, 179, 389, 427, 465,
   512, 513, 514, 515, 526, 530, 531, 532, 540, 548, 554, 556, 563, 587, 601, 636, 989, 990, 993,
@@ -11,9 +11,9 @@ const REFUSED = new Set([
 ]);
 
 /** The rule, for error messages. */
-export const REFUSED_PORT_RULE = 'must not be a port that fetch blocks (WHATWG bad ports)';
+export const BLOCKED_PORT_RULE = 'must not be a port that fetch blocks (WHATWG bad ports)';
 
 /** Whether `fetch` blocks this port. */
-export function isRefusedPort(port: number): boolean {
-  return REFUSED.has(port);
+export function isBlockedPort(port: number): boolean {
+  return BLOCKED_PORTS.has(port);
 }

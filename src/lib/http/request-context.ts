@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { JOINED_BYTES_MAX } from './limits.ts';
 import { HttpProblem } from './problems.ts';
 import { type Origin, originFields, parseTrace, requestIdOf, type Trace } from './trace.ts';
-import { afterTurn } from './turn.ts';
+import { onImmediate } from './turn.ts';
 
 /** The logger for rejected and failed requests. */
 export interface RequestLog {
@@ -38,7 +38,7 @@ export class RequestContext implements Origin {
   /**
    * Whether another request is pipelined behind this one, so that the connection must stay open.
    */
-  isFollowed = false;
+  hasPipelinedNext = false;
   readonly #logger: RequestLog;
   #requestId: string | null = null;
 
@@ -70,10 +70,10 @@ export class RequestContext implements Origin {
    * Calls `respond` at the end of this turn of the event loop, so that all responses of the turn
    * are sent together. A sleeping client process is then woken once instead of once per response.
    */
-  answerSoon(answer: () => void): void {
-    afterTurn(() => {
+  respondSoon(respond: () => void): void {
+    onImmediate(() => {
       try {
-        answer();
+        respond();
       } catch (error) {
         this.fail(error);
       }
@@ -122,7 +122,7 @@ export class RequestContext implements Origin {
       return;
     }
     const headers = problem.allHeaders(requestId);
-    if (this.isFollowed) delete headers.Connection;
+    if (this.hasPipelinedNext) delete headers.Connection;
     this.isLast = headers.Connection === 'close';
     const all = [...Object.entries(headers).flat(), ...this.logHeaders()];
     send(res, problem.status, problem.body(requestId), all);
@@ -145,7 +145,7 @@ export type HeaderList = string[];
  */
 export const STREAMED = 'no-store, no-transform';
 
-const LINE_END = Buffer.from('\n');
+const NEWLINE = Buffer.from('\n');
 
 /**
  * Sends a complete JSON response from a string or from chunks. Appends a newline, so that a shell
@@ -158,7 +158,7 @@ export function sendJson(
   headers: HeaderList = [],
 ): void {
   headers.push('Content-Type', 'application/json');
-  send(res, status, typeof body === 'string' ? `${body}\n` : [...body, LINE_END], headers);
+  send(res, status, typeof body === 'string' ? `${body}\n` : [...body, NEWLINE], headers);
 }
 
 /**
@@ -190,19 +190,19 @@ export function send(
  * copied, because a slow client can keep responses queued for long, and one packet can request
  * thousands of them.
  */
-export function endWith(res: ServerResponse, pieces: readonly Uint8Array[]): void {
-  if (sumOfLengths(pieces) <= JOINED_BYTES_MAX) {
-    res.end(pieces.length === 1 ? pieces[0] : Buffer.concat(pieces));
+export function endWith(res: ServerResponse, chunks: readonly Uint8Array[]): void {
+  if (sumOfLengths(chunks) <= JOINED_BYTES_MAX) {
+    res.end(chunks.length === 1 ? chunks[0] : Buffer.concat(chunks));
     return;
   }
   res.cork();
-  for (const piece of pieces) res.write(piece);
+  for (const chunk of chunks) res.write(chunk);
   res.end();
 }
 
 /** The total number of bytes in the chunks. */
-export function sumOfLengths(pieces: readonly Uint8Array[]): number {
-  return pieces.reduce((sum, piece) => sum + piece.length, 0);
+export function sumOfLengths(chunks: readonly Uint8Array[]): number {
+  return chunks.reduce((sum, chunk) => sum + chunk.length, 0);
 }
 
 /**

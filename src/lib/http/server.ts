@@ -8,18 +8,18 @@ import https from 'node:https';
 import type { Socket } from 'node:net';
 import { BufferedRequest, RequestClass } from './buffered-request.ts';
 import { ConnectionTracker } from './connections.ts';
-import { isBrowser, refuseForeignPage } from './foreign-pages.ts';
+import { isBrowser, rejectCrossSite } from './foreign-pages.ts';
 import { hasBearerToken, preferredType, requireConditions } from './headers.ts';
 import {
+  CLIENT_STALL_MS,
   CONNECTIONS_MAX,
   DISCARD_MS,
   HEADER_BYTES_MAX,
   HEADERS_TIMEOUT_MS,
   KEEP_ALIVE_DEFAULT,
-  READER_STALL_MS,
   TCP_KEEP_ALIVE_MS,
 } from './limits.ts';
-import { isOfOtherOrigin, permitPage } from './permitted-pages.ts';
+import { allowOrigin, isCrossOrigin } from './permitted-pages.ts';
 import { HttpProblem } from './problems.ts';
 import { RequestContext, type RequestLog } from './request-context.ts';
 import { requestIdOf } from './trace.ts';
@@ -67,7 +67,7 @@ export interface ServerOptions {
    * Whether a cross-origin request comes from an origin with the same rights as the node's own web
    * UI. By default none does.
    */
-  readonly isPermittedPage?: (req: http.IncomingMessage) => boolean;
+  readonly isAllowedOrigin?: (req: http.IncomingMessage) => boolean;
   /** Enables HTTPS; the default is plain HTTP. */
   readonly certificate?: Certificate | null;
   /** How long a connection stays open without a request, in ms; default `KEEP_ALIVE_DEFAULT`. */
@@ -125,28 +125,28 @@ export function createServer(options: ServerOptions, dispatch?: Route['handle'])
   };
   const handle = dispatch ?? ((context: RequestContext) => router.dispatch(context));
   server.on('request', (req, res) => onRequest(req, res, handle));
-  server.on('checkExpectation', (req, res) => onRequest(req, res, refuseExpectation));
+  server.on('checkExpectation', (req, res) => onRequest(req, res, rejectExpectation));
   server.on('connect', (_, socket: Socket) => {
     const headers = { Allow: 'GET, HEAD, POST, PUT, DELETE' };
     const problem = new HttpProblem('method-not-allowed', 'this node is not a proxy', {}, headers);
-    answerBrokenRequest(problem, socket);
+    sendRawProblem(problem, socket);
   });
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
-    if (connections.endAfterAnswers(socket)) return;
+    if (connections.endAfterResponses(socket)) return;
     if (error.code === 'ECONNRESET') socket.destroy();
-    else answerBrokenRequest(brokenRequestProblem(error.code), socket);
+    else sendRawProblem(parseErrorProblem(error.code), socket);
   });
   // Replaces Node's listener, which would turn the event into a `clientError`.
   server.removeAllListeners('tlsClientError');
   server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: Socket) => {
     logger.debug('handshake-failed', { reason: error.code ?? error.message });
-    if (error.code === 'ERR_SSL_HTTP_REQUEST') answerInPlain(socket);
+    if (error.code === 'ERR_SSL_HTTP_REQUEST') rejectPlainHttp(socket);
     socket.destroy();
   });
   server.on('timeout', (socket: Socket) => {
     // Close an idle connection, or one whose client has stopped reading. A connection that awaits a
     // response has no time limit.
-    if (socket.writableLength > 0 || !connections.isAwaited(socket)) socket.destroy();
+    if (socket.writableLength > 0 || !connections.hasRequestInFlight(socket)) socket.destroy();
   });
   return { server, connections };
 }
@@ -180,13 +180,13 @@ function boundedServer({
   // Idempotency-Key. Their total size is limited anyway.
   server.maxHeadersCount = 0;
   server.maxConnections = CONNECTIONS_MAX;
-  server.timeout = READER_STALL_MS;
+  server.timeout = CLIENT_STALL_MS;
   return server;
 }
 
 function ignore(): void {}
 
-function refuseExpectation(): never {
+function rejectExpectation(): never {
   throw new HttpProblem('expectation-failed', "the only supported expectation is '100-continue'");
 }
 
@@ -208,8 +208,8 @@ class Router {
   dispatch(context: RequestContext): void | Promise<void> {
     const { req, res } = context;
     requireHost(req);
-    const isPermitted = isOfOtherOrigin(req) && this.#options.isPermittedPage?.(req) === true;
-    if (isPermitted && permitPage(req, res)) return;
+    const isPermitted = isCrossOrigin(req) && this.#options.isAllowedOrigin?.(req) === true;
+    if (isPermitted && allowOrigin(req, res)) return;
     const method = req.method === 'HEAD' ? 'GET' : req.method;
     const route = this.#exact.get(context.path)?.get(method) ?? this.#search(method, context);
     requireToken(req, route, this.#options, isPermitted);
@@ -235,8 +235,9 @@ class Router {
     const { path } = context;
     const matches = this.#options.routes.filter((route) => parameterOf(route.path, path) !== null);
     if (matches.length === 0) {
-      const near = nearestPath(path, this.#options.routes);
-      const hint = near === null ? '; /openapi.json lists all routes' : `; did you mean ${near}?`;
+      const suggestion = suggestPath(path, this.#options.routes);
+      const hint =
+        suggestion === null ? '; /openapi.json lists all routes' : `; did you mean ${suggestion}?`;
       throw new HttpProblem('not-found', `no route matches ${path.slice(0, 100)}${hint}`);
     }
     const route = matches.find((match) => match.method === method);
@@ -254,8 +255,8 @@ function requireHost({ rawHeaders, httpVersion }: http.IncomingMessage): void {
     if (name.length === 4 && name.toLowerCase() === 'host') hosts += 1;
   }
   if (hosts === 1 || (hosts === 0 && httpVersion === '1.0')) return;
-  const what = hosts === 0 ? 'is missing' : 'is given twice';
-  throw new HttpProblem('bad-request', `the Host header ${what}`, {}, { Connection: 'close' });
+  const defect = hosts === 0 ? 'is missing' : 'is given twice';
+  throw new HttpProblem('bad-request', `the Host header ${defect}`, {}, { Connection: 'close' });
 }
 
 /** The segment of `path` that matches `{}` ('' for a pattern without one); null if the path does not match. */
@@ -272,10 +273,11 @@ function parameterOf(pattern: string, path: string): string | null {
  * The path that was probably meant: lowercased, without a trailing slash, or below
  * `/secondaries/{id}`; null for none.
  */
-function nearestPath(path: string, routes: readonly Route[]): string | null {
-  const usual = path.toLowerCase().replace(/\/+$/, '') || '/';
-  if (routes.some((route) => parameterOf(route.path, usual) !== null)) return usual.slice(0, 100);
-  const longer = routes.find((route) => route.path.endsWith(`{}${usual}`));
+function suggestPath(path: string, routes: readonly Route[]): string | null {
+  const normalized = path.toLowerCase().replace(/\/+$/, '') || '/';
+  if (routes.some((route) => parameterOf(route.path, normalized) !== null))
+    return normalized.slice(0, 100);
+  const longer = routes.find((route) => route.path.endsWith(`{}${normalized}`));
   return longer?.path.replace('{}', '{id}') ?? null;
 }
 
@@ -291,12 +293,12 @@ function requireToken(
   req: http.IncomingMessage,
   route: Route,
   options: ServerOptions,
-  isPermittedPage: boolean,
+  isAllowedOrigin: boolean,
 ): void {
   if (route.access === 'open') return;
   const token = route.access === 'client' ? options.apiToken : options.clusterToken;
   if (token === null) {
-    if (route.access === 'cluster' && isBrowser(req)) refuseForeignPage(req, isPermittedPage);
+    if (route.access === 'cluster' && isBrowser(req)) rejectCrossSite(req, isAllowedOrigin);
     return;
   }
   if (hasBearerToken(req, token)) return;
@@ -308,7 +310,7 @@ function requireToken(
  * Writes a problem directly to the socket, for input that Node's parser rejects and that never
  * becomes a request.
  */
-function answerBrokenRequest(problem: HttpProblem, socket: Socket): void {
+function sendRawProblem(problem: HttpProblem, socket: Socket): void {
   if (!socket.writable) {
     socket.destroy();
     return;
@@ -333,12 +335,12 @@ function answerBrokenRequest(problem: HttpProblem, socket: Socket): void {
  * Responds to a client that sends plain HTTP to an HTTPS port. Node keeps the underlying TCP socket
  * in `_parent`.
  */
-function answerInPlain(socket: Socket & { readonly _parent?: Socket }): void {
+function rejectPlainHttp(socket: Socket & { readonly _parent?: Socket }): void {
   const problem = new HttpProblem('bad-request', 'this port expects TLS: use https://');
-  if (socket._parent !== undefined) answerBrokenRequest(problem, socket._parent);
+  if (socket._parent !== undefined) sendRawProblem(problem, socket._parent);
 }
 
-function brokenRequestProblem(code: string | undefined): HttpProblem {
+function parseErrorProblem(code: string | undefined): HttpProblem {
   if (code === 'HPE_HEADER_OVERFLOW') {
     return new HttpProblem(
       'headers-too-large',

@@ -26,10 +26,10 @@ export function staticRoute(
     parseQuery(query, []);
     const headers = headersFor(req);
     const etag = `"${digest([textDigest, ...headers].join('\n'), 'base64url')}"`;
-    const always = [...headers, 'Cache-Control', 'no-cache', 'ETag', etag];
+    const commonHeaders = [...headers, 'Cache-Control', 'no-cache', 'ETag', etag];
     requireConditions(req, [etag]);
-    if (matchesEtag(req.headers['if-none-match'], etag)) res.writeHead(304, always).end();
-    else send(res, 200, text, ['Content-Type', contentType, ...always]);
+    if (matchesEtag(req.headers['if-none-match'], etag)) res.writeHead(304, commonHeaders).end();
+    else send(res, 200, text, ['Content-Type', contentType, ...commonHeaders]);
   };
   const mediaType = contentType.replace(/;.*/, '');
   return { ...route('GET', path, 'open', [mediaType], handle), isConditional: true };
@@ -41,6 +41,6 @@ export function digest(text: string, encoding: 'base64' | 'base64url'): string {
 }
 
 /** Reads a source file and normalizes its line endings to LF, because a checkout may have CRLF. */
-export function readPart(url: URL): string {
+export function readSourceFile(url: URL): string {
   return readFileSync(url, 'utf8').replaceAll('\r\n', '\n');
 }

@@ -18,25 +18,25 @@ const accepted = new Map<string, Form>();
  * Sends a request, and retries after a 401 until every form of its token was tried.
  * @param isOneShot whether the request cannot be resent, such as a stream
  */
-export async function sendToken(
+export async function sendWithToken(
   url: string,
   headers: Headers,
   request: (headers: Headers) => Promise<Response>,
-  isOnce = false,
+  isOneShot = false,
 ): Promise<Response> {
   const [, token] = /^bearer +(.*)$/i.exec(headers.authorization ?? '') ?? [];
   if (token === undefined) return request(headers);
   const { origin } = new URL(url);
-  const refused = new Set<string>();
+  const rejected = new Set<string>();
   let response!: Response;
   for (const form of [accepted.get(origin) ?? asGiven, ...FORMS]) {
-    const written = form(token);
-    if (refused.has(written)) continue;
+    const variant = form(token);
+    if (rejected.has(variant)) continue;
     await response?.body?.cancel();
-    response = await request({ ...headers, authorization: `Bearer ${written}` });
-    if (response.status !== 401 && refused.size > 0) accepted.set(origin, form);
-    if (response.status !== 401 || isOnce) return response;
-    refused.add(written);
+    response = await request({ ...headers, authorization: `Bearer ${variant}` });
+    if (response.status !== 401 && rejected.size > 0) accepted.set(origin, form);
+    if (response.status !== 401 || isOneShot) return response;
+    rejected.add(variant);
   }
   return response;
 }

@@ -10,7 +10,7 @@ const UNITS_MS = { s: 1000, m: 60_000, h: 3_600_000, d: DAY_MS, w: 7 * DAY_MS } 
 const AGE_PART =
   /(\d+(?:\.\d+)?) ?(s(?:ec(?:ond)?s?)?|m(?:in(?:ute)?s?)?|h(?:(?:ou)?rs?)?|d(?:ays?)?|w(?:eeks?)?)(?![a-z]) ?/g;
 /** A Unix timestamp in seconds or, as in JavaScript, in ms. */
-const COUNT = /^@?(\d{9,10}(?:\.\d+)?|\d{12,13})$/;
+const UNIX_TIME = /^@?(\d{9,10}(?:\.\d+)?|\d{12,13})$/;
 /**
  * RFC 3339 with optional parts. The offset may begin with a space, because a `+` in a query decodes
  * to one.
@@ -21,33 +21,34 @@ const TIME =
 /** The maximum input length. Some of the patterns take quadratic time. */
 const LENGTH_MAX = 64;
 
-export interface TypedTime {
+export interface ParsedTime {
   /** Unix time in ms. */
   readonly time: number;
   /** Whether the input means the same instant in every time zone. */
-  readonly isClear: boolean;
+  readonly isUnambiguous: boolean;
 }
 
 /**
  * Parses a time; null if the input is invalid.
  * @param zone the default time zone: `Z` for UTC, or an empty string for local time
  */
-export function parseTime(text: string, zone: 'Z' | '', now = Date.now()): TypedTime | null {
+export function parseTime(text: string, zone: 'Z' | '', now = Date.now()): ParsedTime | null {
   if (text.length > LENGTH_MAX) return null;
-  const typed = text.trim();
-  const ageMs = ageIn(typed);
-  if (ageMs !== null) return { time: Math.max(0, now - ageMs), isClear: true };
-  const count = Number(COUNT.exec(typed)?.[1]);
-  if (count > 0) return { time: count < 1e11 ? Math.round(count * 1000) : count, isClear: true };
-  const [, day, clock, named] = TIME.exec(typed.toLowerCase()) ?? [];
+  const input = text.trim();
+  const ageMs = ageIn(input);
+  if (ageMs !== null) return { time: Math.max(0, now - ageMs), isUnambiguous: true };
+  const count = Number(UNIX_TIME.exec(input)?.[1]);
+  if (count > 0)
+    return { time: count < 1e11 ? Math.round(count * 1000) : count, isUnambiguous: true };
+  const [, day, clock, zoneText] = TIME.exec(input.toLowerCase()) ?? [];
   if (day === undefined && clock === undefined) return null;
-  const offset = named === undefined ? zone : offsetOf(named);
+  const offset = zoneText === undefined ? zone : offsetOf(zoneText);
   const at = (date: string) => momentOf(date, clock ?? '00:00', offset);
   const today = dayAt(now, offset);
   let time = at(day === undefined || day === 'today' ? today : day);
   // A time without a date means its most recent occurrence.
   if (day === 'yesterday' || (day === undefined && time > now)) time = at(dayBefore(today));
-  return Number.isNaN(time) ? null : { time, isClear: named !== undefined };
+  return Number.isNaN(time) ? null : { time, isUnambiguous: zoneText !== undefined };
 }
 
 function ageIn(text: string): number | null {
@@ -61,18 +62,20 @@ function ageIn(text: string): number | null {
 }
 
 /** Normalizes a zone to `Z` or the form `+01:00`. */
-function offsetOf(named: string): string {
-  if (/^[zu]/.test(named)) return 'Z';
-  return named.replace(' ', '+').replace(/:?(\d\d)$/, ':$1');
+function offsetOf(zoneText: string): string {
+  if (/^[zu]/.test(zoneText)) return 'Z';
+  return zoneText.replace(' ', '+').replace(/:?(\d\d)$/, ':$1');
 }
 
 function momentOf(date: string, clock: string, offset: string): number {
   const day = date.length === 7 ? `${date}-01` : date;
   if (!isDate(day)) return Number.NaN;
-  const written = clock.replace(/^\d:/, '0$&');
+  const padded = clock.replace(/^\d:/, '0$&');
   // A leap second maps to the first second of the next minute.
-  const usual = written.replace(/(?<=:\d\d):60/, ':59');
-  return Date.parse(`${day}T${usual}${offset}`) + (usual === written ? 0 : 1000);
+  const withoutLeapSecond = padded.replace(/(?<=:\d\d):60/, ':59');
+  return (
+    Date.parse(`${day}T${withoutLeapSecond}${offset}`) + (withoutLeapSecond === padded ? 0 : 1000)
+  );
 }
 
 /**

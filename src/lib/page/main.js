@@ -1,28 +1,28 @@
 /** Entry point of the web UI: wires the modules together and starts them. */
 
-import { appendListeners, followAppends, ownAppends } from './data/appends.js';
+import { appendListeners, refreshAppends, trackedAppends } from './data/appends.js';
 import {
   aliveAt,
-  hasContact,
+  hasElections,
   health,
-  isElected,
+  isConnected,
   isMaster,
-  isSilent,
+  isUnreachable,
+  nodeViews,
   onCluster,
-  shownNodes,
 } from './data/cluster.js';
-import { followHealth, goOnAt } from './data/follow.js';
+import { monitorHealth, switchEndpoint } from './data/follow.js';
 import { throttled } from './data/pace.js';
-import { findPlace, placeUrl } from './data/place.js';
+import { endpointUrl, findEndpoint } from './data/place.js';
 import { takeSample } from './data/samples.js';
 import { needsToken } from './data/setup.js';
 import { startOutbox } from './views/appends.js';
 import { openCharts } from './views/chart.js';
-import { commandWords, runWords } from './views/commands.js';
+import { copyableCommand, runInstructions } from './views/commands.js';
 import { startComposer } from './views/composer.js';
 import { byId, element } from './views/dom.js';
-import { tellChanges } from './views/history.js';
-import { showMode } from './views/mode.js';
+import { reportChanges } from './views/history.js';
+import { showClusterStatus } from './views/mode.js';
 import { openPanel, startPanel } from './views/panel.js';
 import { startSelfCheck } from './views/self-check.js';
 import { startTable } from './views/table.js';
@@ -34,45 +34,47 @@ const TICK_MS = 200;
  * How often the web UI takes a sample and, if the endpoint is not the master, searches for the
  * master, in ms.
  */
-const LOOK_MS = 1000;
+const DISCOVERY_INTERVAL_MS = 1000;
 /** After this many failed attempts, only every tenth attempt is made. */
-const LOOKS_MAX = 30;
+const FAST_DISCOVERY_ATTEMPTS = 30;
 /** How long the master may send nothing before discovery starts, in ms. */
-const SURE_MS = 2500;
+const MASTER_STALE_MS = 2500;
 
-let looks = 0;
+let discoveryAttempts = 0;
 
 /** Switches to the master if the endpoint is not the master. */
-const lookForMaster = throttled(LOOK_MS, async () => {
+const discoverMaster = throttled(DISCOVERY_INTERVAL_MS, async () => {
   // A node writes to the stream every 2 s. A hung master may have been replaced.
-  const isSure = isMaster() && performance.now() - aliveAt < SURE_MS;
-  if (isSure) looks = 0;
+  const isAtLiveMaster = isMaster() && performance.now() - aliveAt < MASTER_STALE_MS;
+  if (isAtLiveMaster) discoveryAttempts = 0;
   // During an election there is no master to find. The endpoint reports the winner immediately.
-  const isElecting = isElected() && health?.master === null;
-  if (!hasContact || isSure || isElecting || document.hidden) return;
-  looks += 1;
+  const isElecting = hasElections() && health?.master === null;
+  if (!isConnected || isAtLiveMaster || isElecting || document.hidden) return;
+  discoveryAttempts += 1;
   // Behind a proxy the master may never be reachable.
-  if (looks > LOOKS_MAX && looks % 10 > 0) return;
-  const found = await findPlace();
-  if (found?.isMaster) goOnAt(found.url);
+  if (discoveryAttempts > FAST_DISCOVERY_ATTEMPTS && discoveryAttempts % 10 > 0) return;
+  const found = await findEndpoint();
+  if (found?.isMaster) switchEndpoint(found.url);
 });
 
 /** Shows how to stop a node to try out a failure, or how to restart a node that is down. */
-function showStopWords() {
-  const others = health?.secondaries.filter((one) => !isSilent(one)) ?? [];
-  const id = (isElected() && health?.role === 'master' ? health.nodeId : others.at(-1)?.id) ?? '';
-  const gone = shownNodes().find(({ status }) => status === 'Unhealthy')?.id ?? '';
-  const now = `${id} ${gone}`;
-  const how = byId('stop-how');
-  if (how.dataset.of === now) return;
-  how.dataset.of = now;
-  if (gone !== '') how.replaceChildren(`Restart node ${gone}: `, ...runWords('start', gone));
-  else if (id === '') how.replaceChildren();
+function showStopHint() {
+  const others = health?.secondaries.filter((secondary) => !isUnreachable(secondary)) ?? [];
+  const id =
+    (hasElections() && health?.role === 'master' ? health.nodeId : others.at(-1)?.id) ?? '';
+  const down = nodeViews().find(({ status }) => status === 'Unhealthy')?.id ?? '';
+  const key = `${id} ${down}`;
+  const hint = byId('stop-how');
+  if (hint.dataset.of === key) return;
+  hint.dataset.of = key;
+  if (down !== '')
+    hint.replaceChildren(`Restart node ${down}: `, ...runInstructions('start', down));
+  else if (id === '') hint.replaceChildren();
   else {
-    const what = isElected()
+    const label = hasElections()
       ? `To watch a failover, stop node ${id}`
       : `To simulate a failure, stop node ${id}`;
-    how.replaceChildren(`${what}: `, ...runWords('stop', id));
+    hint.replaceChildren(`${label}: `, ...runInstructions('stop', id));
   }
 }
 
@@ -81,13 +83,13 @@ function openCurl() {
   const token = needsToken ? ' -H "authorization: Bearer $API_TOKEN"' : '';
   const events = "curl -N -H 'accept: text/event-stream'";
   const commands = {
-    'Tail the log': `${events}${token} ${placeUrl}/messages`,
-    'Watch the cluster health': `${events} ${placeUrl}/health`,
-    'Read the last ten messages': `curl${token} '${placeUrl}/messages?last=10'`,
-    'Get the OpenAPI description': `curl ${placeUrl}/openapi.json`,
+    'Tail the log': `${events}${token} ${endpointUrl}/messages`,
+    'Watch the cluster health': `${events} ${endpointUrl}/health`,
+    'Read the last ten messages': `curl${token} '${endpointUrl}/messages?last=10'`,
+    'Get the OpenAPI description': `curl ${endpointUrl}/openapi.json`,
   };
-  const items = Object.entries(commands).map(([what, command]) => {
-    return element('p', '', `${what}: `, ...commandWords(command));
+  const items = Object.entries(commands).map(([label, command]) => {
+    return element('p', '', `${label}: `, ...copyableCommand(command));
   });
   openPanel('curl commands', items);
 }
@@ -98,14 +100,14 @@ new ResizeObserver(() => {
 }).observe(byId('mode'));
 startToken();
 startPanel();
-onCluster(showMode);
+onCluster(showClusterStatus);
 // The cluster status counts the waiting appends of this tab.
-appendListeners.push(showMode);
+appendListeners.push(showClusterStatus);
 startOutbox();
 startTable();
-onCluster(tellChanges);
-onCluster(showStopWords);
-onCluster(lookForMaster);
+onCluster(reportChanges);
+onCluster(showStopHint);
+onCluster(discoverMaster);
 startComposer();
 startSelfCheck();
 byId('legend-open').addEventListener('click', () => {
@@ -115,11 +117,11 @@ byId('legend-open').addEventListener('click', () => {
 byId('charts-open').addEventListener('click', openCharts);
 byId('curl-open').addEventListener('click', openCurl);
 setInterval(() => {
-  if (ownAppends.some(({ state }) => state === 'waiting' || state === 'sent')) followAppends();
+  if (trackedAppends.some(({ state }) => state === 'waiting' || state === 'sent')) refreshAppends();
 }, TICK_MS);
 setInterval(() => {
-  lookForMaster();
-  showMode();
+  discoverMaster();
+  showClusterStatus();
   takeSample();
-}, LOOK_MS);
-followHealth();
+}, DISCOVERY_INTERVAL_MS);
+monitorHealth();

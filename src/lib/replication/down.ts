@@ -22,13 +22,13 @@ const DOWN_CODES: ReadonlySet<string> = new Set([
  * Error codes that concern only this machine: it has no route to such an address, often because it
  * lacks IPv6.
  */
-const OWN_CODES: ReadonlySet<string> = new Set(['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT']);
+const LOCAL_CODES: ReadonlySet<string> = new Set(['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT']);
 
 /**
  * Syscalls on an established connection. The peer may have received data, and may still be running
  * behind a partition.
  */
-const CONNECTED = ['read', 'write'];
+const CONNECTED_SYSCALLS = ['read', 'write'];
 
 interface FetchError extends Error {
   readonly code?: string;
@@ -44,8 +44,8 @@ interface FetchError extends Error {
  */
 export function isDown(error: unknown): boolean {
   const { code = '', syscall = '', cause, errors = [] } = error as FetchError;
-  const tried = errors.filter((one) => !OWN_CODES.has(one.code ?? ''));
+  const tried = errors.filter((attempt) => !LOCAL_CODES.has(attempt.code ?? ''));
   if (errors.length > 0) return tried.length > 0 && tried.every(isDown);
-  const isRefused = DOWN_CODES.has(code) && !CONNECTED.includes(syscall);
-  return isRefused || (cause instanceof Error && isDown(cause));
+  const isUnreachable = DOWN_CODES.has(code) && !CONNECTED_SYSCALLS.includes(syscall);
+  return isUnreachable || (cause instanceof Error && isDown(cause));
 }

@@ -21,12 +21,15 @@ export async function fetchLog(
   url: string,
   token: string | null,
   from: number,
-  quietMsMax: number,
+  idleTimeoutMs: number,
   onFrame: (frame: Frame) => boolean,
 ): Promise<string | null> {
   const abort = new AbortController();
   const { signal } = abort;
-  const quiet = setTimeout(() => abort.abort(new Error('timed out waiting for data')), quietMsMax);
+  const idleTimer = setTimeout(
+    () => abort.abort(new Error('timed out waiting for data')),
+    idleTimeoutMs,
+  );
   try {
     const response = await callPeer(`${url}/replicate?from=${from}`, token, signal);
     // A budget lets consecutive lines reuse one buffer.
@@ -34,7 +37,7 @@ export async function fetchLog(
     for await (const chunk of chunksOf(response, signal)) {
       for (const line of lines.push(chunk)) if (!onFrame(readFrame(line))) return null;
       // Time spent in `onFrame` is not idle time: bytes that arrived meanwhile are read next.
-      quiet.refresh();
+      idleTimer.refresh();
     }
     const rest = lines.remainder();
     if (rest !== null) onFrame(readFrame(rest));
@@ -42,7 +45,7 @@ export async function fetchLog(
   } catch (error) {
     return reasonOf(error);
   } finally {
-    clearTimeout(quiet);
+    clearTimeout(idleTimer);
     abort.abort();
   }
 }

@@ -38,32 +38,36 @@ async function writeFrames(
   length: number,
 ): Promise<void> {
   const { log, keys } = core;
-  const { cuts } = log;
+  const { truncations: cuts } = log;
   const { bootId, epoch, writer } = core;
   const origin = { logId, epoch, writer, bootId, log, keys };
   // A copy, because the log may grow meanwhile. It has the epochs of all entries up to `length`.
   const epochs = [...log.epochs];
-  let told = 0;
-  for (; epochs.length - told > FRAME_EPOCHS_MAX && !res.destroyed; told += FRAME_EPOCHS_MAX) {
-    const starts = epochs.slice(told, told + FRAME_EPOCHS_MAX);
-    const part = { offset: told, hasMore: true };
+  let sentEpochs = 0;
+  for (
+    ;
+    epochs.length - sentEpochs > FRAME_EPOCHS_MAX && !res.destroyed;
+    sentEpochs += FRAME_EPOCHS_MAX
+  ) {
+    const starts = epochs.slice(sentEpochs, sentEpochs + FRAME_EPOCHS_MAX);
+    const part = { offset: sentEpochs, hasMore: true };
     const frame = { ...origin, from, to: from - 1, epochs: starts, part };
-    for (const piece of encodeFrame(frame)) res.write(piece);
+    for (const chunk of encodeFrame(frame)) res.write(chunk);
     await readyForMore(res);
-    if (log.cuts !== cuts) res.destroy();
+    if (log.truncations !== cuts) res.destroy();
   }
-  const part = { offset: told, hasMore: false };
+  const part = { offset: sentEpochs, hasMore: false };
   let seq = from;
   do {
     const to = seq > length ? seq - 1 : frameEnd(log, keys, seq, length);
-    const starts = seq === from ? epochs.slice(told) : null;
+    const starts = seq === from ? epochs.slice(sentEpochs) : null;
     const frame = { ...origin, from: seq, to, epochs: starts, part };
-    for (const piece of encodeFrame(frame)) res.write(piece);
+    for (const chunk of encodeFrame(frame)) res.write(chunk);
     seq = to + 1;
     await readyForMore(res);
     // A promise to a newer ballot may lead to a truncation, and truncated entries must not be sent.
     const isSame = core.epoch === epoch && core.writer === writer && core.logId === logId;
-    if (!isSame || log.cuts !== cuts || seq < log.start) res.destroy();
+    if (!isSame || log.truncations !== cuts || seq < log.start) res.destroy();
   } while (seq <= length && !res.destroyed);
   if (!res.destroyed) res.end();
 }

@@ -4,10 +4,10 @@
  */
 import type { MemberList } from '../core/member-list.ts';
 import { type Fields, fieldsOf } from '../wire/fields.ts';
-import { askPeer, reasonOf } from './peer-answers.ts';
+import { reasonOf, requestPeer } from './peer-answers.ts';
 
 /** Identifies an incarnation of a read replica, and where it can be reached. */
-export interface ReaderNames {
+export interface JoinRequest {
   readonly id: string;
   readonly bootId: string;
   /** If absent, the master uses the request's source address with `port`. */
@@ -27,17 +27,17 @@ export type JoinOutcome =
   | { readonly reason: string };
 
 /** Sends the join request to the node at `url`. Never rejects. */
-export async function announce(
+export async function requestJoin(
   url: string,
   token: string | null,
-  reader: ReaderNames,
+  reader: JoinRequest,
   timeoutMs: number,
 ): Promise<JoinOutcome> {
   const headers = { 'content-type': 'application/json' };
   const init = { method: 'POST', headers, body: JSON.stringify(reader) };
   try {
-    const answer = await askPeer(`${url}/readers`, token, timeoutMs, init);
-    const { joined, master } = fieldsOf(answer) ?? {};
+    const body = await requestPeer(`${url}/readers`, token, timeoutMs, init);
+    const { joined, master } = fieldsOf(body) ?? {};
     const { id, url: masterUrl = '' } = (master ?? {}) as Fields;
     if (typeof id !== 'string' || typeof masterUrl !== 'string')
       return { reason: 'invalid response' };

@@ -3,12 +3,12 @@
  * and failure reasons.
  */
 import { EPOCH_MAX } from '../core/ballot.ts';
-import { NO_ANSWER_IN_TIME } from '../core/replication/peer-ports.ts';
+import { REQUEST_TIMED_OUT } from '../core/replication/peer-ports.ts';
 import { chunksOf } from '../http/chunks.ts';
-import { PEER_ANSWER_BYTES_MAX } from '../http/limits.ts';
-import { sendToken } from '../http/token-forms.ts';
-import { fetchPeer, leaveConnection, unresolved } from './peer-fetch.ts';
-import { tlsProblemOf } from './tls-problems.ts';
+import { PEER_RESPONSE_BYTES_MAX } from '../http/limits.ts';
+import { sendWithToken } from '../http/token-forms.ts';
+import { discardConnection, dnsErrorOf, fetchPeer } from './peer-fetch.ts';
+import { describeTlsError } from './tls-problems.ts';
 
 type Call = Omit<RequestInit, 'headers'> & {
   headers?: Readonly<Record<string, string>>;
@@ -29,7 +29,7 @@ export function callPeer(
   return new Promise((resolve, reject) => {
     // Node 20's `fetch` can lose its signal, so the abort is handled here. If the name is
     // unresolved, that is the reason.
-    signal.addEventListener('abort', () => reject(unresolved(url) ?? signal.reason), {
+    signal.addEventListener('abort', () => reject(dnsErrorOf(url) ?? signal.reason), {
       once: true,
     });
     call(url, token, signal, init).then(resolve, reject);
@@ -40,7 +40,7 @@ export function callPeer(
  * Sends a request to a peer and reads the response body within `timeoutMs`. Rejects as `callPeer`
  * and `readResponseBody` do.
  */
-export async function askPeer(
+export async function requestPeer(
   url: string,
   token: string | null,
   timeoutMs: number,
@@ -48,12 +48,12 @@ export async function askPeer(
   bytesMax?: number,
 ): Promise<Uint8Array> {
   const signal = AbortSignal.timeout(timeoutMs);
-  return readAnswer(await callPeer(url, token, signal, init), signal, bytesMax);
+  return readResponseBody(await callPeer(url, token, signal, init), signal, bytesMax);
 }
 
 async function call(url: string, token: string | null, signal: AbortSignal, init: Call) {
   const bearer = token === null ? {} : { authorization: `Bearer ${token}` };
-  const response = await sendToken(
+  const response = await sendWithToken(
     url,
     { ...init.headers, ...bearer },
     (headers) => fetchPeer(url, { ...init, headers, redirect: 'error', signal }),
@@ -61,12 +61,12 @@ async function call(url: string, token: string | null, signal: AbortSignal, init
   );
   if (response.status === 200) return response;
   // The rejection may come from a different server than the intended peer.
-  leaveConnection(url);
-  throw new PeerRefusal(response.status, await readProblem(response, signal, token));
+  discardConnection(url);
+  throw new PeerRejection(response.status, await readProblem(response, signal, token));
 }
 
 /** A peer responded with a status other than 200. */
-export class PeerRefusal extends Error {
+export class PeerRejection extends Error {
   readonly status: number;
   readonly problem: PeerProblem;
 
@@ -78,10 +78,10 @@ export class PeerRefusal extends Error {
 }
 
 /** Reads the whole response body. Rejects if it exceeds `bytesMax`. */
-export async function readAnswer(
+export async function readResponseBody(
   response: Response,
   signal: AbortSignal,
-  bytesMax = PEER_ANSWER_BYTES_MAX,
+  bytesMax = PEER_RESPONSE_BYTES_MAX,
 ): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
@@ -113,10 +113,10 @@ export async function readProblem(
   token: string | null,
 ): Promise<PeerProblem> {
   try {
-    const body = JSON.parse(new TextDecoder().decode(await readAnswer(response, signal)));
+    const body = JSON.parse(new TextDecoder().decode(await readResponseBody(response, signal)));
     const name = String(body.type).replace('/problems/', '');
-    const told = ` ${name}: ${String(body.detail)}`;
-    const text = (token === null ? told : told.replaceAll(token, '<token>')).slice(0, 200);
+    const summary = ` ${name}: ${String(body.detail)}`;
+    const text = (token === null ? summary : summary.replaceAll(token, '<token>')).slice(0, 200);
     const isStale = response.status === 409 && name === 'stale-epoch';
     const isRestarted = response.status === 409 && name === 'boot-mismatch';
     const epoch = Number.isSafeInteger(body.epoch) ? (body.epoch as number) : 0;
@@ -131,7 +131,7 @@ export async function readProblem(
 /** A short description of why a request to a peer failed. */
 export function reasonOf(error: unknown): string {
   const { name, message, cause } = error as Error & { cause?: { code?: string; message?: string } };
-  if (name === 'TimeoutError') return NO_ANSWER_IN_TIME;
+  if (name === 'TimeoutError') return REQUEST_TIMED_OUT;
   const why = cause?.code ?? cause?.message;
-  return tlsProblemOf(error) ?? (why === undefined ? message : `${message}: ${why}`);
+  return describeTlsError(error) ?? (why === undefined ? message : `${message}: ${why}`);
 }

@@ -8,24 +8,24 @@
  */
 import dns, { type LookupAddress } from 'node:dns';
 import { isIP } from 'node:net';
-import { type NameError, Names } from '../http/names.ts';
+import { DnsCache, type NameError } from '../http/names.ts';
 
 const IS_BUN = 'bun' in process.versions;
 
-export const PEER_NAMES = new Names((name) => dns.promises.lookup(name, { all: true }));
+export const PEER_DNS_CACHE = new DnsCache((name) => dns.promises.lookup(name, { all: true }));
 
 /** The origins whose last response may have come from a different server than the intended peer. */
-const misled = new Set<string>();
+const misdirectedOrigins = new Set<string>();
 
 /**
  * Call this when a different server than the intended peer may have responded. An IP address can
  * move to another node while a connection is being made, and `fetch` keeps that connection for as
  * long as it is in use. So the next request closes its connection, and the name is resolved again.
  */
-export function leaveConnection(url: string): void {
-  misled.add(new URL(url).origin);
-  const name = nameIn(url);
-  if (name !== null) PEER_NAMES.failed(name);
+export function discardConnection(url: string): void {
+  misdirectedOrigins.add(new URL(url).origin);
+  const name = dnsNameOf(url);
+  if (name !== null) PEER_DNS_CACHE.reportFailure(name);
 }
 
 /**
@@ -33,30 +33,30 @@ export function leaveConnection(url: string): void {
  * times out.
  */
 export async function fetchPeer(url: string, options: RequestInit): Promise<Response> {
-  const isLast = misled.delete(new URL(url).origin);
-  const init = isLast ? withHeaders(options, { connection: 'close' }) : options;
-  const name = nameIn(url);
+  const mustClose = misdirectedOrigins.delete(new URL(url).origin);
+  const init = mustClose ? withHeaders(options, { connection: 'close' }) : options;
+  const name = dnsNameOf(url);
   if (name === null) return fetch(url, init);
-  if (!IS_BUN) tellWhatIsKnown();
-  const addresses = await PEER_NAMES.find(name, init.signal ?? undefined);
+  if (!IS_BUN) patchDnsLookup();
+  const addresses = await PEER_DNS_CACHE.resolve(name, init.signal ?? undefined);
   try {
     const response = await (IS_BUN ? fetchAt(addresses, url, init) : fetch(url, init));
-    PEER_NAMES.reached(name);
+    PEER_DNS_CACHE.reportSuccess(name);
     return response;
   } catch (error) {
-    PEER_NAMES.failed(name);
+    PEER_DNS_CACHE.reportFailure(name);
     throw error;
   }
 }
 
 /** Why the name in `url` cannot be resolved now; null if it can. */
-export function unresolved(url: string): NameError | null {
-  const name = nameIn(url);
-  return name === null ? null : PEER_NAMES.problemOf(name);
+export function dnsErrorOf(url: string): NameError | null {
+  const name = dnsNameOf(url);
+  return name === null ? null : PEER_DNS_CACHE.errorOf(name);
 }
 
 /** The DNS name in `http://name:port` or `https://name:port`; null for an IP address. */
-export function nameIn(url: string): string | null {
+export function dnsNameOf(url: string): string | null {
   const { hostname } = new URL(url);
   return hostname.startsWith('[') || isIP(hostname) !== 0 ? null : hostname;
 }
@@ -74,20 +74,20 @@ async function fetchAt(
   url: string,
   init: RequestInit,
 ): Promise<Response> {
-  const isOnce = init.body instanceof ReadableStream;
+  const isOneShot = init.body instanceof ReadableStream;
   const target = new URL(url);
   const tls = { serverName: target.hostname };
   const named = { ...withHeaders(init, { host: target.host }), tls } as RequestInit;
-  let problem: unknown;
-  for (const { address, family } of isOnce ? addresses.slice(0, 1) : addresses) {
+  let lastError: unknown;
+  for (const { address, family } of isOneShot ? addresses.slice(0, 1) : addresses) {
     target.hostname = family === 6 ? `[${address}]` : address;
     try {
       return await fetch(target, named);
     } catch (error) {
-      problem = error;
+      lastError = error;
     }
   }
-  throw problem;
+  throw lastError;
 }
 
 type Callback = (
@@ -96,24 +96,24 @@ type Callback = (
   family?: number,
 ) => void;
 
-let isTelling = false;
+let isPatched = false;
 
 /**
  * Patches `dns.lookup` to return the cached addresses of peers. All other names go to the original
  * function.
  */
-function tellWhatIsKnown(): void {
-  if (isTelling) return;
-  isTelling = true;
+function patchDnsLookup(): void {
+  if (isPatched) return;
+  isPatched = true;
   const original = dns.lookup as (...args: unknown[]) => void;
   const lookup = (name: string, options: unknown, callback: unknown): void => {
     const { all = false, family = 0 } = (options ?? {}) as dns.LookupAllOptions;
-    const known = PEER_NAMES.known(name);
+    const known = PEER_DNS_CACHE.cached(name);
     const isAnyFamily = family !== 4 && family !== 6;
-    const wanted = known.filter((one) => isAnyFamily || one.family === family);
-    const [first] = wanted;
+    const matching = known.filter((entry) => isAnyFamily || entry.family === family);
+    const [first] = matching;
     if (typeof callback !== 'function' || first === undefined) original(name, options, callback);
-    else if (all) process.nextTick(callback as Callback, null, [...wanted]);
+    else if (all) process.nextTick(callback as Callback, null, [...matching]);
     else process.nextTick(callback as Callback, null, first.address, first.family);
   };
   Object.assign(dns, { lookup });

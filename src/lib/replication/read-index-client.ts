@@ -2,15 +2,15 @@
  * Fetches the read index from the master: the log length that must be visible before this member
  * serves a linearizable read.
  */
-import type { MasterFacts } from '../core/node-ports.ts';
+import type { MasterInfo } from '../core/node-ports.ts';
 import { TIMER_MS_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { fieldsOf, isCount } from '../wire/fields.ts';
-import { askPeer, reasonOf } from './peer-answers.ts';
+import { reasonOf, requestPeer } from './peer-answers.ts';
 
 /** The part of a node that locates the master. */
 interface MasterFinder {
-  readonly core: { masterAt(now: number): MasterFacts | null };
+  readonly core: { masterAt(now: number): MasterInfo | null };
   now(): number;
 }
 
@@ -18,7 +18,7 @@ interface MasterFinder {
  * Returns the length of the master's log, after the master's leadership check. Rejects with 503
  * `not-linearizable` if no master is known, or if it does not return the length within `timeoutMs`.
  */
-export async function askMasterLength(
+export async function fetchReadIndex(
   node: MasterFinder,
   token: string | null,
   timeoutMs: number,
@@ -29,8 +29,8 @@ export async function askMasterLength(
   // time.
   const waitMs = Math.max(1, Math.min(TIMER_MS_MAX, Math.floor(timeoutMs)));
   try {
-    const answer = await askPeer(`${master.url}/read-index?waitMs=${waitMs}`, token, waitMs);
-    const length = fieldsOf(answer)?.length;
+    const body = await requestPeer(`${master.url}/read-index?waitMs=${waitMs}`, token, waitMs);
+    const length = fieldsOf(body)?.length;
     if (isCount(length)) return length;
   } catch (error) {
     throw notLinearizable(

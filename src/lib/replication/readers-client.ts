@@ -4,18 +4,18 @@
  */
 import type { Member } from '../core/member-list.ts';
 import { type Fields, fieldsOf, isPeerName } from '../wire/fields.ts';
-import { askPeer } from './peer-answers.ts';
+import { requestPeer } from './peer-answers.ts';
 
 /** The request timeout, in ms. */
-const ANSWER_MS = 1000;
+const TIMEOUT_MS = 1000;
 /** The response size limit, which is enough for a few thousand nodes. */
 const HEALTH_BYTES_MAX = 1024 * 1024;
 
 /** The read replicas of the master at this URL; empty if the request fails. Never rejects. */
-export async function askReaders(masterUrl: string): Promise<readonly Member[]> {
+export async function fetchReaders(masterUrl: string): Promise<readonly Member[]> {
   try {
-    const answer = await askPeer(`${masterUrl}/health`, null, ANSWER_MS, {}, HEALTH_BYTES_MAX);
-    const { readers } = fieldsOf(answer) ?? {};
+    const body = await requestPeer(`${masterUrl}/health`, null, TIMEOUT_MS, {}, HEALTH_BYTES_MAX);
+    const { readers } = fieldsOf(body) ?? {};
     return Array.isArray(readers) ? readers.flatMap(readerOf) : [];
   } catch {
     return [];

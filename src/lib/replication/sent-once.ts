@@ -13,7 +13,7 @@ const utf8 = new TextEncoder();
  * body after a 421, and may then hang. `credentials: 'omit'` is needed because `fetch` would
  * otherwise fail on a 401 instead of returning it. In a browser the body is left as it is.
  */
-export function sentOnce(
+export function oneShotBody(
   body: string | Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array> | null | undefined,
 ): RequestInit & { duplex?: 'half' } {
   if (body === undefined || body === null) return {};

@@ -3,7 +3,7 @@
  * accepts them, in chunks small enough that progress on a slow connection is visible. A large
  * queued frame is a view of the log, and needs no extra memory.
  */
-import { FRAME_PIECE_BYTES } from '../http/limits.ts';
+import { FRAME_CHUNK_BYTES } from '../http/limits.ts';
 
 export class FrameBody {
   /** The body for `fetch`. */
@@ -11,10 +11,10 @@ export class FrameBody {
   readonly #onTaken: () => void;
   #controller!: ReadableStreamDefaultController<Uint8Array>;
   /** The queued chunks start at `#first`. Earlier ones were already sent. */
-  #waiting: Uint8Array[] = [];
+  #queue: Uint8Array[] = [];
   #first = 0;
   /** Whether the connection pulled while the queue was empty. */
-  #isWanted = false;
+  #isPullPending = false;
 
   /** @param onTaken called when the connection takes a queued chunk */
   constructor(onTaken: () => void) {
@@ -34,13 +34,13 @@ export class FrameBody {
   /** Appends these bytes to the queue. */
   push(bytes: Uint8Array): void {
     let start = 0;
-    if (this.#isWanted) {
-      this.#isWanted = false;
-      start = Math.min(FRAME_PIECE_BYTES, bytes.length);
+    if (this.#isPullPending) {
+      this.#isPullPending = false;
+      start = Math.min(FRAME_CHUNK_BYTES, bytes.length);
       this.#controller.enqueue(bytes.subarray(0, start));
     }
-    for (; start < bytes.length; start += FRAME_PIECE_BYTES) {
-      this.#waiting.push(bytes.subarray(start, start + FRAME_PIECE_BYTES));
+    for (; start < bytes.length; start += FRAME_CHUNK_BYTES) {
+      this.#queue.push(bytes.subarray(start, start + FRAME_CHUNK_BYTES));
     }
   }
 
@@ -50,20 +50,20 @@ export class FrameBody {
   }
 
   #pull(): void {
-    const piece = this.#waiting[this.#first];
-    if (piece === undefined) {
-      this.#isWanted = true;
+    const chunk = this.#queue[this.#first];
+    if (chunk === undefined) {
+      this.#isPullPending = true;
       return;
     }
     this.#first += 1;
-    if (this.#first === this.#waiting.length) this.#clear();
-    this.#controller.enqueue(piece);
+    if (this.#first === this.#queue.length) this.#clear();
+    this.#controller.enqueue(chunk);
     this.#onTaken();
   }
 
   #clear(): void {
-    this.#isWanted = false;
-    this.#waiting = [];
+    this.#isPullPending = false;
+    this.#queue = [];
     this.#first = 0;
   }
 }

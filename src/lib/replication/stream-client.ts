@@ -7,10 +7,10 @@
 import type { Ack } from '../core/protocol.ts';
 import type { StreamFailure } from '../core/replication/cluster.ts';
 import { chunksOf } from '../http/chunks.ts';
-import { PEER_ANSWER_BYTES_MAX, STREAM_END_MS } from '../http/limits.ts';
+import { PEER_RESPONSE_BYTES_MAX, STREAM_END_MS } from '../http/limits.ts';
 import { parseAck } from '../wire/ack.ts';
 import { LineSplitter } from '../wire/lines.ts';
-import { callPeer, PeerRefusal, reasonOf } from './peer-answers.ts';
+import { callPeer, PeerRejection, reasonOf } from './peer-answers.ts';
 import { FrameBody } from './stream-body.ts';
 
 interface StreamHandlers {
@@ -28,39 +28,39 @@ export class ReplicationStream {
   readonly #abort = new AbortController();
   readonly #body: FrameBody;
   /** Whether the stream was closed or aborted, or has failed. No handler is called after that. */
-  #isOver = false;
+  #isClosed = false;
 
   /** Opens a stream to the secondary at `url`. */
   constructor(url: string, token: string | null, { onAck, onTaken, onFailed }: StreamHandlers) {
-    this.#body = new FrameBody(() => this.#isOver || onTaken());
+    this.#body = new FrameBody(() => this.#isClosed || onTaken());
     this.#run(url, token, onAck).catch((error: unknown) => {
-      if (this.#isOver) return;
+      if (this.#isClosed) return;
       this.abort();
-      const problem = error instanceof PeerRefusal ? error.problem : null;
+      const problem = error instanceof PeerRejection ? error.problem : null;
       const { staleBy = null, isRestarted = false } = problem ?? {};
       const isServerError =
-        error instanceof StreamEnded || (error instanceof PeerRefusal && error.status >= 500);
+        error instanceof StreamEnded || (error instanceof PeerRejection && error.status >= 500);
       onFailed({ reason: reasonOf(error), staleBy, isRestarted, isServerError });
     });
   }
 
   /** Sends the chunks of one frame. */
-  send(pieces: readonly Uint8Array[]): void {
-    if (this.#isOver) return;
-    for (const piece of pieces) this.#body.push(piece);
+  send(chunks: readonly Uint8Array[]): void {
+    if (this.#isClosed) return;
+    for (const chunk of chunks) this.#body.push(chunk);
   }
 
   /** Ends the request body, after which the secondary ends its response. */
   close(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#body.close();
     // A peer that never ends its response must not keep the connection open.
     setTimeout(() => this.abort(), STREAM_END_MS).unref();
   }
 
   abort(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#abort.abort();
   }
 
@@ -73,18 +73,18 @@ export class ReplicationStream {
       body: this.#body.stream,
       duplex: 'half',
     });
-    const lines = new LineSplitter(PEER_ANSWER_BYTES_MAX);
+    const lines = new LineSplitter(PEER_RESPONSE_BYTES_MAX);
     let bytesSinceAck = 0;
     for await (const chunk of chunksOf(response, signal)) {
       bytesSinceAck += chunk.length;
       for (const line of lines.push(chunk)) {
-        const ack = this.#isOver ? null : parseAck(line);
+        const ack = this.#isClosed ? null : parseAck(line);
         if (ack === null) throw new Error('the response is not an ack');
         onAck(ack);
         bytesSinceAck = 0;
       }
       // Guards against an endless sequence of blank lines.
-      if (bytesSinceAck > PEER_ANSWER_BYTES_MAX) throw new Error('the response is not an ack');
+      if (bytesSinceAck > PEER_RESPONSE_BYTES_MAX) throw new Error('the response is not an ack');
     }
     throw new StreamEnded('the peer ended the stream');
   }

@@ -4,9 +4,9 @@
  * the response. The master treats both as failures.
  */
 import type { MemberList } from '../core/member-list.ts';
-import type { Frame, Heartbeat, HeartbeatRequest, Sender } from '../core/protocol.ts';
-import type { Refusal } from '../core/refusal.ts';
-import type { FrameAnswer, Secondary } from '../core/secondary.ts';
+import type { Frame, HeartbeatRequest, HeartbeatResponse, Sender } from '../core/protocol.ts';
+import type { Rejection } from '../core/refusal.ts';
+import type { FrameResponse, Secondary } from '../core/secondary.ts';
 import { ByteBudget } from '../http/byte-buffer.ts';
 import { requireContentType } from '../http/headers.ts';
 import {
@@ -22,7 +22,7 @@ import { readFrame } from '../wire/frame.ts';
 import { LineSplitter, LineTooLong } from '../wire/lines.ts';
 
 /** The incarnation of the node that sent a request. */
-export type Asker = Pick<Sender, 'id' | 'bootId'>;
+export type CallerIdentity = Pick<Sender, 'id' | 'bootId'>;
 
 /** The interface between the replication routes and the node. The driver implements it. */
 export interface ReplicationPort {
@@ -30,23 +30,23 @@ export interface ReplicationPort {
   /** Aborts when the node stops. */
   readonly stopping: AbortSignal;
   /** @param from the URL of the sending node; null if it sent no port */
-  heartbeat(request: HeartbeatRequest | null, from: string | null): Heartbeat | Refusal;
+  heartbeat(request: HeartbeatRequest | null, from: string | null): HeartbeatResponse | Rejection;
   /**
    * Checks whether the caller belongs to another cluster. Returns null if it certainly does not,
    * and otherwise a promise of the rejection, or of null if the caller is accepted.
    */
-  otherCluster(
-    asker: Asker | undefined,
+  checkCluster(
+    caller: CallerIdentity | undefined,
     list?: MemberList,
     isJoining?: boolean,
-  ): Promise<Refusal | null> | null;
-  receive(frame: Frame, onAnswer: (answer: FrameAnswer) => void): void;
+  ): Promise<Rejection | null> | null;
+  receive(frame: Frame, onReply: (reply: FrameResponse) => void): void;
   /** Called when a replication stream has ended. */
   streamEnded(): void;
 }
 
 /** The memory budget shared by the partial lines of all streams. */
-const allLines = new ByteBudget(FRAME_LINES_BYTES_MAX);
+const lineBudget = new ByteBudget(FRAME_LINES_BYTES_MAX);
 
 /** `POST /replicate`. */
 export function replicate(port: ReplicationPort, context: RequestContext): void {
@@ -58,12 +58,12 @@ export function replicate(port: ReplicationPort, context: RequestContext): void 
 class IncomingStream {
   readonly #port: ReplicationPort;
   readonly #context: RequestContext;
-  readonly #lines = new LineSplitter(FRAME_LINE_BYTES_MAX, allLines);
+  readonly #lines = new LineSplitter(FRAME_LINE_BYTES_MAX, lineBudget);
   /** The number of frames that await a reply. */
   #pending = 0;
   /** Whether the master has ended the body. */
   #isComplete = false;
-  #isOver = false;
+  #isRejected = false;
   /** The rejection of a line, deferred until all earlier frames have their replies. */
   #deferred: HttpProblem | null = null;
   #stall: NodeJS.Timeout | undefined;
@@ -76,7 +76,7 @@ class IncomingStream {
   listen(): void {
     const { req, res } = this.#context;
     const { stopping: signal } = this.#port;
-    const onStop = () => this.#refuse(stopping());
+    const onStop = () => this.#reject(stopping());
     signal.addEventListener('abort', onStop);
     res.once('close', () => {
       signal.removeEventListener('abort', onStop);
@@ -91,10 +91,10 @@ class IncomingStream {
 
   #onData(chunk: Buffer): void {
     this.#guarded(() => {
-      for (const line of this.#lines.push(chunk)) if (!this.#isOver) this.#take(line);
-      if (this.#lines.isInLine) this.#port.core.secondary.received(chunk.length);
+      for (const line of this.#lines.push(chunk)) if (!this.#isRejected) this.#receiveLine(line);
+      if (this.#lines.hasPartialLine) this.#port.core.secondary.received(chunk.length);
     });
-    if (!this.#isOver && !this.#hasRoom()) this.#context.req.pause();
+    if (!this.#isRejected && !this.#hasRoom()) this.#context.req.pause();
     this.#watchLine();
   }
 
@@ -103,32 +103,32 @@ class IncomingStream {
     clearTimeout(this.#stall);
     this.#guarded(() => {
       const line = this.#lines.remainder();
-      if (line !== null) this.#take(line);
+      if (line !== null) this.#receiveLine(line);
     });
     this.#isComplete = true;
-    if (this.#isOver || this.#pending > 0) return;
+    if (this.#isRejected || this.#pending > 0) return;
     if (res.headersSent) res.end();
-    else this.#refuse(new HttpProblem('bad-request', 'the body has no frame'));
+    else this.#reject(new HttpProblem('bad-request', 'the body has no frame'));
   }
 
-  #take(line: Uint8Array): void {
+  #receiveLine(line: Uint8Array): void {
     const frame = readFrame(line);
     this.#pending += 1;
-    this.#port.receive(frame, (answer) => this.#onAnswer(answer));
+    this.#port.receive(frame, (reply) => this.#onReply(reply));
   }
 
-  #onAnswer(answer: FrameAnswer): void {
+  #onReply(reply: FrameResponse): void {
     const { res } = this.#context;
     this.#pending -= 1;
-    if (this.#isOver || res.destroyed) return;
-    if (answer.kind === 'rejected') {
-      this.#refuse(problemOf(answer));
+    if (this.#isRejected || res.destroyed) return;
+    if (reply.kind === 'rejected') {
+      this.#reject(problemOf(reply));
       return;
     }
     const headers = { 'Content-Type': 'application/x-ndjson', 'Cache-Control': STREAMED };
     if (!res.headersSent) res.writeHead(200, headers);
-    res.write(encodeAck(answer.ack));
-    if (this.#pending === 0 && this.#deferred !== null) this.#refuse(this.#deferred);
+    res.write(encodeAck(reply.ack));
+    if (this.#pending === 0 && this.#deferred !== null) this.#reject(this.#deferred);
     else if (this.#pending === 0 && this.#isComplete) res.end();
     this.#resumeIfRoom();
   }
@@ -150,34 +150,34 @@ class IncomingStream {
    */
   #watchLine(): void {
     clearTimeout(this.#stall);
-    if (!this.#lines.isInLine || this.#isOver || this.#context.req.isPaused()) return;
-    this.#stall = setTimeout(() => this.#refuseInTurn(stalled()), FRAME_LINE_STALL_MS);
+    if (!this.#lines.hasPartialLine || this.#isRejected || this.#context.req.isPaused()) return;
+    this.#stall = setTimeout(() => this.#rejectAfterPending(stalled()), FRAME_LINE_STALL_MS);
   }
 
   /** Runs `work` unless the stream was rejected. An invalid line rejects the stream. */
   #guarded(work: () => void): void {
-    if (this.#isOver || this.#deferred !== null) return;
+    if (this.#isRejected || this.#deferred !== null) return;
     try {
       work();
     } catch (error) {
-      if (error instanceof HttpProblem) this.#refuseInTurn(error);
+      if (error instanceof HttpProblem) this.#rejectAfterPending(error);
       else if (error instanceof LineTooLong) {
         const fields = { limit: FRAME_LINE_BYTES_MAX };
-        this.#refuseInTurn(new HttpProblem('content-too-large', error.message, fields));
+        this.#rejectAfterPending(new HttpProblem('content-too-large', error.message, fields));
       } else throw error;
     }
   }
 
-  #refuseInTurn(problem: HttpProblem): void {
+  #rejectAfterPending(problem: HttpProblem): void {
     this.#lines.clear();
-    if (this.#pending === 0) this.#refuse(problem);
+    if (this.#pending === 0) this.#reject(problem);
     else this.#deferred = problem;
   }
 
-  #refuse(problem: HttpProblem): void {
+  #reject(problem: HttpProblem): void {
     const { req, res } = this.#context;
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isRejected) return;
+    this.#isRejected = true;
     this.#lines.clear();
     // The rest of the body is not read, so the connection ends with the response.
     if (res.headersSent) res.end(() => req.socket.destroySoon());

@@ -8,7 +8,7 @@ const NO_TLS = 'it does not seem to use TLS; use http://, or set TLS_CERT_FILE o
 const NAMES_LENGTH_MAX = 200;
 
 /** By error code. Some codes are specific to Bun. */
-const PROBLEMS: Readonly<Record<string, string>> = {
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'its certificate has expired',
   CERT_NOT_YET_VALID: 'its certificate is not valid yet, or a clock is wrong',
   CERT_REVOKED: 'its certificate was revoked',
@@ -33,11 +33,11 @@ interface TlsError {
 }
 
 /** Describes the TLS error of a `fetch`, including its code; null for any other error. */
-export function tlsProblemOf(error: unknown): string | null {
+export function describeTlsError(error: unknown): string | null {
   const { code = '', cause, host, cert } = error as TlsError;
-  const problem = PROBLEMS[code];
-  if (problem === undefined) return cause instanceof Error ? tlsProblemOf(cause) : null;
-  if (cert?.subjectaltname === undefined) return `${problem} (${code})`;
+  const description = DESCRIPTIONS[code];
+  if (description === undefined) return cause instanceof Error ? describeTlsError(cause) : null;
+  if (cert?.subjectaltname === undefined) return `${description} (${code})`;
   const names = cert.subjectaltname.replace(/(DNS|IP Address):/g, '').slice(0, NAMES_LENGTH_MAX);
   return `its certificate is for ${names}, not for ${host} (${code})`;
 }

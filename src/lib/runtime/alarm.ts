@@ -2,32 +2,32 @@
 
 import { TIMER_MS_MAX } from '../http/limits.ts';
 
-export class Alarm {
+export class WakeTimer {
   readonly #now: () => number;
-  readonly #ring: () => void;
+  readonly #onWake: () => void;
   #timer: NodeJS.Timeout | undefined;
-  #setFor = Number.POSITIVE_INFINITY;
+  #dueAt = Number.POSITIVE_INFINITY;
 
-  constructor(now: () => number, ring: () => void) {
+  constructor(now: () => number, onWake: () => void) {
     this.#now = now;
-    this.#ring = ring;
+    this.#onWake = onWake;
   }
 
   /** Makes the timer fire no later than `at` (ms on the `now` clock). It may fire earlier. */
-  setBy(at: number): void {
-    if (at >= this.#setFor) return;
+  wakeBy(at: number): void {
+    if (at >= this.#dueAt) return;
     clearTimeout(this.#timer);
-    this.#setFor = at;
+    this.#dueAt = at;
     const delayMs = Math.min(Math.max(0, Math.ceil(at - this.#now())), TIMER_MS_MAX);
     this.#timer = setTimeout(() => {
-      this.#setFor = Number.POSITIVE_INFINITY;
-      this.#ring();
+      this.#dueAt = Number.POSITIVE_INFINITY;
+      this.#onWake();
     }, delayMs);
   }
 
   /** Cancels the timer until the next `wakeBy`. */
   clear(): void {
     clearTimeout(this.#timer);
-    this.#setFor = Number.POSITIVE_INFINITY;
+    this.#dueAt = Number.POSITIVE_INFINITY;
   }
 }

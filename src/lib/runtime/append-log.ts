@@ -5,11 +5,11 @@
 import type { Accepted } from '../core/appends.ts';
 import type { WaitEnd } from '../core/concerns/write-concern.ts';
 import type { Master } from '../core/master.ts';
-import type { Refusal } from '../core/refusal.ts';
+import type { Rejection } from '../core/refusal.ts';
 import { type Origin, originFields } from '../http/trace.ts';
 import type { Logger, LogLevel } from './logger.ts';
 
-export class AppendLog {
+export class AppendLogger {
   readonly #logger: Logger;
   readonly #level: LogLevel;
   readonly #origin: Readonly<Record<string, string>>;
@@ -18,8 +18,8 @@ export class AppendLog {
    * Returns null if nothing would be logged. Appends with a sampled trace are logged at `info`,
    * others at `debug`.
    */
-  static of(logger: Logger, origin: Origin): AppendLog | null {
-    return logger.isVerbose || origin.trace !== null ? new AppendLog(logger, origin) : null;
+  static of(logger: Logger, origin: Origin): AppendLogger | null {
+    return logger.isVerbose || origin.trace !== null ? new AppendLogger(logger, origin) : null;
   }
 
   private constructor(logger: Logger, origin: Origin) {
@@ -28,7 +28,7 @@ export class AppendLog {
     this.#origin = originFields(origin);
   }
 
-  decided(outcome: Accepted | Refusal): void {
+  decided(outcome: Accepted | Rejection): void {
     const level = this.#level;
     const origin = this.#origin;
     if (outcome.kind === 'accepted') {
@@ -41,9 +41,9 @@ export class AppendLog {
   ended({ seq, count, w }: Accepted, end: WaitEnd, master: Master, afterMs: number): void {
     const level = this.#level;
     const { acked, pending } = master.holders(seq + count - 1);
-    const facts = { seq, w, acked, pending, waitedMs: Math.round(afterMs) };
-    if (end === 'acked') this.#logger.log(level, 'write-concern-reached', facts);
-    else this.#logger.log(level, 'write-concern-not-reached', { ...facts, reason: end });
+    const fields = { seq, w, acked, pending, waitedMs: Math.round(afterMs) };
+    if (end === 'acked') this.#logger.log(level, 'write-concern-reached', fields);
+    else this.#logger.log(level, 'write-concern-not-reached', { ...fields, reason: end });
     this.#logger.log(level, 'answered', { seq, ...this.#origin });
   }
 }

@@ -9,10 +9,10 @@ import { createSecureContext } from 'node:tls';
 import type { Certificate } from '../http/server.ts';
 import type { Logger } from './logger.ts';
 import { readFilePath } from './paths.ts';
-import type { Reader } from './reader.ts';
+import type { EnvParser } from './reader.ts';
 
 /** How often the files are polled for changes. */
-const LOOK_MS = 2000;
+const POLL_INTERVAL_MS = 2000;
 
 /** `TLS_CERT_FILE` and `TLS_KEY_FILE`, and their contents at startup. */
 interface CertificateFiles {
@@ -31,23 +31,23 @@ type Problem = readonly [name: string, rule: string, file: string];
  * Reads the files named by `TLS_CERT_FILE` and `TLS_KEY_FILE`. Returns null if neither is set, or
  * after recording a problem.
  */
-export function readCertificateFiles(reader: Reader): CertificateFiles | null {
-  if (reader.text('TLS_CERT_FILE') === null && reader.text('TLS_KEY_FILE') === null) return null;
-  const certFile = readFilePath(reader, 'TLS_CERT_FILE');
-  const keyFile = readFilePath(reader, 'TLS_KEY_FILE');
+export function readCertificateFiles(parser: EnvParser): CertificateFiles | null {
+  if (parser.text('TLS_CERT_FILE') === null && parser.text('TLS_KEY_FILE') === null) return null;
+  const certFile = readFilePath(parser, 'TLS_CERT_FILE');
+  const keyFile = readFilePath(parser, 'TLS_KEY_FILE');
   if (certFile === null) {
-    reader.problem('TLS_CERT_FILE', 'must be set together with TLS_KEY_FILE', '');
+    parser.addProblem('TLS_CERT_FILE', 'must be set together with TLS_KEY_FILE', '');
   } else if (keyFile === null) {
-    reader.problem('TLS_KEY_FILE', 'must be set together with TLS_CERT_FILE', '');
+    parser.addProblem('TLS_KEY_FILE', 'must be set together with TLS_CERT_FILE', '');
   } else {
-    const pair = pairOf(certFile, keyFile, contentOf(certFile), contentOf(keyFile));
+    const pair = validatePair(certFile, keyFile, readContent(certFile), readContent(keyFile));
     if ('cert' in pair) return { certFile, keyFile, certificate: pair };
-    reader.problem(...pair);
+    parser.addProblem(...pair);
   }
   return null;
 }
 
-function contentOf(file: string): Content {
+function readContent(file: string): Content {
   try {
     return readFileSync(file);
   } catch (error) {
@@ -61,7 +61,7 @@ function codeOf(error: unknown): string {
 }
 
 /** Returns the pair if a TLS server can use it, otherwise the problem. */
-function pairOf(
+function validatePair(
   certFile: string,
   keyFile: string,
   cert: Content,
@@ -70,21 +70,21 @@ function pairOf(
   const unreadable = (code: string) => `must be a readable file (${code})`;
   if (typeof cert === 'string') return ['TLS_CERT_FILE', unreadable(cert), certFile];
   if (typeof key === 'string') return ['TLS_KEY_FILE', unreadable(key), keyFile];
-  let first: X509Certificate;
-  let secret: KeyObject;
+  let leaf: X509Certificate;
+  let privateKey: KeyObject;
   try {
-    first = new X509Certificate(cert);
+    leaf = new X509Certificate(cert);
     createSecureContext({ cert });
   } catch (error) {
     const rule = `must contain PEM certificates that TLS accepts (${codeOf(error)})`;
     return ['TLS_CERT_FILE', rule, certFile];
   }
   try {
-    secret = createPrivateKey(key);
+    privateKey = createPrivateKey(key);
   } catch {
     return ['TLS_KEY_FILE', 'must contain a PEM private key without a passphrase', keyFile];
   }
-  if (first.checkPrivateKey(secret)) return { cert, key };
+  if (leaf.checkPrivateKey(privateKey)) return { cert, key };
   return [
     'TLS_KEY_FILE',
     'must contain the key of the first certificate in TLS_CERT_FILE',
@@ -97,26 +97,26 @@ function pairOf(
  * throws, the old pair stays in effect. Returns the poll function, so that SIGHUP can force a
  * reload.
  */
-export function keepRenewed(
+export function watchCertificate(
   { certFile, keyFile, certificate }: CertificateFiles,
   logger: Logger,
   use: (certificate: Certificate) => void,
-): (isAsked: boolean) => Promise<void> {
+): (isForced: boolean) => Promise<void> {
   // The file contents at the last poll, and at the last validation.
-  let seen = textOf(certificate);
-  let judged = seen;
-  const look = async (isAsked: boolean) => {
+  let lastPolled = textOf(certificate);
+  let lastValidated = lastPolled;
+  const poll = async (isForced: boolean) => {
     const read = (file: string) => readFile(file).catch(codeOf);
     const [cert, key] = await Promise.all([read(certFile), read(keyFile)]);
-    const found = textOf({ cert, key });
+    const current = textOf({ cert, key });
     // The two files are not written atomically, so a change is applied only when two consecutive
     // polls agree.
-    const isSettled = found === seen;
-    seen = found;
-    if (!isAsked && (!isSettled || found === judged)) return;
-    judged = found;
+    const isStable = current === lastPolled;
+    lastPolled = current;
+    if (!isForced && (!isStable || current === lastValidated)) return;
+    lastValidated = current;
     try {
-      const pair = pairOf(certFile, keyFile, cert, key);
+      const pair = validatePair(certFile, keyFile, cert, key);
       if (!('cert' in pair)) throw new Error(pair.slice(0, 2).join(' '));
       use(pair);
       logCertificate(logger, pair);
@@ -125,8 +125,8 @@ export function keepRenewed(
     }
   };
   logCertificate(logger, certificate);
-  setInterval(look, LOOK_MS, false).unref();
-  return look;
+  setInterval(poll, POLL_INTERVAL_MS, false).unref();
+  return poll;
 }
 
 function logCertificate(logger: Logger, { cert }: Certificate): void {

@@ -7,9 +7,9 @@ import type { WriteConcern } from '../core/concerns/write-concern.ts';
 import type { Faults } from '../core/faults.ts';
 import type { MasterConfig } from '../core/master-ports.ts';
 import { readCertificateFiles } from './certificate.ts';
-import { checkNodeId, checkPort, hasPath, itemsOf, NO_PATH, readNodes } from './node-list.ts';
+import { checkNodeId, checkPort, hasPath, itemsOf, NO_PATH_RULE, readNodes } from './node-list.ts';
 import { readDataDirectory } from './paths.ts';
-import { type Environment, Reader } from './reader.ts';
+import { type Environment, EnvParser } from './reader.ts';
 import { CLUSTER_TOKEN_LENGTH_MIN, type SettingName } from './settings.ts';
 
 /** sysexits.h EX_CONFIG. */
@@ -31,110 +31,114 @@ export type MasterCore = Omit<
 
 /** Parses a master's configuration. Throws a `ConfigError` that lists every problem. */
 export function readMasterConfig(environment: Environment, isTerminal: boolean) {
-  const reader = new Reader(environment);
-  const node = readNode(reader, { port: 8080, id: () => 'master' }, isTerminal);
-  const secondaries = readNodes(reader, 'SECONDARIES');
-  const namesake = secondaries.find(({ id }) => id === node.nodeId);
-  if (namesake !== undefined) {
-    reader.problem('SECONDARIES', `must not use the master's own NODE_ID as a name`, namesake.text);
+  const parser = new EnvParser(environment);
+  const node = readNode(parser, { port: 8080, id: () => 'master' }, isTerminal);
+  const secondaries = readNodes(parser, 'SECONDARIES');
+  const nameClash = secondaries.find(({ id }) => id === node.nodeId);
+  if (nameClash !== undefined) {
+    parser.addProblem(
+      'SECONDARIES',
+      `must not use the master's own NODE_ID as a name`,
+      nameClash.text,
+    );
   }
   // Count invalid entries too, so that a bad entry does not cause a second error about DEFAULT_W.
-  const nodes = itemsOf(reader, 'SECONDARIES').length + 1;
+  const nodes = itemsOf(parser, 'SECONDARIES').length + 1;
   const peers = secondaries.map(({ id, url }) => ({ id, url }));
-  return reader.finish({
+  return parser.finish({
     ...node,
-    ...readMasterSettings(reader, node.nodeId, peers, nodes, 'all'),
+    ...readMasterSettings(parser, node.nodeId, peers, nodes, 'all'),
   });
 }
 
 /** Parses the settings of a node that is, or can become, the master. */
 export function readMasterSettings(
-  reader: Reader,
+  parser: EnvParser,
   nodeId: string,
   secondaries: MasterCore['secondaries'],
   nodes: number,
   defaultW: WriteConcern,
 ) {
   const [suspectedAfterMisses, unhealthyAfterMisses] = readOrdered(
-    reader,
+    parser,
     'SUSPECTED_AFTER_MISSES',
     'UNHEALTHY_AFTER_MISSES',
   );
-  const [backoffBaseMs, backoffMaxMs] = readOrdered(reader, 'BACKOFF_BASE_MS', 'BACKOFF_MAX_MS');
+  const [backoffBaseMs, backoffMaxMs] = readOrdered(parser, 'BACKOFF_BASE_MS', 'BACKOFF_MAX_MS');
   const core: MasterCore = {
     nodeId,
     secondaries,
-    quorumAppend: reader.value('QUORUM_APPEND'),
+    quorumAppend: parser.value('QUORUM_APPEND'),
     heartbeat: {
-      intervalMs: reader.value('HEARTBEAT_INTERVAL_MS'),
-      timeoutMs: reader.value('HEARTBEAT_TIMEOUT_MS'),
+      intervalMs: parser.value('HEARTBEAT_INTERVAL_MS'),
+      timeoutMs: parser.value('HEARTBEAT_TIMEOUT_MS'),
     },
     failureDetector: { suspectedAfterMisses, unhealthyAfterMisses },
-    recoveryTimeoutMs: reader.value('RECOVERY_TIMEOUT_MS'),
-    replicationTimeoutMs: reader.value('REPLICATION_TIMEOUT_MS'),
+    recoveryTimeoutMs: parser.value('RECOVERY_TIMEOUT_MS'),
+    replicationTimeoutMs: parser.value('REPLICATION_TIMEOUT_MS'),
     backoffBaseMs,
     backoffMaxMs,
-    logBytesMax: reader.value('MAX_LOG_BYTES'),
+    logBytesMax: parser.value('MAX_LOG_BYTES'),
     retention: {
-      messages: reader.value('RETAIN_MESSAGES'),
-      bytes: reader.value('RETAIN_BYTES'),
-      ms: reader.value('RETAIN_MS'),
+      messages: parser.value('RETAIN_MESSAGES'),
+      bytes: parser.value('RETAIN_BYTES'),
+      ms: parser.value('RETAIN_MS'),
     },
-    waitingMax: reader.value('MAX_WAITING'),
-    readerGoneMs: reader.value('READER_GONE_MS'),
+    waitingMax: parser.value('MAX_WAITING'),
+    readerExpiryMs: parser.value('READER_GONE_MS'),
   };
-  const messageBytesMax = reader.value('MAX_MESSAGE_BYTES');
-  return { core, defaultW: readDefaultW(reader, nodes, defaultW), messageBytesMax };
+  const messageBytesMax = parser.value('MAX_MESSAGE_BYTES');
+  return { core, defaultW: readDefaultW(parser, nodes, defaultW), messageBytesMax };
 }
 
 /** Parses a secondary's configuration. Throws a `ConfigError` that lists every problem. */
 export function readSecondaryConfig(environment: Environment, isTerminal: boolean) {
-  const reader = new Reader(environment);
-  const node = readNode(reader, { port: 8081, id: (port) => `secondary-${port}` }, isTerminal);
-  const masterUrl = reader.value('MASTER_URL');
+  const parser = new EnvParser(environment);
+  const node = readNode(parser, { port: 8081, id: (port) => `secondary-${port}` }, isTerminal);
+  const masterUrl = parser.value('MASTER_URL');
   if (masterUrl !== null && !/^https?:\/\/[^\s/]+\/?$/.test(masterUrl)) {
     const rule = "must be the master's http://host:port as browsers reach it";
-    reader.problem('MASTER_URL', hasPath(masterUrl) ? NO_PATH : rule, masterUrl);
+    parser.addProblem('MASTER_URL', hasPath(masterUrl) ? NO_PATH_RULE : rule, masterUrl);
   }
-  return reader.finish({ ...node, masterUrl, ...readFaults(reader, node.faultInjection) });
+  return parser.finish({ ...node, masterUrl, ...readFaults(parser, node.faultInjection) });
 }
 
 /** Parses the settings common to all nodes. `defaults` depends on the kind of node. */
 export function readNode(
-  reader: Reader,
+  parser: EnvParser,
   defaults: { readonly port: number; readonly id: (port: number) => string },
   isTerminal: boolean,
 ) {
-  const port = reader.value('PORT', defaults.port);
-  checkPort(reader, 'PORT', port);
-  const nodeId = reader.value('NODE_ID', defaults.id(port));
-  checkNodeId(reader, 'NODE_ID', nodeId);
-  const host = reader.value('HOST');
-  if (/[\s/]/.test(host)) reader.problem('HOST', 'must be an address or a host name', host);
+  const port = parser.value('PORT', defaults.port);
+  checkPort(parser, 'PORT', port);
+  const nodeId = parser.value('NODE_ID', defaults.id(port));
+  checkNodeId(parser, 'NODE_ID', nodeId);
+  const host = parser.value('HOST');
+  if (/[\s/]/.test(host)) parser.addProblem('HOST', 'must be an address or a host name', host);
   return {
     host,
     port,
     nodeId,
-    ...readDataDirectory(reader),
-    fsync: reader.value('FSYNC'),
-    clusterToken: reader.token('CLUSTER_TOKEN', CLUSTER_TOKEN_LENGTH_MIN),
-    apiToken: reader.token('API_TOKEN', 1),
-    keepAliveTimeoutMs: reader.value('KEEP_ALIVE_TIMEOUT_MS'),
-    tls: readCertificateFiles(reader),
-    logLevel: reader.value('LOG_LEVEL'),
-    logFormat: reader.value('LOG_FORMAT', isTerminal ? 'pretty' : 'json'),
-    startedBy: reader.value('STARTED_BY'),
-    faultInjection: reader.value('FAULT_INJECTION'),
+    ...readDataDirectory(parser),
+    fsync: parser.value('FSYNC'),
+    clusterToken: parser.token('CLUSTER_TOKEN', CLUSTER_TOKEN_LENGTH_MIN),
+    apiToken: parser.token('API_TOKEN', 1),
+    keepAliveTimeoutMs: parser.value('KEEP_ALIVE_TIMEOUT_MS'),
+    tls: readCertificateFiles(parser),
+    logLevel: parser.value('LOG_LEVEL'),
+    logFormat: parser.value('LOG_FORMAT', isTerminal ? 'pretty' : 'json'),
+    startedBy: parser.value('STARTED_BY'),
+    faultInjection: parser.value('FAULT_INJECTION'),
   };
 }
 
-function readDefaultW(reader: Reader, nodes: number, fallback: WriteConcern): WriteConcern {
-  const text = reader.value('DEFAULT_W', String(fallback)).toLowerCase();
+function readDefaultW(parser: EnvParser, nodes: number, fallback: WriteConcern): WriteConcern {
+  const text = parser.value('DEFAULT_W', String(fallback)).toLowerCase();
   if (text === 'all' || text === 'majority') return text;
   const w = /^[0-9]{1,9}$/.test(text) ? Number(text) : 0;
-  if (w < 1) reader.problem('DEFAULT_W', 'must be a positive integer, majority or all', text);
+  if (w < 1) parser.addProblem('DEFAULT_W', 'must be a positive integer, majority or all', text);
   else if (w > nodes) {
-    reader.problem(
+    parser.addProblem(
       'DEFAULT_W',
       `must be at most ${nodes}, the number of nodes in the cluster`,
       text,
@@ -147,19 +151,20 @@ function readDefaultW(reader: Reader, nodes: number, fallback: WriteConcern): Wr
  * Parses the fault injection settings of a node that receives frames. A null seed means a random
  * seed.
  */
-export function readFaults(reader: Reader, isInjected: boolean) {
+export function readFaults(parser: EnvParser, isInjected: boolean) {
   const faults: Faults = {
-    delayMs: reader.value('FAULT_DELAY_MS'),
-    errorRate: reader.value('FAULT_ERROR_RATE'),
-    errorAfterApplyRate: reader.value('FAULT_ERROR_AFTER_APPLY_RATE'),
-    ...(reader.value('FAULT_REORDER') ? { reorder: true } : {}),
+    delayMs: parser.value('FAULT_DELAY_MS'),
+    errorRate: parser.value('FAULT_ERROR_RATE'),
+    errorAfterApplyRate: parser.value('FAULT_ERROR_AFTER_APPLY_RATE'),
+    ...(parser.value('FAULT_REORDER') ? { reorder: true } : {}),
   };
-  return { faults: isInjected ? faults : NO_FAULTS, faultSeed: reader.value('FAULT_SEED') };
+  return { faults: isInjected ? faults : NO_FAULTS, faultSeed: parser.value('FAULT_SEED') };
 }
 
 /** Parses two numeric settings and checks that `lower` <= `upper`. */
-function readOrdered(reader: Reader, lower: SettingName, upper: SettingName): [number, number] {
-  const [low, high] = [Number(reader.value(lower)), Number(reader.value(upper))];
-  if (low > high) reader.problem(upper, `must be at least ${lower}, which is ${low}`, String(high));
+function readOrdered(parser: EnvParser, lower: SettingName, upper: SettingName): [number, number] {
+  const [low, high] = [Number(parser.value(lower)), Number(parser.value(upper))];
+  if (low > high)
+    parser.addProblem(upper, `must be at least ${lower}, which is ${low}`, String(high));
   return [low, high];
 }

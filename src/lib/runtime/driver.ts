@@ -20,30 +20,35 @@ import type { Replica } from '../core/log/replica.ts';
 import type { Master } from '../core/master.ts';
 import type { Member, MemberList } from '../core/member-list.ts';
 import { Node } from '../core/node.ts';
-import type { MasterFacts, NodeConfig, NodeEffects } from '../core/node-ports.ts';
-import type { Frame, Heartbeat, HeartbeatRequest, OutgoingFrame } from '../core/protocol.ts';
-import { type LogEvent, placeOf, type Refusal } from '../core/refusal.ts';
-import type { FrameAnswer } from '../core/secondary.ts';
+import type { MasterInfo, NodeConfig, NodeEffects } from '../core/node-ports.ts';
+import type {
+  Frame,
+  HeartbeatRequest,
+  HeartbeatResponse,
+  OutgoingFrame,
+} from '../core/protocol.ts';
+import { type LogEvent, type Rejection, seqFields } from '../core/refusal.ts';
+import type { FrameResponse } from '../core/secondary.ts';
 import { sumOfLengths } from '../http/request-context.ts';
 import type { Origin } from '../http/trace.ts';
 import { fetchLog } from '../replication/fetch-client.ts';
-import { askHeartbeat } from '../replication/heartbeat-client.ts';
-import { leaveConnection } from '../replication/peer-fetch.ts';
-import { askReaders } from '../replication/readers-client.ts';
+import { sendHeartbeat } from '../replication/heartbeat-client.ts';
+import { discardConnection } from '../replication/peer-fetch.ts';
+import { fetchReaders } from '../replication/readers-client.ts';
 import { ReplicationStream } from '../replication/stream-client.ts';
-import type { Asker } from '../replication/stream-route.ts';
+import type { CallerIdentity } from '../replication/stream-route.ts';
 import { encodeFrame } from '../wire/frame.ts';
-import { Alarm } from './alarm.ts';
-import { AppendLog } from './append-log.ts';
+import { WakeTimer } from './alarm.ts';
+import { AppendLogger } from './append-log.ts';
 import type { Logger } from './logger.ts';
 import { LoopDelay } from './metrics/loop-delay.ts';
 import { MasterCounts } from './metrics/master-counts.ts';
-import { metricsPage } from './metrics/metrics.ts';
-import { OtherClusters } from './other-clusters.ts';
+import { renderMetrics } from './metrics/metrics.ts';
+import { ClusterGuard } from './other-clusters.ts';
 import { Traces } from './traces.ts';
 
 /** Larger frames are not cached, and are encoded again for each secondary. */
-const KEPT_BYTES_MAX = 1024 * 1024;
+const CACHED_FRAME_BYTES_MAX = 1024 * 1024;
 
 export interface DriverConfig {
   readonly core: NodeConfig;
@@ -52,7 +57,7 @@ export interface DriverConfig {
   readonly faultRandom?: () => number;
 }
 
-export function isSameMaster(a: MasterFacts | null, b: MasterFacts | null): boolean {
+export function isSameMaster(a: MasterInfo | null, b: MasterInfo | null): boolean {
   return a?.id === b?.id && a?.epoch === b?.epoch;
 }
 
@@ -60,31 +65,34 @@ export class NodeDriver implements NodePort, NodeEffects {
   readonly core: Node;
   readonly #logger: Logger;
   readonly #config: DriverConfig;
-  readonly #otherClusters: OtherClusters;
+  readonly #clusterGuard: ClusterGuard;
   readonly #delay = new LoopDelay();
   readonly #counts: MasterCounts;
   readonly #traces = new Traces();
-  readonly #readers = new ReadBarrier();
+  readonly #readBarrier = new ReadBarrier();
   readonly #stop = new AbortController();
-  readonly #alarm = new Alarm(
+  readonly #wakeTimer = new WakeTimer(
     () => this.now(),
     () => this.tick(),
   );
   readonly #streams = new Map<number, ReplicationStream>();
   /** The most recently encoded frame, with its cache key. */
-  #last: { readonly name: string; readonly line: readonly Uint8Array[] } = { name: '', line: [] };
+  #lastEncoded: { readonly name: string; readonly line: readonly Uint8Array[] } = {
+    name: '',
+    line: [],
+  };
   /** Whether a flush is scheduled for the end of this event loop iteration. */
-  #isFlushing = false;
+  #isFlushScheduled = false;
   /**
    * One-shot callbacks, each with the condition that triggers it. A condition receives the
    * currently known master.
    */
-  readonly #waiting = new Map<() => void, (master: MasterFacts | null) => boolean>();
-  readonly answerMs: number;
+  readonly #watchers = new Map<() => void, (master: MasterInfo | null) => boolean>();
+  readonly responseTimeoutMs: number;
 
   /** The port that this node listens on; 0 until it is listening. */
   port = 0;
-  masterFrom: string | null = null;
+  lastMasterUrl: string | null = null;
   /** The number of incoming replication streams that have ended. */
   streamsEnded = 0;
 
@@ -95,8 +103,8 @@ export class NodeDriver implements NodePort, NodeEffects {
     this.#logger = logger;
     this.#config = config;
     this.#counts = new MasterCounts(master?.secondaries ?? []);
-    this.answerMs = master?.heartbeat.timeoutMs ?? 0;
-    this.#otherClusters = new OtherClusters(core.nodeId, (url) => this.look(url), logger);
+    this.responseTimeoutMs = master?.heartbeat.timeoutMs ?? 0;
+    this.#clusterGuard = new ClusterGuard(core.nodeId, (url) => this.identify(url), logger);
     this.core = new Node(core, this, replica);
   }
 
@@ -111,18 +119,18 @@ export class NodeDriver implements NodePort, NodeEffects {
 
   // --- clients -----------------------------------------------------------------------------------
 
-  append(request: AppendRequest, listener: WaitListener, origin: Origin): Accepted | Refusal {
+  append(request: AppendRequest, listener: WaitListener, origin: Origin): Accepted | Rejection {
     const now = this.now();
     const { activeMaster: master } = this.core;
-    if (master === null) return this.core.notMaster(now);
+    if (master === null) return this.core.notMasterRejection(now);
     const w = nodesRequired(request.w, master.nodes);
     const appends = request.keys?.length ?? 1;
-    const log = AppendLog.of(this.#logger, origin);
+    const log = AppendLogger.of(this.#logger, origin);
     const onEnd = (end: WaitEnd) => {
       const waitedMs = this.now() - now;
       this.#counts.ended(w, end, waitedMs, appends);
       log?.ended(outcome as Accepted, end, master, waitedMs);
-      listener.over(end);
+      listener.onWaitEnd(end);
     };
     const outcome = master.append(request, now, onEnd, Date.now());
     log?.decided(outcome);
@@ -145,80 +153,81 @@ export class NodeDriver implements NodePort, NodeEffects {
     deadline: number,
     listener: WaitListener,
     appends = 0,
-  ): Accepted | Refusal {
+  ): Accepted | Rejection {
     const now = this.now();
     const { activeMaster: master } = this.core;
-    if (master === null) return this.core.notMaster(now);
+    if (master === null) return this.core.notMasterRejection(now);
     const required = nodesRequired(w, master.nodes);
     const outcome = master.await(seq, w, deadline, now, (end) => {
       this.#counts.ended(required, end, this.now() - now, appends);
-      listener.over(end);
+      listener.onWaitEnd(end);
     });
     this.after();
     return outcome;
   }
 
-  awaitShown(
+  awaitVisible(
     seq: number,
     deadline: number,
     onEnd: (end: ReadEnd) => void,
     concern: ReadConcern = 'local',
   ): Waiter | null {
-    const waiter = this.#readers.await(seq, concern, deadline, this.now(), onEnd);
+    const waiter = this.#readBarrier.await(seq, concern, deadline, this.now(), onEnd);
     this.after();
     return waiter;
   }
 
   cancelRead(waiter: Waiter): void {
-    this.#readers.cancel(waiter);
+    this.#readBarrier.cancel(waiter);
   }
 
-  confirmMaster(deadline: number, onEnd: (end: ConfirmEnd) => void): Refusal | null {
+  confirmMaster(deadline: number, onEnd: (end: ConfirmEnd) => void): Rejection | null {
     const now = this.now();
     const { activeMaster: master } = this.core;
-    const wait = master?.confirmMaster(deadline, now, onEnd) ?? this.core.notMaster(now);
+    const wait =
+      master?.confirmLeadership(deadline, now, onEnd) ?? this.core.notMasterRejection(now);
     this.after();
     return 'kind' in wait ? wait : null;
   }
 
   whenHandedOver(onEnd: () => void): boolean {
     if (!this.core.isHandingOver) return false;
-    this.#waiting.set(onEnd, () => !this.core.isHandingOver);
+    this.#watchers.set(onEnd, () => !this.core.isHandingOver);
     return true;
   }
 
-  whenMasterChanges(known: MasterFacts | null, onChange: () => void): () => void {
-    this.#waiting.set(onChange, (master) => !isSameMaster(master, known));
-    return () => this.#waiting.delete(onChange);
+  whenMasterChanges(known: MasterInfo | null, onChange: () => void): () => void {
+    this.#watchers.set(onChange, (master) => !isSameMaster(master, known));
+    return () => this.#watchers.delete(onChange);
   }
 
   metrics(): string {
     const [nodeId, delay, counts] = [this.#config.core.nodeId, this.#delay, this.#counts];
-    return metricsPage({ nodeId, node: this.core, delay, counts, now: this.now() });
+    return renderMetrics({ nodeId, node: this.core, delay, counts, now: this.now() });
   }
 
   // --- other nodes -------------------------------------------------------------------------------
 
-  heartbeat(request: HeartbeatRequest | null, from: string | null): Heartbeat | Refusal {
-    if (request?.prepare && !request.isCandidate) this.masterFrom = from;
-    const answer = this.core.heartbeat(request, this.now(), Math.random);
+  heartbeat(request: HeartbeatRequest | null, from: string | null): HeartbeatResponse | Rejection {
+    if (request?.prepare && !request.isCandidate) this.lastMasterUrl = from;
+    const response = this.core.heartbeat(request, this.now(), Math.random);
     this.after();
-    return answer;
+    return response;
   }
 
-  otherCluster(
-    asker: Asker | undefined,
+  checkCluster(
+    caller: CallerIdentity | undefined,
     theirs: MemberList | undefined,
     isJoining = false,
-  ): Promise<Refusal | null> | null {
+  ): Promise<Rejection | null> | null {
     const ours = this.core.memberList;
-    if (asker === undefined || theirs === undefined || ours === null) return null;
-    return this.#otherClusters.refusalOf(asker, theirs, ours, isJoining);
+    if (caller === undefined || theirs === undefined || ours === null) return null;
+    return this.#clusterGuard.rejectionOf(caller, theirs, ours, isJoining);
   }
 
-  receive(frame: Frame, onAnswer: (answer: FrameAnswer) => void): void {
+  receive(frame: Frame, onResponse: (response: FrameResponse) => void): void {
     const { faultRandom = Math.random } = this.#config;
-    this.core.receive(frame, [faultRandom(), faultRandom()], this.now(), onAnswer);
+    this.core.receive(frame, [faultRandom(), faultRandom()], this.now(), onResponse);
     this.after();
   }
 
@@ -233,12 +242,12 @@ export class NodeDriver implements NodePort, NodeEffects {
     const { activeMaster } = this.core;
     if (activeMaster !== null) return activeMaster.readers(now);
     const master = this.core.masterAt(now);
-    return master === null ? [] : askReaders(master.url);
+    return master === null ? [] : fetchReaders(master.url);
   }
 
-  look(url: string): ReturnType<typeof askHeartbeat> {
+  identify(url: string): ReturnType<typeof sendHeartbeat> {
     const poll = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
-    return askHeartbeat(url, this.#config.clusterToken, poll, this.answerMs);
+    return sendHeartbeat(url, this.#config.clusterToken, poll, this.responseTimeoutMs);
   }
 
   // --- effects requested by the core -------------------------------------------------------------
@@ -279,9 +288,9 @@ export class NodeDriver implements NodePort, NodeEffects {
     const { id } = this.#peer(secondary);
     // A frame without messages only compares logs or carries the committed length.
     if (this.#logger.isVerbose && from <= to) {
-      this.#logger.debug('frame-sent', { secondary: id, ...placeOf(from, to), from, to });
+      this.#logger.debug('frame-sent', { secondary: id, ...seqFields(from, to), from, to });
     }
-    const line = this.#lineOf(frame);
+    const line = this.#encodeCached(frame);
     this.#counts.of(id).sentBytes += sumOfLengths(line);
     this.#streams.get(secondary)?.send(line);
   }
@@ -289,13 +298,13 @@ export class NodeDriver implements NodePort, NodeEffects {
   /**
    * Encodes a frame, caching the last one: most frames are sent to several secondaries in a row.
    */
-  #lineOf(frame: OutgoingFrame): readonly Uint8Array[] {
+  #encodeCached(frame: OutgoingFrame): readonly Uint8Array[] {
     const { epochs, logId, epoch, from, to, committed, log } = frame;
     const name = epochs === null ? `${logId} ${epoch} ${from} ${to} ${committed} ${log.start}` : '';
-    if (name !== '' && name === this.#last.name) return this.#last.line;
+    if (name !== '' && name === this.#lastEncoded.name) return this.#lastEncoded.line;
     const line = encodeFrame(frame, this.#traces.within(from, to));
     // An encoded frame is a view into the log, so caching it keeps that memory from being freed.
-    if (sumOfLengths(line) <= KEPT_BYTES_MAX) this.#last = { name, line };
+    if (sumOfLengths(line) <= CACHED_FRAME_BYTES_MAX) this.#lastEncoded = { name, line };
     return line;
   }
 
@@ -309,14 +318,15 @@ export class NodeDriver implements NodePort, NodeEffects {
     this.#streams.delete(secondary);
   }
 
-  askHeartbeat(secondary: number, request: HeartbeatRequest, timeoutMs: number): void {
+  sendHeartbeat(secondary: number, request: HeartbeatRequest, timeoutMs: number): void {
     const { url } = this.#peer(secondary);
     const master = this.#master;
-    const told = this.port === 0 ? request : { ...request, port: this.port };
-    askHeartbeat(url, this.#config.clusterToken, told, timeoutMs).then((answer) => {
+    const requestWithPort = this.port === 0 ? request : { ...request, port: this.port };
+    sendHeartbeat(url, this.#config.clusterToken, requestWithPort, timeoutMs).then((response) => {
       const now = this.now();
-      if ('reason' in answer) master.heartbeatMissed(secondary, answer.reason, answer.isDown, now);
-      else if (!master.heartbeatAnswered(secondary, answer, now)) leaveConnection(url);
+      if ('reason' in response)
+        master.heartbeatMissed(secondary, response.reason, response.isDown, now);
+      else if (!master.heartbeatReceived(secondary, response, now)) discardConnection(url);
       this.after();
     });
   }
@@ -329,14 +339,14 @@ export class NodeDriver implements NodePort, NodeEffects {
     this.#logger.info('fetching-log', { secondary: id, from });
     const onFrame = (frame: Frame) => master.fetched(fetch, frame);
     fetchLog(url, clusterToken, from, timeoutMs, onFrame).then((reason) => {
-      master.fetchOver(fetch, reason, this.now());
+      master.fetchEnded(fetch, reason, this.now());
       this.after();
     });
   }
 
   probe(member: string, url: string): void {
-    this.look(url).then((outcome) => {
-      if ('nodeId' in outcome && outcome.nodeId !== member) leaveConnection(url);
+    this.identify(url).then((outcome) => {
+      if ('nodeId' in outcome && outcome.nodeId !== member) discardConnection(url);
       this.core.probed(member, outcome, this.now(), Math.random());
       this.after();
     });
@@ -376,15 +386,15 @@ export class NodeDriver implements NodePort, NodeEffects {
   /**
    * Resolves when `condition` is true after a step of the core, when the node stops, or after `ms`.
    */
-  until(holds: (master: MasterFacts | null) => boolean, ms?: number): Promise<void> {
+  until(condition: (master: MasterInfo | null) => boolean, ms?: number): Promise<void> {
     return new Promise((resolve) => {
       const end = () => {
         clearTimeout(timer);
-        this.#waiting.delete(end);
+        this.#watchers.delete(end);
         resolve();
       };
       const timer = ms === undefined ? undefined : setTimeout(end, ms);
-      this.#waiting.set(end, holds);
+      this.#watchers.set(end, condition);
       if (this.stopping.aborted) end();
       else this.after();
     });
@@ -393,31 +403,31 @@ export class NodeDriver implements NodePort, NodeEffects {
   /** Aborts all streams and pending reads, and cancels the timer. The core does not run again. */
   close(): void {
     this.#stop.abort();
-    for (const wake of this.#waiting.keys()) wake();
-    this.#readers.stop();
-    this.#alarm.clear();
+    for (const wake of this.#watchers.keys()) wake();
+    this.#readBarrier.stop();
+    this.#wakeTimer.clear();
     for (const secondary of this.#streams.keys()) this.abortStream(secondary);
   }
 
   tick(): void {
     const now = this.now();
     this.core.tick(now, Math.random);
-    this.#readers.expire(now);
+    this.#readBarrier.expire(now);
     this.after();
   }
 
   after(): void {
     // A response from another node may arrive after `close`.
     if (this.stopping.aborted) return;
-    this.#readers.shows(this.core, this.core.log.revision);
-    this.#alarm.setBy(Math.min(this.core.nextWakeAt(), this.#readers.nextDeadline));
-    if (this.#waiting.size === 0) return;
+    this.#readBarrier.update(this.core, this.core.log.revision);
+    this.#wakeTimer.wakeBy(Math.min(this.core.nextWakeAt(), this.#readBarrier.nextDeadline));
+    if (this.#watchers.size === 0) return;
     const master = this.core.masterAt(this.now());
     const due: (() => void)[] = [];
-    for (const [wake, holds] of this.#waiting) if (holds(master)) due.push(wake);
+    for (const [wake, condition] of this.#watchers) if (condition(master)) due.push(wake);
     // Remove all due callbacks before calling any: a callback may append, which re-enters this
     // method.
-    for (const wake of due) this.#waiting.delete(wake);
+    for (const wake of due) this.#watchers.delete(wake);
     for (const wake of due) wake();
   }
 
@@ -427,14 +437,14 @@ export class NodeDriver implements NodePort, NodeEffects {
    * `linger.ts` decides when a frame is actually sent.
    */
   #flushSoon(): void {
-    if (this.#isFlushing) return;
-    this.#isFlushing = true;
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
     if (this.core.master?.waiting === 1) this.#flush();
     else setImmediate(() => this.#flush());
   }
 
   #flush(): void {
-    this.#isFlushing = false;
+    this.#isFlushScheduled = false;
     if (this.stopping.aborted) return;
     this.core.master?.flush(this.now());
     this.after();

@@ -5,7 +5,7 @@
  * when the replication stream ends or heartbeats stop.
  */
 import type { Node } from '../core/node.ts';
-import { announce, type JoinOutcome, type ReaderNames } from '../replication/join-client.ts';
+import { type JoinOutcome, type JoinRequest, requestJoin } from '../replication/join-client.ts';
 import type { NodeDriver } from './driver.ts';
 import type { Logger } from './logger.ts';
 
@@ -16,7 +16,7 @@ import type { Logger } from './logger.ts';
 const [PAUSE_MS_MIN, PAUSE_MS_MAX] = [50, 500];
 
 /** A member also announces itself after this many election timeouts without a master. */
-const MISSED = 5;
+const MASTERLESS_TIMEOUTS = 5;
 
 interface JoinConfig {
   /**
@@ -24,7 +24,7 @@ interface JoinConfig {
    * membership.
    */
   readonly urls: readonly string[];
-  readonly reader: ReaderNames;
+  readonly reader: JoinRequest;
   readonly clusterToken: string | null;
   /** The node announces itself again after this long without a heartbeat. */
   readonly silenceMs: number;
@@ -38,23 +38,24 @@ export async function keepJoined(
 ): Promise<void> {
   const { stopping, core } = driver;
   const announceToAll = announcer(core, config, logger);
-  const begunAt = driver.now();
-  let heardAt = begunAt;
+  const startedAt = driver.now();
+  let masterSeenAt = startedAt;
   let pauseMs = PAUSE_MS_MAX;
   while (!stopping.aborted) {
     // A member that restarts with an empty disk may have been removed in the meantime; no master
     // would then contact it.
-    const isLeftOut = core.logId === null && driver.now() - begunAt > config.silenceMs;
+    const mayBeRemoved = core.logId === null && driver.now() - startedAt > config.silenceMs;
     const hasMaster = core.activeMaster !== null || core.masterAt(driver.now()) !== null;
-    if (hasMaster) heardAt = driver.now();
+    if (hasMaster) masterSeenAt = driver.now();
     // The master may still be using this node's old address or port.
-    const isMissed = driver.now() - heardAt > MISSED * config.silenceMs;
-    const isWanted = config.urls.length > 0 || core.role === 'reader' || isLeftOut;
-    const isAlone = isMissed || (isWanted && !core.hasHeardWithin(config.silenceMs, driver.now()));
-    if (isAlone) await announceToAll();
-    pauseMs = isAlone ? Math.min(2 * pauseMs, PAUSE_MS_MAX) : PAUSE_MS_MIN;
+    const isMasterless = driver.now() - masterSeenAt > MASTERLESS_TIMEOUTS * config.silenceMs;
+    const needsJoin = config.urls.length > 0 || core.role === 'reader' || mayBeRemoved;
+    const shouldAnnounce =
+      isMasterless || (needsJoin && !core.hasContactWithin(config.silenceMs, driver.now()));
+    if (shouldAnnounce) await announceToAll();
+    pauseMs = shouldAnnounce ? Math.min(2 * pauseMs, PAUSE_MS_MAX) : PAUSE_MS_MIN;
     const ended = driver.streamsEnded;
-    await driver.until(() => driver.streamsEnded > ended, isAlone ? pauseMs : PAUSE_MS_MAX);
+    await driver.until(() => driver.streamsEnded > ended, shouldAnnounce ? pauseMs : PAUSE_MS_MAX);
   }
 }
 
@@ -68,31 +69,32 @@ function announcer(
   logger: Logger,
 ) {
   /** The last outcome logged per address, so that repeats are not logged. */
-  const said = new Map<string, string>();
+  const lastLogged = new Map<string, string>();
   /**
    * @param isJoinTarget whether `at` is a configured join target, which is accepted whatever
    *   cluster it belongs to
    */
-  const ask = async (at: string, isTold: boolean): Promise<JoinOutcome> => {
+  const announceTo = async (at: string, isJoinTarget: boolean): Promise<JoinOutcome> => {
     const { memberList: list } = core;
-    const names = isTold || list === null ? reader : { ...reader, list };
-    const outcome = await announce(at, clusterToken, names, silenceMs);
+    const names = isJoinTarget || list === null ? reader : { ...reader, list };
+    const outcome = await requestJoin(at, clusterToken, names, silenceMs);
     const isFailed = 'reason' in outcome;
     if (!isFailed && !outcome.isJoined) return outcome;
     const fields = isFailed ? { at, reason: outcome.reason } : { at, master: outcome.master };
     const text = JSON.stringify(fields);
-    if (text !== said.get(at))
+    if (text !== lastLogged.get(at))
       logger[isFailed ? 'warn' : 'info'](isFailed ? 'not-joined' : 'joined', fields);
-    said.set(at, text);
+    lastLogged.set(at, text);
     return outcome;
   };
   return async (): Promise<void> => {
     const known = core.members?.map(({ url }) => url) ?? [];
     for (const url of new Set([...urls, ...known])) {
       if (url === reader.url) continue;
-      const isTold = urls.includes(url);
-      let outcome = await ask(url, isTold);
-      if ('master' in outcome && !outcome.isJoined) outcome = await ask(outcome.url, isTold);
+      const isJoinTarget = urls.includes(url);
+      let outcome = await announceTo(url, isJoinTarget);
+      if ('master' in outcome && !outcome.isJoined)
+        outcome = await announceTo(outcome.url, isJoinTarget);
       if ('master' in outcome && outcome.isJoined) return;
     }
   };

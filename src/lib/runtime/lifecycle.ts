@@ -1,25 +1,25 @@
 /** The process lifecycle of a node: startup, listening, graceful shutdown and exit codes. */
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClusterPages } from '../api/cluster-pages.ts';
+import type { CorsOrigins } from '../api/cluster-pages.ts';
 import { Replica } from '../core/log/replica.ts';
 import { isLoopback } from '../http/loopback.ts';
 import { createServer, type NodeServer, type Route, useCertificate } from '../http/server.ts';
 import { isSystemError } from '../storage/disk.ts';
-import { keepRenewed } from './certificate.ts';
+import { watchCertificate } from './certificate.ts';
 import { EXIT_CONFIG, type NodeConfig } from './config.ts';
 import type { NodeDriver } from './driver.ts';
 import { Logger } from './logger.ts';
-import { type NodeStorage, storageOrExit } from './node-storage.ts';
+import { type NodeStorage, openStorageOrExit } from './node-storage.ts';
 import { printableJson } from './printable.ts';
-import { drawHashKey } from './random.ts';
-import { handleSignals, obeyNohup } from './signals.ts';
-import { keepYoungObjectsApart } from './young-objects.ts';
+import { randomHashKey } from './random.ts';
+import { handleSignals, supportNohup } from './signals.ts';
+import { disablePretenuring } from './young-objects.ts';
 
 /** How long a node that is shutting down lets pending appends and reads continue. */
 export const DRAIN_MS = 5000;
 /** How long the node then waits for its last log lines to be written to stdout. */
-const LAST_LINES_MS = 1000;
+const LOG_FLUSH_TIMEOUT_MS = 1000;
 /** sysexits.h EX_SOFTWARE. */
 const EXIT_DEFECT = 70;
 
@@ -34,7 +34,7 @@ export interface NodeRole {
   readonly driver: NodeDriver;
   readonly routes: readonly Route[];
   /** The origins, besides its own, whose browser requests this node accepts. */
-  readonly pages: ClusterPages;
+  readonly pages: CorsOrigins;
   /** Extra fields for the `listening` log event. */
   readonly facts: object;
   /** Called with the bound port once the node is listening. */
@@ -49,25 +49,25 @@ export async function startNode(
   config: NodeConfig & { readonly membersText?: string },
   begin: (logger: Logger, replica: Replica) => NodeRole,
 ): Promise<void> {
-  keepYoungObjectsApart();
+  disablePretenuring();
   const logger = new Logger(config.nodeId, config.logLevel, config.logFormat);
-  const survive = endOnDefects(logger);
-  obeyNohup();
-  const storage = await storageOrExit(config, logger, () => driver.synced());
-  const replica = new Replica(storage.journal, storage.restored, drawHashKey());
+  const markStarted = installCrashHandlers(logger);
+  supportNohup();
+  const storage = await openStorageOrExit(config, logger, () => driver.synced());
+  const replica = new Replica(storage.journal, storage.restored, randomHashKey());
   const { driver, routes, pages, facts, onListening } = begin(logger, replica);
   const node = createServer({
     ...config,
     routes,
-    isPermittedPage: (req) => pages.hasSent(req),
+    isAllowedOrigin: (req) => pages.isAllowed(req),
     logger,
     certificate: config.tls?.certificate ?? null,
   });
-  const look =
-    config.tls && keepRenewed(config.tls, logger, (pair) => useCertificate(node.server, pair));
-  obeySignals(node, logger, driver, storage, () => look?.(true));
+  const reloadCertificate =
+    config.tls && watchCertificate(config.tls, logger, (pair) => useCertificate(node.server, pair));
+  shutDownOnSignals(node, logger, driver, storage, () => reloadCertificate?.(true));
   listen(node, config, logger, facts, (port) => {
-    survive();
+    markStarted();
     onListening(port);
   });
   driver.start();
@@ -115,7 +115,7 @@ function listen(
  * On the first stop signal, drains the driver, closes the server and storage, and exits with 0. On
  * the second, exits with 1 immediately.
  */
-function obeySignals(
+function shutDownOnSignals(
   { server, connections }: NodeServer,
   logger: Logger,
   driver: NodeDriver,
@@ -136,7 +136,7 @@ function obeySignals(
     logger.info('stopped');
   };
   const exit = async (exitCode: number) => {
-    await logger.written(LAST_LINES_MS);
+    await logger.written(LOG_FLUSH_TIMEOUT_MS);
     process.exit(exitCode);
   };
   const fail = (error: unknown) => {
@@ -145,8 +145,8 @@ function obeySignals(
   };
   handleSignals({
     stop: (signal) => stop(signal).then(() => exit(0), fail),
-    endNow: () => process.exit(1),
-    renew,
+    forceExit: () => process.exit(1),
+    reload: renew,
   });
 }
 
@@ -155,8 +155,8 @@ function obeySignals(
  * `defect` and the process keeps running, because it may have the only copy of a message. Its state
  * stays consistent, because every step of the core validates before it mutates.
  */
-function endOnDefects(logger: Logger): () => void {
-  let report: (error: unknown) => void = endFailedStart;
+function installCrashHandlers(logger: Logger): () => void {
+  let report: (error: unknown) => void = exitOnStartupError;
   process.on('uncaughtException', (error) => report(error));
   process.on('unhandledRejection', (error) => report(error));
   // A broken stdout pipe must not crash the node.
@@ -167,7 +167,7 @@ function endOnDefects(logger: Logger): () => void {
 }
 
 /** Prints an unexpected startup error and exits with 70. */
-export function endFailedStart(error: unknown): never {
+export function exitOnStartupError(error: unknown): never {
   const reason = isSystemError(error)
     ? (error as Error).message
     : `internal error: ${stackOf(error)}`;

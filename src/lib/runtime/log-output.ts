@@ -38,9 +38,9 @@ function openTerminal(): number | null {
 
 /** Writes as much as the terminal accepts immediately, and retries the rest. */
 function terminalWriter(terminal: number): WriteLine {
-  const waiting: { bytes: Uint8Array; readonly onWritten: () => void }[] = [];
+  const queue: { bytes: Uint8Array; readonly onWritten: () => void }[] = [];
   const flush = () => {
-    for (let [first] = waiting; first !== undefined; [first] = waiting) {
+    for (let [first] = queue; first !== undefined; [first] = queue) {
       try {
         first.bytes = first.bytes.subarray(writeSync(terminal, first.bytes));
       } catch (error) {
@@ -55,11 +55,11 @@ function terminalWriter(terminal: number): WriteLine {
       // Dequeue after the callback, so that a line logged by the callback is queued instead of
       // re-entering `flush`.
       first.onWritten();
-      waiting.shift();
+      queue.shift();
     }
   };
   return (line, onWritten) => {
-    waiting.push({ bytes: Buffer.from(line), onWritten });
-    if (waiting.length === 1) flush();
+    queue.push({ bytes: Buffer.from(line), onWritten });
+    if (queue.length === 1) flush();
   };
 }

@@ -25,7 +25,7 @@ export class Logger {
   #unreadBytes = 0;
   /** Lines dropped since the last one that was written. */
   #dropped = 0;
-  #onRead: () => void = () => {};
+  #onDrained: () => void = () => {};
 
   constructor(
     nodeId: string,
@@ -78,17 +78,17 @@ export class Logger {
   async written(ms: number): Promise<void> {
     if (this.#unreadBytes === 0) return;
     await new Promise<void>((resolve) => {
-      this.#onRead = resolve;
+      this.#onDrained = resolve;
       setTimeout(resolve, ms);
     });
   }
 
   #line(level: LogLevel, event: string, fields: Fields): void {
     const time = new Date().toISOString();
-    const text = (sayable: Fields): string =>
+    const text = (serializable: Fields): string =>
       this.#format === 'json'
-        ? printableJson({ time, level, node: this.#nodeId, event, ...sayable })
-        : `${time.slice(11, 23)} ${level.padEnd(5)} ${this.#nodeId}  ${event}${pretty(sayable)}`;
+        ? printableJson({ time, level, node: this.#nodeId, event, ...serializable })
+        : `${time.slice(11, 23)} ${level.padEnd(5)} ${this.#nodeId}  ${event}${pretty(serializable)}`;
     let line: string;
     try {
       line = text(fields);
@@ -110,12 +110,12 @@ export class Logger {
     this.#unreadBytes += bytes;
     this.#write(line, () => {
       this.#unreadBytes -= bytes;
-      if (this.#unreadBytes === 0) this.#onRead();
-      if (this.#dropped > 0 && this.#unreadBytes <= LOG_UNREAD_BYTES_MAX / 2) this.#tellDropped();
+      if (this.#unreadBytes === 0) this.#onDrained();
+      if (this.#dropped > 0 && this.#unreadBytes <= LOG_UNREAD_BYTES_MAX / 2) this.#reportDropped();
     });
   }
 
-  #tellDropped(): void {
+  #reportDropped(): void {
     const lines = this.#dropped;
     this.#dropped = 0;
     this.#line('warn', 'log-lines-dropped', { lines });

@@ -6,24 +6,24 @@
  */
 
 import type { MembersConfig } from '../core/election/membership.ts';
-import type { Called } from '../core/node-ports.ts';
-import { leaveConnection } from '../replication/peer-fetch.ts';
+import type { MasterCallResult } from '../core/node-ports.ts';
+import { discardConnection } from '../replication/peer-fetch.ts';
 import { isSameMaster, type NodeDriver } from './driver.ts';
 
 /** Probes the master periodically, until the node stops. */
-export async function keepCallingMaster(
+export async function keepProbingMaster(
   driver: NodeDriver,
   { timeoutMs, heartbeatIntervalMs }: MembersConfig,
 ): Promise<void> {
   /** When the current run of failed probes began, in ms; null if the last probe succeeded. */
-  let failsSince: number | null = null;
+  let failingSince: number | null = null;
   while (!driver.stopping.aborted) {
     // A brief stall is no reason to change an address or the master.
-    const isLost = failsSince !== null && driver.now() - failsSince >= timeoutMs;
-    const called = await callMaster(driver, isLost);
-    const hasFailed = called !== null && called.problem !== null;
-    if (called !== null && (isLost || !hasFailed)) driver.core.called(called);
-    failsSince = hasFailed ? (failsSince ?? driver.now()) : null;
+    const isUnreachable = failingSince !== null && driver.now() - failingSince >= timeoutMs;
+    const result = await probeMaster(driver, isUnreachable);
+    const hasFailed = result !== null && result.problem !== null;
+    if (result !== null && (isUnreachable || !hasFailed)) driver.core.recordMasterCall(result);
+    failingSince = hasFailed ? (failingSince ?? driver.now()) : null;
     const known = driver.core.masterAt(driver.now());
     const pauseMs = hasFailed ? heartbeatIntervalMs : timeoutMs;
     await driver.until((master) => !isSameMaster(master, known), pauseMs);
@@ -35,21 +35,25 @@ export async function keepCallingMaster(
  * itself.
  * @param isUnreachable whether to also try the source address of the master's heartbeats
  */
-async function callMaster(driver: NodeDriver, isLost: boolean): Promise<Called | null> {
-  const { core, masterFrom } = driver;
+async function probeMaster(
+  driver: NodeDriver,
+  isUnreachable: boolean,
+): Promise<MasterCallResult | null> {
+  const { core, lastMasterUrl: masterFrom } = driver;
   const now = driver.now();
-  const master = core.heardMaster(now);
+  const master = core.followedMaster(now);
   const url = core.masterAt(now)?.url ?? '';
   // The sender of the heartbeats may no longer be in the member list.
   if (master === null || url === '') return null;
   const { id, bootId } = master;
   let problem: string | null = null;
-  for (const at of new Set([url, isLost && masterFrom !== null ? masterFrom : url])) {
-    leaveConnection(at);
-    const answer = await driver.look(at);
-    if ('bootId' in answer && answer.bootId === bootId)
+  for (const at of new Set([url, isUnreachable && masterFrom !== null ? masterFrom : url])) {
+    discardConnection(at);
+    const response = await driver.identify(at);
+    if ('bootId' in response && response.bootId === bootId)
       return { id, bootId, url: at, problem: null };
-    problem ??= 'reason' in answer ? answer.reason : `a different node responded: ${answer.nodeId}`;
+    problem ??=
+      'reason' in response ? response.reason : `a different node responded: ${response.nodeId}`;
   }
   return { id, bootId, url, problem };
 }

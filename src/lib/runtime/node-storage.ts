@@ -17,16 +17,16 @@ export interface NodeStorage {
 }
 
 /** Used when `DATA_DIR` is not set. */
-const NOWHERE: NodeStorage = { journal: MEMORY, restored: null, close: async () => {} };
+const IN_MEMORY: NodeStorage = { journal: MEMORY, restored: null, close: async () => {} };
 
 /** Opens `DATA_DIR`, if it is set. Calls `onSynced` whenever more of the log is durable. */
-export async function storageOrExit(
+export async function openStorageOrExit(
   config: NodeConfig & { readonly membersText?: string },
   logger: Logger,
   onSynced: () => void,
 ): Promise<NodeStorage> {
   const { dataDir, dataDirMeant, fsync, membersText = null } = config;
-  if (dataDir === null) return NOWHERE;
+  if (dataDir === null) return IN_MEMORY;
   try {
     const storage = await openStorage(dataDir, {
       fsync,

@@ -36,8 +36,8 @@ function neededVersion(): string | null {
 
 /** Whether a version such as `20.19.1` is `needed` or later. */
 export function isAtLeast(version: string, needed: string): boolean {
-  const own = version.split('.');
-  const least = needed.split('.');
-  const at = least.findIndex((part, index) => part !== own[index]);
-  return at === -1 || Number(own[at]) > Number(least[at]);
+  const actual = version.split('.');
+  const minimum = needed.split('.');
+  const at = minimum.findIndex((part, index) => part !== actual[index]);
+  return at === -1 || Number(actual[at]) > Number(minimum[at]);
 }

@@ -6,11 +6,11 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
-import { holdsLog } from '../storage/directory.ts';
-import type { Reader } from './reader.ts';
+import { containsLog } from '../storage/directory.ts';
+import type { EnvParser } from './reader.ts';
 
 /** Patterns that are almost certainly mistakes, each with its error message. */
-const MISTAKES: readonly (readonly [form: RegExp, rule: string])[] = [
+const INVALID_FORMS: readonly (readonly [form: RegExp, rule: string])[] = [
   [/^~[^/]/, 'must not start with ~user: write the full path'],
   [/^["']/, 'must not start with an unclosed quote'],
   [/\$[({]/, 'must not contain unset variables or shell syntax other than $NAME'],
@@ -20,8 +20,8 @@ const MISTAKES: readonly (readonly [form: RegExp, rule: string])[] = [
 ];
 
 /** The absolute path of the file named by a variable; null if the variable is not set. */
-export function readFilePath(reader: Reader, name: string): string | null {
-  return readPath(reader, name, existsSync)?.path ?? null;
+export function readFilePath(parser: EnvParser, name: string): string | null {
+  return readPath(parser, name, existsSync)?.path ?? null;
 }
 
 /**
@@ -29,12 +29,12 @@ export function readFilePath(reader: Reader, name: string): string | null {
  * the log under the literal path, `dataDir` is that path and `dataDirMeant` is the expanded one.
  * Otherwise `dataDirMeant` is null.
  */
-export function readDataDirectory(reader: Reader) {
-  const { path = null, meant = null } = readPath(reader, 'DATA_DIR', holdsLog) ?? {};
+export function readDataDirectory(parser: EnvParser) {
+  const { path = null, meant = null } = readPath(parser, 'DATA_DIR', containsLog) ?? {};
   const dataDirMeant = meant === path ? null : meant;
-  if (dataDirMeant !== null && holdsLog(dataDirMeant)) {
+  if (dataDirMeant !== null && containsLog(dataDirMeant)) {
     const rule = `must be an absolute path, because it matches two logs: one in ${path} and another in ${meant}`;
-    reader.problem('DATA_DIR', rule, reader.written('DATA_DIR') ?? '');
+    parser.addProblem('DATA_DIR', rule, parser.raw('DATA_DIR') ?? '');
   }
   return { dataDir: path, dataDirMeant };
 }
@@ -43,27 +43,27 @@ export function readDataDirectory(reader: Reader) {
  * Returns the `path` to use and the expanded path `meant`, which is null if expansion fails. They
  * differ if the literal path is in use.
  */
-function readPath(reader: Reader, name: string, isInUse: (path: string) => boolean) {
-  const written = reader.written(name);
-  if (written === null) return null;
-  const literal = resolve(written);
-  const text = withVariables(reader, written.replace(/^(["'])(.*?)\1/, '$2').trim());
-  const [, rule = null] = MISTAKES.find(([form]) => form.test(text)) ?? [];
-  const meant = rule === null ? resolve(text.replace(/^~/, () => homeOf(reader))) : null;
+function readPath(parser: EnvParser, name: string, isInUse: (path: string) => boolean) {
+  const raw = parser.raw(name);
+  if (raw === null) return null;
+  const literal = resolve(raw);
+  const text = expandVariables(parser, raw.replace(/^(["'])(.*?)\1/, '$2').trim());
+  const [, rule = null] = INVALID_FORMS.find(([form]) => form.test(text)) ?? [];
+  const meant = rule === null ? resolve(text.replace(/^~/, () => homeOf(parser))) : null;
   if (meant !== literal && isInUse(literal)) return { path: literal, meant };
-  if (rule !== null) reader.problem(name, rule, written);
+  if (rule !== null) parser.addProblem(name, rule, raw);
   return { path: meant ?? literal, meant };
 }
 
 /** Expands `$NAME` and `${NAME}`. An unset variable is left in place and fails validation. */
-function withVariables(reader: Reader, text: string): string {
+function expandVariables(parser: EnvParser, text: string): string {
   return text.replace(/\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)\})/g, (_, plain, braced) => {
     const name: string = plain ?? braced;
-    const value = name === 'HOME' ? homeOf(reader) : reader.written(name);
+    const value = name === 'HOME' ? homeOf(parser) : parser.raw(name);
     return value ?? `\${${name}}`;
   });
 }
 
-function homeOf(reader: Reader): string {
-  return reader.written('HOME') ?? homedir();
+function homeOf(parser: EnvParser): string {
+  return parser.raw('HOME') ?? homedir();
 }

@@ -20,6 +20,6 @@ export function seededRandom(seed: number): () => number {
  * Generates the secret hash key of the idempotency key index, so that clients cannot craft
  * collisions.
  */
-export function drawHashKey(): HashKey {
+export function randomHashKey(): HashKey {
   return [randomInt(2 ** 32), randomInt(2 ** 32)];
 }

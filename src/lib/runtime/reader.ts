@@ -24,30 +24,30 @@ export class ConfigError extends Error {
 }
 
 /** Parses variables, collecting problems instead of throwing at the first one. */
-export class Reader {
+export class EnvParser {
   readonly problems: string[] = [];
   readonly #environment: Environment;
 
   constructor(environment: Environment) {
-    const named = Object.entries(environment).map(([name, value]) => {
+    const normalized = Object.entries(environment).map(([name, value]) => {
       return [name.replace(/^\ufeff?(?:export\s+)?/, '').trim(), value];
     });
-    this.#environment = { ...Object.fromEntries(named), ...environment };
+    this.#environment = { ...Object.fromEntries(normalized), ...environment };
   }
 
   /** The value with surrounding whitespace removed, but with its quotes. */
-  written(name: string): string | null {
+  raw(name: string): string | null {
     return this.#environment[name]?.trim() || null;
   }
 
   text(name: string): string | null {
-    return withoutQuotes(this.written(name) ?? '') || null;
+    return withoutQuotes(this.raw(name) ?? '') || null;
   }
 
-  problem(name: string, rule: string, got: string): void {
+  addProblem(name: string, rule: string, got: string): void {
     // Redact passwords in URLs. JSON keeps a multi-line value on one line.
-    const shown = got.replace(/(:\/\/[^/@:]*:)[^/@]*@/g, '$1...@');
-    this.problems.push(`${name} ${rule}; got ${printableJson(shown)}`);
+    const redacted = got.replace(/(:\/\/[^/@:]*:)[^/@]*@/g, '$1...@');
+    this.problems.push(`${name} ${rule}; got ${printableJson(redacted)}`);
   }
 
   /**
@@ -65,7 +65,7 @@ export class Reader {
     const { parse, rule } = SETTINGS[name];
     const value = parse(text);
     if (value !== undefined) return value;
-    this.problem(name, rule, text);
+    this.addProblem(name, rule, text);
     return fallback;
   }
 
@@ -77,7 +77,7 @@ export class Reader {
       this.problems.push(`${name} must be printable ASCII without spaces`);
     }
     // Earlier versions included the surrounding quotes in the length.
-    const { length } = this.written(name) ?? text;
+    const { length } = this.raw(name) ?? text;
     if (length < lengthMin) {
       this.problems.push(`${name} must have at least ${lengthMin} characters; got ${length}`);
     }

@@ -78,13 +78,13 @@ export function flag(nodes: Nodes, fallback: boolean, texts: Texts): Setting<boo
 }
 
 /** Formats a setting's default as Markdown. */
-export function shownFallback({ fallback, fallbackIs }: Setting<unknown>): string {
+export function formatDefault({ fallback, fallbackIs }: Setting<unknown>): string {
   if (fallbackIs !== undefined) return fallbackIs;
   if (fallback === null) return 'none';
   return typeof fallback === 'number' ? String(fallback) : `\`${fallback}\``;
 }
 
 /** Formats a setting's help as Markdown, prefixed with the role if only one role reads it. */
-export function meaningOf({ nodes, help }: Setting<unknown>): string {
+export function formatHelp({ nodes, help }: Setting<unknown>): string {
   return nodes === 'master' || nodes === 'secondary' ? `${nodes}: ${help}` : help;
 }

@@ -16,7 +16,7 @@ const MISSES: readonly [number, number] = [1, 1_000_000];
 const MS: readonly [number, number] = [1, TIMER_MS_MAX];
 const ANY: readonly [number, number] = [0, Number.MAX_SAFE_INTEGER];
 /** How the default of a retention limit is documented. */
-const EVERYTHING = '0 (everything)';
+const UNLIMITED = '0 (everything)';
 
 const NODE = {
   HOST: text('both', '127.0.0.1', { help: 'the address to bind (`0.0.0.0` in Docker)' }),
@@ -92,15 +92,15 @@ const APPENDS = {
 const RETENTION = {
   RETAIN_MESSAGES: integer('master', 0, ANY, {
     help: 'retain at least this many of the newest messages',
-    fallbackIs: EVERYTHING,
+    fallbackIs: UNLIMITED,
   }),
   RETAIN_BYTES: integer('master', 0, ANY, {
     help: 'retain at least this many bytes of the newest messages, each counted as its JSON text plus 5 bytes',
-    fallbackIs: EVERYTHING,
+    fallbackIs: UNLIMITED,
   }),
   RETAIN_MS: integer('master', 0, ANY, {
     help: 'retain messages for at least this long',
-    fallbackIs: EVERYTHING,
+    fallbackIs: UNLIMITED,
   }),
 };
 

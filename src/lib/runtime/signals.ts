@@ -7,39 +7,39 @@ import { isatty } from 'node:tty';
  * forward a signal that the terminal has already sent to their child. A real second press takes
  * longer.
  */
-const ONE_PRESS_MS = 500;
+const CTRL_C_DEBOUNCE_MS = 500;
 /** How long a closing terminal may outlive its SIGHUP: some shells send the signal first. */
-const CLOSING_MS = 1000;
+const TERMINAL_CLOSE_MS = 1000;
 
 export interface SignalHandlers {
   /** Called on the first SIGINT or SIGTERM, or when this process's terminal closes. */
   stop(signal: NodeJS.Signals): void;
   /** Called on a further SIGINT or SIGTERM. */
-  endNow(): void;
+  forceExit(): void;
   /** Called on SIGHUP, the conventional request to reload files. */
-  renew?(): void;
+  reload?(): void;
 }
 
-export function handleSignals({ stop, endNow, renew }: SignalHandlers): void {
-  let sameUntil: number | null = null;
-  const told = (signal: NodeJS.Signals) => {
+export function handleSignals({ stop, forceExit: endNow, reload: renew }: SignalHandlers): void {
+  let debounceUntil: number | null = null;
+  const onStopSignal = (signal: NodeJS.Signals) => {
     const now = performance.now();
-    if (sameUntil === null) {
+    if (debounceUntil === null) {
       // SIGTERM does not come from a key press, so a second one is deliberate.
-      sameUntil = signal === 'SIGTERM' ? now : now + ONE_PRESS_MS;
+      debounceUntil = signal === 'SIGTERM' ? now : now + CTRL_C_DEBOUNCE_MS;
       stop(signal);
-    } else if (signal !== 'SIGHUP' && now >= sameUntil) endNow();
+    } else if (signal !== 'SIGHUP' && now >= debounceUntil) endNow();
   };
   const terminals = openTerminals();
   const stopIfClosed = () => {
-    if (terminals.some((fd) => !isatty(fd))) told('SIGHUP');
+    if (terminals.some((fd) => !isatty(fd))) onStopSignal('SIGHUP');
   };
-  process.on('SIGINT', told);
-  process.on('SIGTERM', told);
+  process.on('SIGINT', onStopSignal);
+  process.on('SIGTERM', onStopSignal);
   process.on('SIGHUP', () => {
     renew?.();
     stopIfClosed();
-    setTimeout(stopIfClosed, CLOSING_MS);
+    setTimeout(stopIfClosed, TERMINAL_CLOSE_MS);
   });
   // Node 20 crashes on exit if it still has a descriptor for a closed terminal.
   process.on('exit', () => {
@@ -51,7 +51,7 @@ export function handleSignals({ stop, endNow, renew }: SignalHandlers): void {
  * Lets a process started with `nohup` survive its terminal: Node resets the ignored SIGHUP to its
  * default action.
  */
-export function obeyNohup(): void {
+export function supportNohup(): void {
   if (openTerminals().length === 0) process.on('SIGHUP', () => {});
 }
 

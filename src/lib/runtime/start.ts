@@ -3,34 +3,34 @@
  * either.
  */
 import { randomInt, randomUUID } from 'node:crypto';
-import { ClusterPages } from '../api/cluster-pages.ts';
+import { CorsOrigins } from '../api/cluster-pages.ts';
 import { nodeRoutes } from '../api/routes.ts';
 import type { Replica } from '../core/log/replica.ts';
 import type { Member } from '../core/member-list.ts';
-import { callDirectly } from '../http/direct-calls.ts';
+import { bypassProxy } from '../http/direct-calls.ts';
 import { isLoopback } from '../http/loopback.ts';
-import { nameIn } from '../replication/peer-fetch.ts';
-import { askMasterLength } from '../replication/read-index-client.ts';
+import { dnsNameOf } from '../replication/peer-fetch.ts';
+import { fetchReadIndex } from '../replication/read-index-client.ts';
 import { codeOf } from '../storage/disk.ts';
 import { NO_FAULTS, readMasterConfig, readSecondaryConfig } from './config.ts';
 import { NodeDriver } from './driver.ts';
 import { nodeHelp } from './help/variables.ts';
 import { keepJoined } from './joining.ts';
-import { endFailedStart, exitMisconfigured, type NodeRole, startNode } from './lifecycle.ts';
+import { exitMisconfigured, exitOnStartupError, type NodeRole, startNode } from './lifecycle.ts';
 import type { Logger } from './logger.ts';
-import { keepCallingMaster } from './master-calls.ts';
+import { keepProbingMaster } from './master-calls.ts';
 import { isMember, readMemberConfig } from './member-config.ts';
 import { printableJson } from './printable.ts';
 import { seededRandom } from './random.ts';
 import { ConfigError } from './reader.ts';
-import { provideThreads } from './threads.ts';
+import { sizeThreadpool } from './threads.ts';
 
 type Environment = NodeJS.ProcessEnv;
 type Kind = 'master' | 'secondary';
 type Config = ReturnType<typeof readConfig>;
 
 /** How many election timeouts a request waits for a master, unless the client sets its own wait. */
-const ELECTIONS_WAITED = 3;
+const MASTER_WAIT_TIMEOUTS = 3;
 
 /**
  * Starts the node configured by `env`. `kind` applies only without `MEMBERS` and `JOIN`. The only
@@ -41,17 +41,17 @@ export async function startFrom(
   env: Environment,
   args: readonly string[] = [],
 ): Promise<void> {
-  if (args.length > 0) await tellVariables(args);
+  if (args.length > 0) await exitWithUsage(args);
   // Bypass HTTP proxies: a proxy would see the cluster token and would buffer frames.
-  callDirectly('*');
+  bypassProxy('*');
   try {
     const { config, begin } = describe(kind, env, process.stdout.isTTY);
-    const named = config.core?.secondaries.filter(({ url }) => nameIn(url) !== null) ?? [];
-    provideThreads(named.length, env);
+    const named = config.core?.secondaries.filter(({ url }) => dnsNameOf(url) !== null) ?? [];
+    sizeThreadpool(named.length, env);
     await startNode(config, begin);
   } catch (error) {
     if (error instanceof ConfigError) exitMisconfigured(...error.problems);
-    endFailedStart(error);
+    exitOnStartupError(error);
   }
 }
 
@@ -76,13 +76,13 @@ function readConfig(kind: Kind, env: Environment, isTerminal: boolean) {
  * Exits: with 0 after printing `--help`, or with 78 for any other argument, which would otherwise
  * be ignored.
  */
-async function tellVariables([first]: readonly string[]): Promise<void> {
+async function exitWithUsage([first]: readonly string[]): Promise<void> {
   if (first === '--help' || first === '-h') {
     const error = await new Promise<unknown>((resolve) => {
       process.stdout.on('error', resolve).write(`${nodeHelp()}\n`, resolve);
     });
     // EPIPE is normal when the output is piped to a command such as `head`.
-    if (error && codeOf(error) !== 'EPIPE') endFailedStart(error);
+    if (error && codeOf(error) !== 'EPIPE') exitOnStartupError(error);
     process.exit(0);
   }
   const rule = 'settings are environment variables, not arguments (--help lists them)';
@@ -94,31 +94,31 @@ function begin(config: Config, logger: Logger, replica: Replica): NodeRole {
   const bootId = randomUUID();
   const faultSeed = config.faultSeed ?? randomInt(2 ** 32);
   const master = config.core && { ...config.core, newLogId: randomUUID() };
-  const core = { nodeId, bootId, newWriterId: drawWriter, faults, master, election };
+  const core = { nodeId, bootId, newWriterId: generateWriterId, faults, master, election };
   const faultRandom = seededRandom(faultSeed);
   const driver = new NodeDriver({ core, clusterToken, faultRandom }, logger, replica);
   warnOfPlainTokens(logger, config);
 
-  const pages = new ClusterPages(driver, config.masterUrl);
-  const electionWaitMs = election && ELECTIONS_WAITED * election.timeoutMs;
+  const pages = new CorsOrigins(driver, config.masterUrl);
+  const electionWaitMs = election && MASTER_WAIT_TIMEOUTS * election.timeoutMs;
   const options = {
     ...config,
     master: config.core && { ...config, heartbeat: config.core.heartbeat, electionWaitMs },
-    masterLength: election && ((ms: number) => askMasterLength(driver, clusterToken, ms)),
+    masterLength: election && ((ms: number) => fetchReadIndex(driver, clusterToken, ms)),
   };
   const facts =
     master !== null && election === null
-      ? { secondaries: master.secondaries.map(asListed) }
+      ? { secondaries: master.secondaries.map(formatListEntry) }
       : {
           bootId,
           join: join?.urls,
-          members: election?.members.map(asListed),
+          members: election?.members.map(formatListEntry),
           ...(config.faultInjection ? { faults, faultSeed } : {}),
         };
   const onListening = (port: number) => {
     driver.port = port;
     if (election === null) return;
-    keepCallingMaster(driver, election);
+    keepProbingMaster(driver, election);
     const url =
       join === null ? election.members.find(({ id }) => id === nodeId)?.url : join.advertised;
     const reader = {
@@ -135,7 +135,7 @@ function begin(config: Config, logger: Logger, replica: Replica): NodeRole {
 }
 
 /** Formats a node as an entry of `SECONDARIES` or `MEMBERS`. */
-function asListed({ id, url }: Member): string {
+function formatListEntry({ id, url }: Member): string {
   return `${id}=${url}`;
 }
 
@@ -144,7 +144,7 @@ function asListed({ id, url }: Member): string {
  * the same epoch the later one is newer. A delayed prepare from a dead master therefore cannot
  * fence the running master.
  */
-function drawWriter(): string {
+function generateWriterId(): string {
   return `${Date.now().toString(36)}-${randomUUID().slice(0, 8)}`;
 }
 
@@ -152,8 +152,9 @@ function drawWriter(): string {
 function warnOfPlainTokens(logger: Logger, config: Config): void {
   const { clusterToken, apiToken, faultInjection } = config;
   const peers = config.core?.secondaries ?? [];
-  const isReadable = ({ protocol, hostname }: URL) => protocol === 'http:' && !isLoopback(hostname);
-  const to = peers.filter(({ url }) => isReadable(new URL(url))).map(asListed);
+  const isPlaintext = ({ protocol, hostname }: URL) =>
+    protocol === 'http:' && !isLoopback(hostname);
+  const to = peers.filter(({ url }) => isPlaintext(new URL(url))).map(formatListEntry);
   const tokens = [
     ...(clusterToken === null ? [] : ['CLUSTER_TOKEN']),
     // A master sends API_TOKEN when it forwards fault injection requests.

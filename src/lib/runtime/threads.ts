@@ -5,15 +5,17 @@
  */
 
 /** libuv's default pool size. */
-const THREADS = 4;
+const DEFAULT_THREADS = 4;
 /** The maximum number of added threads. More do not speed up the OS resolver. */
-const THREADS_MORE_MAX = 124;
+const EXTRA_THREADS_MAX = 124;
 
 /**
  * Sets `UV_THREADPOOL_SIZE` for this many hostnames, unless it is already set. Has no effect once
  * the pool has been used, as it has by the loader that Node 20 needs to run the sources.
  */
-export function provideThreads(names: number, environment: NodeJS.ProcessEnv): void {
-  if (names === 0 || environment.UV_THREADPOOL_SIZE !== undefined) return;
-  environment.UV_THREADPOOL_SIZE = String(THREADS + Math.min(2 * names, THREADS_MORE_MAX));
+export function sizeThreadpool(hostnames: number, environment: NodeJS.ProcessEnv): void {
+  if (hostnames === 0 || environment.UV_THREADPOOL_SIZE !== undefined) return;
+  environment.UV_THREADPOOL_SIZE = String(
+    DEFAULT_THREADS + Math.min(2 * hostnames, EXTRA_THREADS_MAX),
+  );
 }

@@ -6,6 +6,6 @@
  */
 import { setFlagsFromString } from 'node:v8';
 
-export function keepYoungObjectsApart(): void {
+export function disablePretenuring(): void {
   if (process.versions.bun === undefined) setFlagsFromString('--no-allocation-site-pretenuring');
 }

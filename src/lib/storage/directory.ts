@@ -5,15 +5,15 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { codeOf, DISK, type Disk, EXIT_CANNOT_WRITE, StorageError } from './disk.ts';
 import type { Lock } from './lock.ts';
-import { type Identity, isSame, LogFile, statAt } from './log-file.ts';
+import { type Identity, isSameFile, LogFile, statAt } from './log-file.ts';
 
 /** The single log file of format 1. */
-const OLD_NAME = 'log.ndjson';
+const LEGACY_NAME = 'log.ndjson';
 /**
  * The temporary name of a file that is being rewritten. In format 1, also a log whose creation was
  * interrupted.
  */
-export const NEXT_NAME = 'log.ndjson.new';
+export const TEMP_NAME = 'log.ndjson.new';
 const SEGMENT_NAME = /^log-(\d{6,15})-from-(\d{1,16})\.ndjson(\.unsynced)?$/;
 
 /** The parts of a segment's file name. */
@@ -28,13 +28,13 @@ export interface SegmentName {
 
 /** The segment's file name, such as `log-000002-from-5001.ndjson`. */
 export function segmentFile({ number, firstSeq, isSynced }: SegmentName): string {
-  if (number === 0) return OLD_NAME;
+  if (number === 0) return LEGACY_NAME;
   const name = `log-${String(number).padStart(6, '0')}-from-${firstSeq}.ndjson`;
   return isSynced ? name : `${name}.unsynced`;
 }
 
-function segmentNameIn(name: string): SegmentName | null {
-  if (name === OLD_NAME) return { number: 0, firstSeq: 1, isSynced: true };
+function parseSegmentName(name: string): SegmentName | null {
+  if (name === LEGACY_NAME) return { number: 0, firstSeq: 1, isSynced: true };
   const [, number, firstSeq, unsynced] = SEGMENT_NAME.exec(name) ?? [];
   if (number === undefined) return null;
   return { number: Number(number), firstSeq: Number(firstSeq), isSynced: unsynced === undefined };
@@ -65,7 +65,7 @@ export class Directory {
   }
 
   /** Records the directory's inode and lock, once this process has locked it. */
-  own(lock: Lock | null = null): void {
+  recordOwnership(lock: Lock | null = null): void {
     this.#identity = statAt(this.disk, this.path);
     this.#lock = lock;
   }
@@ -77,18 +77,21 @@ export class Directory {
    *
    * @param file the open file called `name`; null before the first log is created
    */
-  mustHold(file: LogFile | null, name: string): void {
-    this.#lock?.mustHold();
+  assertInPlace(file: LogFile | null, name: string): void {
+    this.#lock?.assertHeld();
     if (file !== null) {
-      file.mustBeAt(this.pathOf(name));
-    } else if (this.#identity !== null && !isSame(statAt(this.disk, this.path), this.#identity)) {
+      file.assertAt(this.pathOf(name));
+    } else if (
+      this.#identity !== null &&
+      !isSameFile(statAt(this.disk, this.path), this.#identity)
+    ) {
       throw new Error(`${this.path}: was replaced by another directory`);
     }
   }
 
   /** Lists the segments in creation order. */
   segments(): SegmentName[] {
-    const names = this.disk.readdirSync(this.path).map(segmentNameIn);
+    const names = this.disk.readdirSync(this.path).map(parseSegmentName);
     return names.filter((name) => name !== null).sort((a, b) => a.number - b.number);
   }
 
@@ -121,36 +124,36 @@ export class Directory {
    * Returns null if the disk is full, and throws if the sync fails for another reason.
    */
   replace(name: string, chunks: Iterable<Uint8Array>): LogFile | null {
-    const file = this.createFile(NEXT_NAME, new Uint8Array());
+    const file = this.createFile(TEMP_NAME, new Uint8Array());
     if (file === null) return null;
-    let hasRoom = true;
+    let hasSpace = true;
     for (const chunk of chunks) {
-      hasRoom = file.write(chunk);
-      if (!hasRoom) break;
+      hasSpace = file.write(chunk);
+      if (!hasSpace) break;
     }
-    if (hasRoom && file.syncIfRoom()) {
-      this.disk.renameSync(this.pathOf(NEXT_NAME), this.pathOf(name));
+    if (hasSpace && file.syncUnlessFull()) {
+      this.disk.renameSync(this.pathOf(TEMP_NAME), this.pathOf(name));
       return file;
     }
     file.close();
-    this.remove(NEXT_NAME);
+    this.remove(TEMP_NAME);
     return null;
   }
 
   /** Creates an empty file `discarded-<n>.ndjson`. */
-  createAside(): { name: string; file: LogFile } {
-    return freeName('discarded', (name) => ({ name, file: this.#create(name, 'wx') }));
+  createDiscardFile(): { name: string; file: LogFile } {
+    return withUnusedName('discarded', (name) => ({ name, file: this.#create(name, 'wx') }));
   }
 
   /**
    * Renames the segments of log `logId` to `discarded-<logId>-<n>.ndjson`. These files are never
    * deleted.
    */
-  setAside(segments: readonly SegmentName[], logId: string): void {
+  archiveSegments(segments: readonly SegmentName[], logId: string): void {
     const safe = logId.replaceAll(/[^\w.-]/g, '_').slice(0, 100);
     for (const name of segments.map(segmentFile)) {
       try {
-        freeName(`discarded-${safe}`, (free) =>
+        withUnusedName(`discarded-${safe}`, (free) =>
           this.disk.linkSync(this.pathOf(name), this.pathOf(free)),
         );
         this.remove(name);
@@ -202,7 +205,7 @@ export class Directory {
    * Removes a file in the background. Removals run in order, so a crash leaves no gap between the
    * remaining segments.
    */
-  removeLater(name: string): void {
+  removeAsync(name: string): void {
     // Unlinking a large file is slow. Errors are ignored: the next startup removes leftovers.
     const unlink = (done: () => void) => this.disk.unlink(this.pathOf(name), () => done());
     this.removed = this.removed.then(() => new Promise<void>(unlink));
@@ -214,7 +217,7 @@ export class Directory {
   }
 
   /** Like `sync`, but non-blocking. */
-  syncLater(done: (error: Error | null) => void): void {
+  syncAsync(done: (error: Error | null) => void): void {
     this.disk.open(this.path, 'r', (error, fd) => {
       if (error !== null) done(error);
       else this.disk.fsync(fd, (failed) => this.disk.close(fd, () => done(failed)));
@@ -230,9 +233,11 @@ export class Directory {
  * Whether `path` contains a segment or a member list. Also true if the directory exists but cannot
  * be read.
  */
-export function holdsLog(path: string): boolean {
+export function containsLog(path: string): boolean {
   try {
-    return readdirSync(path).some((name) => name === MEMBERS_NAME || segmentNameIn(name) !== null);
+    return readdirSync(path).some(
+      (name) => name === MEMBERS_NAME || parseSegmentName(name) !== null,
+    );
   } catch (error) {
     return !['ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes(codeOf(error));
   }
@@ -249,7 +254,7 @@ export function syncDirectory(disk: Disk, path: string): void {
 }
 
 /** Calls `create` with the first unused name `<stem>-<n>.ndjson`. */
-function freeName<Made>(stem: string, create: (name: string) => Made): Made {
+function withUnusedName<Made>(stem: string, create: (name: string) => Made): Made {
   for (let n = 1; ; n += 1) {
     try {
       return create(`${stem}-${n}.ndjson`);

@@ -7,35 +7,35 @@ import type { KeyIndex } from '../core/log/idempotency.ts';
 import type { Log } from '../core/log/log.ts';
 import type { Directory } from './directory.ts';
 import type { LogFile } from './log-file.ts';
-import { FORMAT, NOTHING_PROMISED } from './record.ts';
+import { FORMAT, HEADER_DEFAULTS } from './record.ts';
 import { RecordBuffer } from './record-buffer.ts';
 
-const PIECE_BYTES = 1024 * 1024;
-const PIECE_ENTRIES = 1000;
+const CHUNK_BYTES = 1024 * 1024;
+const CHUNK_ENTRIES = 1000;
 
 /**
  * Writes the entries from seq `from` onward to a new file. Returns its name, or null if the disk is
  * full.
  */
-export function setAside(
+export function saveDiscarded(
   directory: Directory,
   logId: string,
   log: Log,
   keys: KeyIndex,
   from: number,
 ): string | null {
-  let made: { name: string; file: LogFile } | null = null;
+  let created: { name: string; file: LogFile } | null = null;
   try {
-    made = directory.createAside();
+    created = directory.createDiscardFile();
     const records = new RecordBuffer();
     records.time = 0;
     const place = { logId, firstSeq: from, start: from, epochs: [] };
-    records.add({ format: FORMAT, ...place, ...NOTHING_PROMISED });
+    records.add({ format: FORMAT, ...place, ...HEADER_DEFAULTS });
     let writer: EpochStart | undefined;
     for (let seq = from; seq <= log.length; ) {
-      const last = Math.min(seq + PIECE_ENTRIES - 1, log.length);
+      const last = Math.min(seq + CHUNK_ENTRIES - 1, log.length);
       const keyOf = new Map(keys.within(seq, last));
-      for (; seq <= last && records.length < PIECE_BYTES; seq += 1) {
+      for (; seq <= last && records.length < CHUNK_BYTES; seq += 1) {
         const start = startAt(log.epochs, seq) as EpochStart;
         if (start !== writer) records.add({ epoch: start.epoch, writer: start.writer, from: seq });
         writer = start;
@@ -44,16 +44,16 @@ export function setAside(
         const entry = { seq, epoch: start.epoch, key: keyOf.get(seq) ?? null, more: false };
         records.addEntry(entry, text, 0, text.length);
       }
-      if (!made.file.write(records.bytes)) throw new Error('the disk is full');
+      if (!created.file.write(records.bytes)) throw new Error('the disk is full');
       records.clear();
     }
-    if (directory.isSynced) made.file.sync();
+    if (directory.isSynced) created.file.sync();
     directory.sync();
-    return made.name;
+    return created.name;
   } catch {
-    if (made !== null) directory.remove(made.name);
+    if (created !== null) directory.remove(created.name);
     return null;
   } finally {
-    made?.file.close();
+    created?.file.close();
   }
 }

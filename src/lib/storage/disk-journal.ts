@@ -4,23 +4,23 @@
  */
 
 import { type Ballot, compareBallots, newerBallot } from '../core/ballot.ts';
-import { type EpochStart, startsKept } from '../core/log/epochs.ts';
+import { type EpochStart, startsAfterTrim } from '../core/log/epochs.ts';
 import type { EntryKeys, KeyIndex } from '../core/log/idempotency.ts';
 import type { Journal } from '../core/log/journal.ts';
 import type { Log, LogBase } from '../core/log/log.ts';
 import { type PackedMessages, sliceMessages } from '../core/log/messages.ts';
 import type { MemberList, MemberStore } from '../core/member-list.ts';
 import type { Directory } from './directory.ts';
-import { setAside } from './discarded.ts';
+import { saveDiscarded } from './discarded.ts';
 import { isFull } from './disk.ts';
-import { GroupCommit, type SyncOutcome } from './group-commit.ts';
+import { GroupCommit, type SyncListener } from './group-commit.ts';
 import type { OpenedLog } from './reading/open-log.ts';
-import { FORMAT, type HeaderRecord, type RareRecord } from './record.ts';
+import { FORMAT, type HeaderRecord, type MetaRecord } from './record.ts';
 import { RecordBuffer } from './record-buffer.ts';
-import { Reserve } from './reserve.ts';
+import { ReservedSpace } from './reserve.ts';
 import type { Segments } from './segments.ts';
 
-export interface JournalOptions extends SyncOutcome {
+export interface JournalOptions extends SyncListener {
   /** The size at which a new segment is started. */
   readonly segmentBytes: number;
 }
@@ -30,10 +30,10 @@ export class DiskJournal implements Journal {
   readonly #segments: Segments;
   readonly #commit: GroupCommit;
   readonly #records = new RecordBuffer();
-  readonly #reserve: Reserve;
+  readonly #reserve: ReservedSpace;
   readonly #segmentBytes: number;
   /** The size at which the active segment is rolled. */
-  #fullAt: number;
+  #rollAtBytes: number;
   #logId: string | null;
   /** The highest ballot on disk. */
   #ballot: Ballot;
@@ -63,9 +63,9 @@ export class DiskJournal implements Journal {
     const { logId, ballot, writer, log } = restored;
     this.#directory = directory;
     this.#segments = segments;
-    this.#reserve = new Reserve(directory);
+    this.#reserve = new ReservedSpace(directory);
     this.#segmentBytes = options.segmentBytes;
-    this.#fullAt = this.#segmentBytes;
+    this.#rollAtBytes = this.#segmentBytes;
     this.#logId = logId;
     this.#ballot = ballot;
     this.#writer = writer;
@@ -92,11 +92,11 @@ export class DiskJournal implements Journal {
   get members(): MemberStore | null {
     if (this.#members === null) return null;
     const { disk, mayBeFirst, list } = this.#members;
-    return { disk, mayBeFirst, list, keep: (newer) => this.#keep(newer) };
+    return { disk, mayBeFirst, list, save: (newer) => this.#saveMembers(newer) };
   }
 
-  #keep(list: MemberList): boolean {
-    const keep = () => this.#members?.keep(list) === true;
+  #saveMembers(list: MemberList): boolean {
+    const keep = () => this.#members?.save(list) === true;
     return this.#commit.check() && (keep() || (this.#reserve.release() && keep()));
   }
 
@@ -118,18 +118,18 @@ export class DiskJournal implements Journal {
   begin(logId: string, ballot: Ballot, base: LogBase): boolean {
     if (!this.#commit.check()) return false;
     const { start: firstSeq, trimmedTime = 0 } = base;
-    const hasOther = this.#length > 0 && logId !== this.#logId;
+    const isReplacingLog = this.#length > 0 && logId !== this.#logId;
     this.#addHeader({ logId, firstSeq, ...base, ballot, complete: false, isCut: false });
     if (trimmedTime > 0) this.#records.add({ time: trimmedTime });
-    const keepAs = hasOther ? this.#logId : null;
+    const archiveAs = isReplacingLog ? this.#logId : null;
     const head = this.#records.bytes;
-    if (!this.#try(() => this.#segments.beginAnew(firstSeq, head, keepAs))) return false;
+    if (!this.#trySync(() => this.#segments.reset(firstSeq, head, archiveAs))) return false;
     this.#logId = logId;
     this.#ballot = ballot;
     this.#writer = null;
     this.#records.time = trimmedTime;
     this.#isComplete = false;
-    this.#fullAt = this.#segmentBytes;
+    this.#rollAtBytes = this.#segmentBytes;
     this.#commit.settle({ start: firstSeq, length: firstSeq - 1 });
     return true;
   }
@@ -153,27 +153,27 @@ export class DiskJournal implements Journal {
    * @param time the latest timestamp before `firstSeq`, repeated so that it outlives the earlier
    *   segments
    */
-  #follow(firstSeq: number, epochs: readonly EpochStart[], time: number): boolean {
+  #roll(firstSeq: number, epochs: readonly EpochStart[], time: number): boolean {
     const logId = this.#logId as string;
     const { start } = this.#commit.written;
-    const known = startsKept(epochs, firstSeq);
+    const known = startsAfterTrim(epochs, firstSeq);
     const place = { logId, firstSeq, start, epochs: known };
     const isCut = firstSeq <= this.#length;
     this.#addHeader({ ...place, ballot: this.#ballot, complete: this.#isComplete, isCut });
     if (time > 0) this.#records.add({ time });
     // If another machine has taken the lock, it may have created a file with the same name.
     if (!this.#commit.check()) return false;
-    if (!this.#segments.follow(firstSeq, this.#records.bytes)) return false;
+    if (!this.#segments.roll(firstSeq, this.#records.bytes)) return false;
     this.#writer = null;
     this.#records.time = time;
-    this.#fullAt = this.#segmentBytes;
+    this.#rollAtBytes = this.#segmentBytes;
     return true;
   }
 
   beginEpoch({ epoch, writer }: Ballot): boolean {
-    if (!this.#writeNeeded({ epoch, writer, from: this.#length + 1 })) return false;
+    if (!this.#writeCritical({ epoch, writer, from: this.#length + 1 })) return false;
     this.#setWriter({ epoch, writer });
-    return this.#synced();
+    return this.#syncAndCheck();
   }
 
   #setWriter({ epoch, writer }: Ballot): void {
@@ -182,20 +182,20 @@ export class DiskJournal implements Journal {
   }
 
   promise(ballot: Ballot): boolean {
-    if (!this.#writeNeeded({ ballot })) return false;
+    if (!this.#writeCritical({ ballot })) return false;
     this.#ballot = newerBallot(this.#ballot, ballot);
-    return this.#synced();
+    return this.#syncAndCheck();
   }
 
   /**
    * Syncs even with `FSYNC=never`, so that a crash cannot leave an earlier `complete` record in
    * effect.
    */
-  complete(): boolean {
-    if (!this.#writeNeeded({ complete: true, machineRun: this.#machineRun })) return false;
-    if (!this.#try(() => this.#segments.syncLast())) return false;
+  markComplete(): boolean {
+    if (!this.#writeCritical({ complete: true, machineRun: this.#machineRun })) return false;
+    if (!this.#trySync(() => this.#segments.syncLast())) return false;
     this.#isComplete = true;
-    return this.#synced();
+    return this.#syncAndCheck();
   }
 
   append(
@@ -207,15 +207,15 @@ export class DiskJournal implements Journal {
   ): boolean {
     const count = messages.ends.length;
     if (count === 0) return true;
-    if (!this.#reserve.keep()) return false;
+    if (!this.#reserve.ensure()) return false;
     const firstSeq = log.length + 1;
     if (firstSeq !== this.#length + 1) {
       throw new RangeError(`seq ${firstSeq} does not follow ${this.#length} of ${this.#logId}`);
     }
-    const isFull = this.#segments.lastBytes >= this.#fullAt;
-    if (isFull && !this.#follow(firstSeq, log.epochs, log.newestTime)) {
+    const isFull = this.#segments.lastBytes >= this.#rollAtBytes;
+    if (isFull && !this.#roll(firstSeq, log.epochs, log.newestTime)) {
       // No space for a new segment: keep appending to this one.
-      this.#fullAt = this.#segments.lastBytes + this.#segmentBytes;
+      this.#rollAtBytes = this.#segments.lastBytes + this.#segmentBytes;
     }
     // With `FSYNC=never` entries count as soon as they are written, so check that the log is in
     // place before writing.
@@ -233,8 +233,8 @@ export class DiskJournal implements Journal {
     }
     if (isNewWriter || later.length > 0) this.#setWriter(later.at(-1) ?? ballot);
     this.#commit.wrote({ length: this.#length + count });
-    const isMarked = later.at(-1)?.firstSeq === this.#length + 1;
-    return !isMarked || this.#synced();
+    const endsWithMarker = later.at(-1)?.firstSeq === this.#length + 1;
+    return !endsWithMarker || this.#syncAndCheck();
   }
 
   /**
@@ -256,29 +256,29 @@ export class DiskJournal implements Journal {
     }
   }
 
-  cut(length: number, log: Log, keys: KeyIndex): boolean {
+  truncate(length: number, log: Log, keys: KeyIndex): boolean {
     if (length >= this.#length) return true;
     if (!this.#commit.check()) return false;
     const logId = this.#logId as string;
-    const aside = setAside(this.#directory, logId, log, keys, length + 1);
-    if (aside === null) return false;
+    const discardFile = saveDiscarded(this.#directory, logId, log, keys, length + 1);
+    if (discardFile === null) return false;
     const epochs = log.epochs.filter(({ firstSeq }) => firstSeq <= length);
-    if (!this.#follow(length + 1, epochs, log.newestTimeAt(length))) {
-      this.#directory.remove(aside);
+    if (!this.#roll(length + 1, epochs, log.newestTimeAt(length))) {
+      this.#directory.remove(discardFile);
       return false;
     }
-    if (!this.#synced()) return false;
+    if (!this.#syncAndCheck()) return false;
     this.#commit.settle({ length });
     return true;
   }
 
   trim(start: number): boolean {
-    if (!this.#writeNeeded({ start })) return false;
+    if (!this.#writeCritical({ start })) return false;
     this.#commit.wrote({ start });
     return true;
   }
 
-  noteTime(openMs: number): void {
+  recordOpenTime(openMs: number): void {
     this.#records.clear();
     this.#records.add({ openMs });
     // The check also lets an idle node notice promptly that it has lost its directory.
@@ -300,22 +300,22 @@ export class DiskJournal implements Journal {
    * Writes a record that is needed to free space or to elect a master, using the reserved space if
    * necessary.
    */
-  #writeNeeded(record: RareRecord): boolean {
+  #writeCritical(record: MetaRecord): boolean {
     this.#records.clear();
     this.#records.add(record);
     return this.#write() || (this.#reserve.release() && this.#write());
   }
 
   /** Syncs the last write. Returns whether a restart would find it. */
-  #synced(): boolean {
-    return this.#try(() => this.#segments.sync()) && this.#commit.check();
+  #syncAndCheck(): boolean {
+    return this.#trySync(() => this.#segments.sync()) && this.#commit.check();
   }
 
   /**
    * Calls `sync`, which returns false if the disk is full. If it throws, the journal fails
    * permanently.
    */
-  #try(sync: () => unknown): boolean {
+  #trySync(sync: () => unknown): boolean {
     try {
       return sync() !== false;
     } catch (error) {

@@ -7,7 +7,7 @@
  */
 import type { Segments } from './segments.ts';
 
-export interface SyncOutcome {
+export interface SyncListener {
   /** Called when more entries have become durable. */
   readonly onSynced: () => void;
   /**
@@ -29,23 +29,23 @@ export class GroupCommit {
   readonly #segments: Segments;
   /** Whether writes must be synced to count as durable (`FSYNC=always`). */
   readonly #isSynced: boolean;
-  readonly #outcome: SyncOutcome;
+  readonly #listener: SyncListener;
   /** The written range, which may not be durable yet. */
   written: Extent;
   /** The range that survives a crash. */
   durable: Extent;
   /** Incremented by `settle`, to invalidate the result of a sync in flight. */
-  #incarnation = 0;
+  #generation = 0;
   #isBusy = false;
   /** Whether `checkOnce` has run in this event loop iteration. */
   #isChecked = false;
   hasFailed = false;
   #whenIdle: (() => void)[] = [];
 
-  constructor(segments: Segments, isSynced: boolean, outcome: SyncOutcome, extent: Extent) {
+  constructor(segments: Segments, isSynced: boolean, listener: SyncListener, extent: Extent) {
     this.#segments = segments;
     this.#isSynced = isSynced;
-    this.#outcome = outcome;
+    this.#listener = listener;
     this.written = extent;
     this.durable = this.written;
     // The previous process may have died between writing a trim record and removing the files.
@@ -69,7 +69,7 @@ export class GroupCommit {
    */
   check(): boolean {
     try {
-      this.#segments.mustBeThere();
+      this.#segments.assertInPlace();
     } catch (error) {
       this.fail(error as Error);
     }
@@ -78,7 +78,7 @@ export class GroupCommit {
 
   /** Records that the log now consists of exactly these entries, all of them durable. */
   settle(extent: Partial<Extent>): void {
-    this.#incarnation += 1;
+    this.#generation += 1;
     this.written = { ...this.written, ...extent };
     this.#settled(this.written);
   }
@@ -106,7 +106,7 @@ export class GroupCommit {
   fail(error: Error): void {
     if (this.hasFailed) return;
     this.hasFailed = true;
-    this.#outcome.onFailed(error);
+    this.#listener.onFailed(error);
   }
 
   /** Resolves when no sync is running or scheduled. */
@@ -124,12 +124,12 @@ export class GroupCommit {
       return;
     }
     const written = this.written;
-    const incarnation = this.#incarnation;
-    this.#segments.syncLater((error) => {
+    const generation = this.#generation;
+    this.#segments.syncAsync((error) => {
       if (error !== null) this.fail(error);
-      else if (incarnation === this.#incarnation && this.check()) {
+      else if (generation === this.#generation && this.check()) {
         this.#settled(written);
-        this.#outcome.onSynced();
+        this.#listener.onSynced();
       }
       this.#sync();
     });

@@ -36,7 +36,7 @@ const BACKLOG = 4096;
 
 export interface Lock {
   /** Throws a `StorageError` if another process has taken the lock. */
-  mustHold(): void;
+  assertHeld(): void;
   /** Releases the lock. */
   release(): Promise<void>;
 }
@@ -47,10 +47,10 @@ export interface Lock {
 export async function lockDirectory(directory: string): Promise<Lock> {
   const fd = fs.openSync(directory, 'r');
   try {
-    const place = socketPlace(directory, fd);
+    const socketDir = socketDirectory(directory, fd);
     for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
       if (attempt > 1) await sleep(Math.random() * PAUSE_MS_MAX);
-      const lock = await tryLock(directory, place, fd);
+      const lock = await tryLock(directory, socketDir, fd);
       if (lock !== null) return lock;
     }
     throw new StorageError(EXIT_IN_USE, `${directory}: is in use by another process`);
@@ -63,11 +63,11 @@ export async function lockDirectory(directory: string): Promise<Lock> {
 /**
  * Returns a path to the directory that is short enough for a socket. `fd` is the open directory.
  */
-function socketPlace(directory: string, fd: number): string {
+function socketDirectory(directory: string, fd: number): string {
   const name = `lock-${'0'.repeat(16)}.sock`;
   if (Buffer.byteLength(`${directory}/${name}`) <= SOCKET_PATH_BYTES_MAX) return directory;
-  const place = `/proc/self/fd/${fd}`;
-  if (fs.existsSync(place)) return place;
+  const socketDir = `/proc/self/fd/${fd}`;
+  if (fs.existsSync(socketDir)) return socketDir;
   const bytesMax = SOCKET_PATH_BYTES_MAX - name.length - 1;
   throw new StorageError(
     EXIT_CANNOT_WRITE,
@@ -75,16 +75,16 @@ function socketPlace(directory: string, fd: number): string {
   );
 }
 
-async function tryLock(directory: string, place: string, fd: number): Promise<Lock | null> {
-  if ((await othersIn(directory, place, '')).hasLiveHolder) return null;
+async function tryLock(directory: string, socketDir: string, fd: number): Promise<Lock | null> {
+  if ((await probeOtherSockets(directory, socketDir, '')).hasLiveHolder) return null;
   const id = randomBytes(8).toString('hex');
   const name = `lock-${id}.sock`;
-  const server = await listen(directory, `${place}/${name}`);
+  const server = await listen(directory, `${socketDir}/${name}`);
   const release = async (): Promise<void> => {
     remove(`${directory}/${name}`);
     await new Promise((resolve) => server.close(resolve));
   };
-  const others = await othersIn(directory, place, name);
+  const others = await probeOtherSockets(directory, socketDir, name);
   // A holder may have removed this socket as stale before it was listening.
   if (others.hasLiveHolder || !fs.existsSync(`${directory}/${name}`)) {
     await release();
@@ -93,9 +93,9 @@ async function tryLock(directory: string, place: string, fd: number): Promise<Lo
   for (const dead of others.dead) remove(`${directory}/${dead}`);
   const owner = `owner-${id}`;
   fs.closeSync(fs.openSync(`${directory}/${owner}`, 'w'));
-  for (const other of othersThan(owner, directory)) remove(`${directory}/${other}`);
+  for (const other of otherOwnerFiles(owner, directory)) remove(`${directory}/${other}`);
   return {
-    mustHold: () => mustOwn(directory, owner),
+    assertHeld: () => assertOwner(directory, owner),
     release: async () => {
       remove(`${directory}/${owner}`);
       await release();
@@ -104,18 +104,18 @@ async function tryLock(directory: string, place: string, fd: number): Promise<Lo
   };
 }
 
-function othersThan(name: string, directory: string): string[] {
-  return fs.readdirSync(directory).filter((one) => OWNER_NAME.test(one) && one !== name);
+function otherOwnerFiles(name: string, directory: string): string[] {
+  return fs.readdirSync(directory).filter((file) => OWNER_NAME.test(file) && file !== name);
 }
 
 /** Throws if the owner file has been replaced by that of another process. */
-function mustOwn(directory: string, name: string): void {
+function assertOwner(directory: string, name: string): void {
   try {
     // NFS revalidates with the server on open, but may serve a stat from its cache.
     fs.closeSync(fs.openSync(`${directory}/${name}`, 'r'));
   } catch (error) {
     if (!['ENOENT', 'ESTALE'].includes(codeOf(error)) || !fs.existsSync(directory)) return;
-    if (othersThan(name, directory).length === 0) return;
+    if (otherOwnerFiles(name, directory).length === 0) return;
     throw new StorageError(
       EXIT_IN_USE,
       `${directory}: a process on another machine has taken the lock`,
@@ -127,11 +127,11 @@ function mustOwn(directory: string, name: string): void {
  * Probes the sockets of other processes. Returns whether any is live, and the names of the stale
  * ones.
  */
-async function othersIn(directory: string, place: string, own: string) {
+async function probeOtherSockets(directory: string, socketDir: string, ownName: string) {
   const dead: string[] = [];
   for (const name of fs.readdirSync(directory)) {
-    if (!LOCK_NAME.test(name) || name === own) continue;
-    if (await isListening(`${place}/${name}`)) return { hasLiveHolder: true, dead };
+    if (!LOCK_NAME.test(name) || name === ownName) continue;
+    if (await isListening(`${socketDir}/${name}`)) return { hasLiveHolder: true, dead };
     dead.push(name);
   }
   return { hasLiveHolder: false, dead };

@@ -14,7 +14,7 @@ export class LogFile {
   #identity: Identity;
   #end: number;
   /** Whether a failed write may have left bytes after `#end`. */
-  #isRagged = false;
+  #hasPartialWrite = false;
   #isSyncing = false;
   #isClosed = false;
 
@@ -35,25 +35,26 @@ export class LogFile {
    * Throws unless `path` still refers to this file. A restart would not find data written to a
    * removed, moved or replaced file, even if it was synced.
    */
-  mustBeAt(path: string): void {
+  assertAt(path: string): void {
     const found = statAt(this.#disk, path);
-    if (isSame(found, this.#identity)) return;
+    if (isSameFile(found, this.#identity)) return;
     // Some file systems change the inode number of an open file; then both calls return the new one.
     this.#identity = this.#disk.fstatSync(this.#fd);
-    if (!isSame(found, this.#identity)) throw new Error(`${path}: was replaced by another file`);
+    if (!isSameFile(found, this.#identity))
+      throw new Error(`${path}: was replaced by another file`);
   }
 
   /** Appends `bytes`. Returns false on any failure, such as a full disk. */
   write(bytes: Uint8Array): boolean {
     try {
-      if (this.#isRagged) this.#trim();
+      if (this.#hasPartialWrite) this.#truncateToEnd();
       writeAll(this.#disk, this.#fd, bytes, this.#end);
       this.#end += bytes.length;
       return true;
     } catch {
-      this.#isRagged = true;
+      this.#hasPartialWrite = true;
       try {
-        this.#trim();
+        this.#truncateToEnd();
       } catch {
         // The next write retries the truncation.
       }
@@ -70,7 +71,7 @@ export class LogFile {
    * Like `sync`, but returns false if the disk is full, which NFS and quotas report only at sync
    * time.
    */
-  syncIfRoom(): boolean {
+  syncUnlessFull(): boolean {
     try {
       this.sync();
       return true;
@@ -81,7 +82,7 @@ export class LogFile {
   }
 
   /** Syncs everything written so far, without blocking. */
-  syncLater(done: (error: Error | null) => void): void {
+  syncAsync(done: (error: Error | null) => void): void {
     this.#isSyncing = true;
     this.#disk.fdatasync(this.#fd, (error) => {
       this.#isSyncing = false;
@@ -99,9 +100,9 @@ export class LogFile {
     this.#isClosed = true;
   }
 
-  #trim(): void {
+  #truncateToEnd(): void {
     this.#disk.ftruncateSync(this.#fd, this.#end);
-    this.#isRagged = false;
+    this.#hasPartialWrite = false;
   }
 }
 
@@ -114,6 +115,6 @@ export function statAt(disk: Disk, path: string): Identity {
   }
 }
 
-export function isSame(a: Identity, b: Identity): boolean {
+export function isSameFile(a: Identity, b: Identity): boolean {
   return a.ino === b.ino && a.dev === b.dev;
 }

@@ -5,7 +5,12 @@
  * this node reports from them.
  */
 import { randomBytes } from 'node:crypto';
-import { firstList, type MemberList, type MemberStore, memberListOf } from '../core/member-list.ts';
+import {
+  firstList,
+  type MemberList,
+  type MemberStore,
+  parseMemberList,
+} from '../core/member-list.ts';
 import { type Directory, MEMBERS_NAME } from './directory.ts';
 import { EXIT_DAMAGED, EXIT_OTHER_MEMBERS, StorageError } from './disk.ts';
 
@@ -15,7 +20,7 @@ const FORMAT = 'replicated-log-members/1';
 const IDENTITY_BYTES = 8;
 
 /** The state of the log at startup. */
-interface Found {
+interface LogState {
   readonly hasLog: boolean;
   /** Whether unsynced writes made under the given OS boot id may have been lost. */
   readonly mayHaveLostWrites: (machineRun: string | null) => boolean;
@@ -46,7 +51,7 @@ export class MemberFile implements MemberStore {
   constructor(
     directory: Directory,
     configured: string,
-    { hasLog, mayHaveLostWrites, machineRun }: Found,
+    { hasLog, mayHaveLostWrites, machineRun }: LogState,
   ) {
     this.#directory = directory;
     const identity = readIdentity(directory);
@@ -58,12 +63,12 @@ export class MemberFile implements MemberStore {
       const { disk, mayBeFirst } = this;
       directory.writeText(DISK_NAME, JSON.stringify({ disk, machineRun, mayBeFirst }));
     }
-    const kept = readList(directory);
-    this.list = kept ?? firstOf(keepFirst(directory, configured, hasLog));
-    if (kept === null && directory.readText(LIST_NAME) === null) this.#write(null);
+    const stored = readList(directory);
+    this.list = stored ?? parseInitialList(persistInitialList(directory, configured, hasLog));
+    if (stored === null && directory.readText(LIST_NAME) === null) this.#write(null);
   }
 
-  keep(list: MemberList): boolean {
+  save(list: MemberList): boolean {
     try {
       this.#write(list);
     } catch {
@@ -82,30 +87,30 @@ export class MemberFile implements MemberStore {
  * Throws if the directory belongs to a member. Started without `MEMBERS` or `JOIN`, the node could
  * create a diverging log on its own.
  */
-export function refuseMember(directory: Directory): void {
+export function assertNoMembership(directory: Directory): void {
   const first = directory.readText(MEMBERS_NAME);
   const { members = [] } = readList(directory) ?? {};
   if (first === null && members.length === 0) return;
-  const kept = first ?? members.map(({ id, url }) => `${id}=${url}`).join(',');
+  const stored = first ?? members.map(({ id, url }) => `${id}=${url}`).join(',');
   const path = directory.pathOf(first === null ? LIST_NAME : MEMBERS_NAME);
   const unset = first === null ? 'neither JOIN nor MEMBERS is set' : 'MEMBERS is not set';
-  const message = `${unset}, but the log in DATA_DIR belongs to a cluster of ${kept}, see ${path}`;
+  const message = `${unset}, but the log in DATA_DIR belongs to a cluster of ${stored}, see ${path}`;
   throw new StorageError(EXIT_OTHER_MEMBERS, message);
 }
 
 /**
  * Stores the initial list, which may be corrected until a log exists. Returns the list in effect.
  */
-function keepFirst(directory: Directory, configured: string, hasLog: boolean): string {
-  const kept = directory.readText(MEMBERS_NAME);
-  if (kept === configured || (kept !== null && hasLog)) return kept;
+function persistInitialList(directory: Directory, configured: string, hasLog: boolean): string {
+  const stored = directory.readText(MEMBERS_NAME);
+  if (stored === configured || (stored !== null && hasLog)) return stored;
   // A read replica has no configured list; it receives one from the master.
-  if (configured === '') return kept ?? '';
+  if (configured === '') return stored ?? '';
   directory.writeText(MEMBERS_NAME, configured);
   return configured;
 }
 
-function firstOf(text: string): MemberList {
+function parseInitialList(text: string): MemberList {
   const entries = text === '' ? [] : text.split(',').map((entry) => entry.split('='));
   return firstList(entries.map(([id = '', url = '']) => ({ id, url })));
 }
@@ -113,7 +118,7 @@ function firstOf(text: string): MemberList {
 /** The latest list written by a master; null if there is none. */
 function readList(directory: Directory): MemberList | null {
   const { format, list } = readJson(directory, LIST_NAME) ?? { format: FORMAT, list: null };
-  const read = list === null ? null : memberListOf(list);
+  const read = list === null ? null : parseMemberList(list);
   if (format === FORMAT && (list === null || read !== null)) return read;
   throw damaged(directory, LIST_NAME, 'not a member list that this version can read');
 }

@@ -6,17 +6,17 @@ import type { EntryKeys } from '../core/log/idempotency.ts';
 import { type PackedMessages, timesOf } from '../core/log/messages.ts';
 import { crc32 } from './crc32.ts';
 import {
+  CRC_HEAD,
+  CRC_SUFFIX_LENGTH,
+  CRC_TAIL,
   EMPTY_WRITER,
+  type MetaRecord,
   NO_WRITER,
-  type RareRecord,
-  SEAL_HEAD,
-  SEAL_LENGTH,
-  SEAL_TAIL,
 } from './record.ts';
 
-const FIRST_BYTES = 64 * 1024;
+const INITIAL_BYTES = 64 * 1024;
 /** A larger buffer is released after use. */
-const KEPT_BYTES_MAX = 4 * 1024 * 1024;
+const RETAINED_BYTES_MAX = 4 * 1024 * 1024;
 /** Up to this length a loop copies faster than `set`. */
 const LOOP_BYTES_MAX = 48;
 const HEX_DIGITS = new TextEncoder().encode('0123456789abcdef');
@@ -25,7 +25,7 @@ const DIGITS_MAX = 10;
 const utf8 = new TextEncoder();
 
 export class RecordBuffer {
-  #bytes = new Uint8Array(FIRST_BYTES);
+  #bytes = new Uint8Array(INITIAL_BYTES);
   #end = 0;
   /** The timestamp in effect for the next entry: 0 at the start of a segment, null if unknown. */
   time: number | null = null;
@@ -41,7 +41,7 @@ export class RecordBuffer {
 
   clear(): void {
     this.#end = 0;
-    if (this.#bytes.length > KEPT_BYTES_MAX) this.#bytes = new Uint8Array(FIRST_BYTES);
+    if (this.#bytes.length > RETAINED_BYTES_MAX) this.#bytes = new Uint8Array(INITIAL_BYTES);
   }
 
   /** Adds a time record for the following entries, unless that timestamp is already in effect. */
@@ -91,18 +91,18 @@ export class RecordBuffer {
     if (key !== null) this.#addText(`,"key":${JSON.stringify(key)}${more ? ',"more":true' : ''}`);
     this.#addText(',"message":');
     this.#addBytes(source, start, end);
-    this.#seal(first);
+    this.#addChecksum(first);
   }
 
   /** Adds a metadata record. */
-  add(record: RareRecord): void {
+  add(record: MetaRecord): void {
     const first = this.#end;
     this.#addText(JSON.stringify(record).replaceAll(EMPTY_WRITER, NO_WRITER).slice(0, -1));
-    this.#seal(first);
+    this.#addChecksum(first);
   }
 
   #addText(text: string): void {
-    this.#makeRoom(text.length);
+    this.#ensureCapacity(text.length);
     const bytes = this.#bytes;
     let end = this.#end;
     for (let i = 0; i < text.length; i += 1) {
@@ -123,7 +123,7 @@ export class RecordBuffer {
       this.#addText(String(value));
       return;
     }
-    this.#makeRoom(DIGITS_MAX);
+    this.#ensureCapacity(DIGITS_MAX);
     let digits = 1;
     for (let limit = 10; value >= limit; limit *= 10) digits += 1;
     let rest = value;
@@ -136,7 +136,7 @@ export class RecordBuffer {
 
   #addBytes(source: Uint8Array, start: number, end: number): void {
     const count = end - start;
-    this.#makeRoom(count);
+    this.#ensureCapacity(count);
     const bytes = this.#bytes;
     const at = this.#end;
     if (count > LOOP_BYTES_MAX) bytes.set(source.subarray(start, end), at);
@@ -145,20 +145,20 @@ export class RecordBuffer {
   }
 
   /** Ends the record that starts at offset `first` with its checksum and a newline. */
-  #seal(first: number): void {
-    this.#makeRoom(SEAL_LENGTH + 1);
+  #addChecksum(first: number): void {
+    this.#ensureCapacity(CRC_SUFFIX_LENGTH + 1);
     const sum = crc32(this.#bytes, first, this.#end);
-    this.#addText(SEAL_HEAD);
+    this.#addText(CRC_HEAD);
     for (let shift = 28; shift >= 0; shift -= 4) {
       this.#bytes[this.#end] = HEX_DIGITS[(sum >>> shift) & 15] as number;
       this.#end += 1;
     }
-    this.#addText(SEAL_TAIL);
+    this.#addText(CRC_TAIL);
     this.#bytes[this.#end] = 0x0a;
     this.#end += 1;
   }
 
-  #makeRoom(count: number): void {
+  #ensureCapacity(count: number): void {
     if (this.#end + count <= this.#bytes.length) return;
     const grown = new Uint8Array(Math.max(this.#bytes.length * 2, this.#end + count));
     grown.set(this.#bytes.subarray(0, this.#end));

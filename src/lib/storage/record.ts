@@ -10,7 +10,7 @@ import type { EpochStart } from '../core/log/epochs.ts';
 /** The format id in the header of every segment. */
 export const FORMAT = 'replicated-log/2';
 /** The earlier format, in which the log was a single file. */
-export const OLD_FORMAT = 'replicated-log/1';
+export const LEGACY_FORMAT = 'replicated-log/1';
 
 /**
  * The first record of a segment: the log id, and all state needed from earlier segments. It is a
@@ -44,7 +44,7 @@ export interface HeaderRecord {
 }
 
 /** The header fields of a node that has no other state. */
-export const NOTHING_PROMISED = {
+export const HEADER_DEFAULTS = {
   ballot: NO_BALLOT,
   complete: false,
   machineRun: null,
@@ -62,7 +62,7 @@ export interface CompleteRecord {
 }
 
 /** All records other than entries. */
-export type RareRecord =
+export type MetaRecord =
   | HeaderRecord
   | CompleteRecord
   /** The header of a format 1 log. */
@@ -97,9 +97,9 @@ export interface EntryRecord {
 /** The number of hex digits in a checksum. */
 export const CRC_DIGITS = 8;
 /** The length of `,"crc":"1a2b3c4d"}`. */
-export const SEAL_LENGTH = 18;
-export const SEAL_HEAD = ',"crc":"';
-export const SEAL_TAIL = '"}';
+export const CRC_SUFFIX_LENGTH = 18;
+export const CRC_HEAD = ',"crc":"';
+export const CRC_TAIL = '"}';
 /**
  * An empty writer id on disk and in the core. Quotes inside strings are escaped, so neither can
  * occur in a string value.

@@ -17,30 +17,30 @@ const RESERVE_BYTES = 256 * 1024;
  */
 const FREE_BYTES_MIN = 2 * RESERVE_BYTES;
 
-export class Reserve {
+export class ReservedSpace {
   readonly #directory: Directory;
-  #isKept = false;
+  #isReserved = false;
 
   constructor(directory: Directory) {
     this.#directory = directory;
-    this.keep();
+    this.ensure();
   }
 
   /** Reserves the space if it is not reserved yet. Returns false if the disk is full. */
-  keep(): boolean {
-    this.#isKept ||= this.#make();
-    return this.#isKept;
+  ensure(): boolean {
+    this.#isReserved ||= this.#allocate();
+    return this.#isReserved;
   }
 
   /** Frees the reserved space. Returns false if it was not reserved. */
   release(): boolean {
-    if (!this.#isKept) return false;
-    this.#isKept = false;
+    if (!this.#isReserved) return false;
+    this.#isReserved = false;
     this.#directory.remove(NAME);
     return true;
   }
 
-  #make(): boolean {
+  #allocate(): boolean {
     const { disk } = this.#directory;
     const path = this.#directory.pathOf(NAME);
     try {

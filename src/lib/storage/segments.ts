@@ -27,7 +27,8 @@ export class Segments {
     this.#directory = directory;
     this.#segments = [...segments];
     // A sync closes all files but the last. With `FSYNC=never` there is no sync, and `trim` keeps every open file.
-    if (!directory.isSynced) for (const segment of this.#segments.slice(0, -1)) finish(segment);
+    if (!directory.isSynced)
+      for (const segment of this.#segments.slice(0, -1)) closeSegment(segment);
   }
 
   /** The size of the active segment. */
@@ -44,9 +45,9 @@ export class Segments {
   }
 
   /** Throws unless a restart would find the log here; see `Directory.assertInPlace`. */
-  mustBeThere(): void {
+  assertInPlace(): void {
     const last = this.#segments.at(-1);
-    this.#directory.mustHold(last?.file ?? null, last === undefined ? '' : segmentFile(last));
+    this.#directory.assertInPlace(last?.file ?? null, last === undefined ? '' : segmentFile(last));
   }
 
   /** Appends to the active segment. Returns false if the disk is full. */
@@ -58,14 +59,14 @@ export class Segments {
    * Starts a new segment that begins with `head`. Returns false, with nothing changed, if the disk
    * is full.
    */
-  follow(firstSeq: number, head: Uint8Array): boolean {
+  roll(firstSeq: number, head: Uint8Array): boolean {
     // An empty write truncates the remains of a failed write. Recovery would take them for a torn
     // tail, and drop the new segment and all later ones.
     if (!this.write(new Uint8Array())) return false;
     const segment = this.#create(firstSeq, head);
     if (segment === null) return false;
     // With `FSYNC=never` the previous segment needs no sync, so close it now.
-    if (!this.#directory.isSynced) finish(this.#segments.at(-1) as Segment);
+    if (!this.#directory.isSynced) closeSegment(this.#segments.at(-1) as Segment);
     this.#segments.push(segment);
     return true;
   }
@@ -78,15 +79,15 @@ export class Segments {
    *   delete them
    * @returns false, with nothing changed, if the disk is full
    */
-  beginAnew(firstSeq: number, head: Uint8Array, keepAs: string | null): boolean {
+  reset(firstSeq: number, head: Uint8Array, archiveAs: string | null): boolean {
     const segment = this.#create(firstSeq, head);
     if (segment === null) return false;
     const old = this.#segments;
     this.#segments = [segment];
     for (const { file } of old) file?.close();
     this.sync();
-    if (keepAs !== null) this.#directory.setAside(old, keepAs);
-    else for (const one of old) this.#directory.removeLater(segmentFile(one));
+    if (archiveAs !== null) this.#directory.archiveSegments(old, archiveAs);
+    else for (const oldSegment of old) this.#directory.removeAsync(segmentFile(oldSegment));
     return true;
   }
 
@@ -108,7 +109,7 @@ export class Segments {
     if (!this.#directory.isSynced) return;
     const open = this.#open();
     for (const { file } of open) file?.sync();
-    this.#confirm(open);
+    this.#markSynced(open);
     const { changed, synced } = this.#names;
     if (changed === synced) return;
     this.#directory.sync();
@@ -116,7 +117,7 @@ export class Segments {
   }
 
   /** Syncs everything written so far, without blocking. */
-  syncLater(done: Done): void {
+  syncAsync(done: Done): void {
     const open = this.#open();
     const syncFrom = (index: number): void => {
       const segment = open[index];
@@ -124,7 +125,7 @@ export class Segments {
       if (segment === undefined) this.#syncNames(open, done);
       // A blocking `sync` has already closed the segment, or the log has been replaced.
       else if (segment.file === null || !this.#segments.includes(segment)) next(null);
-      else segment.file.syncLater(next);
+      else segment.file.syncAsync(next);
     };
     syncFrom(0);
   }
@@ -134,30 +135,30 @@ export class Segments {
   }
 
   #syncNames(open: readonly Segment[], done: Done): void {
-    this.#confirm(open);
+    this.#markSynced(open);
     const { changed, synced } = this.#names;
     if (changed === synced) {
       done(null);
       return;
     }
-    this.#directory.syncLater((error) => {
+    this.#directory.syncAsync((error) => {
       if (error === null) this.#names.synced = Math.max(this.#names.synced, changed);
       done(error);
     });
   }
 
   /** Removes the `.unsynced` suffix from these synced segments, and closes all but the last. */
-  #confirm(synced: readonly Segment[]): void {
+  #markSynced(synced: readonly Segment[]): void {
     const present = synced.filter((segment) => this.#segments.includes(segment));
-    const unnamed = present.filter(({ isSynced }) => !isSynced);
-    for (const segment of unnamed) {
-      const named = { ...segment, isSynced: true };
+    const toRename = present.filter(({ isSynced }) => !isSynced);
+    for (const segment of toRename) {
+      const renamed = { ...segment, isSynced: true };
       // A failed rename loses nothing, and the next sync retries it.
-      if (!this.#directory.rename(segmentFile(segment), segmentFile(named))) return;
+      if (!this.#directory.rename(segmentFile(segment), segmentFile(renamed))) return;
       segment.isSynced = true;
       this.#names.changed += 1;
     }
-    for (const segment of present.slice(0, -1)) finish(segment);
+    for (const segment of present.slice(0, -1)) closeSegment(segment);
   }
 
   /** Removes the segments that lie entirely before `start`. Cheap if nothing has changed. */
@@ -168,7 +169,7 @@ export class Segments {
     for (const segment of this.#segments.slice(0, Math.max(0, needed))) {
       if (segment.file !== null) return;
       this.#segments.shift();
-      this.#directory.removeLater(segmentFile(segment));
+      this.#directory.removeAsync(segmentFile(segment));
     }
     this.#trimmed = { start, last };
   }
@@ -180,7 +181,7 @@ export class Segments {
 }
 
 /** Closes a segment that will not be written again. */
-function finish(segment: Segment): void {
+function closeSegment(segment: Segment): void {
   segment.file?.close();
   segment.file = null;
 }

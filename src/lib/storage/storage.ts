@@ -10,9 +10,9 @@ import type { Restored } from '../core/log/replica.ts';
 import { Directory, syncDirectory } from './directory.ts';
 import { cannotUse, DISK, type Disk } from './disk.ts';
 import { DiskJournal } from './disk-journal.ts';
-import type { SyncOutcome } from './group-commit.ts';
+import type { SyncListener } from './group-commit.ts';
 import { lockDirectory } from './lock.ts';
-import { MemberFile, refuseMember } from './member-file.ts';
+import { assertNoMembership, MemberFile } from './member-file.ts';
 import { type Dropped, openLog } from './reading/open-log.ts';
 
 /** The size at which a new segment is started. */
@@ -21,10 +21,10 @@ const SEGMENT_FILE_BYTES = 16 * 1024 * 1024;
  * On a small disk, segments shrink so that at least this many fit, down to
  * `SEGMENT_FILE_BYTES_MIN`.
  */
-const FILES_ON_DISK_MIN = 16;
+const SEGMENTS_PER_DISK_MIN = 16;
 const SEGMENT_FILE_BYTES_MIN = 256 * 1024;
 
-export interface StorageOptions extends SyncOutcome {
+export interface StorageOptions extends SyncListener {
   /**
    * `always`: an entry is durable once it is synced. `never`: entries are not synced, and the OS
    * decides when to flush.
@@ -60,16 +60,16 @@ export async function openStorage(path: string, options: StorageOptions): Promis
   makeDirectory(directory);
   const lock = await lockDirectory(directory.path);
   try {
-    directory.own(lock);
+    directory.recordOwnership(lock);
     const { members = null } = options;
-    if (members === null) refuseMember(directory);
+    if (members === null) assertNoMembership(directory);
     const opened = openLog(directory);
-    const presentRun = options.machineRun ?? machineRun();
-    const run = directory.isSynced ? null : presentRun;
+    const currentBootId = options.machineRun ?? machineRun();
+    const run = directory.isSynced ? null : currentBootId;
     // Unsynced writes may have been lost if the machine has rebooted since, or if whole segments
     // were dropped.
-    const mayHaveLostWrites = (of: string | null) =>
-      of !== null && (opened.hasLostFiles || of !== presentRun);
+    const mayHaveLostWrites = (bootId: string | null) =>
+      bootId !== null && (opened.hasLostFiles || bootId !== currentBootId);
     const { logId, ballot, log, keys, complete, wasCut, times } = opened.restored;
     const isComplete = complete !== null && !mayHaveLostWrites(complete.machineRun);
     const restored =
@@ -80,12 +80,12 @@ export async function openStorage(path: string, options: StorageOptions): Promis
       machineRun: run,
     };
     const file = members === null ? null : new MemberFile(directory, members, found);
-    const files = { segmentBytes: segmentBytesOn(directory.path), ...options };
+    const files = { segmentBytes: segmentBytesFor(directory.path), ...options };
     const journal = new DiskJournal(directory, files, opened, isComplete, run, file);
     // `FSYNC` has changed since the `complete` record was written, so write a new record with the
     // right validity.
     const isOutdated = isComplete && complete.machineRun !== run;
-    if (isOutdated && !journal.complete()) throw cannotUse(directory.path, 'ENOSPC');
+    if (isOutdated && !journal.markComplete()) throw cannotUse(directory.path, 'ENOSPC');
     const close = async (): Promise<void> => {
       await journal.close();
       await lock.release();
@@ -101,9 +101,9 @@ export async function openStorage(path: string, options: StorageOptions): Promis
  * The segment size for this file system. It is smaller on a small disk, because trimming frees only
  * whole segments.
  */
-function segmentBytesOn(path: string): number {
+function segmentBytesFor(path: string): number {
   const { blocks, bsize } = fs.statfsSync(path);
-  const share = Math.floor((blocks * bsize) / FILES_ON_DISK_MIN);
+  const share = Math.floor((blocks * bsize) / SEGMENTS_PER_DISK_MIN);
   return Math.min(SEGMENT_FILE_BYTES, Math.max(share, SEGMENT_FILE_BYTES_MIN));
 }
 

@@ -71,13 +71,13 @@ export interface Group {
  * A command read from the log, with its index in the group. The group's size in the log is charged
  * to the first command's `bytes`.
  */
-export type Logged = Write &
+export type LoggedCommand = Write &
   Omit<Group, 'writes'> &
   Readonly<Record<'index' | 'seq' | 'time' | 'bytes', number>>;
 
-const MARK = 'streams/2';
+const PREFIX = 'streams/2';
 /** Format 1, which has a single command instead of a list, is still supported for reading. */
-const MARKED = /^streams\/[12][ <|>]/;
+const KNOWN_PREFIX = /^streams\/[12][ <|>]/;
 /**
  * The character after the prefix: a whole group, or the first, a middle or the last piece of a
  * split group.
@@ -98,20 +98,20 @@ export function encode({ id, known, writes }: Group): string | string[] {
   const encoding = isUtf8(bytes) ? undefined : 'base64';
   const head = JSON.stringify(encoding ? [id, known, list, encoding] : [id, known, list]);
   const text = `${head}\n${bytes.toString(encoding)}`;
-  if (text.length <= PIECE_LENGTH + 1) return MARK + WHOLE + text;
+  if (text.length <= PIECE_LENGTH + 1) return PREFIX + WHOLE + text;
   const pieces: string[] = [];
   for (let start = 0, end = 0; start < text.length; start = end) {
     end = start + PIECE_LENGTH;
     // Do not split a surrogate pair.
     if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end += 1;
-    const sign = start === 0 ? FIRST : end < text.length ? MIDDLE : LAST;
-    pieces.push(MARK + sign + text.slice(start, end));
+    const marker = start === 0 ? FIRST : end < text.length ? MIDDLE : LAST;
+    pieces.push(PREFIX + marker + text.slice(start, end));
   }
   return pieces;
 }
 
 /** The log contains commands from a newer version, which this version would misinterpret. */
-export class LaterFormat extends Error {}
+export class UnsupportedFormatError extends Error {}
 
 /** Decodes a log's messages in order, reassembling split groups. */
 export class Decoder {
@@ -131,17 +131,19 @@ export class Decoder {
    * gateway wrote it.
    */
   read(message: string, seq: number): Group | 'foreign' | null {
-    const [sign, piece] = [message[MARK.length], message.slice(MARK.length + 1)];
-    if (!MARKED.test(message)) {
+    const [marker, piece] = [message[PREFIX.length], message.slice(PREFIX.length + 1)];
+    if (!KNOWN_PREFIX.test(message)) {
       const [later] = /^streams\/\d+(?=[ <|>]\[")/.exec(message) ?? [];
       if (later === undefined) return 'foreign';
-      throw new LaterFormat(`the log uses the newer format ${later}: upgrade this gateway`);
+      throw new UnsupportedFormatError(
+        `the log uses the newer format ${later}: upgrade this gateway`,
+      );
     }
-    if (sign === WHOLE || sign === FIRST) this.seq = seq;
-    if (sign === WHOLE) return parse(piece);
-    const text = sign === FIRST ? piece : this.#text && this.#text + piece;
-    this.#text = sign === LAST ? null : text;
-    return sign === LAST && text !== null ? parse(text) : null;
+    if (marker === WHOLE || marker === FIRST) this.seq = seq;
+    if (marker === WHOLE) return parse(piece);
+    const text = marker === FIRST ? piece : this.#text && this.#text + piece;
+    this.#text = marker === LAST ? null : text;
+    return marker === LAST && text !== null ? parse(text) : null;
   }
 }
 

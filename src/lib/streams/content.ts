@@ -14,7 +14,7 @@ export class Content {
 
   /** Copies the bytes. */
   constructor(bytes: Buffer = NO_DATA, ends: number[] = []) {
-    this.#bytes = bytes.length === 0 ? NO_DATA : ownCopy(bytes, bytes.length);
+    this.#bytes = bytes.length === 0 ? NO_DATA : unpooledCopy(bytes, bytes.length);
     this.ends = ends;
   }
 
@@ -32,7 +32,7 @@ export class Content {
     const { length } = this;
     const end = length + data.length;
     if (end > this.#bytes.length) {
-      this.#bytes = ownCopy(this.#bytes, Math.max(end, Math.ceil(1.25 * length) + 64));
+      this.#bytes = unpooledCopy(this.#bytes, Math.max(end, Math.ceil(1.25 * length) + 64));
     }
     data.copy(this.#bytes, length);
     this.ends.push(end);
@@ -63,15 +63,15 @@ export class Content {
   within(from: number, count: number, isJson: boolean): number | null {
     const end = this.endFrom(from, 0);
     if (!isJson || count === 0) return from + count <= end ? from + count : null;
-    let [depth, isInText, left] = [0, false, count];
+    let [depth, isInString, left] = [0, false, count];
     for (let at = from; at < end; at += 1) {
-      const sign = String.fromCharCode(this.#bytes[at] as number);
-      if (sign === '\\') at += 1;
-      else if (sign === '"') isInText = !isInText;
-      else if (isInText) continue;
-      else if (sign === '[' || sign === '{') depth += 1;
-      else if (sign === ']' || sign === '}') depth -= 1;
-      else if (sign === ',' && depth === 0 && --left === 0) return at + 1;
+      const char = String.fromCharCode(this.#bytes[at] as number);
+      if (char === '\\') at += 1;
+      else if (char === '"') isInString = !isInString;
+      else if (isInString) continue;
+      else if (char === '[' || char === '{') depth += 1;
+      else if (char === ']' || char === '}') depth -= 1;
+      else if (char === ',' && depth === 0 && --left === 0) return at + 1;
     }
     return null;
   }
@@ -96,7 +96,7 @@ export class Content {
 }
 
 /** Avoids Node's buffer pool, where one surviving buffer keeps a whole slab alive. */
-function ownCopy(bytes: Buffer, size: number): Buffer {
+function unpooledCopy(bytes: Buffer, size: number): Buffer {
   const copy = Buffer.allocUnsafeSlow(size);
   bytes.copy(copy);
   return copy;

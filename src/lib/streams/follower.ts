@@ -4,15 +4,15 @@
  * undo an acknowledged command.
  */
 import type { ReplicatedLogClient } from '../../client.ts';
-import { afterTurn } from '../http/turn.ts';
+import { onImmediate } from '../http/turn.ts';
 import { type Command, encode, NO_DATA } from './commands.ts';
-import type { Machine } from './machine.ts';
-import { Outbox, PATIENCE_MS } from './outbox.ts';
-import { type Outcome, Refused } from './outcome.ts';
+import type { StateMachine } from './machine.ts';
+import { CLUSTER_TIMEOUT_MS, Outbox } from './outbox.ts';
+import { type Outcome, RequestError } from './outcome.ts';
 import { Replay } from './replay.ts';
 
 /** A linearizable read of the log's length, without messages. */
-const CONFIRMED = { last: 0, readConcern: 'linearizable', waitMs: PATIENCE_MS } as const;
+const READ_INDEX = { last: 0, readConcern: 'linearizable', waitMs: CLUSTER_TIMEOUT_MS } as const;
 
 /**
  * Creates a cluster client that is closed by `signal`. `nodes` defaults to the configured nodes, in
@@ -20,7 +20,7 @@ const CONFIRMED = { last: 0, readConcern: 'linearizable', waitMs: PATIENCE_MS } 
  */
 export type Connect = (signal: AbortSignal, nodes?: readonly string[]) => ReplicatedLogClient;
 
-export class Follower {
+export class LogConsumer {
   readonly client: ReplicatedLogClient;
   /** Null until the first read has identified the log. */
   replay: Replay | null = null;
@@ -29,27 +29,27 @@ export class Follower {
   #logId: string | null = null;
   #epoch = 0;
   /** Aborts the tail, so that it reconnects to the master of a newer epoch. */
-  #move = new AbortController();
+  #reconnect = new AbortController();
   #isLoaded = false;
   readonly #outbox = new Outbox(async (id, writes) => {
     const messages = encode({ id, known: (this.replay as Replay).seq, writes });
-    this.#heardOf((await this.client.append(messages, { w: 'majority', key: id })).epoch);
+    this.#observeEpoch((await this.client.append(messages, { w: 'majority', key: id })).epoch);
   });
   /**
    * Readers waiting for a stream to change, by path, and the read waiting for a seq to be applied.
    */
   readonly #watchers = new Map<string, Set<(isChanged: boolean) => void>>();
-  #behind: { readonly seq: number; readonly go: () => void } | null = null;
+  #pendingCatchUp: { readonly seq: number; readonly go: () => void } | null = null;
   /** The read-index request in flight, and the next one, which later callers share. */
-  #asking: Promise<unknown> = Promise.resolve();
-  #next: Promise<Machine> | null = null;
+  #inFlightRead: Promise<unknown> = Promise.resolve();
+  #nextRead: Promise<StateMachine> | null = null;
 
   constructor(connect: Connect) {
     this.#connect = connect;
     this.client = connect(this.#end.signal);
   }
 
-  get isOver(): boolean {
+  get isClosed(): boolean {
     return this.#end.signal.aborted;
   }
 
@@ -57,27 +57,28 @@ export class Follower {
    * Tails the log. Rejects if the log is trimmed past this gateway's position, or is replaced by
    * another log.
    */
-  async run(onLoaded: (replay: Replay, machine: Machine) => void): Promise<never> {
-    const { start, length, logId } = await this.client.read(CONFIRMED);
-    const replay = new Replay(start, this.#outbox.cameBack.bind(this.#outbox));
+  async run(onLoaded: (replay: Replay, machine: StateMachine) => void): Promise<never> {
+    const { start, length, logId } = await this.client.read(READ_INDEX);
+    const replay = new Replay(start, this.#outbox.onApplied.bind(this.#outbox));
     [this.replay, this.#logId] = [replay, logId];
-    const look = () => {
+    const checkProgress = () => {
       if (!this.#isLoaded && replay.seq >= length && replay.machine !== null) {
         this.#isLoaded = true;
         replay.machine.onChange = (path) => this.#wake(path, true);
         onLoaded(replay, replay.machine);
       }
-      if (this.#behind !== null && this.#behind.seq <= replay.seq) this.#behind.go();
+      if (this.#pendingCatchUp !== null && this.#pendingCatchUp.seq <= replay.seq)
+        this.#pendingCatchUp.go();
     };
-    look();
-    for (let after = `${start - 1}`; ; this.#move = new AbortController()) {
-      const { signal } = this.#move;
+    checkProgress();
+    for (let after = `${start - 1}`; ; this.#reconnect = new AbortController()) {
+      const { signal } = this.#reconnect;
       const reader = this.#connect(this.#end.signal, await masterFirst(this.client));
       try {
         for await (const entry of reader.tail({ after, readConcern: 'majority', signal })) {
           after = entry.id;
-          replay.take(entry.message, entry.time === undefined ? 0 : Date.parse(entry.time));
-          look();
+          replay.consume(entry.message, entry.time === undefined ? 0 : Date.parse(entry.time));
+          checkProgress();
         }
       } catch (error) {
         if (!signal.aborted || error !== signal.reason) throw error;
@@ -89,7 +90,7 @@ export class Follower {
   end(reason: Error): void {
     this.#end.abort(reason);
     this.#outbox.fail(reason);
-    this.#behind?.go();
+    this.#pendingCatchUp?.go();
     this.wakeAll();
   }
 
@@ -97,41 +98,42 @@ export class Follower {
    * Resolves with a state that includes every write acknowledged by any gateway before this call.
    * Rejects with 503 on timeout.
    */
-  current(): Promise<Machine> {
+  current(): Promise<StateMachine> {
     // A request in flight may predate this call, so its result cannot be shared.
-    this.#next ??= this.#asking.then(() => {
-      this.#next = null;
-      const confirming = this.#confirm().catch(({ message }: Error) => {
-        throw new Refused(503, 'not-linearizable', message);
+    this.#nextRead ??= this.#inFlightRead.then(() => {
+      this.#nextRead = null;
+      const confirming = this.#catchUp().catch(({ message }: Error) => {
+        throw new RequestError(503, 'not-linearizable', message);
       });
-      this.#asking = confirming.catch(() => {});
+      this.#inFlightRead = confirming.catch(() => {});
       return confirming;
     });
-    return this.#next;
+    return this.#nextRead;
   }
 
-  async #confirm(): Promise<Machine> {
-    const { length: seq, logId, epoch } = await this.client.read(CONFIRMED);
-    this.#heardOf(epoch);
-    const hasAll = () => (this.replay?.seq ?? -1) >= seq;
-    if (!hasAll() && (this.#logId ?? logId) === logId) {
+  async #catchUp(): Promise<StateMachine> {
+    const { length: seq, logId, epoch } = await this.client.read(READ_INDEX);
+    this.#observeEpoch(epoch);
+    const isCaughtUp = () => (this.replay?.seq ?? -1) >= seq;
+    if (!isCaughtUp() && (this.#logId ?? logId) === logId) {
       let timer: NodeJS.Timeout | undefined;
       await new Promise<void>((go) => {
-        [this.#behind, timer] = [{ seq, go }, setTimeout(go, PATIENCE_MS)];
+        [this.#pendingCatchUp, timer] = [{ seq, go }, setTimeout(go, CLUSTER_TIMEOUT_MS)];
       });
       clearTimeout(timer);
-      this.#behind = null;
+      this.#pendingCatchUp = null;
     }
     if ((this.#logId ?? logId) !== logId)
       this.end(new Error('the cluster now has a different log'));
-    if (!hasAll() || this.isOver) throw new Error('this gateway is still catching up with the log');
+    if (!isCaughtUp() || this.isClosed)
+      throw new Error('this gateway is still catching up with the log');
     if (this.replay?.machine) return this.replay.machine;
     throw new Error('the log is trimmed and has no snapshot: is RETAIN_* set on the nodes?');
   }
 
   /** Moves the tail to the new master after a failover, because the master sees commits first. */
-  #heardOf(epoch: number): void {
-    if (this.#epoch > 0 && epoch > this.#epoch) this.#move.abort();
+  #observeEpoch(epoch: number): void {
+    if (this.#epoch > 0 && epoch > this.#epoch) this.#reconnect.abort();
     this.#epoch = Math.max(this.#epoch, epoch);
   }
 
@@ -141,7 +143,7 @@ export class Follower {
    * @param onDone called if the command succeeds, before the next command is applied
    */
   async write(command: Command, data = NO_DATA, onDone?: (seq: number) => void): Promise<Outcome> {
-    if (!this.#isLoaded || this.isOver) await this.current();
+    if (!this.#isLoaded || this.isClosed) await this.current();
     return await this.#outbox.add({ command, data }, onDone);
   }
 
@@ -168,15 +170,15 @@ export class Follower {
    * appends at once.
    */
   #wake(path: string, isChanged: boolean): void {
-    for (const onEnd of this.#watchers.get(path) ?? []) afterTurn(() => onEnd(isChanged));
+    for (const onEnd of this.#watchers.get(path) ?? []) onImmediate(() => onEnd(isChanged));
     this.#watchers.delete(path);
   }
 }
 
 async function masterFirst(client: ReplicatedLogClient): Promise<readonly string[]> {
-  const asked = client.nodes.map(async (url) => {
+  const probes = client.nodes.map(async (url) => {
     if ((await client.health(url)).role !== 'master') throw new Error('not the master');
     return [url, ...client.nodes.filter((other) => other !== url)];
   });
-  return Promise.any(asked).catch(() => client.nodes);
+  return Promise.any(probes).catch(() => client.nodes);
 }

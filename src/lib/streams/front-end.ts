@@ -7,17 +7,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ProblemError } from '../../client.ts';
 import { readBody } from '../http/body.ts';
 import { hasBearerToken } from '../http/headers.ts';
-import { answerPreflight, isOfOtherOrigin, METHODS } from '../http/permitted-pages.ts';
+import { isCrossOrigin, METHODS, sendPreflight } from '../http/permitted-pages.ts';
 import { type RequestContext, send, sendJson } from '../http/request-context.ts';
 import { createServer, type NodeServer } from '../http/server.ts';
-import { type Append, type Create, LaterFormat, type Limits } from './commands.ts';
-import { type Connect, Follower } from './follower.ts';
-import { type Outcome, Refused, refused } from './outcome.ts';
+import { type Append, type Create, type Limits, UnsupportedFormatError } from './commands.ts';
+import { type Connect, LogConsumer } from './follower.ts';
+import { type Outcome, RequestError, rejectionError } from './outcome.ts';
 import { Reads, SAFE_HEADERS } from './reads.ts';
 import { appendOf, createOf, dataOf, endHeaders, type Headers } from './requests.ts';
-import { keepUp, type UpkeepOptions } from './upkeep.ts';
+import { type CompactionOptions, runCompaction } from './upkeep.ts';
 
-export interface StreamsOptions extends UpkeepOptions {
+export interface StreamsOptions extends CompactionOptions {
   readonly limits: Limits;
   /** The idle timeout of streams that have no TTL or expiry time; 0 for none. */
   readonly lifetimeMs: number;
@@ -35,34 +35,34 @@ export interface StreamsOptions extends UpkeepOptions {
  */
 const BODY_BYTES_MAX = 2 * 1024 * 1024;
 /** The delay before the log is replayed again after a failure. */
-const AGAIN_MS = 500;
+const RESTART_DELAY_MS = 500;
 /** At most one failed request is logged per interval. */
-const QUIET_MS = 10_000;
+const WARN_INTERVAL_MS = 10_000;
 const REQUEST_HEADERS =
   'Authorization, Content-Type, If-None-Match, Stream-Seq, Stream-TTL, Stream-Expires-At, Stream-Closed, Stream-Forked-From, ' +
   'Stream-Fork-Offset, Stream-Fork-Sub-Offset, Producer-Id, Producer-Epoch, Producer-Seq';
 
-export class FrontEnd {
+export class Gateway {
   readonly http: NodeServer;
   readonly #options: StreamsOptions;
   readonly #connect: Connect;
-  #follower!: Follower;
+  #consumer!: LogConsumer;
   #reads!: Reads;
   #quietUntil = 0;
 
   constructor(connect: Connect, options: StreamsOptions) {
     this.#options = options;
     this.#connect = connect;
-    this.#begin();
+    this.#resetConsumer();
     const server = { routes: [], apiToken: null, clusterToken: null, logger: options.log };
     this.http = createServer(server, (context) =>
       this.#handle(context).catch((error: unknown) => this.#fail(context, error)),
     );
   }
 
-  #begin(): void {
-    this.#follower = new Follower(this.#connect);
-    this.#reads = new Reads(this.#follower, this.#options.longPollMs, this.#options.token !== null);
+  #resetConsumer(): void {
+    this.#consumer = new LogConsumer(this.#connect);
+    this.#reads = new Reads(this.#consumer, this.#options.longPollMs, this.#options.token !== null);
   }
 
   /**
@@ -72,18 +72,19 @@ export class FrontEnd {
   async run(): Promise<never> {
     const { log } = this.#options;
     for (;;) {
-      const follower = this.#follower;
-      const following = follower.run(({ seq }, machine) => {
+      const consumer = this.#consumer;
+      const consuming = consumer.run(({ seq }, machine) => {
         log.info('streams-loaded', { streams: machine.streams.size, seq });
-        keepUp(follower, machine, this.#options);
+        runCompaction(consumer, machine, this.#options);
       });
-      const error: Error = await following.catch((thrown) => thrown);
-      const isRefused = error instanceof ProblemError && error.status === 401;
-      if (isRefused || error instanceof LaterFormat || error instanceof RangeError) throw error;
+      const error: Error = await consuming.catch((thrown) => thrown);
+      const isUnauthorized = error instanceof ProblemError && error.status === 401;
+      if (isUnauthorized || error instanceof UnsupportedFormatError || error instanceof RangeError)
+        throw error;
       log.warn('streams-not-followed', { reason: error.message });
-      follower.end(error);
-      this.#begin();
-      await sleep(AGAIN_MS);
+      consumer.end(error);
+      this.#resetConsumer();
+      await sleep(RESTART_DELAY_MS);
     }
   }
 
@@ -93,7 +94,7 @@ export class FrontEnd {
    */
   stop(): Promise<void> {
     this.#reads.isStopping = true;
-    this.#follower.wakeAll();
+    this.#consumer.wakeAll();
     this.http.server.close();
     return this.http.connections.idle();
   }
@@ -101,12 +102,12 @@ export class FrontEnd {
   async #handle(context: RequestContext): Promise<void> {
     const { req, res, path } = context;
     const isRead = req.method === 'GET' || req.method === 'HEAD';
-    const isPermitted = this.#permit(context);
-    if (req.method === 'OPTIONS') return answerPreflight(res, REQUEST_HEADERS);
+    const isPermitted = this.#applyCors(context);
+    if (req.method === 'OPTIONS') return sendPreflight(res, REQUEST_HEADERS);
     if (path === '/livez' || path === '/readyz') return this.#probe(context, isRead);
     // CSRF protection: any site can make a browser send a POST without a preflight.
     if (!isPermitted)
-      throw new Refused(
+      throw new RequestError(
         403,
         'foreign-page',
         `origin ${req.headers.origin} is not allowed by --cors`,
@@ -118,7 +119,7 @@ export class FrontEnd {
     if (req.method === 'PUT')
       return this.#write(context, createOf(path, headers, lifetimeMs, limits));
     if (req.method !== 'DELETE') throw notAllowed(METHODS);
-    requireDone(await this.#follower.write({ op: 'delete', path }), []);
+    requireDone(await this.#consumer.write({ op: 'delete', path }), []);
     res.writeHead(204, SAFE_HEADERS).end();
   }
 
@@ -126,14 +127,14 @@ export class FrontEnd {
    * Sets the CORS headers. Returns false for a cross-origin request from an origin that is not
    * allowed.
    */
-  #permit({ req, res }: RequestContext): boolean {
+  #applyCors({ req, res }: RequestContext): boolean {
     const { origins } = this.#options;
     const { origin = '', 'sec-fetch-site': site } = req.headers;
     const isAny = origins.includes('*');
     // Set Vary even without an Origin header: a cache could serve this response to a cross-origin
     // request.
     if (origins.length > 0 && !isAny) res.setHeader('Vary', 'Origin');
-    if (!isAny && !origins.includes(origin)) return !isOfOtherOrigin(req) || site === 'same-origin';
+    if (!isAny && !origins.includes(origin)) return !isCrossOrigin(req) || site === 'same-origin';
     res.setHeader('Access-Control-Allow-Origin', isAny ? '*' : origin);
     res.setHeader('Access-Control-Expose-Headers', '*');
     return true;
@@ -144,14 +145,14 @@ export class FrontEnd {
     if (token === null || hasBearerToken(req, token)) return;
     if (readToken === null || !hasBearerToken(req, readToken)) {
       const headers = ['WWW-Authenticate', 'Bearer realm="streams"'];
-      throw new Refused(401, 'unauthorized', 'send STREAMS_TOKEN as a bearer token', headers);
+      throw new RequestError(401, 'unauthorized', 'send STREAMS_TOKEN as a bearer token', headers);
     }
-    if (!isRead) throw new Refused(401, 'read-only-token', 'this token is read-only');
+    if (!isRead) throw new RequestError(401, 'read-only-token', 'this token is read-only');
   }
 
   async #probe({ path, res }: RequestContext, isRead: boolean): Promise<void> {
     if (!isRead) throw notAllowed('GET, HEAD');
-    const machine = path === '/readyz' ? await this.#follower.current() : null;
+    const machine = path === '/readyz' ? await this.#consumer.current() : null;
     const health = { status: 'ok', streams: machine?.streams.size, bytes: machine?.size };
     sendJson(res, 200, JSON.stringify(health));
   }
@@ -164,7 +165,7 @@ export class FrontEnd {
 
   async #writeBody({ req, res }: RequestContext, command: Create | Append, body: Uint8Array) {
     const data = dataOf(command, body);
-    const outcome = await this.#follower.write(command, data);
+    const outcome = await this.#consumer.write(command, data);
     const { result, stream, producer: [epoch, seq = -1] = [] } = outcome;
     const headers = stream === undefined ? [] : endHeaders(stream);
     const producer = command.op === 'append' ? command.producer : undefined;
@@ -185,7 +186,7 @@ export class FrontEnd {
   }
 
   #fail(context: RequestContext, error: unknown): void {
-    if (!(error instanceof Refused) || context.res.headersSent) {
+    if (!(error instanceof RequestError) || context.res.headersSent) {
       context.fail(error);
       return;
     }
@@ -193,7 +194,7 @@ export class FrontEnd {
     const headers = [...SAFE_HEADERS, ...error.headers, 'Content-Type', 'application/problem+json'];
     if (status >= 500) headers.push('Retry-After', '1');
     if (status >= 500 && performance.now() >= this.#quietUntil) {
-      this.#quietUntil = performance.now() + QUIET_MS;
+      this.#quietUntil = performance.now() + WARN_INTERVAL_MS;
       this.#options.log.warn('streams-request-failed', { status, problem, reason: detail });
     }
     const body = JSON.stringify({ type: `/problems/${problem}`, status, detail });
@@ -202,9 +203,9 @@ export class FrontEnd {
 }
 
 function requireDone({ result }: Outcome, headers: readonly string[]): void {
-  if (result !== 'done' && result !== 'repeated') throw refused(result, headers);
+  if (result !== 'done' && result !== 'repeated') throw rejectionError(result, headers);
 }
 
-function notAllowed(methods: string): Refused {
-  return new Refused(405, 'method-not-allowed', `use ${methods}`, ['Allow', methods]);
+function notAllowed(methods: string): RequestError {
+  return new RequestError(405, 'method-not-allowed', `use ${methods}`, ['Allow', methods]);
 }

@@ -4,33 +4,36 @@
  * command does.
  */
 import { ProblemError } from '../../client.ts';
-import { Gatherer } from '../http/gatherer.ts';
+import { Coalescer } from '../http/gatherer.ts';
 import { newKey } from '../http/new-key.ts';
-import { afterTurn } from '../http/turn.ts';
-import type { Logged, Write } from './commands.ts';
-import { type Outcome, Refused } from './outcome.ts';
+import { onImmediate } from '../http/turn.ts';
+import type { LoggedCommand, Write } from './commands.ts';
+import { type Outcome, RequestError } from './outcome.ts';
 
 /**
  * The timeout of a read from the cluster. New writes are also rejected once a pending write is this
  * old.
  */
-export const PATIENCE_MS = 10_000;
+export const CLUSTER_TIMEOUT_MS = 10_000;
 /** The maximum number and total size of pending commands. */
 const [WAITING_MAX, WAITING_BYTES_MAX] = [10_000, 256 * 1024 * 1024];
 /** The approximate overhead of a command, in addition to its data. */
 const COMMAND_BYTES = 1024;
 /** The maximum time that commands are coalesced while a group is in flight. */
-const GATHER_MS = 2;
+const LINGER_MS = 2;
 
-interface Waiting extends Write {
+interface PendingWrite extends Write {
   readonly bytes: number;
-  readonly settle: (outcome: Outcome | Refused, seq: number) => void;
+  readonly settle: (outcome: Outcome | RequestError, seq: number) => void;
 }
 
 export class Outbox {
   readonly #append: (id: string, writes: readonly Write[]) => Promise<void>;
-  readonly #gatherer = new Gatherer<Waiting>((all, onBack) => this.#send(all, onBack), afterTurn);
-  readonly #sent = new Map<string, { writes: Waiting[]; at: number; onBack: () => void }>();
+  readonly #coalescer = new Coalescer<PendingWrite>(
+    (all, onBack) => this.#send(all, onBack),
+    onImmediate,
+  );
+  readonly #sent = new Map<string, { writes: PendingWrite[]; at: number; onBack: () => void }>();
   #count = 0;
   #bytes = 0;
 
@@ -41,47 +44,51 @@ export class Outbox {
 
   add({ command, data }: Write, onDone?: (seq: number) => void): Promise<Outcome> {
     const [oldest] = this.#sent.values();
-    const isStuck = oldest !== undefined && performance.now() - oldest.at > PATIENCE_MS;
+    const isStuck = oldest !== undefined && performance.now() - oldest.at > CLUSTER_TIMEOUT_MS;
     if (isStuck || this.#count >= WAITING_MAX || this.#bytes > WAITING_BYTES_MAX)
-      throw new Refused(503, 'overloaded', 'earlier writes are still pending; nothing was written');
+      throw new RequestError(
+        503,
+        'overloaded',
+        'earlier writes are still pending; nothing was written',
+      );
     const bytes = data.length + COMMAND_BYTES;
     this.#count += 1;
     this.#bytes += bytes;
     return new Promise((resolve, reject) => {
-      const settle: Waiting['settle'] = (outcome, seq) => {
+      const settle: PendingWrite['settle'] = (outcome, seq) => {
         this.#count -= 1;
         this.#bytes -= bytes;
-        if (outcome instanceof Refused) return reject(outcome);
+        if (outcome instanceof RequestError) return reject(outcome);
         if (outcome.result === 'done') onDone?.(seq);
         resolve(outcome);
       };
-      this.#gatherer.add('', { command, data, bytes, settle });
+      this.#coalescer.add('', { command, data, bytes, settle });
     });
   }
 
-  #send(writes: Waiting[], onBack: () => void): number {
+  #send(writes: PendingWrite[], onBack: () => void): number {
     const id = newKey();
     this.#sent.set(id, { writes, at: performance.now(), onBack });
     this.#append(id, writes).catch((error: Error) => this.fail(error, [id]));
-    return GATHER_MS;
+    return LINGER_MS;
   }
 
   /** Handles the outcome of an applied command. Commands of other gateways are ignored. */
-  cameBack({ id, index, seq }: Logged, outcome: Outcome | null): void {
+  onApplied({ id, index, seq }: LoggedCommand, outcome: Outcome | null): void {
     const sent = this.#sent.get(id);
-    const waiting = sent?.writes[index];
-    if (sent === undefined || waiting === undefined) return;
+    const pending = sent?.writes[index];
+    if (sent === undefined || pending === undefined) return;
     // Resending is safe: this gateway has seen every entry since it sent the command, so no copy of
     // it took effect.
-    if (outcome === null) this.#gatherer.add('', waiting);
-    else waiting.settle(outcome, seq);
+    if (outcome === null) this.#coalescer.add('', pending);
+    else pending.settle(outcome, seq);
     if (index === sent.writes.length - 1 && this.#sent.delete(id)) sent.onBack();
   }
 
   /** Rejects the pending commands of these groups; by default, of all groups. */
   fail(error: Error, ids: Iterable<string> = this.#sent.keys()): void {
     for (const id of ids) {
-      for (const { settle } of this.#sent.get(id)?.writes ?? []) settle(refusalOf(error), 0);
+      for (const { settle } of this.#sent.get(id)?.writes ?? []) settle(toRequestError(error), 0);
       this.#sent.delete(id);
     }
   }
@@ -90,10 +97,14 @@ export class Outbox {
 /**
  * A group rejected with 413 or 507 was not appended. After any other error the outcome is unknown.
  */
-function refusalOf(error: Error): Refused {
+function toRequestError(error: Error): RequestError {
   if (error instanceof ProblemError && [413, 507].includes(error.status))
-    return new Refused(error.status, error.problem, `the log rejected the write: ${error.detail}`);
-  return new Refused(
+    return new RequestError(
+      error.status,
+      error.problem,
+      `the log rejected the write: ${error.detail}`,
+    );
+  return new RequestError(
     504,
     'maybe-written',
     `the write may or may not have been applied: ${error.message}`,

@@ -2,7 +2,7 @@
 import type { Stream } from './stream.ts';
 
 /** The HTTP status and detail of each rejection. */
-const REFUSALS = {
+const REJECTIONS = {
   'no-stream': [404, 'the stream does not exist; create it with PUT'],
   gone: [410, 'the stream was deleted; its path cannot be reused while it has forks'],
   'stream-exists': [
@@ -25,11 +25,11 @@ const REFUSALS = {
   ],
 } as const;
 
-export type RefusalName = keyof typeof REFUSALS;
+export type RejectionName = keyof typeof REJECTIONS;
 
 export interface Outcome {
   /** `repeated` means that the command had already taken effect. */
-  readonly result: 'done' | 'repeated' | RefusalName;
+  readonly result: 'done' | 'repeated' | RejectionName;
   /** The stream's state right after the command. */
   readonly stream?: Pick<Stream, 'origin' | 'type' | 'state'> & { readonly length: number };
   /** The producer's epoch and last seq. */
@@ -37,7 +37,7 @@ export interface Outcome {
 }
 
 /** An error that is sent to the client as problem+json. */
-export class Refused extends Error {
+export class RequestError extends Error {
   readonly status: number;
   readonly problem: string;
   /** Alternating header names and values. */
@@ -51,11 +51,11 @@ export class Refused extends Error {
   }
 }
 
-export function refused(name: RefusalName, headers: readonly string[] = []): Refused {
-  const [status, detail] = REFUSALS[name];
-  return new Refused(status, name, detail, headers);
+export function rejectionError(name: RejectionName, headers: readonly string[] = []): RequestError {
+  const [status, detail] = REJECTIONS[name];
+  return new RequestError(status, name, detail, headers);
 }
 
-export function bad(detail: string): Refused {
-  return new Refused(400, 'bad-request', detail);
+export function badRequest(detail: string): RequestError {
+  return new RequestError(400, 'bad-request', detail);
 }

@@ -1,17 +1,17 @@
 /** `GET` and `HEAD` of a stream: catch-up reads, long polls and server-sent events. */
 import { matchesEtag } from '../http/headers.ts';
 import { type RequestContext, readyForMore, send } from '../http/request-context.ts';
-import type { Follower } from './follower.ts';
-import { bad, refused } from './outcome.ts';
+import type { LogConsumer } from './follower.ts';
+import { badRequest, rejectionError } from './outcome.ts';
 import { endHeaders, offsetText, parseOffset } from './requests.ts';
-import { isExpired, isJson, isUseDue, mediaTypeOf, type Stream } from './stream.ts';
+import { isExpired, isJson, mediaTypeOf, needsRenewal, type Stream } from './stream.ts';
 
 /** The maximum size of a response or event. A larger append is still sent whole. */
 const READ_BYTES = 1024 * 1024;
 /**
  * How long an SSE response lasts (the reconnect renews the stream), and its keep-alive interval.
  */
-const [EVENTS_MS, PULSE_MS] = [60_000, 15_000];
+const [SSE_DURATION_MS, KEEP_ALIVE_MS] = [60_000, 15_000];
 /**
  * All readers get the same cursor during this interval, so that a cache can collapse their long
  * polls into one request.
@@ -30,13 +30,13 @@ export const SAFE_HEADERS = [
 export class Reads {
   /** True while the gateway is shutting down; reads then no longer wait. */
   isStopping = false;
-  readonly #follower: Follower;
+  readonly #consumer: LogConsumer;
   readonly #longPollMs: number;
   readonly #cache: string;
 
   /** @param isPrivate whether shared caches must not store responses */
-  constructor(follower: Follower, longPollMs: number, isPrivate: boolean) {
-    this.#follower = follower;
+  constructor(consumer: LogConsumer, longPollMs: number, isPrivate: boolean) {
+    this.#consumer = consumer;
     this.#longPollMs = longPollMs;
     this.#cache = isPrivate ? 'private' : 'public';
   }
@@ -53,29 +53,30 @@ export class Reads {
   async get(context: RequestContext): Promise<void> {
     const query = new URLSearchParams(context.query);
     const [live, [given, other]] = [query.get('live'), query.getAll('offset')];
-    if (other !== undefined) throw bad("'offset' must be given only once");
+    if (other !== undefined) throw badRequest("'offset' must be given only once");
     if (live !== null && live !== 'sse' && live !== 'long-poll')
-      throw bad("'live' must be long-poll or sse");
+      throw badRequest("'live' must be long-poll or sse");
     if (live !== null && given === undefined)
-      throw bad("'live' requires an 'offset'; use -1 for the start of the stream");
+      throw badRequest("'live' requires an 'offset'; use -1 for the start of the stream");
     const offset = given === 'now' ? null : parseOffset(given ?? '-1');
     let stream = await this.#open(context.path, 'use');
     const [origin, from] = offset ?? [stream.origin, stream.content.length];
-    if (origin < stream.origin && origin + from > 0) throw refused('old-offset');
-    if (origin > stream.origin || !stream.content.isBoundary(from)) throw refused('bad-offset');
+    if (origin < stream.origin && origin + from > 0) throw rejectionError('old-offset');
+    if (origin > stream.origin || !stream.content.isBoundary(from))
+      throw rejectionError('bad-offset');
     const cursor = cursorAfter(query.get('cursor'));
     if (live === 'sse') return this.#sendEvents(context, stream, from, cursor);
     if (live !== null && from === stream.content.length && stream.state === 'open') {
-      const isChanged = await this.#change(context, this.#longPollMs);
+      const isChanged = await this.#waitForChange(context, this.#longPollMs);
       if (context.res.destroyed) return;
       const { id } = stream;
       // An empty result is valid only if this gateway can still reach the cluster.
       if (!isChanged || (stream as Stream).state === 'gone')
         stream = await this.#open(context.path, 'look');
-      if (stream.id !== id) throw refused('old-offset');
+      if (stream.id !== id) throw rejectionError('old-offset');
     }
     const kind = offset === null ? 'now' : live !== null && from > 0 ? 'next' : 'all';
-    this.#answer(context, stream, from, live === null ? null : cursor, kind);
+    this.#respond(context, stream, from, live === null ? null : cursor, kind);
   }
 
   /**
@@ -83,13 +84,13 @@ export class Reads {
    * gateways agree.
    */
   async #open(path: string, op: 'use' | 'look'): Promise<Stream> {
-    const { streams } = await this.#follower.current();
+    const { streams } = await this.#consumer.current();
     const [seen, now] = [streams.get(path), Date.now()];
-    const isDue = seen && (isExpired(seen, now) || (op === 'use' && isUseDue(seen, now)));
-    if (isDue && seen.state !== 'gone') await this.#follower.write({ op, path });
+    const isDue = seen && (isExpired(seen, now) || (op === 'use' && needsRenewal(seen, now)));
+    if (isDue && seen.state !== 'gone') await this.#consumer.write({ op, path });
     const stream = streams.get(path);
     if (stream === undefined || stream.state === 'gone')
-      throw refused(stream ? 'gone' : 'no-stream');
+      throw rejectionError(stream ? 'gone' : 'no-stream');
     return stream;
   }
 
@@ -97,7 +98,7 @@ export class Reads {
    * Resolves with true when the stream changes; with false after `ms`, on disconnect, or on
    * shutdown.
    */
-  #change({ path, res }: RequestContext, ms: number): Promise<boolean> {
+  #waitForChange({ path, res }: RequestContext, ms: number): Promise<boolean> {
     return new Promise((resolve) => {
       const end = (isChanged = false) => {
         clearTimeout(timer);
@@ -106,7 +107,7 @@ export class Reads {
         resolve(isChanged);
       };
       const timer = setTimeout(end, this.isStopping ? 0 : ms);
-      const cancel = this.#follower.watch(path, end);
+      const cancel = this.#consumer.watch(path, end);
       res.on('close', end);
     });
   }
@@ -115,7 +116,7 @@ export class Reads {
    * @param kind what was requested: the current end, the next data of a long poll, or everything
    *   from an offset
    */
-  #answer(
+  #respond(
     { req, res }: RequestContext,
     stream: Stream,
     from: number,
@@ -124,19 +125,19 @@ export class Reads {
   ): void {
     const { id, origin, type, content } = stream;
     const to = content.endFrom(from, READ_BYTES);
-    const isAll = to === content.length;
-    const state = isAll ? stream.state : 'open';
+    const reachesEnd = to === content.length;
+    const state = reachesEnd ? stream.state : 'open';
     const headers = [...SAFE_HEADERS, ...endHeaders({ origin, type, state, length: to })];
-    if (isAll) headers.push('Stream-Up-To-Date', 'true');
+    if (reachesEnd) headers.push('Stream-Up-To-Date', 'true');
     if (cursor !== null && state === 'open') headers.push('Stream-Cursor', cursor);
     if (cursor !== null && from === to) {
       res.writeHead(204, [...headers, 'Cache-Control', 'no-store']).end();
       return;
     }
     // The stream can still grow, so a cache must revalidate a response that reaches its end.
-    const age = isAll && kind === 'all' ? 'no-cache' : 'max-age=60';
+    const age = reachesEnd && kind === 'all' ? 'no-cache' : 'max-age=60';
     headers.push('Cache-Control', kind === 'now' ? 'no-store' : `${this.#cache}, ${age}`);
-    const etag = `"${origin}.${id}:${from}:${to}${isAll ? `:${state}` : ''}"`;
+    const etag = `"${origin}.${id}:${from}:${to}${reachesEnd ? `:${state}` : ''}"`;
     if (kind !== 'now') headers.push('ETag', etag);
     if (kind !== 'now' && matchesEtag(req.headers['if-none-match'], etag))
       res.writeHead(304, headers).end();
@@ -149,9 +150,9 @@ export class Reads {
     const headers = ['Content-Type', 'text/event-stream', 'X-Accel-Buffering', 'no'];
     if (!isText) headers.push('Stream-SSE-Data-Encoding', 'base64');
     res.writeHead(200, [...SAFE_HEADERS, ...headers, 'Cache-Control', 'no-cache, no-transform']);
-    const until = performance.now() + EVENTS_MS;
-    const goesOn = () => !res.destroyed && !this.isStopping && !this.#follower.isOver;
-    for (let from = start, isNews = true; stream.state !== 'gone'; ) {
+    const until = performance.now() + SSE_DURATION_MS;
+    const shouldContinue = () => !res.destroyed && !this.isStopping && !this.#consumer.isClosed;
+    for (let from = start, isFirst = true; stream.state !== 'gone'; ) {
       const { origin, content } = stream;
       const to = content.endFrom(from, READ_BYTES);
       const upToDate = to === content.length || undefined;
@@ -161,12 +162,13 @@ export class Reads {
       const data = Buffer.concat(piecesOf(stream, from, to)).toString(isText ? 'utf8' : 'base64');
       const events =
         (to > from ? eventOf('data', data) : '') + eventOf('control', JSON.stringify(control));
-      res.write(isNews || to > from || streamClosed ? events : ':\n\n');
-      [from, isNews] = [to, false];
+      res.write(isFirst || to > from || streamClosed ? events : ':\n\n');
+      [from, isFirst] = [to, false];
       await readyForMore(res);
-      if (streamClosed || !goesOn() || performance.now() > until) break;
-      if (from === content.length && stream.state === 'open') await this.#change(context, PULSE_MS);
-      if (!goesOn()) break;
+      if (streamClosed || !shouldContinue() || performance.now() > until) break;
+      if (from === content.length && stream.state === 'open')
+        await this.#waitForChange(context, KEEP_ALIVE_MS);
+      if (!shouldContinue()) break;
     }
     res.end();
   }

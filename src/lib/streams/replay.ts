@@ -3,39 +3,39 @@
  * snapshot, so commands are buffered until a snapshot is complete. The state machine is then
  * restored from the snapshot, and applies everything after its `begin`.
  */
-import { Decoder, type Logged } from './commands.ts';
-import { Machine } from './machine.ts';
+import { Decoder, type LoggedCommand } from './commands.ts';
+import { StateMachine } from './machine.ts';
 import type { Outcome } from './outcome.ts';
-import { machineOf } from './snapshot.ts';
+import { restoreSnapshot } from './snapshot.ts';
 
 /** The overhead of an entry on a node, in addition to its text. */
 const ENTRY_BYTES = 64;
 
 /** Called with each command's outcome, before the next command is applied. */
-type OnOutcome = (logged: Logged, outcome: Outcome | null) => void;
+type OnOutcome = (logged: LoggedCommand, outcome: Outcome | null) => void;
 
 export class Replay {
   /** For a trimmed log, null until a complete snapshot has been read. */
-  machine: Machine | null;
+  machine: StateMachine | null;
   /** The seq of the last entry. */
   seq: number;
   /** The seq of the first entry that no gateway wrote; Infinity if there is none. */
   firstForeign = Number.POSITIVE_INFINITY;
   readonly #decoder = new Decoder();
   readonly #onOutcome: OnOutcome;
-  #early: Logged[] = [];
+  #buffered: LoggedCommand[] = [];
   /** The size of the entries read so far for the current group. */
   #bytes = 0;
 
   /** @param start the seq of the first entry */
   constructor(start: number, onOutcome: OnOutcome) {
-    this.machine = start === 1 ? new Machine() : null;
+    this.machine = start === 1 ? new StateMachine() : null;
     this.seq = start - 1;
     this.#onOutcome = onOutcome;
   }
 
   /** Consumes the next entry; `time` is in Unix ms. May throw an `UnsupportedFormatError`. */
-  take(message: string, time: number): void {
+  consume(message: string, time: number): void {
     this.seq += 1;
     this.#bytes += message.length + ENTRY_BYTES;
     const group = this.#decoder.read(message, this.seq);
@@ -50,10 +50,10 @@ export class Replay {
     }
   }
 
-  #apply(logged: Logged): void {
+  #apply(logged: LoggedCommand): void {
     const { command, seq } = logged;
     if (this.machine === null) {
-      this.#early.push(logged);
+      this.#buffered.push(logged);
       if (command.op === 'end') this.#load(command.of, command.index);
       return;
     }
@@ -70,16 +70,20 @@ export class Replay {
   }
 
   #load(of: number, count: number): void {
-    const begin = this.#early.findIndex(({ seq, command }) => seq === of && command.op === 'begin');
+    const begin = this.#buffered.findIndex(
+      ({ seq, command }) => seq === of && command.op === 'begin',
+    );
     if (begin < 0) return;
-    const later = this.#early.slice(begin + 1);
+    const later = this.#buffered.slice(begin + 1);
     const parts = new Map<number, Buffer>();
     for (const { command, data } of later) {
       if (command.op === 'part' && command.of === of) parts.set(command.index, data);
     }
     if (parts.size !== count) return;
-    this.machine = machineOf(Array.from({ length: count }, (_, at) => parts.get(at) as Buffer));
-    this.#early = [];
+    this.machine = restoreSnapshot(
+      Array.from({ length: count }, (_, at) => parts.get(at) as Buffer),
+    );
+    this.#buffered = [];
     for (const logged of later) this.#apply(logged);
   }
 }

@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { Append, Create, Limits, Offset, Producer } from './commands.ts';
-import { bad, type Outcome } from './outcome.ts';
+import { badRequest, type Outcome } from './outcome.ts';
 import { isJson } from './stream.ts';
 
 /** Node joins repeated headers into one string. */
@@ -22,7 +22,7 @@ export function offsetText(origin: number, bytes: number): string {
 export function parseOffset(text: string): Offset {
   const [, origin, bytes] = /^(\d{16})_(\d{16})$/.exec(text) ?? [];
   if (bytes !== undefined || text === '-1') return [Number(origin ?? 0), Number(bytes ?? 0)];
-  throw bad('an offset must be -1, now, or a value of Stream-Next-Offset');
+  throw badRequest('an offset must be -1, now, or a value of Stream-Next-Offset');
 }
 
 /** The headers for a stream's end offset and closed state, as alternating names and values. */
@@ -36,9 +36,9 @@ export function createOf(path: string, headers: Headers, lifetimeMs: number, lim
   const until = headers['stream-expires-at'];
   const expiresAt = until === undefined ? undefined : Date.parse(until);
   if (until !== undefined && (!RFC_3339.test(until) || Number.isNaN(expiresAt)))
-    throw bad('Stream-Expires-At must be a time such as 2026-12-24T18:00:00Z');
+    throw badRequest('Stream-Expires-At must be a time such as 2026-12-24T18:00:00Z');
   if (until !== undefined && ttl !== undefined)
-    throw bad('Stream-TTL and Stream-Expires-At are mutually exclusive');
+    throw badRequest('Stream-TTL and Stream-Expires-At are mutually exclusive');
   const [type, close, fork] = [typeIn(headers), closeIn(headers), forkIn(headers)];
   return { op: 'create', path, type, ttl, expiresAt, lifetimeMs, fork, close, limits } as const;
 }
@@ -48,10 +48,10 @@ function forkIn(headers: Headers): Create['fork'] {
   const sub = countIn(headers, 'Stream-Fork-Sub-Offset');
   if (path === undefined) {
     if (offset === undefined && sub === undefined) return undefined;
-    throw bad('a fork offset requires Stream-Forked-From, the path of the source stream');
+    throw badRequest('a fork offset requires Stream-Forked-From, the path of the source stream');
   }
   if (offset !== undefined) return { path, offset: parseOffset(offset), sub: sub ?? 0 };
-  if (sub) throw bad('Stream-Fork-Sub-Offset requires Stream-Fork-Offset');
+  if (sub) throw badRequest('Stream-Fork-Sub-Offset requires Stream-Fork-Offset');
   return { path, sub: 0 };
 }
 
@@ -65,7 +65,7 @@ function producerIn(headers: Headers): Producer | undefined {
   const [epoch, seq] = [countIn(headers, 'Producer-Epoch'), countIn(headers, 'Producer-Seq')];
   if (id && epoch !== undefined && seq !== undefined) return [id, epoch, seq];
   if (id === undefined && epoch === undefined && seq === undefined) return undefined;
-  throw bad(
+  throw badRequest(
     'Producer-Id, Producer-Epoch and Producer-Seq must be sent together and must not be empty',
   );
 }
@@ -74,12 +74,12 @@ function countIn(headers: Headers, name: string): number | undefined {
   const text = headers[name.toLowerCase()];
   if (text === undefined) return undefined;
   if (/^(0|[1-9]\d*)$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
-  throw bad(`${name} must be a non-negative integer, without a sign or leading zeros`);
+  throw badRequest(`${name} must be a non-negative integer, without a sign or leading zeros`);
 }
 
 function typeIn({ 'content-type': type }: Headers): string | undefined {
   if (!type || MEDIA_TYPE.test(type)) return type || undefined;
-  throw bad('Content-Type must be a media type, such as text/plain');
+  throw badRequest('Content-Type must be a media type, such as text/plain');
 }
 
 function closeIn(headers: Headers): true | undefined {
@@ -95,10 +95,10 @@ export function dataOf(command: Create | Append, body: Uint8Array): Buffer {
   const bytes = Buffer.from(body);
   if (bytes.length === 0) {
     if (op === 'create' || close) return bytes;
-    throw bad('an append requires a body or Stream-Closed: true');
+    throw badRequest('an append requires a body or Stream-Closed: true');
   }
   if (type === undefined && (op === 'append' || command.fork))
-    throw bad('a body requires a Content-Type');
+    throw badRequest('a body requires a Content-Type');
   if (type === undefined || !isJson(type)) return bytes;
   // Some editors start a file with a byte order mark.
   const text = bytes.toString().replace(/^\uFEFF/, '');
@@ -106,10 +106,10 @@ export function dataOf(command: Create | Append, body: Uint8Array): Buffer {
   try {
     value = JSON.parse(text);
   } catch (error) {
-    throw bad(`the body is not JSON: ${(error as Error).message}`);
+    throw badRequest(`the body is not JSON: ${(error as Error).message}`);
   }
-  if (!isUtf8(bytes)) throw bad('JSON must be UTF-8');
+  if (!isUtf8(bytes)) throw badRequest('JSON must be UTF-8');
   const values = Array.isArray(value) ? text.trim().slice(1, -1).trim() : text.trim();
-  if (values === '' && op === 'append') throw bad('cannot append an empty JSON array');
+  if (values === '' && op === 'append') throw badRequest('cannot append an empty JSON array');
   return Buffer.from(values && `${values},`);
 }

@@ -3,7 +3,7 @@
  * stream. The bytes are split into parts, each of which is written to the log as one command.
  */
 import { Content } from './content.ts';
-import { Machine } from './machine.ts';
+import { StateMachine } from './machine.ts';
 import type { Stream } from './stream.ts';
 
 const PART_BYTES = 512 * 1024;
@@ -12,13 +12,13 @@ const PART_BYTES = 512 * 1024;
  * Captures the current state. The parts are generated lazily, and the state machine may advance in
  * the meantime.
  */
-export function snapshotOf(machine: Machine, partBytes = PART_BYTES): Iterable<Buffer> {
-  const facts = lineOf(machine.facts);
+export function takeSnapshot(machine: StateMachine, partBytes = PART_BYTES): Iterable<Buffer> {
+  const metadata = lineOf(machine.metadata);
   const streams = [...machine.streams.values()].map((stream) => {
     return { ...stream, producers: [...stream.producers], count: stream.content.ends.length };
   });
   function* pieces(): Generator<Buffer> {
-    yield facts;
+    yield metadata;
     for (const { content, count, ...stream } of streams) {
       const { ends } = content;
       const lengths = ends.slice(0, count).map((end, index) => end - (ends[index - 1] ?? 0));
@@ -47,7 +47,7 @@ function* partsOf(pieces: Iterable<Buffer>, partBytes: number): Generator<Buffer
   yield part.subarray(0, used);
 }
 
-export function machineOf(parts: readonly Buffer[]): Machine {
+export function restoreSnapshot(parts: readonly Buffer[]): StateMachine {
   const bytes = Buffer.concat(parts);
   let at = 0;
   const line = () => {
@@ -55,7 +55,7 @@ export function machineOf(parts: readonly Buffer[]): Machine {
     at = bytes.indexOf('\n', start) + 1;
     return JSON.parse(bytes.toString('utf8', start, at));
   };
-  const facts = line();
+  const metadata = line();
   const streams: Stream[] = [];
   while (at < bytes.length) {
     const { lengths, producers, ...stream } = line();
@@ -67,5 +67,5 @@ export function machineOf(parts: readonly Buffer[]): Machine {
     const content = new Content(bytes.subarray(start, at), ends);
     streams.push({ ...stream, producers: new Map(producers), content });
   }
-  return new Machine(facts, streams);
+  return new StateMachine(metadata, streams);
 }

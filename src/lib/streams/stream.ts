@@ -43,7 +43,7 @@ export function isExpired({ expiresAt, idleMs, usedAt, state }: Stream, now: num
 }
 
 /** Whether a read must renew the stream. */
-export function isUseDue({ idleMs, usedAt }: Stream, now: number): boolean {
+export function needsRenewal({ idleMs, usedAt }: Stream, now: number): boolean {
   return idleMs > 0 && now >= usedAt + idleMs * SLACK;
 }
 

@@ -9,8 +9,7 @@ import { type PackedMessages, packMessages } from '../core/log/messages.ts';
 import { BATCH_MESSAGES_MAX, MESSAGE_BYTES_CEILING } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import {
-  AS_TEXT,
-  bad,
+  badRequest,
   type Fields,
   fieldsOf,
   isCount,
@@ -19,11 +18,12 @@ import {
   kindOf,
   parseJson,
   requireObject,
+  STRINGIFY_HINT,
 } from './fields.ts';
 import { findMessages } from './json-messages.ts';
 
 /** The options of an append; null for those that the body omits. */
-interface Terms {
+interface AppendFields {
   /** For `POST /appends`: the key of each message, or the one key of a batch. */
   readonly keys: readonly string[] | null;
   readonly w: WriteConcern | null;
@@ -32,7 +32,7 @@ interface Terms {
 }
 
 /** A client's append. */
-export interface AppendBody extends Terms {
+export interface AppendBody extends AppendFields {
   readonly messages: PackedMessages;
   readonly isBatch: boolean;
 }
@@ -51,7 +51,7 @@ export type LineHeaders = Readonly<Record<string, string | undefined>>;
  * the messages are views.
  */
 export function readAppend(bytes: Uint8Array, messageBytesMax: number): AppendBody {
-  return plainAppend(bytes, messageBytesMax) ?? parseAppend(parseJson(bytes), messageBytesMax);
+  return readAppendFast(bytes, messageBytesMax) ?? parseAppend(parseJson(bytes), messageBytesMax);
 }
 
 /**
@@ -60,7 +60,7 @@ export function readAppend(bytes: Uint8Array, messageBytesMax: number): AppendBo
  */
 export function readBulk(bytes: Uint8Array, route: BulkRoute = 'POST /appends'): BulkBody {
   const max = MESSAGE_BYTES_CEILING;
-  const body = plainAppend(bytes, max, route) ?? parseAppend(parseJson(bytes), max, route);
+  const body = readAppendFast(bytes, max, route) ?? parseAppend(parseJson(bytes), max, route);
   return body as BulkBody;
 }
 
@@ -75,7 +75,7 @@ export function readBulkLine(line: Uint8Array): BulkBody | { readonly left: numb
 type BulkRoute = 'POST /appends' | 'a line of POST /appends';
 type Route = 'POST /messages' | BulkRoute;
 
-function plainAppend(
+function readAppendFast(
   bytes: Uint8Array,
   messageBytesMax: number,
   route: Route = 'POST /messages',
@@ -90,35 +90,35 @@ function plainAppend(
   if (!Object.keys(fields).every((name) => isKnownIn(route, name)) || !(isSingle || isList)) {
     return null;
   }
-  const own = isSingle ? { keys: null } : bulkFieldsIn(fields, ends.length);
-  return { ...termsIn(fields), ...own, messages: found.pack(), isBatch: isList };
+  const routeFields = isSingle ? { keys: null } : bulkFieldsIn(fields, ends.length);
+  return { ...appendFieldsIn(fields), ...routeFields, messages: found.pack(), isBatch: isList };
 }
 
 /** The fields that only `POST /appends` has, for `count` messages. */
 function bulkFieldsIn(fields: Fields, count: number): Pick<BulkBody, 'keys' | 'headers'> {
   const { key, keys = [key], headers = {} } = fields;
-  const isKey = (one: unknown) => typeof one === 'string' && isIdempotencyKey(one);
-  const isOneOfBoth = Object.hasOwn(fields, 'key') !== Object.hasOwn(fields, 'keys');
-  const wanted = key === undefined ? count : 1;
-  if (!isOneOfBoth || !Array.isArray(keys) || keys.length !== wanted || !keys.every(isKey)) {
+  const isKey = (value: unknown) => typeof value === 'string' && isIdempotencyKey(value);
+  const hasExactlyOne = Object.hasOwn(fields, 'key') !== Object.hasOwn(fields, 'keys');
+  const keyCount = key === undefined ? count : 1;
+  if (!hasExactlyOne || !Array.isArray(keys) || keys.length !== keyCount || !keys.every(isKey)) {
     const rule = "'keys' must be a list with one key for each message, or 'key' the key of a batch";
     throw new HttpProblem(
       'bad-idempotency-key',
       `${rule}; a key is 1 to 255 printable ASCII characters`,
     );
   }
-  if (Object.values(requireObject(headers)).every((one) => typeof one === 'string'))
+  if (Object.values(requireObject(headers)).every((value) => typeof value === 'string'))
     return { keys, headers: headers as LineHeaders };
-  throw bad("'headers' must map names to strings");
+  throw badRequest("'headers' must map names to strings");
 }
 
-function termsIn(fields: Fields): Omit<Terms, 'keys'> {
+function appendFieldsIn(fields: Fields): Omit<AppendFields, 'keys'> {
   const w = Object.hasOwn(fields, 'w') ? parseW(fields.w) : null;
   if (!Object.hasOwn(fields, 'expectedLength')) return { w, expectedLength: null };
   const { expectedLength } = fields;
   if (isCount(expectedLength)) return { w, expectedLength };
   const got = typeof expectedLength === 'number' ? expectedLength : kindOf(expectedLength);
-  throw bad(`'expectedLength' must be an integer from 0; got ${got}`);
+  throw badRequest(`'expectedLength' must be an integer from 0; got ${got}`);
 }
 
 /** Validates a parsed body. */
@@ -132,31 +132,38 @@ export function parseAppend(
   const hasOne = Object.hasOwn(fields, 'message');
   const hasBatch = Object.hasOwn(fields, 'messages');
   if (hasOne === hasBatch) {
-    throw bad("the body needs either 'message' (a string) or 'messages' (a list of strings)");
+    throw badRequest(
+      "the body needs either 'message' (a string) or 'messages' (a list of strings)",
+    );
   }
   if (hasBatch && !(Array.isArray(messages) && isWithin(messages.length, 1, BATCH_MESSAGES_MAX))) {
-    throw bad(`'messages' must be a list of 1 to ${BATCH_MESSAGES_MAX} strings`);
+    throw badRequest(`'messages' must be a list of 1 to ${BATCH_MESSAGES_MAX} strings`);
   }
   const list = hasBatch ? (messages as unknown[]) : [message];
-  const own = route === 'POST /messages' ? { keys: null } : bulkFieldsIn(fields, list.length);
+  const routeFields =
+    route === 'POST /messages' ? { keys: null } : bulkFieldsIn(fields, list.length);
   const name = (index: number) => (hasBatch ? `messages[${index}]` : 'message');
   for (const [index, item] of list.entries()) checkMessage(item, name(index), messageBytesMax);
   return {
     messages: packMessages(list as string[]),
     isBatch: hasBatch,
-    ...own,
-    ...termsIn(fields),
+    ...routeFields,
+    ...appendFieldsIn(fields),
   };
 }
 
 function checkMessage(value: unknown, name: string, bytesMax: number): void {
   if (typeof value !== 'string') {
     const isBatch = Array.isArray(value) && name === 'message';
-    const hint = isBatch ? "; use 'messages' for a batch" : value === null ? '' : `; ${AS_TEXT}`;
-    throw bad(`'${name}' must be a string, not ${kindOf(value)}${hint}`);
+    const hint = isBatch
+      ? "; use 'messages' for a batch"
+      : value === null
+        ? ''
+        : `; ${STRINGIFY_HINT}`;
+    throw badRequest(`'${name}' must be a string, not ${kindOf(value)}${hint}`);
   }
   if (!value.isWellFormed())
-    throw bad(`'${name}' has a lone surrogate, which is not valid Unicode`);
+    throw badRequest(`'${name}' has a lone surrogate, which is not valid Unicode`);
   const bytes = Buffer.byteLength(value);
   if (bytes > bytesMax) throw tooLarge(`'${name}'`, bytes, bytesMax);
 }

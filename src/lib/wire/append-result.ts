@@ -50,6 +50,6 @@ export function problemNameOf({ type }: ResultBody): string | null {
 
 /** The value of a header of a result. `name` is in lower case. */
 export function headerOf({ headers = [] }: AppendResult, name: string): string | null {
-  const index = headers.findIndex((one, at) => at % 2 === 0 && `${one}`.toLowerCase() === name);
+  const index = headers.findIndex((item, at) => at % 2 === 0 && `${item}`.toLowerCase() === name);
   return index < 0 ? null : (headers[index + 1] ?? null);
 }

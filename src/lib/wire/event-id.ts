@@ -10,7 +10,7 @@
  */
 import { createHash } from 'node:crypto';
 import { type Ballot, NO_BALLOT } from '../core/ballot.ts';
-import type { FollowedLog } from '../core/concerns/follower.ts';
+import type { LogView } from '../core/concerns/follower.ts';
 import { type EpochStart, endOfStart, startAt } from '../core/log/epochs.ts';
 import type { LogPosition, NameDigests } from '../core/log/log-position.ts';
 import { HttpProblem } from '../http/problems.ts';
@@ -23,7 +23,7 @@ const LOG_DIGEST_LENGTH = 8;
  */
 const WRITER_DIGEST_LENGTH = 5;
 /** Digests are cached, because every event of a live tail needs the same ones. */
-const REMEMBERED_MAX = 1000;
+const DIGEST_CACHE_SIZE_MAX = 1000;
 
 const ID =
   /^(\d{1,16})(?:-([\w-]{8})\.(\d{1,16})\.([\w-]{5})?\.(\d{1,16})\.(\d{1,16})\.([\w-]{5})?)?$/;
@@ -71,7 +71,7 @@ export interface EventId {
 }
 
 /** The id of the entry at `seq` (1..length). */
-export function eventIdAt({ log, logId }: FollowedLog, seq: number): EventId {
+export function eventIdAt({ log, logId }: LogView, seq: number): EventId {
   const { epochs } = log;
   const start = startAt(epochs, seq) as EpochStart;
   const before = startAt(epochs, start.firstSeq - 1) ?? NO_BALLOT;
@@ -84,13 +84,13 @@ function ballotText({ epoch, writer }: Ballot): string {
   return `${epoch}.${ID_DIGESTS.writer(writer)}`;
 }
 
-const remembered = new Map<string, string>();
+const digestCache = new Map<string, string>();
 
 function digestOf(name: string): string {
-  const known = remembered.get(name);
+  const known = digestCache.get(name);
   if (known !== undefined) return known;
-  if (remembered.size >= REMEMBERED_MAX) remembered.clear();
+  if (digestCache.size >= DIGEST_CACHE_SIZE_MAX) digestCache.clear();
   const digest = createHash('sha256').update(name).digest('base64url');
-  remembered.set(name, digest);
+  digestCache.set(name, digest);
   return digest;
 }

@@ -15,7 +15,7 @@ export type Sample = readonly [value: number, labels?: Labels, suffix?: string];
 export type MetricType = 'gauge' | 'counter' | 'histogram' | 'summary';
 
 /** Formats one metric with its `HELP` and `TYPE` lines. */
-export function exposed(
+export function formatMetric(
   name: string,
   type: MetricType,
   help: string,
@@ -24,8 +24,8 @@ export function exposed(
   const lines = [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`];
   for (const [value, labels = {}, suffix = ''] of samples) {
     const list = Object.entries(labels).map(([key, text]) => `${key}="${escaped(String(text))}"`);
-    const shown = list.length === 0 ? '' : `{${list.join(',')}}`;
-    lines.push(`${name}${suffix}${shown} ${value}`);
+    const labelText = list.length === 0 ? '' : `{${list.join(',')}}`;
+    lines.push(`${name}${suffix}${labelText} ${value}`);
   }
   return `${lines.join('\n')}\n`;
 }

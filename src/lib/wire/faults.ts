@@ -1,7 +1,7 @@
 /** The body of `PUT /faults`. */
 import type { Faults } from '../core/faults.ts';
 import { TIMER_MS_MAX } from '../http/limits.ts';
-import { bad, isWithin, requireObject } from './fields.ts';
+import { badRequest, isWithin, requireObject } from './fields.ts';
 
 /** The longest injected delay, in ms, which is the limit of a timer. */
 export const FAULT_DELAY_MS_MAX = TIMER_MS_MAX;
@@ -30,7 +30,8 @@ const RULES: Readonly<Record<keyof Faults, Rule>> = {
 export function parseFaults(body: unknown): Partial<Faults> {
   const fields = requireObject(body, 'PUT /faults');
   for (const [name, { rule, isMet }] of Object.entries(RULES)) {
-    if (Object.hasOwn(fields, name) && !isMet(fields[name])) throw bad(`'${name}' must be ${rule}`);
+    if (Object.hasOwn(fields, name) && !isMet(fields[name]))
+      throw badRequest(`'${name}' must be ${rule}`);
   }
   return { ...fields };
 }

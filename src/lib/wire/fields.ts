@@ -6,9 +6,9 @@
 import { EPOCH_MAX } from '../core/ballot.ts';
 import { PEER_NAME_LENGTH_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { mistakeIn } from './json-mistakes.ts';
-import { nameGivenTwice } from './json-names.ts';
-import { isAffordableJson } from './json-size.ts';
+import { jsonHintFor } from './json-mistakes.ts';
+import { findDuplicateName } from './json-names.ts';
+import { isWithinJsonLimits } from './json-size.ts';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
@@ -20,12 +20,12 @@ export type Fields = Readonly<Record<string, unknown>>;
  * many values or a duplicate top-level field.
  */
 export function parseJson(bytes: Uint8Array): unknown {
-  if (!isAffordableJson(bytes)) throw bad('the body has too many values');
+  if (!isWithinJsonLimits(bytes)) throw badRequest('the body has too many values');
   const text = decode(utf8, bytes);
   const value = parseText(text);
   const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
-  const twice = isObject ? nameGivenTwice(text, bytes, value) : null;
-  if (twice !== null) throw bad(`field '${twice.slice(0, 100)}' is given twice`);
+  const duplicate = isObject ? findDuplicateName(text, bytes, value) : null;
+  if (duplicate !== null) throw badRequest(`field '${duplicate.slice(0, 100)}' is given twice`);
   return value;
 }
 
@@ -35,9 +35,9 @@ function parseText(text: string): unknown {
   } catch (error) {
     // The engine's message quotes the body, which must not end up in the log of the sending peer.
     const position = /at position \d+/.exec((error as Error).message)?.[0] ?? 'or it is incomplete';
-    const mistake = mistakeIn(text);
-    const what = mistake === null ? `, ${position}` : `: ${mistake}`;
-    throw new HttpProblem('bad-json', `the body is not valid JSON${what}`);
+    const mistake = jsonHintFor(text);
+    const cause = mistake === null ? `, ${position}` : `: ${mistake}`;
+    throw new HttpProblem('bad-json', `the body is not valid JSON${cause}`);
   }
 }
 
@@ -45,16 +45,16 @@ function parseText(text: string): unknown {
  * Converts a UTF-16 body, as Windows programs save it, to UTF-8; returns any other body unchanged.
  * JSON starts with an ASCII character, so in UTF-16 one of its first two bytes is zero.
  */
-export function inUtf8(bytes: Uint8Array): Uint8Array {
-  const start = hasUtf16Mark(bytes) ? 2 : 0;
-  const [one, other] = [bytes[start], bytes[start + 1]];
-  if (one !== 0 && other !== 0) return bytes;
-  const order = one === 0 ? 'utf-16be' : 'utf-16le';
+export function toUtf8(bytes: Uint8Array): Uint8Array {
+  const start = hasUtf16Bom(bytes) ? 2 : 0;
+  const [firstByte, secondByte] = [bytes[start], bytes[start + 1]];
+  if (firstByte !== 0 && secondByte !== 0) return bytes;
+  const order = firstByte === 0 ? 'utf-16be' : 'utf-16le';
   return Buffer.from(decode(new TextDecoder(order, { fatal: true }), bytes));
 }
 
 /** Whether the bytes start with a UTF-16 byte order mark. */
-function hasUtf16Mark(bytes: Uint8Array): boolean {
+function hasUtf16Bom(bytes: Uint8Array): boolean {
   const first = bytes[0] as number;
   return first >= 0xfe && first + (bytes[1] as number) === 0xfe + 0xff;
 }
@@ -63,10 +63,10 @@ function decode(decoder: Pick<typeof utf8, 'decode'>, bytes: Uint8Array): string
   try {
     return decoder.decode(bytes);
   } catch {
-    const why = hasUtf16Mark(bytes)
+    const reason = hasUtf16Bom(bytes)
       ? 'it is UTF-16, which curl -d truncates; save it as UTF-8'
       : 'it has another encoding; save it as UTF-8, and in PowerShell end the -ContentType with ;charset=utf-8';
-    throw new HttpProblem('bad-json', `the body is not valid UTF-8: ${why}`);
+    throw new HttpProblem('bad-json', `the body is not valid UTF-8: ${reason}`);
   }
 }
 
@@ -80,7 +80,8 @@ export function fieldsOf(bytes: Uint8Array): Fields | null {
 }
 
 /** The hint for a client that sent a message that is not a string. */
-export const AS_TEXT = 'send its JSON as a string: JSON.stringify, json.dumps, or tojson in jq';
+export const STRINGIFY_HINT =
+  'send its JSON as a string: JSON.stringify, json.dumps, or tojson in jq';
 
 /** The allowed body fields of each route. Requests between nodes may have additional fields. */
 const BODIES = {
@@ -105,19 +106,22 @@ export function isKnownIn(route: BodyOf, name: string): boolean {
  */
 export function requireObject(value: unknown, route?: BodyOf): Fields {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    const isTwice = typeof value === 'string' && /^\s*\{/.test(value);
-    const hint = isTwice ? ': the JSON was encoded twice' : '';
-    throw bad(`expected a JSON object, not ${kindOf(value)}${hint}`);
+    const isDoubleEncoded = typeof value === 'string' && /^\s*\{/.test(value);
+    const hint = isDoubleEncoded ? ': the JSON was encoded twice' : '';
+    throw badRequest(`expected a JSON object, not ${kindOf(value)}${hint}`);
   }
   const known = route && BODIES[route];
   const unknown = known && Object.keys(value).find((name) => !known.includes(name));
   if (unknown !== undefined) {
     const [other] = Object.entries(BODIES).find(([, fields]) => fields.includes(unknown)) ?? [];
-    const isEvent = !Object.keys(value).some((name) => known?.includes(name.toLowerCase()));
+    const looksLikePayload = !Object.keys(value).some((name) =>
+      known?.includes(name.toLowerCase()),
+    );
     let hint = '';
     if (other !== undefined) hint = `; '${unknown}' is for ${other}`;
-    else if (isEvent && route === 'POST /messages') hint = `; if this is the message, ${AS_TEXT}`;
-    throw bad(
+    else if (looksLikePayload && route === 'POST /messages')
+      hint = `; if this is the message, ${STRINGIFY_HINT}`;
+    throw badRequest(
       `unknown field '${unknown.slice(0, 100)}'; known fields: ${known?.join(', ')}${hint}`,
     );
   }
@@ -183,6 +187,6 @@ export function kindOf(value: unknown): string {
 }
 
 /** 400 `bad-request` with this detail. */
-export function bad(detail: string): HttpProblem {
+export function badRequest(detail: string): HttpProblem {
   return new HttpProblem('bad-request', detail);
 }

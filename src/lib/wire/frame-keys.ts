@@ -5,7 +5,7 @@
  */
 
 import { KEY_LENGTH_MAX, type KeyIndex } from '../core/log/idempotency.ts';
-import { FRAME_MESSAGES_TAKEN_MAX } from '../http/limits.ts';
+import { FRAME_MESSAGES_ACCEPTED_MAX } from '../http/limits.ts';
 
 /** The end of the messages and the start of the keys. */
 export const KEYS_START = Buffer.from('],"keys":{');
@@ -58,7 +58,7 @@ export function findKeys(line: Uint8Array): FoundKeys | null {
   if (listEnd < 0) return null;
   const keys: [number, string][] = [];
   let at = listEnd + KEYS_START.length;
-  for (let previous = 0; keys.length < FRAME_MESSAGES_TAKEN_MAX; at += 1) {
+  for (let previous = 0; keys.length < FRAME_MESSAGES_ACCEPTED_MAX; at += 1) {
     if (bytes[at] !== QUOTE || bytes[at + 1] === ZERO) return null;
     let seq = 0;
     for (at += 1; isDigit(bytes[at]); at += 1) seq = 10 * seq + ((bytes[at] as number) - ZERO);

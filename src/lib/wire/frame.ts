@@ -10,13 +10,13 @@ import { isTime, type PackedMessages, packMessages, type TimeRun } from '../core
 import type { EntryTrace, Frame, OutgoingFrame } from '../core/protocol.ts';
 import {
   FRAME_JOINED_BYTES_MAX,
-  FRAME_MESSAGES_TAKEN_MAX,
+  FRAME_MESSAGES_ACCEPTED_MAX,
   JSON_CONTAINERS_MAX,
 } from '../http/limits.ts';
 import { parsePosition } from '../http/query.ts';
 import { parseTrace } from '../http/trace.ts';
 import {
-  bad,
+  badRequest,
   type Fields,
   isCount,
   isPeerName,
@@ -29,7 +29,7 @@ import {
 import { epochsJson, parseEpochs } from './frame-epochs.ts';
 import { encodeKeys, type FoundKeys, findKeys, KEYS_START } from './frame-keys.ts';
 import { findMessages } from './json-messages.ts';
-import { isAffordableJson } from './json-size.ts';
+import { isWithinJsonLimits } from './json-size.ts';
 
 const [COMMA, OPEN_OBJECT, CLOSE_OBJECT] = [0x2c, 0x7b, 0x7d];
 const KEYS_RULE = "a frame's 'keys' must map seqs or seq ranges of the frame to idempotency keys";
@@ -107,7 +107,7 @@ export function readFrame(bytes: Uint8Array): Frame {
   const keyed = keys === null ? null : readAroundKeys(bytes, keys);
   if (keyed !== null) return keyed;
   const found = findMessages(bytes);
-  if (found === null || !found.isList || found.ends.length > FRAME_MESSAGES_TAKEN_MAX) {
+  if (found === null || !found.isList || found.ends.length > FRAME_MESSAGES_ACCEPTED_MAX) {
     return parseFrame(parseJson(bytes));
   }
   return frameOf(found.fields, found.pack());
@@ -122,10 +122,11 @@ function readAroundKeys(bytes: Uint8Array, { start, end, keys }: FoundKeys): Fra
   bytes[start] = CLOSE_OBJECT;
   const found = findMessages(bytes.subarray(0, start + 1));
   bytes[start] = COMMA;
-  if (found === null || !found.isList || found.ends.length > FRAME_MESSAGES_TAKEN_MAX) return null;
+  if (found === null || !found.isList || found.ends.length > FRAME_MESSAGES_ACCEPTED_MAX)
+    return null;
   // The limit on values applies to the line, not to each part.
   const otherBytes = bytes.length - (end - start) - (found.ends.at(-1) ?? 0);
-  if (otherBytes > JSON_CONTAINERS_MAX && !isAffordableJson(bytes)) return null;
+  if (otherBytes > JSON_CONTAINERS_MAX && !isWithinJsonLimits(bytes)) return null;
   const rest = membersFrom(bytes, end);
   if (rest === null || Object.hasOwn(found.fields, 'keys')) return null;
   const isDuplicate = (name: string) =>
@@ -163,18 +164,21 @@ export function parseFrame(value: unknown): Frame {
  */
 function frameOf(fields: Fields, packed: PackedMessages | null, foundKeys?: EntryKeys): Frame {
   const { logId, epoch, writer, from, keys, traces, start = 1 } = fields;
-  if (!isPeerName(logId)) throw bad("a frame's 'logId' must be a string of 1 to 255 characters");
-  if (!isEpoch(epoch)) throw bad(`a frame's 'epoch' must be an integer from 1 to ${EPOCH_MAX}`);
-  if (!isWriter(writer)) throw bad("a frame's 'writer' must be a string of 1 to 255 characters");
-  if (!isSeq(from)) throw bad("a frame's 'from' must be an integer from 1");
-  if (!isSeq(start)) throw bad("a frame's 'start' must be an integer from 1");
-  const unmarked = packed ?? packFrame(fields.messages);
-  const count = unmarked.ends.length;
-  if (!isCount(from + count)) throw bad("a frame's last seq must be a safe integer");
+  if (!isPeerName(logId))
+    throw badRequest("a frame's 'logId' must be a string of 1 to 255 characters");
+  if (!isEpoch(epoch))
+    throw badRequest(`a frame's 'epoch' must be an integer from 1 to ${EPOCH_MAX}`);
+  if (!isWriter(writer))
+    throw badRequest("a frame's 'writer' must be a string of 1 to 255 characters");
+  if (!isSeq(from)) throw badRequest("a frame's 'from' must be an integer from 1");
+  if (!isSeq(start)) throw badRequest("a frame's 'start' must be an integer from 1");
+  const untimed = packed ?? packFrame(fields.messages);
+  const count = untimed.ends.length;
+  if (!isCount(from + count)) throw badRequest("a frame's last seq must be a safe integer");
   const messages =
     fields.times === undefined
-      ? unmarked
-      : { ...unmarked, times: parseTimes(fields.times, from, count) };
+      ? untimed
+      : { ...untimed, times: parseTimes(fields.times, from, count) };
   return {
     logId,
     epoch,
@@ -201,11 +205,11 @@ function optional<Name extends string, Value>(
   name: Name,
   isValid: (value: unknown) => value is Value,
   rule: string,
-): { readonly [One in Name]?: Value } {
+): { readonly [Key in Name]?: Value } {
   const value = fields[name];
   if (value === undefined) return {};
-  if (!isValid(value)) throw bad(`a frame's '${name}' must be ${rule}`);
-  return { [name]: value } as { readonly [One in Name]?: Value };
+  if (!isValid(value)) throw badRequest(`a frame's '${name}' must be ${rule}`);
+  return { [name]: value } as { readonly [Key in Name]?: Value };
 }
 
 /**
@@ -226,19 +230,19 @@ function parseTimes(value: unknown, from: number, count: number): TimeRun[] {
   const runs = Object.entries(requireObject(value)).map(([name, time]): TimeRun => {
     const index = (parsePosition(name) ?? 0) - from;
     if (isWithin(index, 0, count - 1) && isTime(time)) return [index, time];
-    throw bad("a frame's 'times' must map seqs of the frame to ms since 1970");
+    throw badRequest("a frame's 'times' must map seqs of the frame to ms since 1970");
   });
   return runs.sort(([a], [b]) => a - b);
 }
 
 function packFrame(messages: unknown): PackedMessages {
-  if (!Array.isArray(messages)) throw bad("a frame's 'messages' must be a list of strings");
-  if (messages.length > FRAME_MESSAGES_TAKEN_MAX) {
-    throw bad(`a frame may have at most ${FRAME_MESSAGES_TAKEN_MAX} messages`);
+  if (!Array.isArray(messages)) throw badRequest("a frame's 'messages' must be a list of strings");
+  if (messages.length > FRAME_MESSAGES_ACCEPTED_MAX) {
+    throw badRequest(`a frame may have at most ${FRAME_MESSAGES_ACCEPTED_MAX} messages`);
   }
   for (const message of messages) {
     if (typeof message !== 'string' || !message.isWellFormed()) {
-      throw bad("a frame's 'messages' must be strings without lone surrogates");
+      throw badRequest("a frame's 'messages' must be strings without lone surrogates");
     }
   }
   return packMessages(messages as string[]);
@@ -246,7 +250,7 @@ function packFrame(messages: unknown): PackedMessages {
 
 function requireWithin(keys: EntryKeys, from: number, count: number): EntryKeys {
   if (keys.every(([seq]) => seq >= from && seq < from + count)) return keys;
-  throw bad(KEYS_RULE);
+  throw badRequest(KEYS_RULE);
 }
 
 /**
@@ -267,14 +271,15 @@ function parseKeys(value: unknown, from: number, count: number): [seq: number, k
   const runs = Object.entries(bySeq).map(([name, key]) => {
     const [, firstText, lastText = firstText] = SEQS.exec(name) ?? [];
     const [first, last] = [Number(firstText), Number(lastText)];
-    const isIn = first >= from && first <= last && last < from + count;
-    if (!isIn || typeof key !== 'string' || !isIdempotencyKey(key)) throw bad(KEYS_RULE);
+    const isInFrame = first >= from && first <= last && last < from + count;
+    if (!isInFrame || typeof key !== 'string' || !isIdempotencyKey(key))
+      throw badRequest(KEYS_RULE);
     return { first, last, key };
   });
   let next = from;
   for (const { first, last, key } of runs.sort((a, b) => a.first - b.first)) {
     // Ranges must not overlap, so there are at most as many keys as messages.
-    if (first < next) throw bad(KEYS_RULE);
+    if (first < next) throw badRequest(KEYS_RULE);
     next = last + 1;
     for (let seq = first; seq <= last; seq += 1) keys.push([seq, key]);
   }

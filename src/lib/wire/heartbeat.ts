@@ -6,13 +6,18 @@
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { EPOCH_MAX, isEpoch } from '../core/ballot.ts';
-import { memberListOf } from '../core/member-list.ts';
-import type { HeardMaster, Heartbeat, HeartbeatRequest, PrepareReply } from '../core/protocol.ts';
+import { parseMemberList } from '../core/member-list.ts';
+import type {
+  HeartbeatRequest,
+  HeartbeatResponse,
+  LiveMaster,
+  PrepareReply,
+} from '../core/protocol.ts';
 import { originIn } from '../http/node-address.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { parsePosition } from '../http/query.ts';
 import {
-  bad,
+  badRequest,
   decodeName,
   type Fields,
   fieldsOf,
@@ -91,7 +96,7 @@ function lengthIn(text: string | string[] | undefined): number | null {
 }
 
 function badDetails(): HttpProblem {
-  return bad(
+  return badRequest(
     'Boot-Id must be 1 to 255 percent-encoded characters; Log-Complete-From and Log-Committed must be integers from 0; ' +
       'Log-Start must be an integer from 1',
   );
@@ -109,19 +114,19 @@ const OPTIONAL = {
   disk: isPeerName,
   calledAt: (value: unknown) => typeof value === 'string' && originIn(value) === value,
   cannotCall: isPeerName,
-  list: (value: unknown) => memberListOf(value) !== null,
-} satisfies { readonly [Name in keyof Heartbeat]?: (value: unknown) => boolean };
+  list: (value: unknown) => parseMemberList(value) !== null,
+} satisfies { readonly [Name in keyof HeartbeatResponse]?: (value: unknown) => boolean };
 
 /** Encodes a heartbeat response as JSON. */
-export function heartbeatJson({ prepareReply, ...statement }: Heartbeat): string {
-  if (prepareReply === null) return JSON.stringify(statement);
+export function heartbeatJson({ prepareReply, ...status }: HeartbeatResponse): string {
+  if (prepareReply === null) return JSON.stringify(status);
   const { isLogMatched: agreed, isComplete: complete, ...rest } = prepareReply;
   const [writer, lastWriter] = [rest.writer || null, rest.lastWriter || null];
-  return JSON.stringify({ ...statement, ...rest, writer, lastWriter, agreed, complete });
+  return JSON.stringify({ ...status, ...rest, writer, lastWriter, agreed, complete });
 }
 
 /** Parses a heartbeat response; null if it is invalid. */
-export function parseHeartbeat(body: Uint8Array): Heartbeat | null {
+export function parseHeartbeat(body: Uint8Array): HeartbeatResponse | null {
   const fields = fieldsOf(body);
   if (fields === null) return null;
   const { nodeId, bootId, logId, epoch, length } = fields;
@@ -132,13 +137,13 @@ export function parseHeartbeat(body: Uint8Array): Heartbeat | null {
   if (logId !== null && !isPeerName(logId)) return null;
   const optional = Object.entries(OPTIONAL).filter(([name]) => fields[name] !== undefined);
   if (!optional.every(([name, isValid]) => isValid(fields[name]))) return null;
-  const others: Pick<Heartbeat, keyof typeof OPTIONAL> = Object.fromEntries(
+  const others: Pick<HeartbeatResponse, keyof typeof OPTIONAL> = Object.fromEntries(
     optional.map(([name]) => [name, fields[name]]),
   );
-  const answer = { nodeId, bootId, logId, epoch, length, prepareReply, ...others };
-  if (fields.master === undefined) return answer;
-  const master = heardMasterOf(fields.master);
-  return master && { ...answer, master };
+  const heartbeat = { nodeId, bootId, logId, epoch, length, prepareReply, ...others };
+  if (fields.master === undefined) return heartbeat;
+  const master = parseCurrentMaster(fields.master);
+  return master && { ...heartbeat, master };
 }
 
 /** The reply to a poll or prepare in these fields; null if there is none, undefined if it is invalid. */
@@ -157,7 +162,7 @@ function prepareReplyOf({
 }
 
 /** Parses the master that the responding node currently follows; null if it is invalid. */
-function heardMasterOf(value: unknown): HeardMaster | null {
+function parseCurrentMaster(value: unknown): LiveMaster | null {
   const { id, epoch } = (value ?? {}) as Fields;
   return isPeerName(id) && isEpochOrNone(epoch) ? { id, epoch } : null;
 }

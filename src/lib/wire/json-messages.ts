@@ -9,7 +9,7 @@ import { NO_TEXT, TextScanner } from '../core/log/text-scanner.ts';
 import { JSON_CONTAINERS_MAX } from '../http/limits.ts';
 import type { Fields } from './fields.ts';
 import { hasFewCommas, namesIn } from './json-names.ts';
-import { isAffordableJson } from './json-size.ts';
+import { isWithinJsonLimits } from './json-size.ts';
 
 const [QUOTE, COMMA, COLON, SMALL_S, ZERO] = [0x22, 0x2c, 0x3a, 0x73, 0x30];
 const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
@@ -56,12 +56,12 @@ export function findMessages(bytes: Uint8Array): FoundMessages | null {
   const isList = bytes[at] === SMALL_S;
   if (isList) at += 1;
   if (name < 0 || bytes[at] !== QUOTE || bytes[at + 1] !== COLON) return null;
-  at = behindSpaces(bytes, at + 2);
-  const run = isList ? listAt(bytes, at) : textAt(bytes, at);
+  at = skipSpaces(bytes, at + 2);
+  const run = isList ? listAt(bytes, at) : stringAt(bytes, at);
   if (run === null || !isUtf8(bytes)) return null;
   // The rest of a large body may have too many values to parse.
   const restBytes = bytes.length - (run.end - run.start);
-  if (restBytes > JSON_CONTAINERS_MAX && !isAffordableJson(bytes)) return null;
+  if (restBytes > JSON_CONTAINERS_MAX && !isWithinJsonLimits(bytes)) return null;
   const fields = fieldsAround(bytes, name, isList ? run.end + 1 : run.end);
   if (fields === null || Object.hasOwn(fields, 'message') || Object.hasOwn(fields, 'messages')) {
     return null;
@@ -73,14 +73,14 @@ export function findMessages(bytes: Uint8Array): FoundMessages | null {
 function nameIn(bytes: Uint8Array): number {
   const last = Math.min(HEAD_BYTES_MAX, bytes.length - NAME.length);
   for (let at = 1; at <= last; at += 1) {
-    let same = 0;
-    while (same < NAME.length && bytes[at + same] === NAME[same]) same += 1;
-    if (same === NAME.length) return at;
+    let matched = 0;
+    while (matched < NAME.length && bytes[at + matched] === NAME[matched]) matched += 1;
+    if (matched === NAME.length) return at;
   }
   return -1;
 }
 
-function textAt(bytes: Uint8Array, start: number): Run | null {
+function stringAt(bytes: Uint8Array, start: number): Run | null {
   const end = new TextScanner(bytes).endOf(start);
   return end === NO_TEXT ? null : { start, end, ends: [end + 1 - start], gap: 0 };
 }
@@ -102,7 +102,7 @@ function listAt(bytes: Uint8Array, open: number): Run | null {
     ends.push(end + 1 - start - spaces);
     if (bytes[end] === CLOSE_LIST) return { start, end, ends, gap };
     if (bytes[end] !== COMMA) return null;
-    at = behindSpaces(bytes, end + 1);
+    at = skipSpaces(bytes, end + 1);
     if (ends.length === 1) gap = at - end - 1;
     if (at - end - 1 !== gap) return null;
     spaces += gap;
@@ -115,7 +115,7 @@ function fieldsAround(bytes: Uint8Array, name: number, end: number): Fields | nu
   let before = name - 1;
   while (before > 0 && bytes[before] === SPACE) before -= 1;
   if (before > 0 && bytes[before] !== COMMA) return null;
-  const after = behindSpaces(bytes, end);
+  const after = skipSpaces(bytes, end);
   let last = bytes.length - 1;
   while (isSpace(bytes[last])) last -= 1;
   if (bytes[last] !== CLOSE_OBJECT || after > last) return null;
@@ -147,8 +147,9 @@ function membersIn(bytes: Uint8Array, start: number, end: number): Fields | null
     const fields = JSON.parse(`{${text}}`);
     const count = Object.keys(fields).length;
     if (count === 0) return null;
-    const isWhole = hasFewCommas(text, count) || count === namesIn(bytes, start, end).length;
-    return isWhole ? fields : null;
+    const hasNoDuplicates =
+      hasFewCommas(text, count) || count === namesIn(bytes, start, end).length;
+    return hasNoDuplicates ? fields : null;
   } catch {
     return null;
   }
@@ -167,7 +168,7 @@ function pack(bytes: Uint8Array, { start, end, ends, gap }: Run): PackedMessages
   return { bytes: bytes.subarray(start, start + length), ends };
 }
 
-function behindSpaces(bytes: Uint8Array, start: number): number {
+function skipSpaces(bytes: Uint8Array, start: number): number {
   let at = start;
   while (bytes[at] === SPACE) at += 1;
   return at;

@@ -27,14 +27,14 @@ export function hasFewCommas(text: string, count: number): boolean {
 export function namesIn(bytes: Uint8Array, start: number, end: number): number[] {
   const names: number[] = [];
   let depth = 0;
-  let isNext = true;
+  let expectsName = true;
   for (let at = start; at < end; at += 1) {
     const byte = bytes[at];
     if (byte === QUOTE) {
-      if (isNext) names.push(at);
-      isNext = false;
+      if (expectsName) names.push(at);
+      expectsName = false;
       at = endOfString(bytes, at + 1);
-    } else if (byte === COMMA) isNext = depth === 0;
+    } else if (byte === COMMA) expectsName = depth === 0;
     else if (byte === OPEN_LIST || byte === OPEN_OBJECT) depth += 1;
     else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) depth -= 1;
   }
@@ -45,7 +45,7 @@ export function namesIn(bytes: Uint8Array, start: number, end: number): number[]
  * A duplicate field name in the valid JSON (given as both text and bytes) that `value` was parsed
  * from; null for none.
  */
-export function nameGivenTwice(text: string, bytes: Uint8Array, value: object): string | null {
+export function findDuplicateName(text: string, bytes: Uint8Array, value: object): string | null {
   const count = Object.keys(value).length;
   if (hasFewCommas(text, count)) return null;
   const starts = namesIn(bytes, bytes.indexOf(OPEN_OBJECT) + 1, bytes.lastIndexOf(CLOSE_OBJECT));

@@ -12,7 +12,7 @@ const OPEN_LIST = 0x5b;
 const OPEN_OBJECT = 0x7b;
 
 /** Whether these bytes, valid JSON or not, are cheap enough to parse. */
-export function isAffordableJson(bytes: Uint8Array): boolean {
+export function isWithinJsonLimits(bytes: Uint8Array): boolean {
   if (bytes.length <= JSON_COUNTED_BYTES) return true;
   let containers = 0;
   let members = 0;

@@ -19,7 +19,7 @@ export class LineSplitter {
   }
 
   /** Whether a partial line is buffered. */
-  get isInLine(): boolean {
+  get hasPartialLine(): boolean {
     return this.#line.length > 0;
   }
 
@@ -30,7 +30,7 @@ export class LineSplitter {
   *push(chunk: Uint8Array): Generator<Uint8Array> {
     let start = 0;
     for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, start)) {
-      const isEmpty = end === start && !this.isInLine;
+      const isEmpty = end === start && !this.hasPartialLine;
       if (!isEmpty) this.#keep(chunk.subarray(start, end));
       start = end + 1;
       if (isEmpty) continue;

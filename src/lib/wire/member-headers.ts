@@ -5,10 +5,10 @@
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { type Ballot, isEpoch } from '../core/ballot.ts';
-import { memberListOf } from '../core/member-list.ts';
+import { parseMemberList } from '../core/member-list.ts';
 import type { HeartbeatRequest, Sender } from '../core/protocol.ts';
 import { parsePosition } from '../http/query.ts';
-import { bad, decodeName, fieldsOf } from './fields.ts';
+import { badRequest, decodeName, fieldsOf } from './fields.ts';
 
 type MemberPart = Pick<
   HeartbeatRequest,
@@ -52,15 +52,15 @@ function senderIn(headers: IncomingHttpHeaders): Sender | undefined {
   if (texts.every((text) => text === undefined)) return undefined;
   const [id, bootId, members] = texts.map(decodeName);
   if (id && bootId && members) return { id, bootId, members };
-  throw bad(
+  throw badRequest(
     'Member-Id, Member-Boot-Id and Log-Members must be sent together, each as 1 to 255 percent-encoded characters',
   );
 }
 
 function listIn(text: string | string[] | undefined): Pick<MemberPart, 'list'> {
   if (text === undefined) return {};
-  const list = memberListOf(fieldsOf(Buffer.from(String(text), 'latin1')));
-  if (list === null) throw bad('Member-List must be a list of members, as JSON');
+  const list = parseMemberList(fieldsOf(Buffer.from(String(text), 'latin1')));
+  if (list === null) throw badRequest('Member-List must be a list of members, as JSON');
   return { list };
 }
 
@@ -73,5 +73,5 @@ function ballotIn(text: string | string[]): Ballot {
   const [epochText = '', writerText, ...rest] = String(text).split('/');
   const [epoch, writer] = [parsePosition(epochText), decodeName(writerText)];
   if (isEpoch(epoch) && writer !== null && rest.length === 0) return { epoch, writer };
-  throw bad('Log-Handover must be an epoch, a slash and a percent-encoded writer');
+  throw badRequest('Log-Handover must be an epoch, a slash and a percent-encoded writer');
 }

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { appended, setFaults } from '../../support/client.ts';
+import { mustAppend, setFaults } from '../../support/client.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { type Member, type Members, startMembers } from '../../support/members.ts';
 import { launch } from '../browser.ts';
@@ -28,8 +28,8 @@ interface Shot {
 /** Runs the scenario on a new cluster, records the web UI, and writes the animation. */
 export async function film(t: TestContext): Promise<void> {
   const members = await startMembers(t, 3, { STARTED_BY: 'make' });
-  const master = await members.whole();
-  await appended(master, { messages: ['3 apples', 'a loaf of bread', '2 × tea'], w: 'all' });
+  const master = await members.waitUntilHealthy();
+  await mustAppend(master, { messages: ['3 apples', 'a loaf of bread', '2 × tea'], w: 'all' });
   const page = logPage(await (await launch()).newPage({ viewport: VIEWPORT }));
   await page.goto(master.url);
   await page.evaluate(`{
@@ -46,7 +46,7 @@ export async function film(t: TestContext): Promise<void> {
 }
 
 async function play(members: Members, master: Member, page: LogPage) {
-  const late = members.others(master).at(-1) as Member;
+  const slow = members.others(master).at(-1) as Member;
   const everywhere = ['visible', 'visible', 'visible'];
   await caption(page, 'Each message gets a row, with a square for each node that stores it.');
   await page.compose('Hello', 'all', 'acked');
@@ -54,13 +54,13 @@ async function play(members: Members, master: Member, page: LogPage) {
 
   await caption(
     page,
-    `Node ${late.id} is delayed by four seconds. An append with w=3 waits for it.`,
+    `Node ${slow.id} is delayed by four seconds. An append with w=3 waits for it.`,
   );
-  await setFaults(late.process, { delayMs: LATE_MS });
+  await setFaults(slow.process, { delayMs: LATE_MS });
   await page.compose('Needs all three nodes', 'all', 'waiting');
   await page.compose('Two are enough', 'majority');
   await page.untilAppend('Needs all three nodes', 'acked');
-  await setFaults(late.process, { delayMs: 0 });
+  await setFaults(slow.process, { delayMs: 0 });
   await page.untilStates('Two are enough', ...everywhere);
 
   await caption(page, `The master, ${master.id}, is killed. Failover is automatic.`);
@@ -77,14 +77,14 @@ async function play(members: Members, master: Member, page: LogPage) {
 }
 
 /** Shows a caption below the page. */
-async function caption(page: LogPage, words: string): Promise<void> {
+async function caption(page: LogPage, text: string): Promise<void> {
   await page.mouse.move(640, 700);
-  await page.evaluate(`caption.textContent = ${JSON.stringify(words)}`);
+  await page.evaluate(`caption.textContent = ${JSON.stringify(text)}`);
   await sleep(READ_MS);
 }
 
 /** Takes screenshots continuously while the scenario runs. */
-async function record(page: LogPage, story: () => Promise<void>): Promise<Shot[]> {
+async function record(page: LogPage, scenario: () => Promise<void>): Promise<Shot[]> {
   const shots: Shot[] = [];
   let isOver = false;
   const shoot = async () => {
@@ -93,7 +93,7 @@ async function record(page: LogPage, story: () => Promise<void>): Promise<Shot[]
   const end = () => {
     isOver = true;
   };
-  await Promise.all([story().finally(end), shoot()]);
+  await Promise.all([scenario().finally(end), shoot()]);
   return shots;
 }
 

@@ -4,7 +4,7 @@
  */
 import { after, it } from 'node:test';
 import type { BrowserContextOptions } from 'playwright-core';
-import { appended, setFaults } from '../../support/client.ts';
+import { mustAppend, setFaults } from '../../support/client.ts';
 import { type NodeProcess, startCluster } from '../../support/cluster.ts';
 import { range } from '../../support/range.ts';
 import type { Cluster } from '../../support/starters.ts';
@@ -24,7 +24,7 @@ const SHOTS: Readonly<Record<string, Shot>> = {
   'page-dark': {
     options: { colorScheme: 'dark' },
     play: async ({ master }, page) => {
-      await appended(master, { messages: ORDERS });
+      await mustAppend(master, { messages: ORDERS });
       await page.click('#self-check-start');
       await page.until('.step[data-state="running"]', 'Msg4, w=1');
       await page.row('Msg4').waitFor();
@@ -33,7 +33,7 @@ const SHOTS: Readonly<Record<string, Shot>> = {
   'page-phone': {
     options: { viewport: { width: 390, height: 844 }, deviceScaleFactor: 2, isMobile: true },
     play: async ({ master, s2 }, page) => {
-      await appended(master, { messages: [...ORDERS, ...ORDERS], w: 'all' });
+      await mustAppend(master, { messages: [...ORDERS, ...ORDERS], w: 'all' });
       await setFaults(s2, { delayMs: 600_000 });
       await page.compose('for all', 'all', 'waiting');
       await page.compose('for two', 'majority', 'acked');
@@ -47,7 +47,7 @@ const SHOTS: Readonly<Record<string, Shot>> = {
           const seq = from * 10_000 + i;
           return seq % 12_345 === 0 ? `order ${seq}: a Loaf of bread` : `order ${seq}: apples`;
         });
-        await appended(master, { messages });
+        await mustAppend(master, { messages });
       }
       await page.enter('#search', 'loaf');
       await page.button('Show all messages').waitFor();

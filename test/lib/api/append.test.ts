@@ -9,7 +9,7 @@ import { serveRoutes } from './served-routes.ts';
 const headers = { 'content-type': 'application/json' };
 
 describe('an append at a read replica', () => {
-  for (const [of, core, status, problem] of [
+  for (const [cluster, core, status, problem] of [
     ['a fixed master', { members: null, hasSeenMaster: true }, 405, 'method-not-allowed'],
     [
       'a master that has not contacted it yet',
@@ -19,16 +19,20 @@ describe('an append at a read replica', () => {
     ],
     ['a cluster without a master', { members: [], hasSeenMaster: true }, 503, 'no-master'],
   ] as const) {
-    it(`of ${of} gets ${status} ${problem}`, async (t) => {
+    it(`of ${cluster} gets ${status} ${problem}`, async (t) => {
       const port = {
         core: { role: 'reader', ...core },
         now: () => 0,
         whenHandedOver: () => false,
         append: () => ({ kind: 'rejected', problem: 'no-master', reason: null }),
       };
-      const ask = await serveRoutes(t, port);
-      const answer = await ask('/messages', { method: 'POST', headers, body: '{"message":"a"}' });
-      assert.deepEqual([answer.status, answer.body.type], [status, `/problems/${problem}`]);
+      const call = await serveRoutes(t, port);
+      const response = await call('/messages', {
+        method: 'POST',
+        headers,
+        body: '{"message":"a"}',
+      });
+      assert.deepEqual([response.status, response.body.type], [status, `/problems/${problem}`]);
     });
   }
 });
@@ -45,17 +49,17 @@ describe('appends during a leadership transfer', () => {
         return { kind: 'rejected', problem: 'shutting-down' };
       },
     };
-    const ask = await serveRoutes(t, port);
+    const call = await serveRoutes(t, port);
     // Large enough that their request buffers are reused.
     const bodies = ['a', 'b'].map((letter) => Array<string>(300).fill(letter.repeat(900)));
-    const answers = bodies.map(async (messages, index) => {
+    const responses = bodies.map(async (messages, index) => {
       await waitFor('the previous append', () => waiting.length === index);
       const init = { method: 'POST', headers, body: JSON.stringify({ messages }) };
-      return ask('/messages', init);
+      return call('/messages', init);
     });
     await waitFor('both appends to wait', () => waiting.length === 2);
     for (const onEnd of waiting) onEnd();
-    await Promise.all(answers);
+    await Promise.all(responses);
     const texts = bodies.map((messages) => `${JSON.stringify(messages).slice(1, -1)},`);
     assert(
       appended[0] === texts[0] && appended[1] === texts[1],

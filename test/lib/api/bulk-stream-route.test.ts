@@ -36,10 +36,10 @@ async function masterOf(t: TestContext, confirmation = 'confirmed') {
     cancel: (wait: unknown) => cancelled.push(wait),
   };
   const keys = { areNew: () => true };
-  const facts = { log, keys, length: 1, committed: 1, logId: 'L', logEpoch: 1 };
+  const logState = { log, keys, length: 1, committed: 1, logId: 'L', logEpoch: 1 };
   const port = {
     core: {
-      ...facts,
+      ...logState,
       role: 'master',
       members: [],
       hasSeenMaster: true,
@@ -56,16 +56,16 @@ async function masterOf(t: TestContext, confirmation = 'confirmed') {
       return null;
     },
   };
-  const ask = await serveRoutes(t, port, () => Promise.resolve(0), 1000);
+  const callRoute = await serveRoutes(t, port, () => Promise.resolve(0), 1000);
   const headers = { 'content-type': 'application/x-ndjson' };
-  const pass = (lines: readonly unknown[], signal = new AbortController().signal) => {
+  const postLines = (lines: readonly unknown[], signal = new AbortController().signal) => {
     const body = lines.map((line) => `${JSON.stringify(line)}\n`).join('');
-    return ask('/appends', { method: 'POST', headers, body, signal });
+    return callRoute('/appends', { method: 'POST', headers, body, signal });
   };
-  return { pass, waiting, cancelled, url: ask.url };
+  return { pass: postLines, waiting, cancelled, url: callRoute.url };
 }
 
-const passed = (messages: readonly unknown[], w = 1, headers = {}) => ({
+const bulkLine = (messages: readonly unknown[], w = 1, headers = {}) => ({
   messages,
   keys: messages.map((message) => `key of ${message}`.slice(0, 20)),
   w,
@@ -80,14 +80,17 @@ const linesOf = (body: string) =>
 
 describe('appends on a bulk stream', () => {
   it('get each result as soon as it is known, with indices that continue across lines', async (t) => {
-    const { pass, waiting } = await masterOf(t);
-    const answer = pass([passed(['a', 'c'], 2, { prefer: 'wait=5' }), passed(['d', 'b', 'e'])]);
+    const { pass: postLines, waiting } = await masterOf(t);
+    const response = postLines([
+      bulkLine(['a', 'c'], 2, { prefer: 'wait=5' }),
+      bulkLine(['d', 'b', 'e']),
+    ]);
     await waitFor('the first line to wait', () => waiting.length === 1);
-    waiting[0]?.over('acked');
-    const { status, body } = await answer;
+    waiting[0]?.onWaitEnd('acked');
+    const { status, body } = await response;
     assert.equal(status, 200);
-    const told = linesOf(body).map((line) => [line.at, line.count, line.status, line.body.seq]);
-    assert.deepEqual(told.sort(), [
+    const results = linesOf(body).map((line) => [line.at, line.count, line.status, line.body.seq]);
+    assert.deepEqual(results.sort(), [
       [0, 2, 201, 1],
       [2, 1, 201, 3],
       [3, 1, 507, undefined],
@@ -97,27 +100,27 @@ describe('appends on a bulk stream', () => {
   });
 
   it('get 413 for an oversized message, without affecting other lines', async (t) => {
-    const { pass } = await masterOf(t);
+    const { pass: postLines } = await masterOf(t);
     const large = 'x'.repeat(2000);
     const headers = { 'x-request-id': 'mine' };
-    const { body } = await pass([passed([large], 1, headers), passed(['a'])]);
+    const { body } = await postLines([bulkLine([large], 1, headers), bulkLine(['a'])]);
     const [first, second] = linesOf(body).sort((a, b) => a.at - b.at);
     assert.deepEqual([first.status, first.body.requestId, second.status], [413, 'mine', 201]);
   });
 
   it('ignore an x-request-id that would be invalid as a header', async (t) => {
-    const { pass } = await masterOf(t);
+    const { pass: postLines } = await masterOf(t);
     for (const id of ['r'.repeat(129), 'two words', 'ü']) {
-      const { body } = await pass([passed(['b'], 1, { 'x-request-id': id })]);
+      const { body } = await postLines([bulkLine(['b'], 1, { 'x-request-id': id })]);
       assert.match(linesOf(body)[0].body.requestId, /^[0-9a-f]{8}-\w+$/);
     }
   });
 
   it('are rejected line by line for oversized headers or an invalid Prefer', async (t) => {
-    const { pass } = await masterOf(t);
+    const { pass: postLines } = await masterOf(t);
     const long = 'x'.repeat(HEADER_BYTES_MAX);
     const headers = [{ 'x-request-id': long }, { prefer: long }, { prefer: 'wait=soon' }, {}];
-    const { body } = await pass(headers.map((own) => passed(['a'], 1, own)));
+    const { body } = await postLines(headers.map((lineHeaders) => bulkLine(['a'], 1, lineHeaders)));
     assert.deepEqual(
       linesOf(body).map(({ status }) => status),
       [431, 431, 400, 201],
@@ -129,7 +132,9 @@ describe('appends on a bulk stream', () => {
       ['confirmed', 422],
       ['fenced', 503],
     ] as const) {
-      const { body } = await (await masterOf(t, confirmation)).pass([passed(['reused', 'b', 'a'])]);
+      const { body } = await (await masterOf(t, confirmation)).pass([
+        bulkLine(['reused', 'b', 'a']),
+      ]);
       assert.deepEqual(
         linesOf(body)
           .map((line) => [line.at, line.status])
@@ -146,27 +151,27 @@ describe('appends on a bulk stream', () => {
   it('get keep-alive blank lines while they wait', async (t) => {
     const { waiting, url } = await masterOf(t);
     const headers = { 'content-type': 'application/x-ndjson' };
-    const body = `${JSON.stringify(passed(['a'], 2))}\n`;
-    const { body: answer } = await fetch(`${url}/appends`, { method: 'POST', headers, body });
-    const reader = answer?.pipeThrough(new TextDecoderStream()).getReader();
+    const body = `${JSON.stringify(bulkLine(['a'], 2))}\n`;
+    const { body: response } = await fetch(`${url}/appends`, { method: 'POST', headers, body });
+    const reader = response?.pipeThrough(new TextDecoderStream()).getReader();
     assert.equal((await reader?.read())?.value, '\n');
-    waiting[0]?.over('acked');
+    waiting[0]?.onWaitEnd('acked');
     assert.match((await reader?.read())?.value ?? '', /^{"at":0,"count":1,"status":201,/);
   });
 
   it('stop waiting when their line is cancelled', async (t) => {
-    const { pass, waiting, cancelled } = await masterOf(t);
-    const { status, body } = await pass([passed(['a', 'c'], 2), { left: 0 }, { left: 5 }]);
+    const { pass: postLines, waiting, cancelled } = await masterOf(t);
+    const { status, body } = await postLines([bulkLine(['a', 'c'], 2), { left: 0 }, { left: 5 }]);
     assert.deepEqual([status, body, waiting.length, cancelled.length], [200, '\n\n', 1, 1]);
   });
 
   it('stop waiting when the sender disconnects', async (t) => {
-    const { pass, waiting, cancelled } = await masterOf(t);
-    const leaving = new AbortController();
-    const answer = pass([passed(['a'], 2), passed(['c'])], leaving.signal);
+    const { pass: postLines, waiting, cancelled } = await masterOf(t);
+    const abort = new AbortController();
+    const response = postLines([bulkLine(['a'], 2), bulkLine(['c'])], abort.signal);
     await waitFor('an append to wait', () => waiting.length === 1);
-    leaving.abort();
-    await assert.rejects(answer);
+    abort.abort();
+    await assert.rejects(response);
     await waitFor('the wait to be cancelled', () => cancelled.length === 1);
   });
 
@@ -174,15 +179,21 @@ describe('appends on a bulk stream', () => {
     t.mock.timers.enable({ apis: ['setInterval'] });
     const master = await masterOf(t);
     const head = 'POST /appends HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-ndjson';
-    const call = openRaw(t, master).send(`${head}\r\nContent-Length: 99\r\n\r\n{"left":0}\n{`);
-    await call.until('200 OK');
+    const connection = openRaw(t, master).send(
+      `${head}\r\nContent-Length: 99\r\n\r\n{"left":0}\n{`,
+    );
+    await connection.until('200 OK');
     t.mock.timers.tick(2 * BODY_TIMEOUT_MS);
-    await waitFor('the stream to close', () => call.isClosed);
+    await waitFor('the stream to close', () => connection.isClosed);
   });
 
   it('keep their results when a later line is invalid, which ends the stream', async (t) => {
-    const { pass } = await masterOf(t);
-    const { body } = await pass([passed(['a', 'c']), { messages: ['no key'] }, passed(['d'])]);
+    const { pass: postLines } = await masterOf(t);
+    const { body } = await postLines([
+      bulkLine(['a', 'c']),
+      { messages: ['no key'] },
+      bulkLine(['d']),
+    ]);
     assert.deepEqual(
       linesOf(body).map(({ at, count, status }) => [at, count, status]),
       [
@@ -193,14 +204,14 @@ describe('appends on a bulk stream', () => {
   });
 
   it('get 400 or 413 for the whole request if the first line is invalid, so that older versions fall back', async (t) => {
-    const { pass } = await masterOf(t);
+    const { pass: postLines } = await masterOf(t);
     const older = { at: 0, headers: { 'idempotency-key': '"k"' }, body: { message: 'a', w: 1 } };
     const unkeyed = { messages: ['a'] };
-    const strange = { ...passed(['a']), headers: { prefer: 1 } };
-    for (const lines of [['a'], [{}], [older], [unkeyed], [strange]]) {
-      assert.equal((await pass(lines)).status, 400);
+    const invalidHeader = { ...bulkLine(['a']), headers: { prefer: 1 } };
+    for (const lines of [['a'], [{}], [older], [unkeyed], [invalidHeader]]) {
+      assert.equal((await postLines(lines)).status, 400);
     }
-    const { status, body } = await pass([passed(['a'.repeat(17_000_000)])]);
+    const { status, body } = await postLines([bulkLine(['a'.repeat(17_000_000)])]);
     assert.deepEqual([status, body.limit], [413, 16 * 1024 * 1024]);
   });
 });

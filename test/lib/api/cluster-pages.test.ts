@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import { ClusterPages } from '../../../src/lib/api/cluster-pages.ts';
-import { pageRoute } from '../../../src/lib/api/page.ts';
+import { CorsOrigins } from '../../../src/lib/api/cluster-pages.ts';
+import { webUiRoute } from '../../../src/lib/api/page.ts';
 import { sendJson } from '../../../src/lib/http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../../src/lib/http/server.ts';
 import { send, sendFrom } from '../../support/page-of.ts';
 import { serve } from './serve.ts';
 
-type Port = ConstructorParameters<typeof ClusterPages>[0];
+type Port = ConstructorParameters<typeof CorsOrigins>[0];
 
 const MEMBERS = [
   { id: 'a', url: 'http://a:8080' },
@@ -17,10 +17,10 @@ const MEMBERS = [
   { id: 'c', url: 'http://c:8082/' },
 ];
 
-function pagesOf(port: object, masterUrl: string | null = null): ClusterPages {
+function corsOriginsOf(port: object, masterUrl: string | null = null): CorsOrigins {
   const core = { members: null, fixedMembers: [], activeMaster: null, ...port };
   const known = { lastMasterUrl: null, now: () => 0, readers: async () => [], ...port, core };
-  return new ClusterPages(known as unknown as Port, masterUrl);
+  return new CorsOrigins(known as unknown as Port, masterUrl);
 }
 
 /** A request to a node that listens on port 8081, with this `Host` header. */
@@ -31,32 +31,32 @@ function requestTo(host: string, origin?: string, isSecure = false): IncomingMes
 
 describe('the allowed origins', () => {
   it('are exactly the URLs of the nodes', () => {
-    const pages = pagesOf({ members: MEMBERS });
+    const cors = corsOriginsOf({ members: MEMBERS });
     const urls = ['http://a:8080', 'http://b:8081', 'http://c:8082'];
-    assert.deepEqual(pages.originsFor(requestTo('b:8081')), urls);
+    assert.deepEqual(cors.originsFor(requestTo('b:8081')), urls);
     for (const origin of ['http://a:8080', 'http://c:8082'])
-      assert(pages.hasSent(requestTo('b:8081', origin)), origin);
-    const strangers = ['http://a', 'https://a:8080', 'http://a:8081', 'http://a:8080.example'];
-    for (const origin of [...strangers, 'null', '', 'http://localhost:8080'])
-      assert(!pages.hasSent(requestTo('b:8081', origin)), origin);
+      assert(cors.isAllowed(requestTo('b:8081', origin)), origin);
+    const foreignOrigins = ['http://a', 'https://a:8080', 'http://a:8081', 'http://a:8080.example'];
+    for (const origin of [...foreignOrigins, 'null', '', 'http://localhost:8080'])
+      assert(!cors.isAllowed(requestTo('b:8081', origin)), origin);
   });
 
   it('include the published ports on loopback for a request to a loopback host', () => {
-    const pages = pagesOf({ members: MEMBERS });
+    const cors = corsOriginsOf({ members: MEMBERS });
     for (const name of ['localhost', '127.0.0.1', '127.1.2.3', '[::1]']) {
       for (const port of [9080, 9082])
         assert(
-          pages.hasSent(requestTo(`${name}:9081`, `http://${name}:${port}`)),
+          cors.isAllowed(requestTo(`${name}:9081`, `http://${name}:${port}`)),
           `${name} ${port}`,
         );
       for (const port of [9079, 9083, 8080])
-        assert(!pages.hasSent(requestTo(`${name}:9081`, `http://${name}:${port}`)), `${port}`);
+        assert(!cors.isAllowed(requestTo(`${name}:9081`, `http://${name}:${port}`)), `${port}`);
     }
-    assert(pages.hasSent(requestTo('localhost:444', 'https://localhost', true)));
-    assert.doesNotMatch(pages.originsFor(requestTo('localhost:65535')).join(), /65536|NaN/);
+    assert(cors.isAllowed(requestTo('localhost:444', 'https://localhost', true)));
+    assert.doesNotMatch(cors.originsFor(requestTo('localhost:65535')).join(), /65536|NaN/);
     // Public names that an outsider can point at this machine.
     for (const name of ['127.example.com', 'localhost.example.com', 'rebound.example'])
-      assert(!pages.hasSent(requestTo(`${name}:9081`, `http://${name}:9080`)), name);
+      assert(!cors.isAllowed(requestTo(`${name}:9081`, `http://${name}:9080`)), name);
   });
 
   it('include loopback URLs only for a request to a loopback host', () => {
@@ -64,34 +64,40 @@ describe('the allowed origins', () => {
       id: `${port}`,
       url: `http://127.0.0.1:${port}`,
     }));
-    const pages = pagesOf({ members });
+    const cors = corsOriginsOf({ members });
     for (const name of ['localhost', '127.0.0.1', '[::1]']) {
-      assert(pages.hasSent(requestTo('127.0.0.1:8081', `http://${name}:8080`)), name);
-      assert(!pages.hasSent(requestTo('192.168.1.5:8081', `http://${name}:8080`)), name);
-      assert(!pages.hasSent(requestTo('127.0.0.1:8081', `http://${name}:8082`)), name);
+      assert(cors.isAllowed(requestTo('127.0.0.1:8081', `http://${name}:8080`)), name);
+      assert(!cors.isAllowed(requestTo('192.168.1.5:8081', `http://${name}:8080`)), name);
+      assert(!cors.isAllowed(requestTo('127.0.0.1:8081', `http://${name}:8082`)), name);
     }
   });
 
   it('include the configured browser URL of the master', () => {
-    const pages = pagesOf({ lastMasterUrl: 'http://10.0.0.1:8080' }, 'http://127.0.0.1:9000');
+    const cors = corsOriginsOf({ lastMasterUrl: 'http://10.0.0.1:8080' }, 'http://127.0.0.1:9000');
     for (const port of [9000, 9080])
-      assert(pages.hasSent(requestTo('localhost:9081', `http://localhost:${port}`)), `${port}`);
-    assert(!pages.hasSent(requestTo('localhost:9081', 'http://localhost:10000')));
+      assert(cors.isAllowed(requestTo('localhost:9081', `http://localhost:${port}`)), `${port}`);
+    assert(!cors.isAllowed(requestTo('localhost:9081', 'http://localhost:10000')));
   });
 
   it('include secondaries, read replicas and a fixed master', async () => {
     const readers = [{ id: 'r', url: 'http://r:8090' }];
     const secondaries = [{ id: 'master' }, { id: 's1', url: 'http://s1:8081' }];
-    const master = pagesOf({ fixedMembers: secondaries, activeMaster: { readers: () => readers } });
+    const master = corsOriginsOf({
+      fixedMembers: secondaries,
+      activeMaster: { readers: () => readers },
+    });
     assert.deepEqual(master.originsFor(requestTo('m:8080')), ['http://s1:8081', 'http://r:8090']);
-    const secondary = pagesOf({ lastMasterUrl: 'http://10.0.0.1:8080' }, 'https://log.example/');
+    const secondary = corsOriginsOf(
+      { lastMasterUrl: 'http://10.0.0.1:8080' },
+      'https://log.example/',
+    );
     const known = ['http://10.0.0.1:8080', 'https://log.example'];
     assert.deepEqual(secondary.originsFor(requestTo('s1:8081')), known);
     // A member fetches the read replicas from the master in the background.
-    const member = pagesOf({ members: [], readers: async () => readers });
-    assert(!member.hasSent(requestTo('b:8081', 'http://r:8090')));
+    const member = corsOriginsOf({ members: [], readers: async () => readers });
+    assert(!member.isAllowed(requestTo('b:8081', 'http://r:8090')));
     await Promise.resolve();
-    assert(member.hasSent(requestTo('b:8081', 'http://r:8090')));
+    assert(member.isAllowed(requestTo('b:8081', 'http://r:8090')));
   });
 });
 
@@ -107,27 +113,27 @@ async function serveNode(t: TestContext, token: string | null = null) {
       return members();
     },
   };
-  const pages = new ClusterPages({
+  const cors = new CorsOrigins({
     core,
     now: () => 0,
     readers: async () => [],
   } as unknown as Port);
-  const answer: Route['handle'] = ({ res }) => sendJson(res, 200, '{}');
+  const result: Route['handle'] = ({ res }) => sendJson(res, 200, '{}');
   const types = ['application/json', 'text/event-stream'];
   const events: Route['handle'] = ({ res }) => {
     res.writeHead(200, ['Content-Type', 'text/event-stream']).end();
   };
   const routes = [
-    pageRoute({}, (req) => pages.originsFor(req)),
-    ...(['client', 'cluster'] as const).flatMap((who) => [
-      route('GET', `/${who}`, who, JSON_ONLY, answer),
-      route('POST', `/${who}`, who, JSON_ONLY, answer),
+    webUiRoute({}, (req) => cors.originsFor(req)),
+    ...(['client', 'cluster'] as const).flatMap((access) => [
+      route('GET', `/${access}`, access, JSON_ONLY, result),
+      route('POST', `/${access}`, access, JSON_ONLY, result),
     ]),
     route('GET', '/events', 'client', types, events),
   ];
-  const isPermittedPage = (req: IncomingMessage) => pages.hasSent(req);
+  const isAllowedOrigin = (req: IncomingMessage) => cors.isAllowed(req);
   const tokens = { apiToken: token, clusterToken: token };
-  const url = await serve(t, routes, { ...tokens, isPermittedPage });
+  const url = await serve(t, routes, { ...tokens, isAllowedOrigin });
   port = Number(new URL(url).port);
   return { url, at: (name: string, distance: number) => `http://${name}:${port + distance}` };
 }
@@ -168,7 +174,7 @@ describe('a page of a foreign origin', () => {
   it('gets no CORS headers, 405 for a preflight, and 403 on operator routes', async (t) => {
     const { url, at } = await serveNode(t);
     const rebound = { host: new URL(at('rebound.example', 0)).host };
-    const strangers = [
+    const foreignOrigins = [
       [at('127.0.0.1', 3), {}],
       ['http://elsewhere.example', {}],
       ['null', {}],
@@ -177,15 +183,15 @@ describe('a page of a foreign origin', () => {
       // DNS rebinding: the page's own origin points at the node.
       [at('rebound.example', 0), rebound],
     ] as const;
-    for (const [origin, host] of strangers) {
+    for (const [origin, host] of foreignOrigins) {
       const headers = { ...host, origin, 'access-control-request-method': 'POST' };
-      const asked = await send(`${url}/client`, { method: 'OPTIONS', headers });
-      assert.equal(asked.status, 405, origin);
+      const preflight = await send(`${url}/client`, { method: 'OPTIONS', headers });
+      assert.equal(preflight.status, 405, origin);
       const got = await send(`${url}/client`, { headers: { ...host, origin } });
-      const refused = await send(`${url}/cluster`, { headers: { ...host, origin } });
-      assert.deepEqual([got.status, refused.status], [200, 403], origin);
-      for (const answer of [asked, got, refused]) {
-        const names = Object.keys(answer.headers);
+      const rejected = await send(`${url}/cluster`, { headers: { ...host, origin } });
+      assert.deepEqual([got.status, rejected.status], [200, 403], origin);
+      for (const result of [preflight, got, rejected]) {
+        const names = Object.keys(result.headers);
         assert.deepEqual(
           names.filter((name) => /^access-control|^vary$/.test(name)),
           [],
@@ -201,26 +207,30 @@ describe('the Content-Security-Policy of the web UI', () => {
     const { url, at } = await serveNode(t);
     const host = new URL(at('localhost', 0)).host;
     const policyOf = async (headers: Record<string, string>) => {
-      const answer = await send(url, { headers });
+      const result = await send(url, { headers });
       const [, sources] = /connect-src ([^;]*);/.exec(
-        `${answer.headers['content-security-policy']}`,
+        `${result.headers['content-security-policy']}`,
       ) ?? [undefined, ''];
-      return { sources: sources?.split(' ').sort(), etag: `${answer.headers.etag}`, answer };
+      return {
+        sources: sources?.split(' ').sort(),
+        etag: `${result.headers.etag}`,
+        answer: result,
+      };
     };
-    const here = await policyOf({ host });
+    const local = await policyOf({ host });
     const known = [at('m1', 1), at('m2', 2)];
     const moved = [at('localhost', 1), at('localhost', 2)];
-    assert.deepEqual(here.sources, ["'self'", ...moved, ...known].sort());
-    const there = await policyOf({ host: 'm0' });
-    assert.deepEqual(there.sources, ["'self'", ...known]);
+    assert.deepEqual(local.sources, ["'self'", ...moved, ...known].sort());
+    const remote = await policyOf({ host: 'm0' });
+    assert.deepEqual(remote.sources, ["'self'", ...known]);
     // A cached page with a different policy is sent again.
-    assert.equal((await policyOf({ host, 'if-none-match': here.etag })).answer.status, 304);
-    assert.equal((await policyOf({ host, 'if-none-match': there.etag })).answer.status, 200);
+    assert.equal((await policyOf({ host, 'if-none-match': local.etag })).answer.status, 304);
+    assert.equal((await policyOf({ host, 'if-none-match': remote.etag })).answer.status, 200);
   });
   it('omits origins that CSP cannot express, or that would widen the policy', async (t) => {
     const odd = ['http://*:80', 'http://x;script-src:80', 'http://x,y', 'http://[::1]:80'];
     const originsFor = () => ['http://a:80', ...odd, 'http://a_b', 'https://b.example'];
-    const url = await serve(t, [pageRoute({}, originsFor)]);
+    const url = await serve(t, [webUiRoute({}, originsFor)]);
     const policy = `${(await send(url, {})).headers['content-security-policy']}`;
     assert.match(policy, / connect-src 'self' http:\/\/a:80 https:\/\/b\.example;/);
   });

@@ -6,33 +6,33 @@ import { json as readJson } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { FORWARDED } from '../../../src/lib/api/forward/master-retry.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
-import type { Refusal } from '../../../src/lib/core/refusal.ts';
+import type { Rejection } from '../../../src/lib/core/refusal.ts';
 import { linesOf } from '../../../src/lib/http/chunks.ts';
 import { DEFERRED_LINES_BYTES_MAX } from '../../../src/lib/http/limits.ts';
 import {
-  type Answering,
   fakeNode,
+  type Handler,
   inTurn,
   json,
   problem,
   RECEIPT,
-  type Seen,
+  type RecordedRequest,
 } from '../../client/support.ts';
 import { range } from '../../support/range.ts';
 import { openRaw, rawAppend } from '../../support/raw.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { listen } from '../http/listen.ts';
 import { serve } from '../replication/serve.ts';
-import { type Ask, serveRoutes } from './served-routes.ts';
+import { type CallRoute, serveRoutes } from './served-routes.ts';
 
 /** A member with a fake master that gives these responses in order, and repeats the last one. */
-const memberOf = (t: TestContext, ...answers: Answering[]) =>
-  memberWaiting(t, DEADLINE_MS, ...answers);
+const memberOf = (t: TestContext, ...responses: Handler[]) =>
+  memberWaiting(t, DEADLINE_MS, ...responses);
 
 /** Like `memberOf`, with this election timeout. */
-async function memberWaiting(t: TestContext, waitMs: number, ...answers: Answering[]) {
-  const { url, seen } = await fakeNode(t, inTurn(...answers));
-  return { ...(await memberUnder(t, answers.length === 0 ? null : url, waitMs)), seen };
+async function memberWaiting(t: TestContext, waitMs: number, ...responses: Handler[]) {
+  const { url, seen } = await fakeNode(t, inTurn(...responses));
+  return { ...(await memberUnder(t, responses.length === 0 ? null : url, waitMs)), seen };
 }
 
 /** A member whose master is at this URL; null for no master. */
@@ -59,43 +59,44 @@ async function memberUnder(t: TestContext, url: string | null, waitMs: number) {
       whenChanged.add(onChange);
       return () => whenChanged.delete(onChange);
     },
-    append: (): Refusal => ({ kind: 'rejected', problem: 'recovering', reason: null }),
-    confirmMaster: (_: number, onEnd: (end: ConfirmEnd) => void): Refusal | null => {
+    append: (): Rejection => ({ kind: 'rejected', problem: 'recovering', reason: null }),
+    confirmMaster: (_: number, onEnd: (end: ConfirmEnd) => void): Rejection | null => {
       onEnd('confirmed');
       return null;
     },
   };
-  const ask = await serveRoutes(t, port, () => Promise.resolve(0), waitMs);
+  const call = await serveRoutes(t, port, () => Promise.resolve(0), waitMs);
   const append = (body: object, headers = {}, signal = new AbortController().signal) =>
-    ask('/messages', {
+    call('/messages', {
       signal,
       method: 'POST',
       headers: { 'content-type': 'application/json', ...headers },
       body: JSON.stringify(body),
     });
-  const stops = () => {
+  const shutDown = () => {
     stop.abort();
     for (const onChange of whenChanged) onChange();
   };
-  return { append, ask, clock, core, port, stops };
+  return { append, ask: call, clock, core, port, stops: shutDown };
 }
 
-const breaksOff = (res: ServerResponse) => void res.destroy();
-const says = (status: number, body: object) => (res: ServerResponse) => json(res, status, body);
-const repeated = { ...RECEIPT, duplicate: true };
+const dropConnection = (res: ServerResponse) => void res.destroy();
+const respondWith = (status: number, body: object) => (res: ServerResponse) =>
+  json(res, status, body);
+const duplicateReceipt = { ...RECEIPT, duplicate: true };
 const MAYBE = '/problems/maybe-appended';
 
 describe('a forwarded append', () => {
   it("reaches the master unchanged, and returns the master's response", async (t) => {
-    const { append, seen } = await memberOf(t, says(201, RECEIPT));
+    const { append, seen } = await memberOf(t, respondWith(201, RECEIPT));
     for (const body of [
       { message: 'a "ß"' },
       { messages: ['a', 'b'], w: 'all', expectedLength: 7 },
     ]) {
-      const answer = await append(body, { 'idempotency-key': 'k', authorization: 'Bearer t' });
-      assert.deepEqual([answer.status, answer.body], [201, RECEIPT]);
-      const { headers, body: passed } = seen.at(-1) as Seen;
-      assert.deepEqual(JSON.parse(passed), body);
+      const response = await append(body, { 'idempotency-key': 'k', authorization: 'Bearer t' });
+      assert.deepEqual([response.status, response.body], [201, RECEIPT]);
+      const { headers, body: forwarded } = seen.at(-1) as RecordedRequest;
+      assert.deepEqual(JSON.parse(forwarded), body);
       assert.deepEqual([headers['idempotency-key'], headers.authorization], ['"k"', 'Bearer t']);
     }
   });
@@ -106,76 +107,89 @@ describe('a forwarded append', () => {
         ? json(res, 201, RECEIPT)
         : json(res, 401, problem(401, 'unauthorized')),
     );
-    const answer = await append({ message: 'a' }, { authorization: 'Bearer t' });
-    assert.deepEqual([answer.status, answer.body], [201, RECEIPT]);
+    const response = await append({ message: 'a' }, { authorization: 'Bearer t' });
+    assert.deepEqual([response.status, response.body], [201, RECEIPT]);
   });
 
-  const stepsDown = says(503, problem(503, 'fenced', { appended: true }));
-  const notMaster = says(421, problem(421, 'not-master'));
+  const stepsDown = respondWith(503, problem(503, 'fenced', { appended: true }));
+  const notMaster = respondWith(421, problem(421, 'not-master'));
   it('is retried with one generated key, and is not reported as a duplicate', async (t) => {
-    const answers = [breaksOff, stepsDown, notMaster, says(200, repeated)];
-    const { append, seen } = await memberOf(t, ...answers);
-    const answer = await append({ message: 'a' });
-    assert.deepEqual([answer.status, answer.body], [201, RECEIPT]);
+    const responses = [dropConnection, stepsDown, notMaster, respondWith(200, duplicateReceipt)];
+    const { append, seen } = await memberOf(t, ...responses);
+    const response = await append({ message: 'a' });
+    assert.deepEqual([response.status, response.body], [201, RECEIPT]);
     const keys = seen.map(({ headers }) => headers['idempotency-key']);
     assert.equal(keys.length, 4);
     assert.equal(new Set(keys).size, 1);
   });
 
   it('is retried when the master does not respond in time', async (t) => {
-    const { append, seen } = await memberWaiting(t, 50, () => {}, says(200, repeated));
-    const answer = await append({ message: 'a' });
-    assert.deepEqual([answer.status, answer.body, seen.length], [201, RECEIPT, 2]);
+    const { append, seen } = await memberWaiting(
+      t,
+      50,
+      () => {},
+      respondWith(200, duplicateReceipt),
+    );
+    const response = await append({ message: 'a' });
+    assert.deepEqual([response.status, response.body, seen.length], [201, RECEIPT, 2]);
   });
 
   it('does not count time spent waiting at a master against the election timeout', async (t) => {
-    const holds = (res: ServerResponse) => {
+    const delayed = (res: ServerResponse) => {
       clock.aheadMs += 0.9 * DEADLINE_MS;
-      breaksOff(res);
+      dropConnection(res);
     };
-    const { append, clock } = await memberOf(t, holds, holds, says(201, RECEIPT));
+    const { append, clock } = await memberOf(t, delayed, delayed, respondWith(201, RECEIPT));
     assert.equal((await append({ message: 'a' })).status, 201);
   });
 
   it('does not overtake an earlier pipelined request', async (t) => {
-    const held: ServerResponse[] = [];
-    const { ask, seen } = await memberOf(t, (res) => held.push(res));
-    const raw = openRaw(t, ask).send(rawAppend({ message: 'a' }).repeat(2));
+    const parked: ServerResponse[] = [];
+    const { ask: call, seen } = await memberOf(t, (res) => parked.push(res));
+    const raw = openRaw(t, call).send(rawAppend({ message: 'a' }).repeat(2));
     for (const count of [1, 2]) {
-      await waitFor(`${count} appends at the master`, () => held.length === count);
+      await waitFor(`${count} appends at the master`, () => parked.length === count);
       assert.equal(seen.length, count);
-      json(held.at(-1) as ServerResponse, 201, { ...RECEIPT, seq: count });
+      json(parked.at(-1) as ServerResponse, 201, { ...RECEIPT, seq: count });
     }
     assert.match(await raw.until('"seq":2'), /"seq":1,/);
   });
 
   it('may exceed the message size limit of the forwarding node', async (t) => {
-    const { append } = await memberOf(t, says(201, RECEIPT));
+    const { append } = await memberOf(t, respondWith(201, RECEIPT));
     assert.equal((await append({ message: 'a'.repeat(2000) })).status, 201);
   });
 
   it('keeps polling while the master responds with 202', async (t) => {
     const waitMs = 40;
-    const turns = 12;
-    const receipts = [RECEIPT, ...Array(turns - 1).fill(repeated)];
-    const holds = receipts.map((receipt) => (res: ServerResponse, { headers }: Seen) => {
-      assert.equal(headers.prefer, 'wait=0.08');
-      setTimeout(() => json(res, 202, receipt, { 'preference-applied': 'wait=0.08' }), 80);
-    });
-    const { append, seen } = await memberWaiting(t, waitMs, ...holds, says(200, repeated));
+    const polls = 12;
+    const receipts = [RECEIPT, ...Array(polls - 1).fill(duplicateReceipt)];
+    const delayed = receipts.map(
+      (receipt) =>
+        (res: ServerResponse, { headers }: RecordedRequest) => {
+          assert.equal(headers.prefer, 'wait=0.08');
+          setTimeout(() => json(res, 202, receipt, { 'preference-applied': 'wait=0.08' }), 80);
+        },
+    );
+    const { append, seen } = await memberWaiting(
+      t,
+      waitMs,
+      ...delayed,
+      respondWith(200, duplicateReceipt),
+    );
     const large = { message: 'a'.repeat(5000) };
-    const answer = await append(large, { 'idempotency-key': 'k' });
+    const response = await append(large, { 'idempotency-key': 'k' });
     assert.deepEqual(
-      [answer.status, answer.body],
+      [response.status, response.body],
       [201, RECEIPT],
       'it is not reported as a duplicate',
     );
-    assert.equal(answer.headers.get('preference-applied'), null);
-    assert.equal(seen.length, turns + 1);
-    const other = await memberWaiting(t, waitMs, ...holds, says(200, { seq: 3 }));
+    assert.equal(response.headers.get('preference-applied'), null);
+    assert.equal(seen.length, polls + 1);
+    const other = await memberWaiting(t, waitMs, ...delayed, respondWith(200, { seq: 3 }));
     assert.equal((await other.ask('/messages/3?w=3')).status, 200);
-    assert.equal(other.seen.length, turns + 1);
-    const fewer = await memberWaiting(t, DEADLINE_MS, says(202, RECEIPT));
+    assert.equal(other.seen.length, polls + 1);
+    const fewer = await memberWaiting(t, DEADLINE_MS, respondWith(202, RECEIPT));
     assert.equal((await fewer.append(large)).status, 202, 'an early 202 ends the wait');
   });
 
@@ -186,31 +200,31 @@ describe('a forwarded append', () => {
   });
 
   it('is reported as a duplicate after a retry if the client supplied the key', async (t) => {
-    const { append } = await memberOf(t, breaksOff, says(200, repeated));
-    const answer = await append({ message: 'a' }, { 'idempotency-key': 'k' });
-    assert.deepEqual([answer.status, answer.body], [200, repeated]);
+    const { append } = await memberOf(t, dropConnection, respondWith(200, duplicateReceipt));
+    const response = await append({ message: 'a' }, { 'idempotency-key': 'k' });
+    assert.deepEqual([response.status, response.body], [200, duplicateReceipt]);
   });
 
   it("returns the master's rejection unchanged", async (t) => {
     const full = problem(507, 'log-full');
-    const { append, seen } = await memberOf(t, says(507, full));
-    const answer = await append({ message: 'a' });
-    assert.deepEqual([answer.status, answer.body], [507, full]);
+    const { append, seen } = await memberOf(t, respondWith(507, full));
+    const response = await append({ message: 'a' });
+    assert.deepEqual([response.status, response.body], [507, full]);
     assert.equal((await append({ message: 7 })).status, 400);
     assert.equal(seen.length, 1, 'an invalid body is not forwarded');
   });
 
   it('gets 504 with its key if the outcome is unknown', async (t) => {
-    const { append, seen } = await memberOf(t, breaksOff);
+    const { append, seen } = await memberOf(t, dropConnection);
     const headers = { prefer: 'wait=0.05' };
-    const own = await append({ messages: ['a', 'b'] }, { ...headers, 'idempotency-key': 'k' });
-    assert.deepEqual([own.status, own.body.key], [504, 'k']);
+    const actual = await append({ messages: ['a', 'b'] }, { ...headers, 'idempotency-key': 'k' });
+    assert.deepEqual([actual.status, actual.body.key], [504, 'k']);
     const count = seen.length;
-    const answer = await append({ message: 'a' }, headers);
-    const { status, body } = answer;
+    const response = await append({ message: 'a' }, headers);
+    const { status, body } = response;
     assert.deepEqual([status, body.type, body.appended], [504, MAYBE, 'unknown']);
     assert.equal(seen[count]?.headers['idempotency-key'], `"${body.key}"`);
-    assert.equal(answer.headers.get('retry-after'), '1');
+    assert.equal(response.headers.get('retry-after'), '1');
     assert.match(
       body.detail,
       /^the master, b at http:.*, has not returned a receipt; retry the append with/,
@@ -218,19 +232,24 @@ describe('a forwarded append', () => {
   });
 
   const proxy = (res: ServerResponse) => void res.writeHead(502).end('<h1>Bad Gateway</h1>');
-  const refusals: readonly (readonly [what: string, says: Answering])[] = [
-    ['a recovering master', says(503, problem(503, 'recovering'))],
-    ['a master without a quorum, which may be stale', says(503, problem(503, 'read-only'))],
-    ['a master with a smaller size limit', says(413, problem(413, 'content-too-large'))],
+  const rejections: readonly (readonly [what: string, says: Handler])[] = [
+    ['a recovering master', respondWith(503, problem(503, 'recovering'))],
+    ['a master without a quorum, which may be stale', respondWith(503, problem(503, 'read-only'))],
+    ['a master with a smaller size limit', respondWith(413, problem(413, 'content-too-large'))],
     ['a proxy', proxy],
   ];
-  for (const [what, refuses] of refusals) {
+  for (const [what, rejects] of rejections) {
     it(`is retried, or gets 504, if a lost attempt is followed by a rejection from ${what}`, async (t) => {
-      const { append, seen } = await memberOf(t, breaksOff, refuses, says(200, repeated));
+      const { append, seen } = await memberOf(
+        t,
+        dropConnection,
+        rejects,
+        respondWith(200, duplicateReceipt),
+      );
       assert.deepEqual((await append({ message: 'a' })).body, RECEIPT);
       assert.equal(seen.length, 3);
-      const inVain = await memberOf(t, breaksOff, refuses);
-      const { status } = await inVain.append({ message: 'a' }, { prefer: 'wait=0.1' });
+      const neverAccepted = await memberOf(t, dropConnection, rejects);
+      const { status } = await neverAccepted.append({ message: 'a' }, { prefer: 'wait=0.1' });
       assert.equal(status, 504);
     });
   }
@@ -242,7 +261,7 @@ describe('a forwarded append', () => {
 
   it('returns a 412 after a lost attempt, because that master has looked up its key', async (t) => {
     const differs = problem(412, 'length-differs', { length: 7 });
-    const { append } = await memberOf(t, breaksOff, says(412, differs));
+    const { append } = await memberOf(t, dropConnection, respondWith(412, differs));
     const { status, body } = await append({ message: 'a', expectedLength: 6 });
     assert.deepEqual([status, body], [412, differs]);
   });
@@ -250,7 +269,7 @@ describe('a forwarded append', () => {
   it('gets 504 if this node becomes the master after a lost attempt and rejects it', async (t) => {
     const member = await memberOf(t, (res) => {
       member.core.activeMaster = {};
-      breaksOff(res);
+      dropConnection(res);
     });
     const { status } = await member.append({ message: 'a' }, { prefer: 'wait=0.1' });
     assert.equal(status, 504);
@@ -263,15 +282,15 @@ describe('a forwarded append', () => {
   });
 
   it('still gets its response during shutdown, while new appends get 503', async (t) => {
-    const held: ServerResponse[] = [];
-    const { append, stops, seen } = await memberOf(t, (res) => held.push(res));
-    const answers = [append({ message: 'a' }), append({ message: 'b' })];
-    await waitFor('both appends to reach the master', () => held.length === 2);
-    stops();
-    json(held[0] as ServerResponse, 201, RECEIPT);
+    const parked: ServerResponse[] = [];
+    const { append, stops: shutDown, seen } = await memberOf(t, (res) => parked.push(res));
+    const responses = [append({ message: 'a' }), append({ message: 'b' })];
+    await waitFor('both appends to reach the master', () => parked.length === 2);
+    shutDown();
+    json(parked[0] as ServerResponse, 201, RECEIPT);
     const late = await append({ message: 'c' });
     assert.deepEqual([late.status, late.body.type], [503, '/problems/shutting-down']);
-    const statuses = (await Promise.all(answers)).map(({ status }) => status);
+    const statuses = (await Promise.all(responses)).map(({ status }) => status);
     assert.deepEqual(statuses.sort(), [201, 504]);
     assert.equal(seen.length, 2);
   });
@@ -283,18 +302,18 @@ describe('a forwarded append', () => {
   });
 
   it('is cancelled at the master when its client disconnects', async (t) => {
-    let isLeft = false;
+    let isClosed = false;
     const { append, seen } = await memberOf(t, (res) => {
       res.on('close', () => {
-        isLeft = true;
+        isClosed = true;
       });
     });
-    const leaving = new AbortController();
-    const answer = append({ message: 'a' }, {}, leaving.signal);
+    const abort = new AbortController();
+    const response = append({ message: 'a' }, {}, abort.signal);
     await waitFor('the request to reach the master', () => seen.length === 1);
-    leaving.abort();
-    await assert.rejects(answer);
-    await waitFor('the request to the master to close', () => isLeft);
+    abort.abort();
+    await assert.rejects(response);
+    await waitFor('the request to the master to close', () => isClosed);
     assert.equal(seen.length, 1);
   });
 
@@ -315,18 +334,18 @@ describe('appends forwarded on a bulk stream', () => {
     readonly w?: number;
     readonly headers: { readonly prefer?: string };
   }
-  type Tell = (status: number, body: object) => void;
+  type Respond = (status: number, body: object) => void;
 
   /** A member whose master accepts bulk streams, and reports a single append as a duplicate. */
-  async function calling(
+  async function memberWithBulkStream(
     t: TestContext,
-    onLine: (line: Line, tell: Tell, res: ServerResponse) => void,
+    onLine: (line: Line, respond: Respond, res: ServerResponse) => void,
   ) {
     const seen = { calls: 0, alone: 0, lines: [] as Line[], left: [] as number[] };
     const server = createServer((req, res) => {
       if (req.url !== '/appends') {
         seen.alone += 1;
-        return json(res, 200, repeated, { 'log-committed': '7' });
+        return json(res, 200, duplicateReceipt, { 'log-committed': '7' });
       }
       let at = 0;
       createInterface({ input: req })
@@ -339,13 +358,13 @@ describe('appends forwarded on a bulk stream', () => {
           if ('left' in line) return seen.left.push(line.left);
           if (at === 0) seen.calls += 1;
           const { length: count } = line.messages;
-          const answer = { at, count, headers: ['Log-Committed', '7'] };
+          const response = { at, count, headers: ['Log-Committed', '7'] };
           at += count;
-          const tell: Tell = (status, body) =>
-            res.write(`${JSON.stringify({ ...answer, status, body })}\n`);
-          if (line.messages[0] === '') return tell(201, { ...RECEIPT, seq: 99 });
+          const respond: Respond = (status, body) =>
+            res.write(`${JSON.stringify({ ...response, status, body })}\n`);
+          if (line.messages[0] === '') return respond(201, { ...RECEIPT, seq: 99 });
           seen.lines.push(line);
-          return onLine(line, tell, res);
+          return onLine(line, respond, res);
         });
     });
     const member = await memberUnder(
@@ -354,7 +373,7 @@ describe('appends forwarded on a bulk stream', () => {
       DEADLINE_MS / 2,
     );
     /** Waits until the member has a bulk stream. Until then each append is a separate request. */
-    const called = async () => {
+    const untilStreamOpen = async () => {
       const { alone } = seen;
       await waitFor(
         'a bulk stream',
@@ -362,16 +381,18 @@ describe('appends forwarded on a bulk stream', () => {
       );
       seen.alone = alone;
     };
-    await called();
-    return { ...member, seen, called };
+    await untilStreamOpen();
+    return { ...member, seen, called: untilStreamOpen };
   }
 
   it('share one stream, and each gets its own receipt', async (t) => {
-    const { append, seen } = await calling(t, ({ at }, tell) => tell(201, { ...RECEIPT, seq: at }));
+    const { append, seen } = await memberWithBulkStream(t, ({ at }, respond) =>
+      respond(201, { ...RECEIPT, seq: at }),
+    );
     const texts = range(1, 50).map((i) => `${i} "ß"`);
-    const answers = await Promise.all(texts.map((message) => append({ message })));
+    const responses = await Promise.all(texts.map((message) => append({ message })));
     const sent = seen.lines.flatMap(({ messages }) => messages);
-    for (const [index, { status, body, headers }] of answers.entries()) {
+    for (const [index, { status, body, headers }] of responses.entries()) {
       const seq = sent.indexOf(texts[index] as string) + 1;
       assert.deepEqual([status, body], [201, { ...RECEIPT, seq }]);
       assert.deepEqual(
@@ -383,7 +404,7 @@ describe('appends forwarded on a bulk stream', () => {
   });
 
   it('use separate lines if their options differ', async (t) => {
-    const { append, seen } = await calling(t, (_, tell) => tell(201, RECEIPT));
+    const { append, seen } = await memberWithBulkStream(t, (_, respond) => respond(201, RECEIPT));
     const waits = append({ message: 'a' }, { prefer: 'wait=0' });
     await Promise.all([waits, append({ message: 'b', w: 2 }), append({ message: 'c' })]);
     assert.deepEqual(
@@ -399,41 +420,45 @@ describe('appends forwarded on a bulk stream', () => {
 
   it('get their own request id in a problem', async (t) => {
     const trimmed = problem(410, 'trimmed', { seq: 5, requestId: 'of the stream' });
-    const { append } = await calling(t, (_, tell) => tell(410, trimmed));
+    const { append } = await memberWithBulkStream(t, (_, respond) => respond(410, trimmed));
     const { body, headers } = await append({ message: 'a' });
     assert.deepEqual([body.seq, body.requestId], [5, headers.get('x-request-id')]);
   });
 
   it('are retried when the master steps down, however long they have waited', async (t) => {
-    const { append, seen, clock } = await calling(t, ({ at }, tell) => {
+    const { append, seen, clock } = await memberWithBulkStream(t, ({ at }, respond) => {
       clock.aheadMs += DEADLINE_MS;
-      if (at === 1) tell(503, problem(503, 'fenced', { appended: true }));
-      else tell(200, repeated);
+      if (at === 1) respond(503, problem(503, 'fenced', { appended: true }));
+      else respond(200, duplicateReceipt);
     });
     const { status, body } = await append({ message: 'a' });
     assert.deepEqual([status, body, seen.lines.length], [201, RECEIPT, 2]);
   });
 
   const failures: Record<string, (res: ServerResponse) => void> = {
-    'is dropped': breaksOff,
+    'is dropped': dropConnection,
     'returns an invalid line': (res) => res.write('{"at":0}\n'),
   };
   for (const [what, fail] of Object.entries(failures)) {
     it(`are retried singly after a stream that ${what}, and later appends open a new stream`, async (t) => {
-      const { append, seen, called } = await calling(t, (_line, _tell, res) => fail(res));
+      const {
+        append,
+        seen,
+        called: untilStreamOpen,
+      } = await memberWithBulkStream(t, (_line, _respond, res) => fail(res));
       assert.deepEqual((await append({ message: 'a' })).body, RECEIPT);
-      await called();
+      await untilStreamOpen();
       assert.deepEqual([seen.calls, seen.alone], [2, 1]);
     });
   }
 
   it('are cancelled at the master when their clients disconnect', async (t) => {
-    const { append, seen } = await calling(t, () => {});
-    const leaving = new AbortController();
-    const answer = append({ message: 'a' }, {}, leaving.signal);
+    const { append, seen } = await memberWithBulkStream(t, () => {});
+    const abort = new AbortController();
+    const response = append({ message: 'a' }, {}, abort.signal);
     await waitFor('the append', () => seen.lines.length === 1);
-    leaving.abort();
-    await assert.rejects(answer);
+    abort.abort();
+    await assert.rejects(response);
     await waitFor('the cancellation', () => seen.left.length === 1);
     assert.deepEqual(seen.left, [1]);
   });
@@ -443,10 +468,10 @@ describe('a forwarded bulk request', () => {
   const NDJSON = { 'content-type': 'application/x-ndjson' };
   const bulk = { messages: ['a', 'b', 'c'], keys: ['a', 'b', 'c'] };
   const postBulk = (
-    ask: Ask,
+    call: CallRoute,
     body = JSON.stringify(bulk),
     headers = { 'content-type': 'application/json' },
-  ) => ask('/appends', { method: 'POST', headers, body });
+  ) => call('/appends', { method: 'POST', headers, body });
   const resultsIn = (body: string) =>
     body
       .split('\n')
@@ -481,17 +506,17 @@ describe('a forwarded bulk request', () => {
   });
 
   it('gets the 404 of a master without that route, so that its client falls back', async (t) => {
-    const { status, body } = await postBulk((await memberOf(t, says(201, RECEIPT))).ask);
+    const { status, body } = await postBulk((await memberOf(t, respondWith(201, RECEIPT))).ask);
     assert.deepEqual([status, body.type], [404, '/problems/not-found']);
   });
 
   it('is rejected with 503 when too many lines of its stream wait for a master', async (t) => {
-    const { ask } = await memberOf(t);
+    const { ask: call } = await memberOf(t);
     const line = `${JSON.stringify({ messages: ['x'.repeat(DEFERRED_LINES_BYTES_MAX / 8)], key: 'k' })}\n`;
     const abort = new AbortController();
     t.after(() => abort.abort());
     const init = { method: 'POST', headers: NDJSON, body: line.repeat(9), signal: abort.signal };
-    for await (const lines of linesOf(await fetch(`${ask.url}/appends`, init), abort.signal)) {
+    for await (const lines of linesOf(await fetch(`${call.url}/appends`, init), abort.signal)) {
       const [result] = resultsIn(lines.join('\n'));
       if (result === undefined) continue;
       return assert.deepEqual([result.at, result.body.type], [8, '/problems/overloaded']);
@@ -501,14 +526,14 @@ describe('a forwarded bulk request', () => {
 });
 
 describe('a master that may have been deposed', () => {
-  const refusals: readonly Refusal[] = [
+  const rejections: readonly Rejection[] = [
     { kind: 'rejected', problem: 'length-differs', length: 1 },
     { kind: 'rejected', problem: 'idempotency-key-reused', seq: 1 },
     { kind: 'rejected', problem: 'w-exceeds-cluster', n: 1 },
   ];
   /** A master whose leadership check reveals that it was deposed. */
-  const deposed = async (t: TestContext, ...answers: Answering[]) => {
-    const member = await memberOf(t, ...answers);
+  const deposed = async (t: TestContext, ...responses: Handler[]) => {
+    const member = await memberOf(t, ...responses);
     member.core.activeMaster = {};
     member.port.confirmMaster = (_, onEnd) => {
       member.core.activeMaster = null;
@@ -518,16 +543,16 @@ describe('a master that may have been deposed', () => {
     return member;
   };
 
-  for (const refusal of refusals) {
-    it(`rejects with ${refusal.problem} if it is confirmed, and forwards if it is deposed`, async (t) => {
-      const { append, port, core, seen } = await memberOf(t, says(201, RECEIPT));
+  for (const rejection of rejections) {
+    it(`rejects with ${rejection.problem} if it is confirmed, and forwards if it is deposed`, async (t) => {
+      const { append, port, core, seen } = await memberOf(t, respondWith(201, RECEIPT));
       core.activeMaster = {};
-      port.append = () => refusal;
+      port.append = () => rejection;
       const { body } = await append({ message: 'a' });
-      assert.equal(body.type, `/problems/${refusal.problem}`);
+      assert.equal(body.type, `/problems/${rejection.problem}`);
       assert.equal(seen.length, 0);
-      const member = await deposed(t, says(201, RECEIPT));
-      member.port.append = () => refusal;
+      const member = await deposed(t, respondWith(201, RECEIPT));
+      member.port.append = () => rejection;
       assert.equal((await member.append({ message: 'a' })).status, 201);
       assert.equal(member.seen.length, 1);
     });
@@ -538,8 +563,8 @@ describe('a master that may have been deposed', () => {
       ['DELETE', '/messages?before=5'],
       ['GET', '/messages/3?w=2'],
     ] as const) {
-      const { ask } = await deposed(t, says(200, { seq: 3 }));
-      assert.deepEqual((await ask(path, { method })).body, { seq: 3 });
+      const { ask: call } = await deposed(t, respondWith(200, { seq: 3 }));
+      assert.deepEqual((await call(path, { method })).body, { seq: 3 });
       const { status } = await (await deposed(t)).ask(path, {
         method,
         headers: { [FORWARDED]: '1' },
@@ -549,19 +574,25 @@ describe('a master that may have been deposed', () => {
   });
 
   it('returns 503 for /readyz?role=master once it is deposed', async (t) => {
-    const { ask, core, port } = await deposed(t);
+    const { ask: call, core, port } = await deposed(t);
     core.role = 'master';
     const { confirmMaster } = port;
     port.confirmMaster = (_, onEnd) => {
       core.role = 'secondary';
       return confirmMaster(0, onEnd);
     };
-    const { status, body } = await ask('/readyz?role=master');
+    const { status, body } = await call('/readyz?role=master');
     assert.deepEqual([status, body.detail], [503, 'this node is not the master']);
   });
 
   it('returns 503 if no majority confirms it, and does not forward to itself', async (t) => {
-    const { append, ask, core, port, seen } = await memberWaiting(t, 50, says(201, RECEIPT));
+    const {
+      append,
+      ask: call,
+      core,
+      port,
+      seen,
+    } = await memberWaiting(t, 50, respondWith(201, RECEIPT));
     core.activeMaster = {};
     port.confirmMaster = (_, onEnd) => {
       onEnd('time-is-up');
@@ -572,14 +603,14 @@ describe('a master that may have been deposed', () => {
     assert.deepEqual([status, body.type, seen.length], [503, '/problems/no-master', 0]);
     assert.match(body.detail, /^no majority has confirmed/);
     const headers = { [FORWARDED]: '1' };
-    assert.equal((await ask('/messages?before=5', { method: 'DELETE', headers })).status, 421);
+    assert.equal((await call('/messages?before=5', { method: 'DELETE', headers })).status, 421);
   });
 
   it('returns the reason why the leadership check cannot run', async (t) => {
-    const { ask, core, port } = await memberOf(t);
+    const { ask: call, core, port } = await memberOf(t);
     core.activeMaster = {};
     port.confirmMaster = () => ({ kind: 'rejected', problem: 'overloaded', limit: 1 });
-    const before5 = () => ask('/messages?before=5', { method: 'DELETE' });
+    const before5 = () => call('/messages?before=5', { method: 'DELETE' });
     assert.equal((await before5()).body.type, '/problems/overloaded');
     port.confirmMaster = (_, onEnd) => {
       onEnd('stopping');
@@ -591,21 +622,21 @@ describe('a master that may have been deposed', () => {
 
 describe('other requests for the master', () => {
   it('are forwarded with their method, path and query', async (t) => {
-    const { ask, seen } = await memberOf(t, says(200, { start: 5 }));
+    const { ask: call, seen } = await memberOf(t, respondWith(200, { start: 5 }));
     for (const [method, path] of [
       ['DELETE', '/messages?before=5'],
       ['GET', '/messages/3?w=2'],
     ] as const) {
-      const answer = await ask(path, { method });
-      assert.deepEqual([answer.status, answer.body], [200, { start: 5 }]);
+      const response = await call(path, { method });
+      assert.deepEqual([response.status, response.body], [200, { start: 5 }]);
       assert.deepEqual([seen.at(-1)?.method, seen.at(-1)?.url], [method, path]);
     }
   });
 
   it('are forwarded with a percent-encoded query or an absolute target', async (t) => {
-    const { ask, seen } = await memberOf(t, says(200, { seq: 3 }));
-    assert.equal((await ask('/messages/3?%77=2')).status, 200);
-    const raw = openRaw(t, ask);
+    const { ask: call, seen } = await memberOf(t, respondWith(200, { seq: 3 }));
+    assert.equal((await call('/messages/3?%77=2')).status, 200);
+    const raw = openRaw(t, call);
     raw.send('GET http://a/messages/3?w=2 HTTP/1.1\r\nhost: a\r\n\r\n');
     await raw.until('"seq":3');
     assert.deepEqual(
@@ -616,21 +647,23 @@ describe('other requests for the master', () => {
 
   it("return the master's headers, also for HEAD", async (t) => {
     const headers = { 'content-length': '10', 'cache-control': 'no-cache' };
-    const { ask } = await memberOf(t, (res) => res.writeHead(200, headers).end('{"seq":3}\n'));
+    const { ask: call } = await memberOf(t, (res) =>
+      res.writeHead(200, headers).end('{"seq":3}\n'),
+    );
     for (const method of ['GET', 'HEAD']) {
-      const answer = await ask('/messages/3?w=2', { method });
-      const own = Object.keys(headers).map((name) => answer.headers.get(name));
-      assert.deepEqual(own, Object.values(headers), method);
+      const response = await call('/messages/3?w=2', { method });
+      const actual = Object.keys(headers).map((name) => response.headers.get(name));
+      assert.deepEqual(actual, Object.values(headers), method);
     }
   });
 
   it('get 421 instead of being forwarded twice', async (t) => {
-    const { seen, ask } = await memberOf(t, says(200, {}));
-    const answer = await ask('/messages?before=5', {
+    const { seen, ask: call } = await memberOf(t, respondWith(200, {}));
+    const response = await call('/messages?before=5', {
       method: 'DELETE',
       headers: { [FORWARDED]: '1' },
     });
-    assert.equal(answer.status, 421);
+    assert.equal(response.status, 421);
     assert.equal(seen.length, 0);
   });
 });

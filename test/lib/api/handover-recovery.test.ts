@@ -26,23 +26,23 @@ async function post(
     acceptLoss: () => coreCalls.push('acceptLoss'),
   };
   const port = { core, now: () => 0, tick: () => {} };
-  const ask = await serveRoutes(t, port);
+  const call = await serveRoutes(t, port);
   const sent = body === null ? {} : { body };
-  return { ...(await ask(path, { method: 'POST', headers, ...sent })), coreCalls };
+  return { ...(await call(path, { method: 'POST', headers, ...sent })), coreCalls };
 }
 
 describe('POST /handover', () => {
-  const handed: [what: string, body: string | null, to: string | null][] = [
+  const cases: [what: string, body: string | null, to: string | null][] = [
     ['no body', null, null],
     ['an empty body', '', null],
     ['no fields', '{}', null],
     ['a member', '{"to":"b"}', 'b'],
   ];
-  for (const [what, body, to] of handed) {
+  for (const [what, body, to] of cases) {
     it(`with ${what} transfers leadership to ${to ?? "the master's choice"}`, async (t) => {
-      const answer = await post(t, '/handover', body);
-      assert.deepEqual([answer.status, answer.body], [200, { master: 'b', epoch: 5 }]);
-      assert.deepEqual(answer.coreCalls, [{ to }]);
+      const response = await post(t, '/handover', body);
+      assert.deepEqual([response.status, response.body], [200, { master: 'b', epoch: 5 }]);
+      assert.deepEqual(response.coreCalls, [{ to }]);
     });
   }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { HealthFeed, isNews } from '../../../src/lib/api/health-events.ts';
+import { HealthFeed, hasChanged } from '../../../src/lib/api/health-events.ts';
 import type { RequestContext } from '../../../src/lib/http/request-context.ts';
 import { range } from '../../support/range.ts';
 
@@ -40,35 +40,36 @@ describe('change detection for health events', () => {
   ];
   for (const [what, before, after, elapsedMs, expected] of table) {
     it(`${expected ? 'reports' : 'ignores'} ${what}`, () => {
-      assert.equal(isNews(body(before), body(after), elapsedMs, ON_TIME_MS), expected);
+      assert.equal(hasChanged(body(before), body(after), elapsedMs, ON_TIME_MS), expected);
     });
   }
 
   it('treats read replicas like secondaries, and reports added and removed nodes', () => {
     const [s1, s2] = ['s1', 's2'].map((id) => ({ id, lastSeenMsAgo: 20, nextAttemptInMs: null }));
     const late = { ...s2, lastSeenMsAgo: 2001 };
-    const isTold = (before: object, after: object) => isNews(before, after, 1981, ON_TIME_MS);
+    const isReported = (before: object, after: object) =>
+      hasChanged(before, after, 1981, ON_TIME_MS);
     const both = { secondaries: [s1], readers: [s2] };
-    assert.equal(isTold(both, both), false);
-    assert.equal(isTold(both, { secondaries: [s1], readers: [late] }), true);
-    assert.equal(isTold({ secondaries: [s1] }, both), true);
-    assert.equal(isTold(both, { secondaries: [s1] }), true);
-    assert.equal(isTold(both, { secondaries: [s1, s2] }), true);
-    assert.equal(isTold({ secondaries: [s1, s2] }, { secondaries: [s2] }), true);
+    assert.equal(isReported(both, both), false);
+    assert.equal(isReported(both, { secondaries: [s1], readers: [late] }), true);
+    assert.equal(isReported({ secondaries: [s1] }, both), true);
+    assert.equal(isReported(both, { secondaries: [s1] }), true);
+    assert.equal(isReported(both, { secondaries: [s1, s2] }), true);
+    assert.equal(isReported({ secondaries: [s1, s2] }, { secondaries: [s2] }), true);
   });
 
   it('reports a change of any field that does not depend on time', () => {
-    assert.equal(isNews(body([1, 1]), body([1, 1], { length: 2 }), 0, ON_TIME_MS), true);
-    assert.equal(isNews({ secondaries: [] }, { secondaries: [] }, 5000, ON_TIME_MS), false);
+    assert.equal(hasChanged(body([1, 1]), body([1, 1], { length: 2 }), 0, ON_TIME_MS), true);
+    assert.equal(hasChanged({ secondaries: [] }, { secondaries: [] }, 5000, ON_TIME_MS), false);
   });
 });
 
 /** A fake node with a virtual clock and a health feed. */
 class Node {
   now = 0;
-  looks = 0;
+  computations = 0;
   length = 0;
-  onLook = () => {};
+  onCompute = () => {};
   readonly #waits: { deadline: number; onEnd: (end: string) => void }[] = [];
   #isStopped = false;
   readonly feed = new HealthFeed(
@@ -81,43 +82,43 @@ class Node {
       },
     },
     () => {
-      this.looks += 1;
-      this.onLook();
+      this.computations += 1;
+      this.onCompute();
       return { length: this.length } as object;
     },
   );
 
   /** Advances the clock in steps that are shorter than any wait. */
-  async passes(ms: number): Promise<void> {
+  async advance(ms: number): Promise<void> {
     for (const end = this.now + ms; this.now < end; ) {
       this.now += 50;
       for (const wait of this.#waits.splice(0)) {
         if (wait.deadline <= this.now) wait.onEnd('time-is-up');
         else this.#waits.push(wait);
       }
-      await this.settles();
+      await this.settle();
     }
   }
 
   /** Waits until a broadcast has finished, which takes many turns of the event loop. */
-  async settles(): Promise<void> {
+  async settle(): Promise<void> {
     for (let i = 0; i < 40; i += 1) await turn();
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
     for (const { onEnd } of this.#waits.splice(0)) onEnd('stopping');
-    await this.settles();
+    await this.settle();
   }
 }
 
 /** Adds `count` subscribers to the node. */
-const follow = (node: Node, count: number) => range(1, count).map(() => new Follower(node));
+const subscribe = (node: Node, count: number) => range(1, count).map(() => new Subscriber(node));
 
 /** A fake response that records writes. While it is stalled, it signals backpressure. */
-class Follower {
+class Subscriber {
   readonly written: string[] = [];
-  isDeaf = false;
+  isStalled = false;
   destroyed = false;
   isEnded = false;
   #onClose = () => {};
@@ -125,11 +126,11 @@ class Follower {
   onWrite = () => {};
 
   constructor(node: Node, method = 'GET') {
-    node.feed.follow({ req: { method }, res: this } as unknown as RequestContext);
+    node.feed.subscribe({ req: { method }, res: this } as unknown as RequestContext);
   }
 
   get writableNeedDrain(): boolean {
-    return this.isDeaf;
+    return this.isStalled;
   }
 
   write(bytes: Buffer): void {
@@ -154,7 +155,7 @@ class Follower {
   }
 
   /** The events since the last call, without the comments. */
-  news(): string[] {
+  takeEvents(): string[] {
     return this.written.splice(0).filter((text) => text !== ':\n\n');
   }
 }
@@ -164,113 +165,113 @@ const event = (length: number) => `data: {"length":${length}}\n\n`;
 describe('HealthFeed', () => {
   it('computes the health once per poll for 1000 subscribers, and sends each change once', async () => {
     const node = new Node();
-    const followers = follow(node, 1000);
-    await node.settles();
-    for (const one of followers) assert.deepEqual(one.news(), [event(0)]);
-    node.looks = 0;
+    const subscribers = subscribe(node, 1000);
+    await node.settle();
+    for (const subscriber of subscribers) assert.deepEqual(subscriber.takeEvents(), [event(0)]);
+    node.computations = 0;
     node.length = 1;
-    await node.passes(1000);
-    for (const one of followers) assert.deepEqual(one.news(), [event(1)]);
-    assert.equal(node.looks, 10);
+    await node.advance(1000);
+    for (const subscriber of subscribers) assert.deepEqual(subscriber.takeEvents(), [event(1)]);
+    assert.equal(node.computations, 10);
   });
 
   it('sends a comment every 2 s without changes, but not to a stalled subscriber', async () => {
     const node = new Node();
-    const [one, deaf] = [new Follower(node), new Follower(node)];
-    deaf.isDeaf = true;
-    await node.passes(60_000);
-    assert.match(one.written.join(''), /^data: {"length":0}\n\n(:\n\n){29,30}$/);
-    assert.deepEqual(deaf.written, [event(0)]);
+    const [subscriber, stalled] = [new Subscriber(node), new Subscriber(node)];
+    stalled.isStalled = true;
+    await node.advance(60_000);
+    assert.match(subscriber.written.join(''), /^data: {"length":0}\n\n(:\n\n){29,30}$/);
+    assert.deepEqual(stalled.written, [event(0)]);
   });
 
   it('sends a slow subscriber only the latest state once it has drained', async () => {
     const node = new Node();
-    const [one, slow] = [new Follower(node), new Follower(node)];
-    slow.isDeaf = true;
+    const [subscriber, slow] = [new Subscriber(node), new Subscriber(node)];
+    slow.isStalled = true;
     for (const length of [1, 2, 3]) {
       node.length = length;
-      await node.passes(100);
+      await node.advance(100);
     }
-    assert.deepEqual(one.news(), [0, 1, 2, 3].map(event));
-    assert.deepEqual(slow.news(), [event(0)]);
-    slow.isDeaf = false;
-    await node.passes(100);
-    assert.deepEqual([one.news(), slow.news()], [[], [event(3)]]);
+    assert.deepEqual(subscriber.takeEvents(), [0, 1, 2, 3].map(event));
+    assert.deepEqual(slow.takeEvents(), [event(0)]);
+    slow.isStalled = false;
+    await node.advance(100);
+    assert.deepEqual([subscriber.takeEvents(), slow.takeEvents()], [[], [event(3)]]);
   });
 
   it('sends a new subscriber the current state immediately, and then the changes', async () => {
     const node = new Node();
-    new Follower(node);
-    await node.passes(350);
+    new Subscriber(node);
+    await node.advance(350);
     node.length = 1;
-    const late = new Follower(node);
-    assert.deepEqual(late.news(), [event(1)]);
-    await node.passes(200);
+    const late = new Subscriber(node);
+    assert.deepEqual(late.takeEvents(), [event(1)]);
+    await node.advance(200);
     node.length = 2;
-    await node.passes(200);
-    assert.equal(late.news().at(-1), event(2));
+    await node.advance(200);
+    assert.equal(late.takeEvents().at(-1), event(2));
   });
 
   it('stops polling without subscribers, and resumes for the next one', async () => {
     const node = new Node();
-    const one = new Follower(node);
-    one.close();
-    await node.passes(200);
-    node.looks = 0;
+    const subscriber = new Subscriber(node);
+    subscriber.close();
+    await node.advance(200);
+    node.computations = 0;
     node.length = 5;
-    await node.passes(10_000);
-    assert.equal(node.looks, 0);
-    const next = new Follower(node);
-    await node.passes(200);
-    assert.deepEqual([one.written, next.news()], [[event(0)], [event(5)]]);
+    await node.advance(10_000);
+    assert.equal(node.computations, 0);
+    const next = new Subscriber(node);
+    await node.advance(200);
+    assert.deepEqual([subscriber.written, next.takeEvents()], [[event(0)], [event(5)]]);
   });
 
   it('pauses for three times as long as a broadcast takes', async () => {
     const node = new Node();
-    const followers = follow(node, 500);
-    for (const one of followers) {
-      one.onWrite = () => {
+    const subscribers = subscribe(node, 500);
+    for (const subscriber of subscribers) {
+      subscriber.onWrite = () => {
         node.now += 1;
       };
     }
-    node.onLook = () => {
+    node.onCompute = () => {
       node.length += 1;
     };
-    await node.passes(10_000);
+    await node.advance(10_000);
     // 500 ms of sending, then a pause of 1500 ms.
-    const { length } = followers[0]?.news() ?? [];
+    const { length } = subscribers[0]?.takeEvents() ?? [];
     assert(length >= 5 && length <= 7, `${length}`);
   });
 
   it('skips a subscriber that disconnects during a broadcast', async () => {
     const node = new Node();
-    const followers = follow(node, 300);
-    await node.settles();
-    const last = followers.at(-1) as Follower;
-    (followers[0] as Follower).onWrite = () => last.close();
+    const subscribers = subscribe(node, 300);
+    await node.settle();
+    const last = subscribers.at(-1) as Subscriber;
+    (subscribers[0] as Subscriber).onWrite = () => last.close();
     node.length = 1;
-    await node.passes(100);
-    assert.deepEqual(last.news(), [event(0)]);
-    assert.deepEqual(followers[1]?.news(), [event(0), event(1)]);
+    await node.advance(100);
+    assert.deepEqual(last.takeEvents(), [event(0)]);
+    assert.deepEqual(subscribers[1]?.takeEvents(), [event(0), event(1)]);
   });
 
   it('ends its responses when the node stops, and does not restart', async () => {
     const node = new Node();
-    const one = new Follower(node);
-    const gone = new Follower(node);
-    await node.passes(100);
+    const subscriber = new Subscriber(node);
+    const gone = new Subscriber(node);
+    await node.advance(100);
     gone.destroyed = true;
     await node.stop();
-    assert.deepEqual([one.isEnded, gone.isEnded], [true, false]);
-    const late = new Follower(node);
-    await node.settles();
-    assert.deepEqual([late.news(), late.isEnded], [[event(0)], true]);
+    assert.deepEqual([subscriber.isEnded, gone.isEnded], [true, false]);
+    const late = new Subscriber(node);
+    await node.settle();
+    assert.deepEqual([late.takeEvents(), late.isEnded], [[event(0)], true]);
   });
 
   it('sends only headers for HEAD', async () => {
     const node = new Node();
-    const head = new Follower(node, 'HEAD');
-    await node.passes(100);
-    assert.deepEqual([head.written, node.looks], [[], 0]);
+    const head = new Subscriber(node, 'HEAD');
+    await node.advance(100);
+    assert.deepEqual([head.written, node.computations], [[], 0]);
   });
 });

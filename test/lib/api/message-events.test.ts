@@ -11,8 +11,8 @@ import { preparing } from '../support.ts';
 
 const FIRST = { epoch: 1, writer: '', firstSeq: 1 };
 /** The epoch list of a new master whose log diverges at this seq. */
-const cutAt = (firstSeq: number) => ({ epochs: [FIRST, { epoch: 2, writer: '', firstSeq }] });
-const CUT = [{ from: 3, logId: 'L', reason: 'cut' }];
+const truncatedAt = (firstSeq: number) => ({ epochs: [FIRST, { epoch: 2, writer: '', firstSeq }] });
+const TRUNCATION_RESET = [{ from: 3, logId: 'L', reason: 'cut' }];
 const OLD = ['A', 'B', 'C', 'D', 'E'];
 
 /** Serves a secondary with the messages A to E. */
@@ -23,8 +23,8 @@ async function serveOld(t: TestContext): Promise<ServedSecondary> {
 }
 
 /** A new master replaces C, D and E. */
-function cut(node: ServedSecondary): void {
-  node.feed(2, 3, ['x', 'y', 'z'], cutAt(3));
+function truncate(node: ServedSecondary): void {
+  node.feed(2, 3, ['x', 'y', 'z'], truncatedAt(3));
   node.feed(2, 6, ['F']);
 }
 
@@ -37,7 +37,7 @@ async function serveSlow(t: TestContext, path: string, accept: string) {
     get(node.url + path, { headers: { accept } }, resolve);
   });
   await new Promise((resolve) => response.once('readable', resolve));
-  node.feed(2, 2, ['x'], cutAt(2));
+  node.feed(2, 2, ['x'], truncatedAt(2));
   return { response, long };
 }
 
@@ -64,9 +64,9 @@ describe('a streamed response', () => {
 
 describe('the first events of a tail', () => {
   /** The first `count` blocks of the stream, which end in blank lines. */
-  const beginning = async (node: ServedSecondary, query: string, count = 1, headers = {}) => {
-    const leaving = new AbortController();
-    const { signal } = leaving;
+  const firstBlocks = async (node: ServedSecondary, query: string, count = 1, headers = {}) => {
+    const abort = new AbortController();
+    const { signal } = abort;
     const accept = { accept: 'text/event-stream', ...headers };
     const { body } = await fetch(`${node.url}/messages${query}`, { headers: accept, signal });
     let text = '';
@@ -74,7 +74,7 @@ describe('the first events of a tail', () => {
       text += chunk;
       if (text.split('\n\n').length > count) break;
     }
-    leaving.abort();
+    abort.abort();
     return text.split('\n\n').slice(0, count);
   };
   /** Parses a block as naive consumers do, which take every blank line for the end of an entry. */
@@ -105,13 +105,13 @@ describe('the first events of a tail', () => {
     it(`have an entry in each block with '${query}'${resumed && ` after ${resumed}`}`, async (t) => {
       const node = await serveTimed(t);
       const headers = resumed === '' ? {} : { 'last-event-id': resumed };
-      const blocks = await beginning(node, query, messages.length, headers);
+      const blocks = await firstBlocks(node, query, messages.length, headers);
       assert.deepEqual(blocks.map(messageIn), messages);
     });
   }
 
   it('include the id of the start position in the first block, where older clients expect it', async (t) => {
-    const [block = ''] = await beginning(await serveTimed(t), '?last=2');
+    const [block = ''] = await firstBlocks(await serveTimed(t), '?last=2');
     assert.match(block, /^id: 1-\S+\nid: 2-\S+\ndata: .*$/);
   });
 
@@ -119,7 +119,7 @@ describe('the first events of a tail', () => {
     it(`begin with the first entry with '${query}', however late it arrives`, async (t) => {
       const node = await serveSecondary(t);
       const tail = follow(t, node, '', query);
-      const blocks = beginning(node, query);
+      const blocks = firstBlocks(node, query);
       await waitFor('the headers', () => tail.status === 200);
       assert.equal(tail.lastId, '', 'no id is needed, because the same request starts here again');
       node.feed(1, 1, ['A'], { epochs: [FIRST], committed: 1 });
@@ -135,7 +135,7 @@ describe('the first events of a tail', () => {
     ]) {
       const node = await serveSecondary(t);
       node.feed(1, 1, OLD, { epochs: [FIRST], committed: 5 });
-      const [block = ''] = await beginning(node, query);
+      const [block = ''] = await firstBlocks(node, query);
       const [, id = ''] = /^id: (\S+)$/.exec(block) ?? [];
       node.feed(1, 6, ['F', 'G'], { committed: 7 });
       const again = await follow(t, node, id, query).until(2);
@@ -176,9 +176,9 @@ describe('last=N at a node that is catching up', () => {
     const node = await serveSecondary(t);
     const read = async () => {
       const headers = { prefer: 'wait=0.1' };
-      const answer = await fetch(`${node.url}/messages?last=1`, { headers });
-      const { type, minSeq } = (await answer.json()) as { type: string; minSeq?: number };
-      return [answer.status, type, minSeq];
+      const response = await fetch(`${node.url}/messages?last=1`, { headers });
+      const { type, minSeq } = (await response.json()) as { type: string; minSeq?: number };
+      return [response.status, type, minSeq];
     };
     assert.deepEqual(await read(), [503, '/problems/not-caught-up', 1]);
     const tail = follow(t, node, '', '?last=1');
@@ -186,11 +186,11 @@ describe('last=N at a node that is catching up', () => {
     node.stop();
     await waitFor('the tail to close', () => tail.isClosed);
     assert.deepEqual(await read(), [503, '/problems/shutting-down', undefined]);
-    const filling = await serveSecondary(t);
-    filling.feed(1, 1, ['A'], first);
-    const { url } = filling;
-    const answer = await fetch(`${url}/messages?last=1`, { headers: { prefer: 'wait=0' } });
-    assert.equal(((await answer.json()) as { minSeq: number }).minSeq, 3);
+    const catchingUp = await serveSecondary(t);
+    catchingUp.feed(1, 1, ['A'], first);
+    const { url } = catchingUp;
+    const response = await fetch(`${url}/messages?last=1`, { headers: { prefer: 'wait=0' } });
+    assert.equal(((await response.json()) as { minSeq: number }).minSeq, 3);
   });
 });
 
@@ -198,11 +198,11 @@ describe('a tail', () => {
   it('gets a reset before any new entry when a newer master has a shorter log', async (t) => {
     const node = await serveOld(t);
     const live = await follow(t, node).until(5);
-    node.feed(2, 3, [], cutAt(3));
+    node.feed(2, 3, [], truncatedAt(3));
     const again = follow(t, node, live.lastId);
     for (const tail of [live, again]) {
       await waitFor('the reset', () => tail.resets.length === 1);
-      assert.deepEqual(tail.resets, CUT);
+      assert.deepEqual(tail.resets, TRUNCATION_RESET);
     }
     // A consumer that disconnects now has the id of the last remaining entry.
     const later = follow(t, node, live.lastId);
@@ -215,9 +215,9 @@ describe('a tail', () => {
     const node = await serveOld(t);
     const live = follow(t, node, '5');
     await waitFor('the headers', () => live.status === 200);
-    cut(node);
+    truncate(node);
     await live.until(5);
-    assert.deepEqual(live.resets, CUT);
+    assert.deepEqual(live.resets, TRUNCATION_RESET);
     const late = await follow(t, node, '5').until(1);
     assert.deepEqual([late.resets, late.messages], [[], ['F']]);
   });
@@ -238,7 +238,7 @@ describe('a tail', () => {
     const node = await serveOld(t);
     const live = await follow(t, node, '', '?limit=8').until(5);
     const { lastId } = live;
-    cut(node);
+    truncate(node);
     await live.closed();
     assert.deepEqual(live.messages, [...OLD, 'x', 'y', 'z']);
     const again = await follow(t, node, lastId, '?limit=2').closed();

@@ -7,24 +7,24 @@ import { serveSecondary } from '../replication/secondary-server.ts';
 import { preparing } from '../support.ts';
 
 describe('readyForMore', () => {
-  const answer = (state: { writableNeedDrain: boolean; destroyed: boolean }) =>
+  const fakeResponse = (state: { writableNeedDrain: boolean; destroyed: boolean }) =>
     Object.assign(new EventEmitter(), state) as EventEmitter & ServerResponse;
 
   it('yields to the event loop even if the response drains immediately', async () => {
-    const res = answer({ writableNeedDrain: true, destroyed: false });
-    let hadTheirTurn = false;
+    const res = fakeResponse({ writableNeedDrain: true, destroyed: false });
+    let hasYielded = false;
     setImmediate(() => {
-      hadTheirTurn = true;
+      hasYielded = true;
     });
     process.nextTick(() => res.emit('drain'));
     await readyForMore(res);
-    assert(hadTheirTurn);
+    assert(hasYielded);
     assert.deepEqual(res.eventNames(), []);
   });
 
   it('does not wait for a client that has disconnected', async () => {
-    await readyForMore(answer({ writableNeedDrain: false, destroyed: true }));
-    const res = answer({ writableNeedDrain: true, destroyed: false });
+    await readyForMore(fakeResponse({ writableNeedDrain: false, destroyed: true }));
+    const res = fakeResponse({ writableNeedDrain: true, destroyed: false });
     process.nextTick(() => res.emit('close'));
     await readyForMore(res);
     assert.deepEqual(res.eventNames(), []);

@@ -20,7 +20,7 @@ const DEFINED = /^(?:async )?(?:const|let|function\*?|class) (\w+|\{[^}]*\})/gm;
 const compiler = `@typescript/typescript-${process.platform}-${process.arch}/package.json`;
 const library = join(dirname(createRequire(import.meta.url).resolve(compiler)), 'lib/lib.dom.d.ts');
 const globals = readFileSync(library, 'utf8').matchAll(/^declare (?:var|function) (\w+)/gm);
-const ofBrowsers = new Set([...globals].map(([, name]) => name));
+const browserGlobals = new Set([...globals].map(([, name]) => name));
 
 /** Serves the web UI on a server that requires an API token for other routes. */
 function open(t: TestContext, options: Partial<RoutesOptions> = {}, core: object = {}) {
@@ -58,8 +58,8 @@ describe('GET /', () => {
     const defined = [...script.matchAll(DEFINED)];
     const names = defined.flatMap(([, name = '']) => name.match(/\w+/g) ?? []);
     assert.ok(names.length > 100);
-    const hidden = names.filter((name) => ofBrowsers.has(name));
-    assert.deepEqual(hidden, []);
+    const shadowed = names.filter((name) => browserGlobals.has(name));
+    assert.deepEqual(shadowed, []);
   });
 
   it('returns 304 for a matching ETag, and another ETag for other settings', async (t) => {

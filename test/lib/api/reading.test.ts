@@ -115,7 +115,7 @@ describe('content negotiation', () => {
   const lines = { accept: 'application/x-ndjson' };
   const events = { accept: 'text/event-stream' };
   const page = { accept: 'text/html' };
-  const asked: [path: string, status: number, ...headers: Record<string, string>[]][] = [
+  const cases: [path: string, status: number, ...headers: Record<string, string>[]][] = [
     ['/messages', 200, {}, { accept: 'application/json' }, lines, events],
     ['/messages', 304, { 'if-none-match': '*' }, { ...lines, 'if-none-match': '*' }],
     ['/messages', 406, page],
@@ -127,7 +127,7 @@ describe('content negotiation', () => {
 
   it('sets Vary: Accept exactly once, for every status', async (t) => {
     const { url } = await serveSecondary(t);
-    for (const [path, status, ...all] of asked) {
+    for (const [path, status, ...all] of cases) {
       for (const init of all.flatMap((headers) => [{ headers }, { headers, method: 'HEAD' }])) {
         const response = await fetch(url + path, init);
         const vary = response.headers.get('vary');

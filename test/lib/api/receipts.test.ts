@@ -18,9 +18,9 @@ function losingPort(): object {
     return { kind: 'accepted', seq: 1, count: 1, w: 2, isDuplicate, wait: 'acked' };
   };
   const holders = () => ({ acked, pending: ['s1'].filter((id) => !acked.includes(id)) });
-  const facts = { log, length: 1, committed: 1, logId: 'L', logEpoch: 1 };
+  const logState = { log, length: 1, committed: 1, logId: 'L', logEpoch: 1 };
   return {
-    core: { ...facts, role: 'master', master: { log, holders } },
+    core: { ...logState, role: 'master', master: { log, holders } },
     now: () => 0,
     whenHandedOver: () => false,
     append: () => accept(true),
@@ -31,13 +31,13 @@ function losingPort(): object {
 describe('a receipt', () => {
   const headers = { 'content-type': 'application/json' };
   const repeat = { method: 'POST', headers, body: '{"message":"a","w":2}' };
-  for (const [how, path, init] of [
+  for (const [kind, path, init] of [
     ['a duplicate append', '/messages', repeat],
     ['GET /messages/{seq}?w=', '/messages/1?w=2', {}],
   ] as const) {
-    it(`for ${how} that needs no wait lists the acks at that moment`, async (t) => {
-      const ask = await serveRoutes(t, losingPort());
-      const { status, body } = await ask(path, init);
+    it(`for ${kind} that needs no wait lists the acks at that moment`, async (t) => {
+      const call = await serveRoutes(t, losingPort());
+      const { status, body } = await call(path, init);
       assert.deepEqual([status, body.acked, body.pending], [200, ['master', 's1'], []]);
     });
   }
@@ -48,13 +48,13 @@ describe('a receipt', () => {
     const append = (_: unknown, listener: WaitListener) => {
       setImmediate(() => {
         wait.w = 2;
-        listener.over('acked');
+        listener.onWaitEnd('acked');
       });
       return { kind: 'accepted', seq: 1, count: 1, w: 3, isDuplicate: false, wait };
     };
     const port = { ...losingPort(), append };
-    const ask = await serveRoutes(t, port);
-    const { status, body } = await ask('/messages', repeat);
+    const call = await serveRoutes(t, port);
+    const { status, body } = await call('/messages', repeat);
     assert.deepEqual([status, body.w], [201, 2]);
   });
 });

@@ -15,7 +15,7 @@ import type { KeyIndex } from '../../../src/lib/core/log/idempotency.ts';
 import type { Log } from '../../../src/lib/core/log/log.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
 import { frameEnd } from '../../../src/lib/core/replication/frame-end.ts';
-import { type FrameAnswer, Secondary } from '../../../src/lib/core/secondary.ts';
+import { type FrameResponse, Secondary } from '../../../src/lib/core/secondary.ts';
 import { openStorage, type Storage } from '../../../src/lib/storage/storage.ts';
 import { readAppend } from '../../../src/lib/wire/append-body.ts';
 import { encodeFrame, readFrame } from '../../../src/lib/wire/frame.ts';
@@ -26,13 +26,13 @@ import { serve } from './serve.ts';
 const FRAME_EPOCHS = 2;
 const FORMS = ['application/json', 'application/x-ndjson'];
 
-interface Held {
+interface LogState {
   readonly log: Log;
   readonly keys: KeyIndex;
 }
 
 const text = fc.oneof(
-  fc.string({ unit: 'binary', maxLength: 12 }).map((one) => JSON.stringify(one.toWellFormed())),
+  fc.string({ unit: 'binary', maxLength: 12 }).map((value) => JSON.stringify(value.toWellFormed())),
   fc.constantFrom(
     ...'"" "\\u0041" "\\/" "\\ud83d\\ude00" "\u007f" "\u2028" "[\\"a\\"]"'.split(' '),
   ),
@@ -46,7 +46,7 @@ const appending = fc.record({
 /**
  * One master: how much of the previous log it keeps, what it appends, and how much it replicates.
  */
-const living = fc.record({
+const masterLifetime = fc.record({
   restored: fc.double({ min: 0, max: 1, noNaN: true }),
   appends: fc.array(appending, { maxLength: 6 }),
   sent: fc.oneof(fc.constant(1), fc.double({ min: 0, max: 1, noNaN: true })),
@@ -59,14 +59,20 @@ const paging = fc.record({
 });
 
 /** The frames of the entries `from..to`, as lines. The first frames carry the epoch list. */
-function* linesOf({ log, keys }: Held, origin: Origin, from: number, to: number, bytesMax: number) {
+function* linesOf(
+  { log, keys }: LogState,
+  origin: Origin,
+  from: number,
+  to: number,
+  bytesMax: number,
+) {
   const { epochs } = log;
   let offset = 0;
   const encode = (first: number, last: number, isFirst: boolean, hasMore: boolean) => {
     const starts = epochs.slice(offset, hasMore ? offset + FRAME_EPOCHS : undefined);
-    const told = isFirst ? starts : null;
+    const epochList = isFirst ? starts : null;
     const part = { offset, hasMore };
-    const frame = { ...origin, log, keys, from: first, to: last, epochs: told, part };
+    const frame = { ...origin, log, keys, from: first, to: last, epochs: epochList, part };
     return Buffer.concat(encodeFrame(frame)).subarray(0, -1);
   };
   for (; epochs.length - offset > FRAME_EPOCHS; offset += FRAME_EPOCHS) {
@@ -114,7 +120,7 @@ function secondaryOn({ journal, restored }: Storage): Secondary {
   return new Secondary(config, () => {}, new Replica(journal, restored));
 }
 
-function viewOf({ log }: Held, logEpoch: number): LogView {
+function viewOf({ log }: LogState, logEpoch: number): LogView {
   const { length } = log;
   return { log, length, logId: 'L', logEpoch, committed: length } as LogView;
 }
@@ -124,12 +130,12 @@ describe('GET /messages on every node', () => {
     const { views, urls } = await serveViews(t, 4);
     const directory = newDirectory(t);
     let runs = 0;
-    let cuts = 0;
+    let truncations = 0;
 
-    const incarnations = fc.array(living, { minLength: 1, maxLength: 6 });
+    const incarnations = fc.array(masterLifetime, { minLength: 1, maxLength: 6 });
     const pages = fc.array(paging, { minLength: 4, maxLength: 8 });
     await fc.assert(
-      fc.asyncProperty(incarnations, pages, async (masters, asked) => {
+      fc.asyncProperty(incarnations, pages, async (masters, requests) => {
         runs += 1;
         const path = join(directory, String(runs));
         const storage = await openDisk(path);
@@ -139,7 +145,7 @@ describe('GET /messages on every node', () => {
         let keys = 0;
         for (const [index, { restored, appends, sent, frameBytes }] of masters.entries()) {
           const origin = { logId: 'L', epoch: index + 1, writer: `w${index}` };
-          master.cut(Math.floor(restored * master.log.length));
+          master.truncate(Math.floor(restored * master.log.length));
           master.promise(origin);
           master.beginEpoch(origin);
           for (const { texts, comma, isKeyed } of appends) {
@@ -155,35 +161,35 @@ describe('GET /messages on every node', () => {
           const to = isLast ? master.log.length : Math.floor(sent * master.log.length);
           push(secondary, linesOf(master, origin, 1, master.keys.runStart(to + 1) - 1, frameBytes));
         }
-        cuts += secondary.discarded > 0 ? 1 : 0;
+        truncations += secondary.discarded > 0 ? 1 : 0;
         await storage.close();
         const opened = await openDisk(path);
-        const again = secondaryOn(opened);
+        const restarted = secondaryOn(opened);
         const recovered = new Replica();
         const applier = new Applier(recovered, 'B', () => {});
         const origin = { logId: 'L', epoch: 99, writer: 'next' };
-        for (const line of linesOf(again, origin, 1, again.length, 50)) {
-          assert.equal(applier.take(readFrame(line)), null);
+        for (const line of linesOf(restarted, origin, 1, restarted.length, 50)) {
+          assert.equal(applier.applyFrame(readFrame(line)), null);
         }
-        for (const [index, node] of [master, secondary, again, recovered].entries()) {
+        for (const [index, node] of [master, secondary, restarted, recovered].entries()) {
           assert.deepEqual(node.keys.within(1, 1000), master.keys.within(1, 1000));
           views[index] = viewOf(node, masters.length);
         }
-        for (const page of asked) await assertSame(urls, page);
+        for (const page of requests) await assertSame(urls, page);
         await opened.close();
         fs.rmSync(path, { recursive: true });
       }),
       { numRuns: 60, seed: 7 },
     );
-    assert(cuts > 5, `only ${cuts} histories had a truncation`);
+    assert(truncations > 5, `only ${truncations} histories had a truncation`);
   });
 });
 
 function push(secondary: Secondary, lines: Iterable<Uint8Array>): void {
   for (const line of lines) {
-    const answers: FrameAnswer[] = [];
-    secondary.receive(readFrame(line), [0.5, 0.5], 0, (answer) => answers.push(answer));
-    assert.equal(answers[0]?.kind, 'ack', JSON.stringify(answers));
+    const results: FrameResponse[] = [];
+    secondary.receive(readFrame(line), [0.5, 0.5], 0, (result) => results.push(result));
+    assert.equal(results[0]?.kind, 'ack', JSON.stringify(results));
   }
 }
 
@@ -192,7 +198,7 @@ async function assertSame(
   { from, limit, form }: { from: number; limit: number | null; form: string },
 ): Promise<void> {
   const query = `?from=${from}${limit === null ? '' : `&limit=${limit}`}`;
-  const answers = await Promise.all(
+  const results = await Promise.all(
     urls.map(async (url) => {
       const response = await fetch(`${url}/messages${query}`, { headers: { accept: form } });
       const names = ['etag', 'log-length', 'log-epoch', 'log-id', 'content-length'];
@@ -201,6 +207,6 @@ async function assertSame(
       return { status: response.status, headers, bytes: bytes.toString('latin1') };
     }),
   );
-  assert.equal(answers[0]?.status, 200);
-  for (const answer of answers) assert.deepEqual(answer, answers[0]);
+  assert.equal(results[0]?.status, 200);
+  for (const result of results) assert.deepEqual(result, results[0]);
 }

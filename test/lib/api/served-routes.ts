@@ -3,7 +3,7 @@ import type { TestContext } from 'node:test';
 import type { MasterLength } from '../../../src/lib/api/linearizable.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
 import { nodeRoutes } from '../../../src/lib/api/routes.ts';
-import { type Answer, type RequestOptions, request } from '../../support/client.ts';
+import { type RequestOptions, request, type TestResponse } from '../../support/client.ts';
 import { serve } from './serve.ts';
 
 export const MASTER = {
@@ -16,7 +16,7 @@ export const MASTER = {
 /** The options of a fixed master. */
 export const ROUTES = { nodeId: 'a', faultInjection: false, master: MASTER, masterLength: null };
 
-export type Ask = ((path: string, init?: RequestOptions) => Promise<Answer>) & {
+export type CallRoute = ((path: string, init?: RequestOptions) => Promise<TestResponse>) & {
   readonly url: string;
 };
 
@@ -26,13 +26,13 @@ export async function serveRoutes(
   port: object,
   masterLength: MasterLength = () => Promise.resolve(0),
   electionWaitMs: number | null = null,
-): Promise<Ask> {
+): Promise<CallRoute> {
   const routes = nodeRoutes(port as NodePort, {
     ...ROUTES,
     master: { ...MASTER, electionWaitMs },
     masterLength,
   });
   const url = await serve(t, routes);
-  const ask = (path: string, init?: RequestOptions) => request(url + path, init);
-  return Object.assign(ask, { url });
+  const call = (path: string, init?: RequestOptions) => request(url + path, init);
+  return Object.assign(call, { url });
 }

@@ -32,7 +32,7 @@ describe('the start of a tail', () => {
       const tail = follow(t, master, '', query);
       await headersOf(tail);
       await append(master, { message: 'new', w: 1 });
-      for (const node of secondaries) node.wake();
+      for (const node of secondaries) node.resume();
       await untilHealth(master, { status: 'ok' });
       await append(master, { message: 'later', w: 3 });
       await waitFor('the last message', () => tail.messages.includes('later'));

@@ -9,7 +9,7 @@ import type { Part } from '../../../src/lib/cli/input.ts';
 const bytes = (text: string) => Buffer.from(text);
 
 /** Collects the batches of these parts until the input ends or throws. */
-async function batchesIn(parts: readonly string[] | readonly Buffer[], isFixed = false) {
+async function batchesIn(parts: readonly string[] | readonly Buffer[], isDeterministic = false) {
   async function* input(): AsyncGenerator<Part> {
     for (const [index, text] of parts.entries()) {
       const chunk = typeof text === 'string' ? bytes(text) : text;
@@ -18,7 +18,7 @@ async function batchesIn(parts: readonly string[] | readonly Buffer[], isFixed =
   }
   const batches: string[][] = [];
   try {
-    for await (const batch of batchesOf(linesOf(input(), isFixed))) batches.push(batch);
+    for await (const batch of batchesOf(linesOf(input(), isDeterministic))) batches.push(batch);
     return { batches, error: null };
   } catch (error) {
     return { batches, error: error as Error & { exitCode: number } };

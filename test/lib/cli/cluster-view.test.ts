@@ -8,7 +8,7 @@ type Secondary = MasterHealth['secondaries'][number];
 
 const LOG = { epoch: 1, logId: 'L', start: 1, length: 7, committed: 7, complete: true };
 
-const known = (id: string, more: Partial<Secondary> = {}): Secondary => ({
+const tracked = (id: string, more: Partial<Secondary> = {}): Secondary => ({
   ...{ id, url: `http://${id}:8081`, status: 'Healthy', length: 7, complete: true },
   ...{ sent: 7, held: 0, lag: 0, lastSeenMsAgo: 5, failures: 0 },
   ...{ nextAttemptInMs: null, lastError: null, ...more },
@@ -26,8 +26,8 @@ function secondary(nodeId: string, length = 7): Health {
 }
 
 /** The rows as `node status length lag`. */
-const rowsOf = (answers: Parameters<typeof viewOf>[0]) =>
-  viewOf(answers).nodes.map(({ node, status, length, lag }) =>
+const rowsOf = (responses: Parameters<typeof viewOf>[0]) =>
+  viewOf(responses).nodes.map(({ node, status, length, lag }) =>
     [node, status, length, lag].join(' '),
   );
 
@@ -35,19 +35,19 @@ const [M, A, B] = ['http://m:8080', 'http://a:8081', 'http://b:8082'] as const;
 
 describe('the cluster view', () => {
   it('omits the length and lag of an Unhealthy node', () => {
-    const dead = known('s1', { url: A, status: 'Unhealthy', length: 4, lag: 3 });
-    const answers = [
+    const dead = tracked('s1', { url: A, status: 'Unhealthy', length: 4, lag: 3 });
+    const responses = [
       { url: M, health: master([dead]) },
       { url: A, health: null },
     ];
-    assert.deepEqual(rowsOf(answers), ['master ok 7 0', 's1 Unhealthy  ']);
+    assert.deepEqual(rowsOf(responses), ['master ok 7 0', 's1 Unhealthy  ']);
   });
 
   it('lists read replicas whether or not they respond', () => {
-    const readers = [known('r1', { length: 5, lag: 2 }), known('r2', { url: B })];
+    const readers = [tracked('r1', { length: 5, lag: 2 }), tracked('r2', { url: B })];
     const reader = { ...secondary('r1', 5), role: 'reader' } as ReaderHealth;
     const { nodes, summary } = viewOf([
-      { url: M, health: master([known('s1')], { readers }) },
+      { url: M, health: master([tracked('s1')], { readers }) },
       { url: A, health: reader },
       { url: B, health: null },
     ]);
@@ -85,7 +85,7 @@ describe('the cluster view', () => {
     const view = viewOf([
       { url: M, health: master([], { nodeId: 'a', epoch: 3 }) },
       { url: A, health: master([], { nodeId: 'b', epoch: 9, fenced: { byEpoch: 10 } }) },
-      { url: B, health: master([known('b')], { nodeId: 'c', epoch: 4, status: 'degraded' }) },
+      { url: B, health: master([tracked('b')], { nodeId: 'c', epoch: 4, status: 'degraded' }) },
     ]);
     const lags = view.nodes.map(({ lag }) => lag);
     assert.deepEqual([view.status, lags], ['degraded', [null, 0, 0]]);

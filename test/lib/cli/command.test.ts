@@ -23,14 +23,14 @@ describe('argument parsing', () => {
   it('accepts options and operands in any order', () => {
     const call = parseCall(sing, 'la --times 3 la --loud --rest=1.5 -- --json'.split(' '));
     assert.deepEqual(call.operands, ['la', 'la', '--json']);
-    assert.deepEqual([call.position('times'), call.seconds('rest')], [3, 1500]);
+    assert.deepEqual([call.positiveInt('times'), call.seconds('rest')], [3, 1500]);
     assert.deepEqual([call.has('loud'), call.isJson], [true, false]);
     assert.equal(call.oneOf('key', ['major', 'minor']), undefined);
   });
 
   it('returns undefined for omitted options', () => {
     const call = parseCall(sing, []);
-    for (const value of [call.position('times'), call.seconds('rest'), call.text('key')]) {
+    for (const value of [call.positiveInt('times'), call.seconds('rest'), call.text('key')]) {
       assert.equal(value, undefined);
     }
   });
@@ -53,18 +53,18 @@ describe('argument parsing', () => {
 
   it('accepts single-letter options', () => {
     for (const args of [['-n', '3'], ['-n3']]) {
-      assert.equal(parseCall(sing, args).position('times'), 3);
+      assert.equal(parseCall(sing, args).positiveInt('times'), 3);
     }
   });
 
-  for (const [typed, meant] of [
+  for (const [typed, suggestion] of [
     ['--tmies', '--times'],
     ['--time=3', '--times'],
     ['--Loud', '--loud'],
     ['-3', '-n 3'],
   ] as const) {
-    it(`suggests ${meant} for ${typed}`, () => {
-      const message = new RegExp(`; did you mean ${meant}\\?$`);
+    it(`suggests ${suggestion} for ${typed}`, () => {
+      const message = new RegExp(`; did you mean ${suggestion}\\?$`);
       assert.throws(() => parseCall(sing, [typed]), { name: 'Error', message });
     });
   }
@@ -76,7 +76,7 @@ describe('argument parsing', () => {
   for (const text of ['0', '-1', '1.5', 'x', '', '1e3', '9999999999999999']) {
     it(`rejects '${text}' as a positive integer`, () => {
       const call = parseCall(sing, [`--times=${text}`]);
-      assert.throws(() => call.position('times'), /--times must be a positive integer/);
+      assert.throws(() => call.positiveInt('times'), /--times must be a positive integer/);
     });
   }
 

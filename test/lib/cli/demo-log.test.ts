@@ -9,7 +9,7 @@ import { waitFor } from '../../support/wait.ts';
  * The output for these lines, keyed by node. Each is written once before and once after printing
  * begins.
  */
-async function shown(lines: Record<string, string>, early: string[] = []) {
+async function printed(lines: Record<string, string>, early: string[] = []) {
   let text = '';
   const log = new DemoLog(Object.keys(lines), (more) => {
     text += more;
@@ -37,7 +37,7 @@ describe('the demo log', () => {
   };
 
   it('aligns the node names and sorts the lines by time', async () => {
-    const text = await shown(lines);
+    const text = await printed(lines);
     assert.equal(
       text,
       '10:00:00.001 debug s1      frame  after\n10:00:00.002 debug master  acked  after\n',
@@ -45,7 +45,7 @@ describe('the demo log', () => {
   });
 
   it('prints the buffered startup lines of only the selected node', async () => {
-    const text = await shown(lines, ['s1']);
+    const text = await printed(lines, ['s1']);
     assert.deepEqual(text.match(/\w+ +before/g), ['frame  before']);
   });
 
@@ -54,7 +54,7 @@ describe('the demo log', () => {
       s1: '{"time":"2026-01-01T10:00:00.002Z","node":"s1"}',
       s2: '{"time":"2026-01-01T10:00:00.001Z","node":"s2"}',
     };
-    const text = await shown(json);
+    const text = await printed(json);
     assert.equal(text, `${json.s2}  after\n${json.s1}  after\n`);
   });
 });

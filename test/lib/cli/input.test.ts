@@ -5,12 +5,12 @@ import { PART_END, partsOf } from '../../../src/lib/cli/input.ts';
 
 describe('the parts of a pipe', () => {
   it('end at a pause and at the end of the input', async () => {
-    let goOn = () => {};
+    let resume = () => {};
     async function* stream(): AsyncGenerator<Uint8Array> {
       yield Buffer.from('a');
       yield Buffer.from('b');
       await new Promise<void>((resolve) => {
-        goOn = resolve;
+        resume = resolve;
       });
       yield Buffer.from('c');
     }
@@ -19,7 +19,7 @@ describe('the parts of a pipe', () => {
       const text = Buffer.concat([...(chunks() as Iterable<Uint8Array>)]).toString();
       seen.push([text, isLast]);
       // The stream stays paused until the first part has been yielded.
-      goOn();
+      resume();
     }
     assert.deepEqual(seen, [
       ['ab', false],

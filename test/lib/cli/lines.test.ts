@@ -12,7 +12,7 @@ function linesIn(...chunks: Uint8Array[]): string[] {
 }
 
 describe('lines', () => {
-  for (const [what, input, lines] of [
+  for (const [name, input, lines] of [
     ['end with LF', 'a\nb\n', ['a', 'b']],
     ['may be empty', '\na\n\n', ['', 'a', '']],
     ['need no final terminator', 'a\nb', ['a', 'b']],
@@ -28,7 +28,7 @@ describe('lines', () => {
     ['may be UTF-16BE', utf16('\ufeffa\nĀਊ🎉\n').swap16(), ['a', 'Āਊ🎉']],
     ['may contain a NUL', 'a\0b\n', ['a\0b']],
   ] as const) {
-    it(`${what}, for any chunking`, () => {
+    it(`${name}, for any chunking`, () => {
       const whole = Buffer.from(input as string);
       for (let at = 0; at <= whole.length; at += 1) {
         assert.deepEqual(
@@ -42,7 +42,7 @@ describe('lines', () => {
   }
 
   const bad = Buffer.from([0xff, 0xfe, 0x61, 0, 0x0a, 0, 0, 0xd8, 0x62, 0, 0x0a, 0]);
-  for (const [what, input, message] of [
+  for (const [name, input, message] of [
     ['Latin-1', Buffer.from('a\n\xfc\n', 'latin1'), /^line 2 is not valid UTF-8$/],
     ['UTF-16 with a lone surrogate', bad, /^line 2 is not valid/],
     ['UTF-16 with half a code unit', bad.subarray(0, 7), /^line 2 is not valid/],
@@ -56,7 +56,7 @@ describe('lines', () => {
       /^line 1 has more than/,
     ],
   ] as const) {
-    it(`are rejected with exit code 65 if they are ${what}`, () => {
+    it(`are rejected with exit code 65 if they are ${name}`, () => {
       assert.throws(() => linesIn(input), { message, exitCode: 65 });
     });
   }

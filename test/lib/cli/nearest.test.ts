@@ -1,11 +1,11 @@
 /** Suggestions for mistyped commands. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { nearest } from '../../../src/lib/cli/nearest.ts';
+import { didYouMean } from '../../../src/lib/cli/nearest.ts';
 
 const WORDS = ['append', 'read', 'tail', 'health', 'members'];
 
-for (const [typed, meant] of [
+for (const [typed, suggestion] of [
   ['apend', 'append'],
   ['appned', 'append'],
   ['APPEND', 'append'],
@@ -17,5 +17,6 @@ for (const [typed, meant] of [
   ['add', null],
   ['', null],
 ] as const) {
-  it(`suggests ${meant} for '${typed}'`, () => assert.equal(nearest(typed, WORDS), meant));
+  it(`suggests ${suggestion} for '${typed}'`, () =>
+    assert.equal(didYouMean(typed, WORDS), suggestion));
 }

@@ -7,7 +7,7 @@ import type { RequestListener } from 'node:http';
 import { createInterface } from 'node:readline';
 import { describe, it, type TestContext } from 'node:test';
 import { BulkStream, type Post } from '../../../src/lib/client/append/bulk-stream.ts';
-import { sentOnce } from '../../../src/lib/replication/sent-once.ts';
+import { oneShotBody } from '../../../src/lib/replication/sent-once.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { serve } from '../replication/serve.ts';
 
@@ -32,7 +32,7 @@ function ponging(streamMs: number, plainMs: number | 'never'): RequestListener {
 async function streamTo(t: TestContext, node: RequestListener, times = {}) {
   const url = await serve(t, node);
   const post: Post = ({ path, headers }, body, signal) =>
-    fetch(url + path, { method: 'POST', headers, signal, ...sentOnce(body) });
+    fetch(url + path, { method: 'POST', headers, signal, ...oneShotBody(body) });
   const all = { idleMs: DEADLINE_MS, silenceMs: DEADLINE_MS, proofMs: DEADLINE_MS, ...times };
   const closes: boolean[] = [];
   const stream = new BulkStream(post, all, all.proofMs, (hasFailed) => closes.push(hasFailed));

@@ -4,24 +4,24 @@ import { describe, it } from 'node:test';
 import { NoAnswerError } from '../../../src/lib/client/errors.ts';
 import { type Health, readHealth } from '../../../src/lib/client/health.ts';
 import { findMaster } from '../../../src/lib/client/master-search.ts';
-import { Scope } from '../../../src/lib/client/scope.ts';
+import { CancelScope } from '../../../src/lib/client/scope.ts';
 import { range } from '../../support/range.ts';
 
-type Named = readonly [id: string, epoch: number] | null;
+type ReportedMaster = readonly [id: string, epoch: number] | null;
 
 const MEMBERS = ['a', 'b', 'c'].map((id) => ({ id, url: `http://${id}` }));
 
 /** The health of a member that reports this master, which may be the member itself. */
-function member(nodeId: string, named: Named, more: object = {}): Health {
-  const master = named && { id: named[0], url: `http://${named[0]}`, epoch: named[1] };
-  const role = named?.[0] === nodeId ? 'master' : 'secondary';
+function member(nodeId: string, reported: ReportedMaster, more: object = {}): Health {
+  const master = reported && { id: reported[0], url: `http://${reported[0]}`, epoch: reported[1] };
+  const role = reported?.[0] === nodeId ? 'master' : 'secondary';
   const parts = role === 'master' ? { secondaries: [] } : { held: 0 };
   const base = { status: 'ok', nodeId, role, master, members: MEMBERS, length: 0 };
-  return readHealth({ ...base, epoch: named?.[1] ?? 0, ...parts, ...more });
+  return readHealth({ ...base, epoch: reported?.[1] ?? 0, ...parts, ...more });
 }
 
 /** The health of nodes in a cluster with a fixed master. */
-const classic = {
+const fixed = {
   secondary: (nodeId: string) => readHealth({ status: 'ok', nodeId, epoch: 1, length: 0, held: 0 }),
   master: (epoch: number, more: object = {}) =>
     readHealth({ status: 'ok', nodeId: 'master', epoch, length: 0, secondaries: [], ...more }),
@@ -31,10 +31,10 @@ const classic = {
  * Runs discovery on nodes that respond with these healths, in order. Null is a failed request, and
  * `never` hangs.
  */
-async function found(healths: readonly (Health | null | 'never')[]) {
-  const scope = new Scope([]);
+async function discover(healths: readonly (Health | null | 'never')[]) {
+  const scope = new CancelScope([]);
   const urls = healths.map((_, index) => `http://node-${index}`);
-  const ask = async (url: string): Promise<Health> => {
+  const fetchHealth = async (url: string): Promise<Health> => {
     const at = urls.indexOf(url);
     const health = healths[at] as Health | null | 'never';
     if (health === 'never') return scope.within(new Promise(() => {}));
@@ -43,7 +43,7 @@ async function found(healths: readonly (Health | null | 'never')[]) {
     return health;
   };
   try {
-    const { url, isKnown, epoch } = await findMaster(urls, ask, scope);
+    const { url, isKnown, epoch } = await findMaster(urls, fetchHealth, scope);
     return [urls.indexOf(url), isKnown, epoch];
   } catch (error) {
     assert(error instanceof NoAnswerError);
@@ -53,10 +53,10 @@ async function found(healths: readonly (Health | null | 'never')[]) {
   }
 }
 
-const A1: Named = ['a', 1];
-const A2: Named = ['a', 2];
-const B2: Named = ['b', 2];
-const TABLE: Record<string, [(Health | null | 'never')[], Awaited<ReturnType<typeof found>>]> = {
+const A1: ReportedMaster = ['a', 1];
+const A2: ReportedMaster = ['a', 2];
+const B2: ReportedMaster = ['b', 2];
+const TABLE: Record<string, [(Health | null | 'never')[], Awaited<ReturnType<typeof discover>>]> = {
   'the master that all members report': [
     [member('c', A1), member('a', A1), member('b', A1)],
     [1, true, 1],
@@ -90,30 +90,30 @@ const TABLE: Record<string, [(Health | null | 'never')[], Awaited<ReturnType<typ
     [1, false, null],
   ],
   'a fixed master without waiting for the other nodes': [
-    [classic.master(3), 'never', 'never'],
+    [fixed.master(3), 'never', 'never'],
     [0, true, null],
   ],
   'the fixed master with the highest epoch if none is writable': [
     [
-      classic.master(3, { status: 'recovering' }),
-      classic.master(4, { status: 'recovering' }),
-      classic.secondary('s1'),
+      fixed.master(3, { status: 'recovering' }),
+      fixed.master(4, { status: 'recovering' }),
+      fixed.secondary('s1'),
     ],
     [1, true, null],
   ],
   'no master if the fixed master is fenced': [
-    [classic.master(3, { fenced: { byEpoch: 4 } }), classic.secondary('s1')],
+    [fixed.master(3, { fenced: { byEpoch: 4 } }), fixed.secondary('s1')],
     null,
   ],
   'the first node if all are secondaries of a fixed master': [
-    [classic.secondary('s1'), classic.secondary('s2')],
+    [fixed.secondary('s1'), fixed.secondary('s2')],
     [0, false, null],
   ],
-  'no master if an unreachable node may be the master': [[classic.secondary('s1'), null], null],
+  'no master if an unreachable node may be the master': [[fixed.secondary('s1'), null], null],
 };
 
 describe('master discovery finds', () => {
-  for (const [what, [healths, expected]] of Object.entries(TABLE)) {
-    it(what, async () => assert.deepEqual(await found(healths), expected));
+  for (const [name, [healths, expected]] of Object.entries(TABLE)) {
+    it(name, async () => assert.deepEqual(await discover(healths), expected));
   }
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Scope } from '../../../src/lib/client/scope.ts';
+import { CancelScope } from '../../../src/lib/client/scope.ts';
 
 describe('a cancel scope', () => {
   it('shares a signal with 19 others without a MaxListeners warning', async (t) => {
@@ -11,7 +11,7 @@ describe('a cancel scope', () => {
     process.on('warning', keep);
     t.after(() => process.off('warning', keep));
     const controller = new AbortController();
-    const scopes = Array.from({ length: 20 }, () => new Scope([controller.signal]));
+    const scopes = Array.from({ length: 20 }, () => new CancelScope([controller.signal]));
     await nextTurn();
     assert.deepEqual(warnings, []);
     controller.abort();

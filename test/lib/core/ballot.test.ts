@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
   type Ballot,
+  ballotMatches,
+  ballotsCompatible,
   compareBallots,
   EPOCH_MAX,
-  goesWith,
-  goTogether,
   isEpoch,
   NO_BALLOT,
   newerBallot,
@@ -36,12 +36,12 @@ describe('ballotMatches', () => {
     [ballot(2, ''), ballot(3, ''), false, false],
     [ballot(2, 'A'), ballot(3, 'A'), false, false],
   ];
-  for (const [told, known, doesIt, doesOther] of table) {
-    it(`returns ${doesIt} for reported ${JSON.stringify(told)} and known ${JSON.stringify(known)}`, () => {
-      assert.equal(goesWith(told, known), doesIt);
-      assert.equal(goesWith(known, told), doesOther, 'with the arguments swapped');
-      assert.equal(goTogether(told, known), doesIt || doesOther);
-      assert.equal(goTogether(known, told), doesIt || doesOther);
+  for (const [reported, known, matches, matchesReversed] of table) {
+    it(`returns ${matches} for reported ${JSON.stringify(reported)} and known ${JSON.stringify(known)}`, () => {
+      assert.equal(ballotMatches(reported, known), matches);
+      assert.equal(ballotMatches(known, reported), matchesReversed, 'with the arguments swapped');
+      assert.equal(ballotsCompatible(reported, known), matches || matchesReversed);
+      assert.equal(ballotsCompatible(known, reported), matches || matchesReversed);
     });
   }
 });

@@ -6,7 +6,9 @@ import type { Restored } from '../../../src/lib/core/log/replica.ts';
 import type { Frame, HeartbeatRequest, PrepareReply } from '../../../src/lib/core/protocol.ts';
 
 /** Optional fields of a frame or a prepare. */
-export type Told = Partial<Omit<Frame, 'epoch' | 'writer' | 'from' | 'messages' | 'epochs'>> & {
+export type FrameOptions = Partial<
+  Omit<Frame, 'epoch' | 'writer' | 'from' | 'messages' | 'epochs'>
+> & {
   readonly epochs?: string;
 };
 
@@ -17,8 +19,8 @@ export function ballotOf(by: string): { epoch: number; writer: string } {
 
 /** Parses an epoch list: in `1A@1 2B@6`, ballot 1A starts at seq 1 and ballot 2B at seq 6. */
 export function epochsOf(text: string): NonNullable<Frame['epochs']> {
-  return text.split(' ').map((one) => {
-    const [by, firstSeq] = one.split('@') as [string, string];
+  return text.split(' ').map((part) => {
+    const [by, firstSeq] = part.split('@') as [string, string];
     return { ...ballotOf(by), firstSeq: Number(firstSeq) };
   });
 }
@@ -28,17 +30,17 @@ export function frameOf(
   by: string,
   from: number,
   texts: readonly string[],
-  told: Told = {},
+  options: FrameOptions = {},
 ): Frame {
-  const { logId = 'L', epochs, ...rest } = told;
+  const { logId = 'L', epochs, ...rest } = options;
   const messages = packMessages(texts);
   const list = epochs === undefined ? null : epochsOf(epochs);
   return { ...ballotOf(by), logId, from, messages, keys: [], epochs: list, ...rest };
 }
 
 /** A heartbeat request that carries the prepare of the master with ballot `by`. */
-export function requestOf(by: string, told: Told = {}): HeartbeatRequest {
-  const { logId = 'L', bootId = null, completeFrom = null, committed = 0 } = told;
+export function requestOf(by: string, options: FrameOptions = {}): HeartbeatRequest {
+  const { logId = 'L', bootId = null, completeFrom = null, committed = 0 } = options;
   const { epoch, writer } = ballotOf(by);
   return { prepare: { logId, epoch, writer: writer as string }, bootId, completeFrom, committed };
 }
@@ -52,10 +54,14 @@ export function replyOf(writer: string, more: Partial<PrepareReply> = {}): Prepa
  * The state restored from the disk of a complete node: entries such as `1A:ab 2B:c`, and the
  * promised ballot.
  */
-export function keptOf(entries: string, promised: string, more: Partial<Restored> = {}): Restored {
+export function restoredOf(
+  entries: string,
+  promised: string,
+  more: Partial<Restored> = {},
+): Restored {
   const log = new Log();
-  for (const one of entries.split(' ').filter(Boolean)) {
-    const [by, texts] = one.split(':') as [string, string];
+  for (const part of entries.split(' ').filter(Boolean)) {
+    const [by, texts] = part.split(':') as [string, string];
     log.append(packMessages([...texts]), ballotOf(by));
   }
   const ballot = ballotOf(promised);

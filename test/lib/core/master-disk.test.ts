@@ -1,62 +1,66 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { messagesOf } from '../support.ts';
-import { keptOf } from './frames.ts';
-import { SlowDisk } from './log/slow-disk.ts';
-import { Stage, type StageOptions } from './stage.ts';
+import { restoredOf } from './frames.ts';
+import { ManualDisk } from './log/slow-disk.ts';
+import { type HarnessOptions, MasterHarness } from './stage.ts';
 
-function onDisk(options: StageOptions = {}) {
-  const disk = new SlowDisk();
-  const stage = new Stage({ journal: disk, ...options }).allUp();
+function onDisk(options: HarnessOptions = {}) {
+  const disk = new ManualDisk();
+  const harness = new MasterHarness({ journal: disk, ...options }).allUp();
   /** Makes `length` entries durable, or all of them by default. */
   const sync = (length?: number) => {
     disk.sync(length);
-    stage.master.synced();
-    return stage;
+    harness.master.synced();
+    return harness;
   };
-  return { harness: stage, disk, sync };
+  return { harness, disk, sync };
 }
 
 describe('Master: with a disk', () => {
   it('rejects appends with disk-full without using up a seq, and resumes when there is space', () => {
-    const { harness: stage, disk, sync } = onDisk();
-    stage.append('a', { key: 'k' });
+    const { harness, disk, sync } = onDisk();
+    harness.append('a', { key: 'k' });
     sync().skip();
     disk.isFull = true;
-    stage.told('rejected {"problem":"disk-full"}', 'b', { key: 'l' });
-    stage.told('rejected {"problem":"disk-full"}', ['b', 'c'], { w: 3 });
-    const { log, waiting, keys } = stage.did().master;
+    harness.expectAppend('rejected {"problem":"disk-full"}', 'b', { key: 'l' });
+    harness.expectAppend('rejected {"problem":"disk-full"}', ['b', 'c'], { w: 3 });
+    const { log, waiting, keys } = harness.did().master;
     assert.deepEqual([messagesOf(log), waiting, keys.find('l')], [['a'], 0, undefined]);
-    stage.told('seq 1 acked, a duplicate', 'a', { key: 'k' });
+    harness.expectAppend('seq 1 acked, a duplicate', 'a', { key: 'k' });
     disk.isFull = false;
-    stage.told('seq 2 waits', 'b', { key: 'l' });
-    assert.equal(disk.told.at(-1), 'append 2..2 under 1/W, keys 2,l');
+    harness.expectAppend('seq 2 waits', 'b', { key: 'l' });
+    assert.equal(disk.writes.at(-1), 'append 2..2 under 1/W, keys 2,l');
   });
 
-  const full: [what: string, options: StageOptions, writes: string[]][] = [
+  const full: [what: string, options: HarnessOptions, writes: string[]][] = [
     ['without an existing log', {}, ['begin L', 'promise 2/W', 'epoch 2/W', 'complete']],
-    ['with an existing log', { restored: keptOf('', '1A') }, ['promise 3/W', 'epoch 3/W']],
+    ['with an existing log', { restored: restoredOf('', '1A') }, ['promise 3/W', 'epoch 3/W']],
   ];
-  for (const [what, options, told] of full) {
+  for (const [what, options, writes] of full) {
     it(`stays in recovery while its disk is full, ${what}`, () => {
-      const journal = new SlowDisk();
+      const journal = new ManualDisk();
       journal.isFull = true;
-      const stage = new Stage({ names: [], journal, ...options }).tick(0);
-      assert.equal(stage.master.status(), 'recovering');
-      assert.equal(stage.logEvents[0]?.fields.reason, 'the disk is full');
+      const harness = new MasterHarness({ names: [], journal, ...options }).tick(0);
+      assert.equal(harness.master.status(), 'recovering');
+      assert.equal(harness.logEvents[0]?.fields.reason, 'the disk is full');
       journal.isFull = false;
-      assert.equal(stage.tick(stage.master.nextWakeAt()).master.status(), 'ok');
-      assert.deepEqual(journal.told, told);
+      assert.equal(harness.tick(harness.master.nextWakeAt()).master.status(), 'ok');
+      assert.deepEqual(journal.writes, writes);
     });
   }
 
   it('does not count itself toward w until the log that it took over is durable', () => {
-    const journal = new SlowDisk(2);
+    const journal = new ManualDisk(2);
     journal.durableLength = 1;
-    const stage = new Stage({ names: [], journal, restored: keptOf('1A:ab', '1A') }).tick(0);
-    assert.equal(stage.heldBy(1).await(1, 1, { as: 'alice' }), 'seq 1 waits');
+    const harness = new MasterHarness({
+      names: [],
+      journal,
+      restored: restoredOf('1A:ab', '1A'),
+    }).tick(0);
+    assert.equal(harness.ackedBy(1).await(1, 1, { as: 'alice' }), 'seq 1 waits');
     journal.sync(2);
-    stage.master.synced();
-    stage.did('alice acked').heldBy(2, 'master');
+    harness.master.synced();
+    harness.did('alice acked').ackedBy(2, 'master');
   });
 });

@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { SlowDisk } from './log/slow-disk.ts';
-import { ROUND_MS, Stage } from './stage.ts';
+import { ManualDisk } from './log/slow-disk.ts';
+import { MasterHarness, ROUND_MS } from './stage.ts';
 
 it('ends a wait with "trimmed" as soon as the trim of its entry is durable', () => {
-  const disk = new SlowDisk();
+  const disk = new ManualDisk();
   const retention = { messages: 1, bytes: 0, ms: 0 };
-  const stage = new Stage({ journal: disk, retention }).allUp();
+  const harness = new MasterHarness({ journal: disk, retention }).allUp();
   const sync = () => {
     disk.sync();
-    stage.master.synced();
+    harness.master.synced();
   };
-  stage.append('a', { w: 3, as: 'alice' }).append('b').ack('s1', 2);
+  harness.append('a', { w: 3, as: 'alice' }).append('b').ack('s1', 2);
   sync();
-  for (const round of [1, 2, 3, 4]) stage.round(round * ROUND_MS, { s1: 2 });
-  stage.skip();
-  assert.equal(stage.master.log.start, 1, 'the trim is not durable yet');
+  for (const round of [1, 2, 3, 4]) harness.round(round * ROUND_MS, { s1: 2 });
+  harness.skip();
+  assert.equal(harness.master.log.start, 1, 'the trim is not durable yet');
   sync();
-  stage.did('alice trimmed');
-  assert.equal(stage.master.log.start, 2);
+  harness.did('alice trimmed');
+  assert.equal(harness.master.log.start, 2);
 });

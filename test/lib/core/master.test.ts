@@ -7,18 +7,20 @@ import { STREAM_IDLE_MS } from '../../../src/lib/core/replication/outgoing-strea
 import { PAUSE_MS } from '../../../src/lib/core/replication/pause.ts';
 import type { SecondaryHealth } from '../../../src/lib/core/replication/secondary-health.ts';
 import { messagesOf } from '../support.ts';
-import { NEVER, Stage, type StageOptions } from './stage.ts';
+import { type HarnessOptions, MasterHarness, NEVER } from './stage.ts';
 
 /** A master whose only secondary is s1. */
-const one = (options: StageOptions = {}) => new Stage({ names: ['s1'], ...options }).allUp();
+const single = (options: HarnessOptions = {}) =>
+  new MasterHarness({ names: ['s1'], ...options }).allUp();
 /** A master that sends a heartbeat every second. */
-const asking = (options: StageOptions = {}) => new Stage({ heartbeatMs: 1000, ...options }).allUp();
-const askingOne = () => asking({ names: ['s1'] });
+const withHeartbeats = (options: HarnessOptions = {}) =>
+  new MasterHarness({ heartbeatMs: 1000, ...options }).allUp();
+const singleWithHeartbeats = () => withHeartbeats({ names: ['s1'] });
 
 describe('Master: waiting for an existing entry', () => {
   it('is rejected as overloaded at the waiter limit, like an append', () => {
-    const stage = new Stage({ waitingMax: 1 }).allUp().append('a', { w: 2 }).skip();
-    assert.equal(stage.await(1, 2), 'rejected {"problem":"overloaded","limit":1}');
+    const harness = new MasterHarness({ waitingMax: 1 }).allUp().append('a', { w: 2 }).skip();
+    assert.equal(harness.await(1, 2), 'rejected {"problem":"overloaded","limit":1}');
   });
 });
 
@@ -28,15 +30,16 @@ describe('Master: a rejected append', () => {
   const tight = 37 + 8 + 28;
   const reused = { problem: 'idempotency-key-reused', seq: 1 };
   const quorum = { required: 2, available: 1, missing: ['s1', 's2'] };
-  const loseAll = (stage: Stage) => void stage.round(1000, {}).round(2000, {}).round(3000, {});
-  const wait = (stage: Stage) => void stage.append('b', { w: 2 });
-  const stop = (stage: Stage) => stage.master.stop(0, 5000);
+  const loseAll = (harness: MasterHarness) =>
+    void harness.round(1000, {}).round(2000, {}).round(3000, {});
+  const wait = (harness: MasterHarness) => void harness.append('b', { w: 2 });
+  const stop = (harness: MasterHarness) => harness.master.stop(0, 5000);
   const table: [
     why: string,
-    append: Parameters<Stage['answerTo']>,
+    append: Parameters<MasterHarness['tryAppend']>,
     result: object,
-    options?: StageOptions,
-    before?: (stage: Stage) => void,
+    options?: HarnessOptions,
+    before?: (harness: MasterHarness) => void,
   ][] = [
     ['has a w above the cluster size', ['x', { w: 4 }], { problem: 'w-exceeds-cluster', n: 3 }],
     ['finds no quorum', ['x'], { problem: 'read-only', ...quorum }, { heartbeatMs: 1000 }, loseAll],
@@ -69,86 +72,101 @@ describe('Master: a rejected append', () => {
       reused,
     ],
   ];
-  for (const [why, append, answer, options = {}, before] of table) {
+  for (const [why, append, response, options = {}, before] of table) {
     it(`changes nothing when it ${why}`, () => {
-      const stage = new Stage(options).allUp().append('a', { key: 'k' });
-      before?.(stage);
-      stage.skip();
-      const { master } = stage;
+      const harness = new MasterHarness(options).allUp().append('a', { key: 'k' });
+      before?.(harness);
+      harness.skip();
+      const { master } = harness;
       const state = () => [messagesOf(master.log), master.keys.within(1, 9), master.waiting];
       const stateBefore = state();
-      assert.equal(stage.answerTo(...append), `rejected ${JSON.stringify(answer)}`);
+      assert.equal(harness.tryAppend(...append), `rejected ${JSON.stringify(response)}`);
       assert.deepEqual(state(), stateBefore);
-      stage.did();
+      harness.did();
     });
   }
 
   it('excludes an append that fills the log exactly', () => {
-    const stage = new Stage({ logBytesMax: 12 + 41 }).allUp().told('seq 1 acked', '12345');
-    stage.told('seq 2 acked', '12345', { key: 'k' });
-    assert.match(stage.answerTo(''), /log-full/);
+    const harness = new MasterHarness({ logBytesMax: 12 + 41 })
+      .allUp()
+      .expectAppend('seq 1 acked', '12345');
+    harness.expectAppend('seq 2 acked', '12345', { key: 'k' });
+    assert.match(harness.tryAppend(''), /log-full/);
   });
 
   it('excludes an append that need not wait, even at the waiter limit', () => {
-    const stage = new Stage({ waitingMax: 0 }).allUp().told('seq 1 acked', 'a', { w: 1 });
-    stage.told('seq 2 time-is-up', 'b', { w: 2, waitMs: 0 });
-    assert.equal(stage.master.waiting, 0);
+    const harness = new MasterHarness({ waitingMax: 0 })
+      .allUp()
+      .expectAppend('seq 1 acked', 'a', { w: 1 });
+    harness.expectAppend('seq 2 time-is-up', 'b', { w: 2, waitMs: 0 });
+    assert.equal(harness.master.waiting, 0);
   });
 
   it('excludes an append without a quorum if `quorumAppend` is off', () => {
-    const stage = new Stage({ quorumAppend: false }).noneUp().told('seq 1 acked', 'a');
-    assert.deepEqual([stage.master.writeRefusal(), stage.master.status()], [null, 'degraded']);
+    const harness = new MasterHarness({ quorumAppend: false })
+      .noneUp()
+      .expectAppend('seq 1 acked', 'a');
+    assert.deepEqual(
+      [harness.master.writeRejection(), harness.master.status()],
+      [null, 'degraded'],
+    );
   });
 });
 
 describe('Master: a retried append', () => {
   it('returns the same seq, waits alongside the first attempt and appends nothing', () => {
-    const stage = new Stage().allUp().append('a', { w: 2, key: 'k', as: 'alice' }).skip();
+    const harness = new MasterHarness().allUp().append('a', { w: 2, key: 'k', as: 'alice' }).skip();
     const again = (w: number, waitMs = NEVER) =>
-      stage.answerTo('a', { w, key: 'k', as: 'again', waitMs });
+      harness.tryAppend('a', { w, key: 'k', as: 'again', waitMs });
     assert.equal(again(1), 'seq 1 acked, a duplicate');
     assert.equal(again(3, 0), 'seq 1 time-is-up, a duplicate');
     assert.equal(again(2), 'seq 1 waits, a duplicate');
-    stage.did().ack('s1', 1).did('alice acked', 'again acked');
+    harness.did().ack('s1', 1).did('alice acked', 'again acked');
     assert.equal(again(2), 'seq 1 acked, a duplicate');
-    assert.equal(stage.master.log.length, 1);
+    assert.equal(harness.master.log.length, 1);
   });
 });
 
 describe('Master: sending frames', () => {
   it('splits frames at the byte limit, and sends an oversized message alone', () => {
     const half = 'x'.repeat(FRAME_MESSAGE_BYTES_MAX / 2 - 3);
-    const stage = one().append([half, half, half, 'y'.repeat(FRAME_MESSAGE_BYTES_MAX), 'z']);
-    stage.did('open s1#1', 'send s1 1..2').ack('s1', 2);
-    stage.did('send s1 3..3', 'send s1 4..4', 'send s1 5..5');
+    const harness = single().append([half, half, half, 'y'.repeat(FRAME_MESSAGE_BYTES_MAX), 'z']);
+    harness.did('open s1#1', 'send s1 1..2').ack('s1', 2);
+    harness.did('send s1 3..3', 'send s1 4..4', 'send s1 5..5');
   });
 
   it('closes an idle stream and opens a new one for the next append', () => {
-    const stage = one().append('a').at(200).ack('s1', 1).skip();
+    const harness = single().append('a').at(200).ack('s1', 1).skip();
     const idleAt = 200 + STREAM_IDLE_MS;
-    stage.wakesAt(idleAt).advance('s1', 300).wakesAt(idleAt); // Progress on a fully acked stream does not reset the idle timer.
-    stage.tick(idleAt - 1).did();
-    stage.tick(idleAt).did('close s1').sees('s1', { failures: 0 });
-    stage.append('b').did('open s1#2', 'send s1 2..2');
+    harness.wakesAt(idleAt).advance('s1', 300).wakesAt(idleAt); // Progress on a fully acked stream does not reset the idle timer.
+    harness.tick(idleAt - 1).did();
+    harness.tick(idleAt).did('close s1').expectPeer('s1', { failures: 0 });
+    harness.append('b').did('open s1#2', 'send s1 2..2');
   });
 
   it('resumes from the length in the first ack of a stream, whether ahead or behind', () => {
-    const stage = one().append('a').append('b').append('c').skip().ack('s1', 2).did('send s1 3..3');
-    stage.ack('s1', 3).fail('s1').skip().at(1000).append('d').did('open s1#2', 'send s1 4..4');
-    stage.ack('s1', 1).did('send s1 2..4').sees('s1', { length: 1, failures: 1 });
-    stage.ack('s1', 4).sees('s1', { failures: 0 });
+    const harness = single()
+      .append('a')
+      .append('b')
+      .append('c')
+      .skip()
+      .ack('s1', 2)
+      .did('send s1 3..3');
+    harness.ack('s1', 3).fail('s1').skip().at(1000).append('d').did('open s1#2', 'send s1 4..4');
+    harness.ack('s1', 1).did('send s1 2..4').expectPeer('s1', { length: 1, failures: 1 });
+    harness.ack('s1', 4).expectPeer('s1', { failures: 0 });
   });
 
   it('resends after a short first ack, and treats a second short ack as a failure', () => {
-    const stage = one().append('a').skip().ack('s1', 0).did('send s1 1..1');
-    stage.random = 0;
-    stage.ack('s1', 0).did('abort s1', 'open s1#2', 'send s1 1..1');
-    stage.sees('s1', { lastError: 'ack of length 0 for a frame up to 1' });
+    const harness = single().append('a').skip().ack('s1', 0).did('send s1 1..1');
+    harness.random = 0;
+    harness.ack('s1', 0).did('abort s1', 'open s1#2', 'send s1 1..1');
+    harness.expectPeer('s1', { lastError: 'ack of length 0 for a frame up to 1' });
   });
 });
 
 describe('Master: an invalid ack', () => {
-  const table: [why: string, ack: Parameters<Stage['ack']>, error: string][] = [
+  const table: [why: string, ack: Parameters<MasterHarness['ack']>, error: string][] = [
     ['for a different log', ['s1', 2, { logId: 'M' }], 'an ack for another log'],
     ['with a lower epoch', ['s1', 2, { epoch: 0 }], 'an ack for epoch 0, not 1'],
     [
@@ -160,92 +178,100 @@ describe('Master: an invalid ack', () => {
   ];
   for (const [why, ack, lastError] of table) {
     it(`${why} aborts the stream, and seq 2 is retried with backoff`, () => {
-      const stage = one().append('a').ack('s1', 1).append('b', { w: 2, as: 'alice' }).skip();
-      stage.ack(...ack).did('abort s1');
-      stage.sees('s1', { length: 1, failures: 1, nextAttemptInMs: 25, lastError });
-      const [{ level, event, fields } = assert.fail(), ...others] = stage.logEvents;
+      const harness = single().append('a').ack('s1', 1).append('b', { w: 2, as: 'alice' }).skip();
+      harness.ack(...ack).did('abort s1');
+      harness.expectPeer('s1', { length: 1, failures: 1, nextAttemptInMs: 25, lastError });
+      const [{ level, event, fields } = assert.fail(), ...others] = harness.logEvents;
       assert.deepEqual([level, event, others], ['warn', 'replication-failed', []]);
       assert.deepEqual([fields.secondary, fields.reason], ['s1', lastError]);
-      stage
+      harness
         .tick(25)
         .did('heartbeat s1', 'open s1#2', 'send s1 2..2')
         .ack('s1', 2)
         .did('alice acked');
-      stage.sees('s1', { failures: 0, lastError: null });
+      harness.expectPeer('s1', { failures: 0, lastError: null });
     });
   }
 
   it('without a frame in flight aborts the stream', () => {
-    const stage = one().append('a').ack('s1', 1).skip().ack('s1', 1).did('abort s1');
-    stage.sees('s1', { lastError: 'unexpected ack: no matching frame is in flight' });
+    const harness = single().append('a').ack('s1', 1).skip().ack('s1', 1).did('abort s1');
+    harness.expectPeer('s1', { lastError: 'unexpected ack: no matching frame is in flight' });
   });
 });
 
 describe('Master: a missing ack', () => {
   it('is retried when the backoff ends, and triggers an early heartbeat to a Healthy secondary', () => {
-    const stage = one().append('a').skip().at(100).fail('s1').wakesAt(100).tick(100);
-    stage.did('abort s1', 'heartbeat s1').wakesAt(125).tick(124).did();
-    stage.tick(125).did('open s1#2', 'send s1 1..1');
-    stage.beat('s1', 0).fail('s1').tick(130).did('abort s1'); // Consecutive failures trigger no further early heartbeat.
+    const harness = single().append('a').skip().at(100).fail('s1').wakesAt(100).tick(100);
+    harness.did('abort s1', 'heartbeat s1').wakesAt(125).tick(124).did();
+    harness.tick(125).did('open s1#2', 'send s1 1..1');
+    harness.beat('s1', 0).fail('s1').tick(130).did('abort s1'); // Consecutive failures trigger no further early heartbeat.
   });
 
   it('is repaired by a heartbeat without resending, if only the ack was lost', () => {
-    const stage = one({ isVerbose: true }).append('a', { w: 2, as: 'alice' }).fail('s1').tick(1);
-    stage.skip().beat('s1', 1).did('alice acked').tick(1000).did();
-    assert(stage.events().includes('acked-by-heartbeat'));
-    stage.sees('s1', { failures: 0, nextAttemptInMs: null, lastError: null });
-    stage.append('b').ack('s1', 2);
-    assert.equal(stage.events().at(-1), 'acked');
+    const harness = single({ isVerbose: true })
+      .append('a', { w: 2, as: 'alice' })
+      .fail('s1')
+      .tick(1);
+    harness.skip().beat('s1', 1).did('alice acked').tick(1000).did();
+    assert(harness.events().includes('acked-by-heartbeat'));
+    harness.expectPeer('s1', { failures: 0, nextAttemptInMs: null, lastError: null });
+    harness.append('b').ack('s1', 2);
+    assert.equal(harness.events().at(-1), 'acked');
   });
 
   it('times out once the oldest frame has waited 10,000 ms', () => {
-    const stage = one().append('a').ack('s1', 1).at(100).append('b').skip().wakesAt(10_100);
-    stage.tick(10_099).did();
-    stage.tick(10_100).did('abort s1');
-    stage.sees('s1', { lastError: 'no ack within 10000 ms', failures: 1 });
+    const harness = single().append('a').ack('s1', 1).at(100).append('b').skip().wakesAt(10_100);
+    harness.tick(10_099).did();
+    harness.tick(10_100).did('abort s1');
+    harness.expectPeer('s1', { lastError: 'no ack within 10000 ms', failures: 1 });
     // Every ack restarts the timeout for the next frame.
-    const other = one().append('a').ack('s1', 1).append('b').append('c').at(9_000).ack('s1', 2);
+    const other = single().append('a').ack('s1', 1).append('b').append('c').at(9_000).ack('s1', 2);
     other.wakesAt(19_000);
   });
 
   it('suggests a buffering proxy if heartbeats succeed but frames never do', () => {
-    const stage = askingOne();
-    const warnings = () => stage.events().filter((event) => event === 'frames-not-answered').length;
+    const harness = singleWithHeartbeats();
+    const warnings = () =>
+      harness.events().filter((event) => event === 'frames-not-answered').length;
     /** Runs until `untilMs`. Every heartbeat reports `length`, or is missed if that is null. */
-    const goOn = (untilMs: number, length: number | null) => {
-      while (stage.now < untilMs) {
-        stage.tick(stage.now + 100);
-        if (length === null) stage.miss('s1');
-        else stage.isHeard('s1', length);
+    const runUntil = (untilMs: number, length: number | null) => {
+      while (harness.now < untilMs) {
+        harness.tick(harness.now + 100);
+        if (length === null) harness.miss('s1');
+        else harness.tryBeat('s1', length);
       }
-      return `${stage.health('s1').lastError}`;
+      return `${harness.health('s1').lastError}`;
     };
-    const told = /no ack within 10000 ms, again, .* a proxy may be buffering request bodies/;
-    stage.append('a');
-    assert.equal(goOn(10_100, 0), 'no ack within 10000 ms', 'a single timeout may be a slow disk');
-    assert.equal(warnings(), 0);
-    for (const untilMs of [25_000, 60_000]) assert.match(goOn(untilMs, 0), told);
-    assert.equal(warnings(), 1, 'once');
-    stage.ack('s1', 1).sees('s1', { lastError: null }).append('b');
-    assert.equal(goOn(71_000, 1), 'no ack within 10000 ms', 'this stream has had an ack');
+    const proxyHint = /no ack within 10000 ms, again, .* a proxy may be buffering request bodies/;
+    harness.append('a');
     assert.equal(
-      goOn(82_000, 1),
+      runUntil(10_100, 0),
+      'no ack within 10000 ms',
+      'a single timeout may be a slow disk',
+    );
+    assert.equal(warnings(), 0);
+    for (const untilMs of [25_000, 60_000]) assert.match(runUntil(untilMs, 0), proxyHint);
+    assert.equal(warnings(), 1, 'once');
+    harness.ack('s1', 1).expectPeer('s1', { lastError: null }).append('b');
+    assert.equal(runUntil(71_000, 1), 'no ack within 10000 ms', 'this stream has had an ack');
+    assert.equal(
+      runUntil(82_000, 1),
       'no ack within 10000 ms',
       'the next stream is the first without an ack',
     );
-    assert.match(goOn(95_000, 1), told);
-    stage.ack('s1', 2).append('c');
-    goOn(150_000, null);
+    assert.match(runUntil(95_000, 1), proxyHint);
+    harness.ack('s1', 2).append('c');
+    runUntil(150_000, null);
     assert.equal(warnings(), 2, 'a fully unresponsive node does not trigger the warning');
   });
 
   it('does not time out because of a pause of the master, unless the pauses repeat', () => {
     const late = 10_000 + PAUSE_MS + 1;
-    const waiting = () => one().append('a').skip();
-    const stage = waiting().tick(late).did();
-    stage.wakesAt(late + 10_000).ack('s1', 1);
-    stage.sees('s1', { failures: 0 }).append('b').skip();
-    stage.tick(late + 10_000).did('abort s1');
+    const waiting = () => single().append('a').skip();
+    const harness = waiting().tick(late).did();
+    harness.wakesAt(late + 10_000).ack('s1', 1);
+    harness.expectPeer('s1', { failures: 0 }).append('b').skip();
+    harness.tick(late + 10_000).did('abort s1');
     const [early, again] = [late - 1, 2 * late];
     waiting().tick(early).did('abort s1');
     waiting().tick(late).tick(again).did('abort s1');
@@ -253,37 +279,51 @@ describe('Master: a missing ack', () => {
 });
 
 describe('Master: a secondary that lost entries', () => {
-  const anew = { bootId: 'restarted' };
+  const restarted = { bootId: 'restarted' };
   /** s1 and s2 have seq 1. s1 also has seq 2, for which alice waits at w=3. */
-  const twoHeld = () => {
-    const stage = asking().append('a').ack('s1', 1).ack('s2', 1);
-    return stage.append('b', { w: 3, as: 'alice' }).ack('s1', 2).skip();
+  const withTwoEntries = () => {
+    const harness = withHeartbeats().append('a').ack('s1', 1).ack('s2', 1);
+    return harness.append('b', { w: 3, as: 'alice' }).ack('s1', 2).skip();
   };
 
   it('is detected by a heartbeat with a new bootId, and is resent everything immediately', () => {
-    const stage = twoHeld().tick(1000).skip().beat('s1', 0, anew);
-    stage.did('abort s1', 'open s1#2', 'send s1 1..2').sees('s1', { failures: 0 });
-    assert.deepEqual(stage.events(), ['secondary-restarted', 'catching-up']);
-    assert.deepEqual(stage.logEvents.at(-1)?.fields, { secondary: 's1', from: 1, to: 2 });
+    const harness = withTwoEntries().tick(1000).skip().beat('s1', 0, restarted);
+    harness.did('abort s1', 'open s1#2', 'send s1 1..2').expectPeer('s1', { failures: 0 });
+    assert.deepEqual(harness.events(), ['secondary-restarted', 'catching-up']);
+    assert.deepEqual(harness.logEvents.at(-1)?.fields, { secondary: 's1', from: 1, to: 2 });
     // s1 does not count toward w until it has the entries again.
-    stage.heldBy(1, 'master', 's2').ack('s2', 2).did().ack('s1', 2, anew).did('alice acked');
+    harness
+      .ackedBy(1, 'master', 's2')
+      .ack('s2', 2)
+      .did()
+      .ack('s1', 2, restarted)
+      .did('alice acked');
   });
 
   it('is retried immediately after a restart, even during a backoff', () => {
-    const stage = twoHeld().append('c').at(1000).fail('s1').tick(1000).skip().beat('s1', 1, anew);
-    stage.did('open s1#2', 'send s1 2..3').sees('s1', { failures: 1, lastSeenMsAgo: 0 });
+    const harness = withTwoEntries()
+      .append('c')
+      .at(1000)
+      .fail('s1')
+      .tick(1000)
+      .skip()
+      .beat('s1', 1, restarted);
+    harness.did('open s1#2', 'send s1 2..3').expectPeer('s1', { failures: 1, lastSeenMsAgo: 0 });
   });
 
   it('is detected by an ack with a new bootId, which aborts the frames in flight', () => {
-    const stage = twoHeld().append('c').skip().ack('s1', 0, anew).did('abort s1');
-    assert.deepEqual(stage.events(), ['secondary-restarted', 'replication-failed']);
-    stage.sees('s1', { length: 0 }).tick(25).did('heartbeat s1', 'open s1#2', 'send s1 1..3');
+    const harness = withTwoEntries().append('c').skip().ack('s1', 0, restarted).did('abort s1');
+    assert.deepEqual(harness.events(), ['secondary-restarted', 'replication-failed']);
+    harness
+      .expectPeer('s1', { length: 0 })
+      .tick(25)
+      .did('heartbeat s1', 'open s1#2', 'send s1 1..3');
   });
 
   it('without a restart is detected by a heartbeat with a lower length', () => {
-    const stage = twoHeld().tick(1000).skip().beat('s1', 1);
-    stage.did('abort s1', 'open s1#2', 'send s1 2..2');
-    assert.deepEqual(stage.events(), []);
+    const harness = withTwoEntries().tick(1000).skip().beat('s1', 1);
+    harness.did('abort s1', 'open s1#2', 'send s1 2..2');
+    assert.deepEqual(harness.events(), []);
   });
 });
 
@@ -291,59 +331,65 @@ describe('Master: one node under two names', () => {
   const same = { bootId: 'same' };
   const lastError = 'it is the same node as s1';
   /** A master that has had no response yet and has just sent its next heartbeats. */
-  const unmet = () => new Stage({ quorumAppend: false, heartbeatMs: 1000 }).noneUp().tick(1000);
+  const noContact = () =>
+    new MasterHarness({ quorumAppend: false, heartbeatMs: 1000 }).noneUp().tick(1000);
 
   it('is detected, as is a node that responds at the address of another', () => {
-    const stage = unmet();
-    const answers: [name: string, nodeId: string, bootId: string, isItself: boolean][] = [
+    const harness = noContact();
+    const responses: [name: string, nodeId: string, bootId: string, isItself: boolean][] = [
       ['s1', 'secondary-8081', 'one', true],
       ['s2', 'secondary-8081', 'one', false],
       ['s2', 's1', 'two', false],
       ['s2', 'master', 'two', false],
       ['s2', 's2', 'two', true],
     ];
-    for (const [name, nodeId, bootId, isItself] of answers) {
-      assert.equal(stage.isHeard(name, 0, { nodeId, bootId }), isItself, nodeId);
+    for (const [name, nodeId, bootId, isItself] of responses) {
+      assert.equal(harness.tryBeat(name, 0, { nodeId, bootId }), isItself, nodeId);
       // The addresses may just be swapped.
-      if (nodeId === 's1') stage.sees('s2', { status: 'Healthy' });
-      stage.tick(stage.now + 1000);
+      if (nodeId === 's1') harness.expectPeer('s2', { status: 'Healthy' });
+      harness.tick(harness.now + 1000);
     }
   });
 
   it('is detected from an ack alone, without a heartbeat response under the second name', () => {
-    const stage = unmet().beat('s1', 0, same).beat('s2', 0).append('a').ack('s2', 1, same);
-    stage.sees('s2', { lastError }).heldBy(1, 'master');
+    const harness = noContact().beat('s1', 0, same).beat('s2', 0).append('a').ack('s2', 1, same);
+    harness.expectPeer('s2', { lastError }).ackedBy(1, 'master');
   });
 
   it('is distinguished by nodeId from another node with the same bootId', () => {
-    const stage = unmet().beat('s1', 0, same).beat('s2', 0, same);
-    stage.append('a', { as: 'alice', w: 3 }).skip();
-    stage.ack('s1', 1, same).ack('s2', 1, same).did('alice acked');
+    const harness = noContact().beat('s1', 0, same).beat('s2', 0, same);
+    harness.append('a', { as: 'alice', w: 3 }).skip();
+    harness.ack('s1', 1, same).ack('s2', 1, same).did('alice acked');
   });
 
   it('counts once even if it restarted after responding under the second name', () => {
     const [before, since] = ['one', 'two'].map((bootId) => ({ nodeId: 's1', bootId }));
-    const stage = unmet().beat('s2', 0, before).append('a').ack('s2', 1, before);
-    stage.heldBy(1, 'master', 's2').tick(2000).beat('s1', 1, since).ack('s1', 1, since);
-    stage.heldBy(1, 'master', 's1');
+    const harness = noContact().beat('s2', 0, before).append('a').ack('s2', 1, before);
+    harness.ackedBy(1, 'master', 's2').tick(2000).beat('s1', 1, since).ack('s1', 1, since);
+    harness.ackedBy(1, 'master', 's1');
   });
 
   it('loses the acks of the second name once a heartbeat reveals the alias', () => {
-    const stage = asking().append('a').ack('s2', 1).heldBy(1, 'master', 's2').tick(1000).skip();
-    stage.beat('s2', 0, { nodeId: 's1', bootId: 's1/1' }).did('abort s2').heldBy(1, 'master');
-    assert.equal(stage.await(1, 2), 'seq 1 waits');
-    stage.sees('s2', { status: 'Suspected' });
+    const harness = withHeartbeats()
+      .append('a')
+      .ack('s2', 1)
+      .ackedBy(1, 'master', 's2')
+      .tick(1000)
+      .skip();
+    harness.beat('s2', 0, { nodeId: 's1', bootId: 's1/1' }).did('abort s2').ackedBy(1, 'master');
+    assert.equal(harness.await(1, 2), 'seq 1 waits');
+    harness.expectPeer('s2', { status: 'Suspected' });
   });
 });
 
 describe('Master: heartbeats', () => {
   it('mark a secondary Suspected after 1 miss, Unhealthy after 3, and Healthy after 1 response', () => {
-    const stage = askingOne();
+    const harness = singleWithHeartbeats();
     const statuses = [{}, {}, {}, {}, { s1: 0 }].map(
-      (beats) => stage.round(stage.now + 1000, beats).health('s1').status,
+      (beats) => harness.round(harness.now + 1000, beats).health('s1').status,
     );
     assert.deepEqual(statuses, ['Suspected', 'Suspected', 'Unhealthy', 'Unhealthy', 'Healthy']);
-    const changes = stage.logEvents.map(({ level, fields: { from, to, cluster } }) =>
+    const changes = harness.logEvents.map(({ level, fields: { from, to, cluster } }) =>
       [level, from, to, cluster].join(' '),
     );
     assert.deepEqual(changes, [
@@ -354,7 +400,7 @@ describe('Master: heartbeats', () => {
   });
 
   const mismatch = 'log-mismatch: the node has a different log';
-  const strangers: [what: string, response: Parameters<Stage['beat']>, error: string][] = [
+  const invalid: [what: string, response: Parameters<MasterHarness['beat']>, error: string][] = [
     ['a different log', ['s1', 1, { logId: 'M' }], mismatch],
     ['a different, empty log', ['s1', 0, { logId: 'M', epoch: 1 }], mismatch],
     ['no log, but messages', ['s1', 1, { logId: null }], mismatch],
@@ -366,69 +412,73 @@ describe('Master: heartbeats', () => {
       'the node reports 9 messages, but the master has only 1',
     ],
   ];
-  for (const [what, answer, lastError] of strangers) {
+  for (const [what, response, lastError] of invalid) {
     it(`that report ${what} count as misses`, () => {
-      const stage = askingOne().append('a').tick(1000);
-      stage.beat(...answer).sees('s1', { status: 'Suspected', length: 0, lastError });
+      const harness = singleWithHeartbeats().append('a').tick(1000);
+      harness.beat(...response).expectPeer('s1', { status: 'Suspected', length: 0, lastError });
     });
   }
 
   it('ignore unsolicited responses and misses', () => {
-    const stage = one().append('a').skip().beat('s1', 1).miss('s1').did();
-    stage.sees('s1', { status: 'Healthy', length: 0, lastError: null });
+    const harness = single().append('a').skip().beat('s1', 1).miss('s1').did();
+    harness.expectPeer('s1', { status: 'Healthy', length: 0, lastError: null });
   });
 
   it('missed during a pause of the master are not counted, and are resent immediately', () => {
-    const stage = askingOne();
-    for (const askedAt of [1000, 10_000]) {
-      const noticedAt = askedAt + 1000 + PAUSE_MS + 1;
-      stage.tick(askedAt).at(noticedAt).miss('s1').wakesAt(noticedAt);
+    const harness = singleWithHeartbeats();
+    for (const sentAt of [1000, 10_000]) {
+      const noticedAt = sentAt + 1000 + PAUSE_MS + 1;
+      harness.tick(sentAt).at(noticedAt).miss('s1').wakesAt(noticedAt);
       // After a response, the next pause is excused again.
-      stage.sees('s1', { status: 'Healthy' }).tick(noticedAt).beat('s1', 0);
+      harness.expectPeer('s1', { status: 'Healthy' }).tick(noticedAt).beat('s1', 0);
     }
   });
 
   it('do not reset the backoff of a secondary that stayed Healthy', () => {
-    const stage = one().append('a').fail('s1').tick(1).skip().beat('s1', 0).did();
-    stage.sees('s1', { failures: 1, nextAttemptInMs: 24, lastError: 'reset' });
+    const harness = single().append('a').fail('s1').tick(1).skip().beat('s1', 0).did();
+    harness.expectPeer('s1', { failures: 1, nextAttemptInMs: 24, lastError: 'reset' });
   });
 
   /** All secondaries miss three heartbeats in a row. */
-  const gone = (stage: Stage) => {
-    for (const now of [1000, 2000, 3000]) stage.round(now, {});
-    return stage.sees('s1', { status: 'Unhealthy' }).skip();
+  const makeUnhealthy = (harness: MasterHarness) => {
+    for (const now of [1000, 2000, 3000]) harness.round(now, {});
+    return harness.expectPeer('s1', { status: 'Unhealthy' }).skip();
   };
 
   it('restart a stream that has had no ack, when a response follows a miss', () => {
-    const stage = askingOne().append('a').round(1000, {}).skip();
-    stage.round(2000, { s1: 0 }).did('heartbeat s1', 'abort s1', 'open s1#2', 'send s1 1..1');
+    const harness = singleWithHeartbeats().append('a').round(1000, {}).skip();
+    harness.round(2000, { s1: 0 }).did('heartbeat s1', 'abort s1', 'open s1#2', 'send s1 1..1');
   });
 
   it('do not restart a stream that has had an ack or has nothing in flight', () => {
-    const acked = () => askingOne().append('a').ack('s1', 1);
+    const acked = () => singleWithHeartbeats().append('a').ack('s1', 1);
     acked().append('b').round(1000, {}).skip().round(2000, { s1: 1 }).did('heartbeat s1');
-    gone(acked()).round(4000, { s1: 1 }).did('heartbeat s1');
+    makeUnhealthy(acked()).round(4000, { s1: 1 }).did('heartbeat s1');
   });
 });
 
 describe('Master: shutdown', () => {
   it('keeps replicating for waiting clients, and ends their waits after the grace period', () => {
-    const stage = new Stage().allUp().append('a', { w: 2, as: 'alice' });
-    stage.append('b', { w: 3, as: 'bob' }).skip().at(100);
-    stage.master.stop(100, 5000);
-    stage.master.stop(500, 5000); // A second stop does not extend the grace period.
-    stage.ack('s1', 1).did('alice acked', 'send s1 2..2').wakesAt(5100).tick(5099).did();
-    stage.tick(5100).did('bob stopping');
-    assert.equal(stage.master.waiting, 0);
+    const harness = new MasterHarness().allUp().append('a', { w: 2, as: 'alice' });
+    harness.append('b', { w: 3, as: 'bob' }).skip().at(100);
+    harness.master.stop(100, 5000);
+    harness.master.stop(500, 5000); // A second stop does not extend the grace period.
+    harness.ack('s1', 1).did('alice acked', 'send s1 2..2').wakesAt(5100).tick(5099).did();
+    harness.tick(5100).did('bob stopping');
+    assert.equal(harness.master.waiting, 0);
   });
 
   /** A master that is stopped while the second of two messages lingers. */
   const stopping = () => {
-    const stage = new Stage({ linger: LINGER }).allUp().append('a').ack('s1', 1).ack('s2', 1);
-    stage.append('b').skip();
-    assert.equal(stage.master.isDrained, false);
-    stage.master.stop(0, 5000);
-    return stage.did('send s1 2..2', 'send s2 2..2').wakesAt(FLUSH_ON_STOP_MS_MAX);
+    const harness = new MasterHarness({ linger: LINGER })
+      .allUp()
+      .append('a')
+      .ack('s1', 1)
+      .ack('s2', 1);
+    harness.append('b').skip();
+    assert.equal(harness.master.isDrained, false);
+    harness.master.stop(0, 5000);
+    return harness.did('send s1 2..2', 'send s2 2..2').wakesAt(FLUSH_ON_STOP_MS_MAX);
   };
 
   it('flushes lingering entries for a limited time, and does not wait for failed secondaries', () => {
@@ -439,16 +489,22 @@ describe('Master: shutdown', () => {
 
 describe('Master: health', () => {
   it('reports the age of the oldest wait', () => {
-    const stage = new Stage().allUp();
-    assert.equal(stage.master.oldestWaitMs(100), 0);
-    stage.at(10).append(['a'], { w: 3 }).at(20).append(['b'], { w: 2 });
-    assert.equal(stage.master.oldestWaitMs(100), 90);
-    stage.ack('s1', 2).ack('s2', 2);
-    assert.equal(stage.master.oldestWaitMs(100), 0);
+    const harness = new MasterHarness().allUp();
+    assert.equal(harness.master.oldestWaitMs(100), 0);
+    harness.at(10).append(['a'], { w: 3 }).at(20).append(['b'], { w: 2 });
+    assert.equal(harness.master.oldestWaitMs(100), 90);
+    harness.ack('s1', 2).ack('s2', 2);
+    assert.equal(harness.master.oldestWaitMs(100), 0);
   });
 
   it('reports the state of each secondary, and never a negative time to the next attempt', () => {
-    const stage = new Stage().allUp().append(['a', 'b', 'c']).at(40).ack('s1', 2).fail('s2').at(50);
+    const harness = new MasterHarness()
+      .allUp()
+      .append(['a', 'b', 'c'])
+      .at(40)
+      .ack('s1', 2)
+      .fail('s2')
+      .at(50);
     const common = { status: 'Healthy', complete: false, held: null } as const;
     const s1: SecondaryHealth = {
       ...{ id: 's1', url: 'http://s1:1', ...common, length: 2, sent: 3, lag: 1 },
@@ -458,15 +514,15 @@ describe('Master: health', () => {
       ...{ id: 's2', url: 'http://s2:1', ...common, length: 0, sent: 0, lag: 3 },
       ...{ lastSeenMsAgo: 50, failures: 1, nextAttemptInMs: 15, lastError: 'reset' },
     };
-    assert.deepEqual(stage.master.secondaries(50), [s1, s2]);
-    stage.at(1000).sees('s2', { nextAttemptInMs: 0 });
+    assert.deepEqual(harness.master.secondaries(50), [s1, s2]);
+    harness.at(1000).expectPeer('s2', { nextAttemptInMs: 0 });
   });
 
   it('reports how many messages a secondary had buffered at its last heartbeat', () => {
-    const stage = asking().append('a');
-    stage.tick(1000).beat('s1', 0, { held: 1 }).sees('s1', { held: 1 });
-    stage.tick(2000).beat('s1', 1).sees('s1', { held: null });
-    stage.tick(3000).beat('s1', 1, { held: 2 }).sees('s1', { held: 2 });
-    stage.tick(4000).miss('s1').sees('s1', { held: null });
+    const harness = withHeartbeats().append('a');
+    harness.tick(1000).beat('s1', 0, { held: 1 }).expectPeer('s1', { held: 1 });
+    harness.tick(2000).beat('s1', 1).expectPeer('s1', { held: null });
+    harness.tick(3000).beat('s1', 1, { held: 2 }).expectPeer('s1', { held: 2 });
+    harness.tick(4000).miss('s1').expectPeer('s1', { held: null });
   });
 });

@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { firstList, memberListOf } from '../../../src/lib/core/member-list.ts';
+import { firstList, parseMemberList } from '../../../src/lib/core/member-list.ts';
 
 const [A, B] = ['a', 'b'].map((id) => ({ id, url: `http://${id}:1`, disk: `disk-${id}` }));
 const LIST = { logId: 'L', epoch: 2, writer: 'a2', version: 3, members: [A, B] };
 
 describe('memberListOf', () => {
-  const right: [what: string, value: unknown][] = [
+  const valid: [what: string, value: unknown][] = [
     ['a list written by a master', LIST],
     ['the initial list', firstList([{ id: 'a', url: 'https://a' }])],
     ['a vacant voter slot', { ...LIST, members: [A, { ...B, disk: null }] }],
   ];
-  for (const [what, value] of right) {
-    it(`accepts ${what}`, () => assert.deepEqual(memberListOf(value), value));
+  for (const [what, value] of valid) {
+    it(`accepts ${what}`, () => assert.deepEqual(parseMemberList(value), value));
   }
 
-  const wrong: [what: string, value: unknown][] = [
+  const invalid: [what: string, value: unknown][] = [
     ['nothing', null],
     ['a list without a log id', { ...LIST, logId: null }],
     ['a list without an epoch', { ...LIST, epoch: 0 }],
@@ -33,7 +33,7 @@ describe('memberListOf', () => {
     ['a URL with a path', { ...LIST, members: [{ ...A, url: 'http://a/b' }] }],
     ['a disk id that is not a string', { ...LIST, members: [{ ...A, disk: 7 }] }],
   ];
-  for (const [what, value] of wrong) {
-    it(`rejects ${what}`, () => assert.equal(memberListOf(value), null));
+  for (const [what, value] of invalid) {
+    it(`rejects ${what}`, () => assert.equal(parseMemberList(value), null));
   }
 });

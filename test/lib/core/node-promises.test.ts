@@ -2,55 +2,58 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { HeartbeatRequest } from '../../../src/lib/core/protocol.ts';
-import { NodeStage } from './node-stage.ts';
+import { NodeHarness } from './node-stage.ts';
 
-const member = (options = {}) => new NodeStage({ isComplete: false, ...options });
+const member = (options = {}) => new NodeHarness({ isComplete: false, ...options });
 
 describe("a member that has promised a candidate's ballot", () => {
   it('forgets the former master and waits a full election timeout', () => {
-    const stage = new NodeStage().tick(0).hears(1).follows('a').at(1000);
-    assert.equal(stage.isAskedBy('c', 2, { handover: { epoch: 1, writer: 'a1' } }), null);
-    assert.equal(stage.follows(null).node.epoch, 2);
-    const wakesAt = stage.node.nextWakeAt();
+    const harness = new NodeHarness().tick(0).heartbeat(1).follows('a').at(1000);
+    assert.equal(harness.prepareFrom('c', 2, { handover: { epoch: 1, writer: 'a1' } }), null);
+    assert.equal(harness.follows(null).node.epoch, 2);
+    const wakesAt = harness.node.nextWakeAt();
     assert.ok(wakesAt >= 1000 + 3000, `it wakes at ${wakesAt}`);
-    stage.at(1500).hears(2, {}, 'c').follows('c');
+    harness.at(1500).heartbeat(2, {}, 'c').follows('c');
   });
 });
 
 describe('a member that has promised to bootstrap a log', () => {
-  const birth = { isBootstrap: true, bootId: 'b/1' };
+  const bootstrap = { isBootstrap: true, bootId: 'b/1' };
 
   it('is complete, and does not campaign until it has received the log', () => {
-    const stage = member().tick(0);
-    assert.equal(stage.isAskedBy('a', 1, birth), null);
-    assert.equal(stage.node.isComplete, true);
-    assert.deepEqual(stage.said(), ['joined-log', 'epoch-seen', 'became-complete']);
-    stage.tick(9000).tick(20_000).did();
-    assert.equal(stage.receives(1), 'ack');
-    stage.tick(40_000).did('poll a', 'poll c');
+    const harness = member().tick(0);
+    assert.equal(harness.prepareFrom('a', 1, bootstrap), null);
+    assert.equal(harness.node.isComplete, true);
+    assert.deepEqual(harness.takeEvents(), ['joined-log', 'epoch-seen', 'became-complete']);
+    harness.tick(9000).tick(20_000).did();
+    assert.equal(harness.receives(1), 'ack');
+    harness.tick(40_000).did('poll a', 'poll c');
   });
 
   const noRoom = member({ hasDisk: true });
   noRoom.disk.isFull = true;
   const roomForPromise = member({ hasDisk: true });
-  roomForPromise.disk.complete = () => false;
+  roomForPromise.disk.markComplete = () => false;
   const table: [
     what: string,
-    harness: NodeStage,
+    harness: NodeHarness,
     more: Partial<HeartbeatRequest>,
     epoch: number,
   ][] = [
     ['the prepare is not a bootstrap', member(), { bootId: 'b/1' }, 2],
     ['the prepare was for another incarnation', member(), { isBootstrap: true, bootId: 'b/0' }, 0],
     ['the prepare has no bootId', member(), { isBootstrap: true, bootId: null }, 2],
-    ['it already has a log, which may be partial', member({ texts: ['x'] }), birth, 2],
-    ['its disk has room only for the promise', roomForPromise, birth, 2],
-    ['its disk has no room for the promise', noRoom, birth, 0],
+    ['it already has a log, which may be partial', member({ texts: ['x'] }), bootstrap, 2],
+    ['its disk has room only for the promise', roomForPromise, bootstrap, 2],
+    ['its disk has no room for the promise', noRoom, bootstrap, 0],
   ];
-  for (const [what, stage, more, kept] of table) {
+  for (const [what, harness, more, durableEpoch] of table) {
     it(`is not complete if ${what}`, () => {
-      stage.isAskedBy('a', 2, more);
-      assert.deepEqual([stage.node.isComplete, stage.replica.durableBallot.epoch], [false, kept]);
+      harness.prepareFrom('a', 2, more);
+      assert.deepEqual(
+        [harness.node.isComplete, harness.replica.durableBallot.epoch],
+        [false, durableEpoch],
+      );
     });
   }
 });

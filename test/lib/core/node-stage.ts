@@ -16,15 +16,15 @@ import { Node } from '../../../src/lib/core/node.ts';
 import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
 import type {
   Frame,
-  Heartbeat,
   HeartbeatRequest,
+  HeartbeatResponse,
   Prepare,
   Sender,
 } from '../../../src/lib/core/protocol.ts';
-import type { Refusal } from '../../../src/lib/core/refusal.ts';
+import type { Rejection } from '../../../src/lib/core/refusal.ts';
 import { frameOf } from './frames.ts';
-import { SlowDisk } from './log/slow-disk.ts';
-import { MASTER, MasterStage } from './stage.ts';
+import { ManualDisk } from './log/slow-disk.ts';
+import { BaseHarness, MASTER } from './stage.ts';
 
 export const MEMBERS = 'digest';
 interface Options {
@@ -39,9 +39,9 @@ interface Options {
   readonly config?: Partial<NodeConfig>;
 }
 
-export class NodeStage extends MasterStage {
+export class NodeHarness extends BaseHarness {
   readonly node: Node;
-  readonly disk = new SlowDisk();
+  readonly disk = new ManualDisk();
   readonly replica: Replica;
   override random = 0;
 
@@ -49,7 +49,7 @@ export class NodeStage extends MasterStage {
     { id = 'b', texts = [], isComplete = true, hasDisk = false, config = {} }: Options = {},
     replica?: Replica,
   ) {
-    super(['a', 'b', 'c'].filter((one) => one !== id));
+    super(['a', 'b', 'c'].filter((member) => member !== id));
     this.replica = replica ?? new Replica(hasDisk ? this.disk : undefined);
     if (replica === undefined && (texts.length > 0 || isComplete)) {
       this.replica.begin('L');
@@ -60,15 +60,15 @@ export class NodeStage extends MasterStage {
       this.disk.sync();
     }
     let candidacies = 0;
-    const members = ['a', 'b', 'c'].map((one) => ({ id: one, url: `http://${one}` }));
-    const secondaries = members.filter((one) => one.id !== id);
+    const members = ['a', 'b', 'c'].map((member) => ({ id: member, url: `http://${member}` }));
+    const secondaries = members.filter((member) => member.id !== id);
     this.node = new Node(
       {
         nodeId: id,
         bootId: `${id}/1`,
         faults: { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 },
-        master: { ...MASTER, nodeId: id, secondaries, waitingMax: 2, readerGoneMs: 5000 },
-        drawWriter: () => {
+        master: { ...MASTER, nodeId: id, secondaries, waitingMax: 2, readerExpiryMs: 5000 },
+        newWriterId: () => {
           candidacies += 1;
           return `${id}${candidacies}`;
         },
@@ -77,7 +77,7 @@ export class NodeStage extends MasterStage {
       },
       {
         ...this.effects,
-        probe: (member) => this.note(`probe ${member}`),
+        probe: (member) => this.record(`probe ${member}`),
       },
       this.replica,
     );
@@ -105,7 +105,7 @@ export class NodeStage extends MasterStage {
   }
 
   /** Returns and clears the names of the log events so far. */
-  said(): string[] {
+  takeEvents(): string[] {
     return this.logEvents.splice(0).map(({ event }) => event);
   }
 
@@ -115,44 +115,44 @@ export class NodeStage extends MasterStage {
    * Delivers a heartbeat request from another member, or from an anonymous caller if `from` is
    * null.
    */
-  asked(
+  request(
     from: Partial<Sender> | null,
     prepare: Prepare | null,
     more: Partial<HeartbeatRequest> = {},
   ): ReturnType<Node['heartbeat']> {
     const sender = { id: 'a', bootId: `${from?.id ?? 'a'}/1`, members: MEMBERS, ...from };
     const request = { prepare, bootId: null, completeFrom: null, committed: 0, ...more };
-    const told = from === null ? request : { ...request, sender };
-    return this.node.heartbeat(told, this.now, () => this.random);
+    const signed = from === null ? request : { ...request, sender };
+    return this.node.heartbeat(signed, this.now, () => this.random);
   }
 
   /** Delivers a heartbeat from a master. */
-  hears(epoch: number, more: Partial<HeartbeatRequest> = {}, id = 'a'): this {
-    this.asked({ id }, { logId: 'L', epoch, writer: `${id}${epoch}` }, more);
+  heartbeat(epoch: number, more: Partial<HeartbeatRequest> = {}, id = 'a'): this {
+    this.request({ id }, { logId: 'L', epoch, writer: `${id}${epoch}` }, more);
     return this;
   }
 
   /** The master that the node reports to an anonymous poll. */
-  names(): Heartbeat['master'] {
-    const answer = this.asked(null, null);
-    assert.ok(!('kind' in answer));
-    return answer.master;
+  reportedMaster(): HeartbeatResponse['master'] {
+    const response = this.request(null, null);
+    assert.ok(!('kind' in response));
+    return response.master;
   }
 
   /**
    * Delivers a candidate's prepare. Returns the master that the node reports instead of promising,
    * or null.
    */
-  isAskedBy(
+  prepareFrom(
     id: string,
     epoch: number,
     more: Partial<HeartbeatRequest> = {},
     from: Partial<Sender> = {},
   ): string | null {
     const prepare = { logId: 'L', epoch, writer: `${id}${epoch}` };
-    const answer = this.asked({ id, ...from }, prepare, { isCandidate: true, ...more });
-    assert.ok(!('kind' in answer));
-    return answer.master?.id ?? null;
+    const response = this.request({ id, ...from }, prepare, { isCandidate: true, ...more });
+    assert.ok(!('kind' in response));
+    return response.master?.id ?? null;
   }
 
   /**
@@ -160,23 +160,23 @@ export class NodeStage extends MasterStage {
    * is pending.
    */
   receives(epoch: number, more: Partial<Frame> = {}, id = 'a'): string {
-    let told = '';
+    let result = '';
     const from = this.replica.log.length + 1;
     const by = `${epoch}${id}${epoch}`;
     const frame = { ...frameOf(by, from, [], { epochs: `1W@1 ${by}@${from}` }), ...more };
-    this.node.receive(frame, [1, 1], this.now, (answer) => {
-      told = answer.kind === 'ack' ? 'ack' : answer.problem;
+    this.node.receive(frame, [1, 1], this.now, (response) => {
+      result = response.kind === 'ack' ? 'ack' : response.problem;
     });
-    return told;
+    return result;
   }
 
   // --- incoming responses ------------------------------------------------------------------------
 
   /** Delivers a member's response to the pending request of this candidate or master. */
-  answers(
+  reply(
     id: string,
     length: number,
-    more: Partial<Heartbeat> & { isComplete?: boolean; knowsLists?: boolean } = {},
+    more: Partial<HeartbeatResponse> & { isComplete?: boolean; knowsLists?: boolean } = {},
   ): this {
     const { isComplete = true, knowsLists = true, bootId = `${id}/1`, ...other } = more;
     const prepare = this.requests.get(id)?.prepare ?? { epoch: 1, writer: 'W' };
@@ -187,20 +187,20 @@ export class NodeStage extends MasterStage {
       isLogMatched: this.master?.leadership !== null,
       isComplete,
     };
-    const statement = { nodeId: id, bootId, logId: 'L', epoch: prepare.epoch, length };
+    const state = { nodeId: id, bootId, logId: 'L', epoch: prepare.epoch, length };
     const { list } = this.requests.get(id) ?? {};
     const disk = isComplete ? firstDisk(id) : `disk ${bootId}`;
-    const told = { members: MEMBERS, ...(knowsLists && { disk, ...(list && { list }) }) };
-    const answer = { ...statement, ...told, prepareReply, ...other };
-    this.master.heartbeatAnswered(this.peers.indexOf(id), answer, this.now);
+    const membership = { members: MEMBERS, ...(knowsLists && { disk, ...(list && { list }) }) };
+    const response = { ...state, ...membership, prepareReply, ...other };
+    this.master.heartbeatReceived(this.peers.indexOf(id), response, this.now);
     return this;
   }
 
   /** Lets the election timeout expire, and elects the node with the vote of `a`. */
   elected(): this {
     this.tick(this.now).tick(this.now + 3000);
-    this.answers('a', this.replica.log.length);
-    this.answers('a', this.replica.log.length);
+    this.reply('a', this.replica.log.length);
+    this.reply('a', this.replica.log.length);
     assert.equal(this.node.role, 'master');
     return this;
   }
@@ -211,18 +211,18 @@ export class NodeStage extends MasterStage {
     this.peers.push(id);
     const length = isCaughtUp ? this.replica.log.length : 0;
     const reader = { isComplete: false };
-    for (let round = 0; round < 2; round += 1) this.tick(this.now).answers(id, length, reader);
+    for (let round = 0; round < 2; round += 1) this.tick(this.now).reply(id, length, reader);
     return this.ack(id, length);
   }
 
   /** Requests that `id` be added to or removed from the members. `ends` collects the outcome. */
-  changes(id: string, isMember: boolean): { ends: unknown[]; request: ChangeRequest } {
+  setMember(id: string, isMember: boolean): { ends: unknown[]; request: ChangeRequest } {
     const ends: unknown[] = [];
-    const onEnd = (end: MemberList | Refusal) =>
-      ends.push('kind' in end ? end.problem : end.members.map((one) => one.id).join(''));
+    const onEnd = (end: MemberList | Rejection) =>
+      ends.push('kind' in end ? end.problem : end.members.map((member) => member.id).join(''));
     const request = { id, isMember, onEnd };
-    const refusal = this.master.changeMembers(request, this.now);
-    if (refusal !== null) ends.push(refusal.problem);
+    const rejection = this.master.changeMembers(request, this.now);
+    if (rejection !== null) ends.push(rejection.problem);
     this.tick(this.now);
     return { ends, request };
   }
@@ -245,13 +245,13 @@ export class NodeStage extends MasterStage {
   }
 
   /** Requests an accept-loss recovery. Returns the array that collects the outcome. */
-  acceptsLoss(ends: unknown[] = []): unknown[] {
+  acceptLoss(ends: unknown[] = []): unknown[] {
     const random = () => this.random;
     this.node.acceptLoss(this.now, random, (end) => ends.push(end));
     return ends;
   }
 
-  handsOver(to: string | null): HandoverEnd[] {
+  handOver(to: string | null): HandoverEnd[] {
     const ends: HandoverEnd[] = [];
     this.node.handOver(to, this.now, (end) => ends.push(end));
     return ends;

@@ -23,13 +23,13 @@ import type { MasterConfig, MasterEffects } from '../../../src/lib/core/master-p
 import type {
   Ack,
   Frame,
-  Heartbeat,
   HeartbeatRequest,
+  HeartbeatResponse,
   OutgoingFrame,
 } from '../../../src/lib/core/protocol.ts';
-import type { LogEvent, Refusal } from '../../../src/lib/core/refusal.ts';
+import type { LogEvent, Rejection } from '../../../src/lib/core/refusal.ts';
 import type { StreamFailure } from '../../../src/lib/core/replication/cluster.ts';
-import { NO_ANSWER_IN_TIME } from '../../../src/lib/core/replication/peer-ports.ts';
+import { REQUEST_TIMED_OUT } from '../../../src/lib/core/replication/peer-ports.ts';
 import type { SecondaryHealth } from '../../../src/lib/core/replication/secondary-health.ts';
 import { Transcript } from './transcript.ts';
 
@@ -39,7 +39,7 @@ export const NEVER = Number.POSITIVE_INFINITY;
  * `names` are the secondaries. By default heartbeats are so rare that none appears in a transcript
  * by accident.
  */
-export interface StageOptions extends Partial<Omit<MasterConfig, 'secondaries'>> {
+export interface HarnessOptions extends Partial<Omit<MasterConfig, 'secondaries'>> {
   readonly names?: readonly string[];
   /** Read replicas that join later. */
   readonly readers?: readonly string[];
@@ -61,7 +61,7 @@ interface AppendOptions {
 /**
  * What a secondary reports. By default it is incomplete, and its log is matched if it has entries.
  */
-interface Said {
+interface ReportedState {
   readonly isComplete?: boolean;
   readonly isLogMatched?: boolean;
   readonly bootId?: string;
@@ -88,7 +88,7 @@ export const MASTER = {
 };
 
 /** The part of the harness that fixed and elected masters share. */
-export abstract class MasterStage extends Transcript {
+export abstract class BaseHarness extends Transcript {
   abstract readonly master: Master;
   readonly logEvents: LogEvent[] = [];
   now = 0;
@@ -114,7 +114,7 @@ export abstract class MasterStage extends Transcript {
   protected readonly effects: MasterEffects = {
     openStream: (index, stream) => {
       this.#streams.set(this.#nameOf(index), stream);
-      this.note(`open ${this.#nameOf(index)}#${stream}`);
+      this.record(`open ${this.#nameOf(index)}#${stream}`);
     },
     sendFrame: (index, frame) => {
       const name = this.#nameOf(index);
@@ -126,21 +126,21 @@ export abstract class MasterStage extends Transcript {
         const range = length === 1 ? '' : `..${offset + length}`;
         this.parts.push(`${name} ${offset + 1}${range}${hasMore ? ' more' : ''}`);
       }
-      if (!hasMore) this.note(`send ${name} ${from}..${to}`);
+      if (!hasMore) this.record(`send ${name} ${from}..${to}`);
     },
-    closeStream: (index) => this.note(`close ${this.#nameOf(index)}`),
-    abortStream: (index) => this.note(`abort ${this.#nameOf(index)}`),
-    askHeartbeat: (index, request) => {
+    closeStream: (index) => this.record(`close ${this.#nameOf(index)}`),
+    abortStream: (index) => this.record(`abort ${this.#nameOf(index)}`),
+    sendHeartbeat: (index, request) => {
       const name = this.#nameOf(index);
       this.requests.set(name, request);
       const { prepare, isCandidate } = request;
       if (prepare !== null && this.master.leadership === null) {
-        this.note(`prepare ${name} ${prepare.logId}/${prepare.epoch}`);
-      } else this.note(`${isCandidate ? 'poll' : 'heartbeat'} ${name}`);
+        this.record(`prepare ${name} ${prepare.logId}/${prepare.epoch}`);
+      } else this.record(`${isCandidate ? 'poll' : 'heartbeat'} ${name}`);
     },
     fetchLog: (index, fetch, from) => {
       this.fetch = fetch;
-      this.note(`fetch ${this.#nameOf(index)} ${from}..`);
+      this.record(`fetch ${this.#nameOf(index)} ${from}..`);
     },
     logEvent: (event) => this.logEvents.push(event),
   };
@@ -161,7 +161,7 @@ export abstract class MasterStage extends Transcript {
   }
 
   /** Fails a heartbeat. `isDown` means that the node is known not to be running. */
-  miss(name: string, isDown = false, reason = NO_ANSWER_IN_TIME): this {
+  miss(name: string, isDown = false, reason = REQUEST_TIMED_OUT): this {
     this.master.heartbeatMissed(this.peers.indexOf(name), reason, isDown, this.now);
     return this;
   }
@@ -176,11 +176,11 @@ export abstract class MasterStage extends Transcript {
   }
 }
 
-export class Stage extends MasterStage {
+export class MasterHarness extends BaseHarness {
   readonly master: Master;
   readonly #waiters = new Map<string, Waiter>();
 
-  constructor(options: StageOptions = {}) {
+  constructor(options: HarnessOptions = {}) {
     const { names = ['s1', 's2'], readers = [], heartbeatMs = ROUND_MS } = options;
     const { journal, restored, ...config } = options;
     super([...names, ...readers]);
@@ -201,37 +201,41 @@ export class Stage extends MasterStage {
   allUp(): this {
     this.tick(0);
     for (const name of [...this.peers, ...this.peers]) this.beat(name, 0);
-    return this.#begun();
+    return this.#expectRecovered();
   }
 
   /** Starts the master with no secondary responding. It must be configured to recover anyway. */
   noneUp(): this {
     this.tick(0);
     for (const name of this.peers) this.miss(name);
-    return this.#begun();
+    return this.#expectRecovered();
   }
 
   // --- clients ---------------------------------------------------------------------------------
 
   append(text: string | readonly string[], options: AppendOptions = {}): this {
-    this.answerTo(text, options);
+    this.tryAppend(text, options);
     return this;
   }
 
   /** Appends and asserts the outcome, formatted as by `tryAppend`. */
-  told(answer: string, text: string | readonly string[], options: AppendOptions = {}): this {
-    assert.equal(this.answerTo(text, options), answer);
+  expectAppend(
+    response: string,
+    text: string | readonly string[],
+    options: AppendOptions = {},
+  ): this {
+    assert.equal(this.tryAppend(text, options), response);
     return this;
   }
 
   /** Appends and flushes. Returns the outcome, such as `seq 1 waits` or `rejected {...}`. */
-  answerTo(text: string | readonly string[], options: AppendOptions = {}): string {
+  tryAppend(text: string | readonly string[], options: AppendOptions = {}): string {
     const { w = 1, key = null, waitMs = NEVER, as = 'client' } = options;
     const messages = packMessages([text].flat());
     const request = { messages, w, key, deadline: this.now + waitMs };
     const outcome = this.master.append(request, this.now, this.#onEnd(as));
     this.master.flush(this.now);
-    return this.#told(outcome, as);
+    return this.#describe(outcome, as);
   }
 
   await(
@@ -240,7 +244,7 @@ export class Stage extends MasterStage {
     { waitMs = NEVER, as = 'client' }: AppendOptions = {},
   ): string {
     const deadline = this.now + waitMs;
-    return this.#told(this.master.await(seq, w, deadline, this.now, this.#onEnd(as)), as);
+    return this.#describe(this.master.await(seq, w, deadline, this.now, this.#onEnd(as)), as);
   }
 
   leave(client: string): this {
@@ -263,7 +267,7 @@ export class Stage extends MasterStage {
   }
 
   /** Rejects the newest stream because the secondary has seen a master of this epoch. */
-  refuse(name: string, epoch: number): this {
+  rejectStale(name: string, epoch: number): this {
     return this.#end(name, { reason: 'HTTP 409', staleBy: epoch, isRestarted: false });
   }
 
@@ -284,8 +288,8 @@ export class Stage extends MasterStage {
     return this;
   }
 
-  beat(name: string, length: number, other: Partial<Heartbeat> = {}): this {
-    this.isHeard(name, length, other);
+  beat(name: string, length: number, other: Partial<HeartbeatResponse> = {}): this {
+    this.tryBeat(name, length, other);
     return this;
   }
 
@@ -293,16 +297,21 @@ export class Stage extends MasterStage {
    * Delivers a heartbeat response without a prepare reply; length 0 means no log. Returns whether
    * the master accepts it as coming from that secondary.
    */
-  isHeard(name: string, length: number, other: Partial<Heartbeat> = {}): boolean {
+  tryBeat(name: string, length: number, other: Partial<HeartbeatResponse> = {}): boolean {
     const origin = length === 0 ? { logId: null, epoch: 0 } : { logId: 'L', epoch: 1 };
     const node = { nodeId: name, bootId: `${name}/1` };
-    const answer = { ...node, ...origin, length, prepareReply: null, ...other };
-    return this.master.heartbeatAnswered(this.peers.indexOf(name), answer, this.now);
+    const response = { ...node, ...origin, length, prepareReply: null, ...other };
+    return this.master.heartbeatReceived(this.peers.indexOf(name), response, this.now);
   }
 
   /** Delivers a heartbeat response with a prepare reply to this master of epoch 1. */
-  speak(name: string, length: number, said: Said = {}): this {
-    const { isComplete = false, isLogMatched = length > 0, bootId = `${name}/1`, epoch = 1 } = said;
+  report(name: string, length: number, state: ReportedState = {}): this {
+    const {
+      isComplete = false,
+      isLogMatched = length > 0,
+      bootId = `${name}/1`,
+      epoch = 1,
+    } = state;
     const [lastEpoch, lastWriter] = length > 0 ? [1, 'W'] : [0, ''];
     const prepareReply = { writer: 'W', lastEpoch, lastWriter, isLogMatched, isComplete };
     return this.beat(name, length, { logId: 'L', epoch, bootId, prepareReply });
@@ -315,7 +324,7 @@ export class Stage extends MasterStage {
 
   /** Ends the fetch with this failure reason, or with null on success. */
   fetchOver(reason: string | null = null, fetch = this.fetch): this {
-    this.master.fetchOver(fetch, reason, this.now);
+    this.master.fetchEnded(fetch, reason, this.now);
     return this;
   }
 
@@ -347,17 +356,17 @@ export class Stage extends MasterStage {
   }
 
   /** Asserts these fields of a secondary's health. */
-  sees(name: string, expected: Partial<SecondaryHealth>): this {
+  expectPeer(name: string, expected: Partial<SecondaryHealth>): this {
     const health = this.health(name);
     const names = Object.keys(expected) as (keyof SecondaryHealth)[];
-    assert.deepEqual(Object.fromEntries(names.map((one) => [one, health[one]])), expected);
+    assert.deepEqual(Object.fromEntries(names.map((field) => [field, health[field]])), expected);
     return this;
   }
 
   /**
    * Asserts that exactly these nodes have acknowledged the entry, and that all others are pending.
    */
-  heldBy(seq: number, ...acked: string[]): this {
+  ackedBy(seq: number, ...acked: string[]): this {
     const pending = ['master', ...this.peers].filter((name) => !acked.includes(name));
     assert.deepEqual(this.master.holders(seq), { acked, pending });
     return this;
@@ -372,7 +381,7 @@ export class Stage extends MasterStage {
     return this.logEvents.map(({ event }) => event);
   }
 
-  #begun(): this {
+  #expectRecovered(): this {
     assert.notEqual(this.master.status(), 'recovering');
     this.skip();
     this.logEvents.length = 0;
@@ -380,13 +389,13 @@ export class Stage extends MasterStage {
   }
 
   #onEnd(client: string): (end: WaitEnd) => void {
-    return (end) => this.note(`${client} ${end}`);
+    return (end) => this.record(`${client} ${end}`);
   }
 
-  #told(outcome: Accepted | Refusal, client: string): string {
+  #describe(outcome: Accepted | Rejection, client: string): string {
     if (outcome.kind === 'rejected') {
-      const { kind: _, ...refusal } = outcome;
-      return `rejected ${JSON.stringify(refusal)}`;
+      const { kind: _, ...rejection } = outcome;
+      return `rejected ${JSON.stringify(rejection)}`;
     }
     const { seq, count, isDuplicate, wait } = outcome;
     if (typeof wait !== 'string') this.#waiters.set(client, wait);
@@ -400,11 +409,11 @@ export class Stage extends MasterStage {
 export const ROUND_MS = 1_000_000;
 
 /** A master with three entries, all acked by s1 and s2, and a heartbeat round in flight. */
-export function threeEntries(options: StageOptions = {}): Stage {
-  const stage = new Stage(options).allUp();
-  stage.append(['a', 'b', 'c']);
-  for (const name of ['s1', 's2']) stage.ack(name, 3);
-  stage.tick(ROUND_MS);
-  stage.skip();
-  return stage;
+export function threeEntries(options: HarnessOptions = {}): MasterHarness {
+  const harness = new MasterHarness(options).allUp();
+  harness.append(['a', 'b', 'c']);
+  for (const name of ['s1', 's2']) harness.ack(name, 3);
+  harness.tick(ROUND_MS);
+  harness.skip();
+  return harness;
 }

@@ -4,18 +4,18 @@ import assert from 'node:assert/strict';
 export class Transcript {
   #lines: string[] = [];
 
-  protected note(line: string): void {
+  protected record(line: string): void {
     this.#lines.push(line);
   }
 
   /** Asserts that exactly these lines were recorded since the last check. */
   did(...lines: string[]): this {
-    assert.deepEqual(this.done(), lines);
+    assert.deepEqual(this.drain(), lines);
     return this;
   }
 
   /** Returns and clears the recorded lines. */
-  done(): string[] {
+  drain(): string[] {
     return this.#lines.splice(0);
   }
 

@@ -11,13 +11,13 @@ describe('ByteBuffer', () => {
       const budget = new ByteBudget(1_000_000);
       const buffer = new ByteBuffer(100_000, budget);
       for (let round = 0; round < 3; round += 1) {
-        const pieces = dice.list(dice.integer(0, 12), () => {
-          const piece = Buffer.alloc(dice.integer(0, dice.chance(0.2) ? 9000 : 5));
-          return piece.fill(dice.integer(0, 255));
+        const chunks = dice.list(dice.integer(0, 12), () => {
+          const chunk = Buffer.alloc(dice.integer(0, dice.chance(0.2) ? 9000 : 5));
+          return chunk.fill(dice.integer(0, 255));
         });
-        for (const piece of pieces) buffer.push(piece);
-        assert.equal(buffer.length, Buffer.concat(pieces).length);
-        assert.deepEqual(Buffer.from(buffer.takeAll()), Buffer.concat(pieces));
+        for (const chunk of chunks) buffer.push(chunk);
+        assert.equal(buffer.length, Buffer.concat(chunks).length);
+        assert.deepEqual(Buffer.from(buffer.takeAll()), Buffer.concat(chunks));
       }
       assert.equal(budget.used, 0);
     }
@@ -25,10 +25,10 @@ describe('ByteBuffer', () => {
 
   it('does not modify the chunks that it was given', () => {
     const buffer = new ByteBuffer(10);
-    const piece = Buffer.from('abcdef');
-    buffer.push(piece.subarray(0, 2));
+    const chunk = Buffer.from('abcdef');
+    buffer.push(chunk.subarray(0, 2));
     buffer.push(Buffer.from('XY'));
-    assert.equal(piece.toString(), 'abcdef');
+    assert.equal(chunk.toString(), 'abcdef');
     assert.equal(Buffer.from(buffer.takeAll()).toString(), 'abXY');
   });
 
@@ -79,11 +79,11 @@ describe('ByteBuffer', () => {
     const budget = new ByteBudget(1_000_000);
     const buffer = new ByteBuffer(1_000_000, budget);
     buffer.push(Buffer.alloc(100_000, 'a'));
-    const piece = buffer.takeAll();
+    const chunk = buffer.takeAll();
     buffer.reuse();
     buffer.push(Buffer.alloc(60_000, 'b'));
     buffer.push(Buffer.alloc(10_000, 'b'));
-    assert.notEqual(buffer.takeAll().buffer, piece.buffer);
-    assert(piece.every((byte) => byte === 0x61));
+    assert.notEqual(buffer.takeAll().buffer, chunk.buffer);
+    assert(chunk.every((byte) => byte === 0x61));
   });
 });

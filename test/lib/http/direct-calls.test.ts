@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { callDirectly } from '../../../src/lib/http/direct-calls.ts';
+import { bypassProxy } from '../../../src/lib/http/direct-calls.ts';
 
 describe('bypassProxy', () => {
   const table: [before: NodeJS.ProcessEnv, hosts: string, after: string][] = [
@@ -13,7 +13,7 @@ describe('bypassProxy', () => {
   for (const [before, hosts, after] of table) {
     it(`adds ${hosts} to ${JSON.stringify(before)}`, () => {
       const env = { ...before };
-      callDirectly(hosts, env);
+      bypassProxy(hosts, env);
       assert.deepEqual(env, { no_proxy: after, NO_PROXY: after });
     });
   }

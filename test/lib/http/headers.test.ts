@@ -150,8 +150,19 @@ describe('parseIdempotencyKey', () => {
     assert.equal(parseIdempotencyKey(request({})), null);
   });
 
-  const bad = ['', '""', '"abc', '"a"b"', '"a\\b"', 'é', 'a\tb', 'x'.repeat(256), ['a', 'b'], []];
-  for (const value of bad) {
+  const invalid = [
+    '',
+    '""',
+    '"abc',
+    '"a"b"',
+    '"a\\b"',
+    'é',
+    'a\tb',
+    'x'.repeat(256),
+    ['a', 'b'],
+    [],
+  ];
+  for (const value of invalid) {
     it(`rejects ${JSON.stringify(value).slice(0, 40)}`, () => {
       assert.throws(() => parseIdempotencyKey(request({ 'idempotency-key': value })), {
         problem: 'bad-idempotency-key',

@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Refusal } from '../../../src/lib/core/refusal.ts';
+import type { Rejection } from '../../../src/lib/core/refusal.ts';
 import { problemOf } from '../../../src/lib/http/problems.ts';
 
 describe('problemOf', () => {
-  type Case = Refusal extends infer One ? (One extends Refusal ? Omit<One, 'kind'> : never) : never;
+  type Case = Rejection extends infer One
+    ? One extends Rejection
+      ? Omit<One, 'kind'>
+      : never
+    : never;
   const table: [refusal: Case, status: number, detail: RegExp][] = [
     [{ problem: 'w-exceeds-cluster', n: 3 }, 400, /w must be at most 3/],
     [{ problem: 'idempotency-key-reused', seq: 7 }, 422, /another message, at seq 7/],
@@ -51,13 +55,13 @@ describe('problemOf', () => {
     [{ problem: 'injected-fault', applied: true }, 500, /its ack was dropped/],
     [{ problem: 'injected-fault', applied: false }, 500, /nothing was applied/],
   ];
-  for (const [refusal, status, detail] of table) {
-    it(`maps ${JSON.stringify(refusal)} to ${status}, with its fields in the body`, () => {
-      const problem = problemOf({ kind: 'rejected', ...refusal } as Refusal);
-      const { problem: name, ...facts } = refusal;
+  for (const [rejection, status, detail] of table) {
+    it(`maps ${JSON.stringify(rejection)} to ${status}, with its fields in the body`, () => {
+      const problem = problemOf({ kind: 'rejected', ...rejection } as Rejection);
+      const { problem: name, ...fields } = rejection;
       const { title, detail: text, requestId, ...rest } = JSON.parse(problem.body('r1'));
       assert.equal(requestId, 'r1');
-      assert.deepEqual(rest, { type: `/problems/${name}`, status, ...facts });
+      assert.deepEqual(rest, { type: `/problems/${name}`, status, ...fields });
       assert.equal(typeof title, 'string');
       assert.match(text, detail);
       assert.equal(problem.status, status);

@@ -8,13 +8,13 @@ import {
 } from '../../../src/lib/http/query.ts';
 
 describe('parseQuery', () => {
-  const bad: [query: string, known: string[], detail: RegExp][] = [
+  const invalid: [query: string, known: string[], detail: RegExp][] = [
     ['form=3', ['from', 'limit'], /unknown query parameter 'form'; known parameters: from, limit/],
     ['from=3', [], /unknown query parameter 'from'; this route has none/],
     ['w=2', [], /this route has none; an append takes 'w' in its body/],
     ['from=3&from=3', ['from'], /'from' is given twice/],
   ];
-  for (const [query, known, message] of bad) {
+  for (const [query, known, message] of invalid) {
     it(`rejects '${query}' if the known parameters are [${known}]`, () => {
       assert.throws(() => parseQuery(query, known), { problem: 'bad-request', message });
     });

@@ -52,16 +52,16 @@ const CHUNKED = 'POST /length HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\
 
 describe('a response that closes its connection', () => {
   it('prevents later pipelined requests from being handled', async (t) => {
-    let taken = 0;
+    let handled = 0;
     const handle: Route['handle'] = ({ res }) => {
-      taken += 1;
+      handled += 1;
       sendJson(res, 200, '{}');
     };
     const { open } = await serve(t, [{ ...ECHO, path: '/taken', handle }]);
-    const nameless = post(0, '/taken').replace('Host: x\r\n', '');
-    const answers = await open(post(0, '/taken') + nameless + post(0, '/taken')).closed();
-    assert.deepEqual(answers.match(/HTTP\/1.1 \d+/g), ['HTTP/1.1 200', 'HTTP/1.1 400']);
-    assert.equal(taken, 1);
+    const withoutHost = post(0, '/taken').replace('Host: x\r\n', '');
+    const responses = await open(post(0, '/taken') + withoutHost + post(0, '/taken')).closed();
+    assert.deepEqual(responses.match(/HTTP\/1.1 \d+/g), ['HTTP/1.1 200', 'HTTP/1.1 400']);
+    assert.equal(handled, 1);
   });
 
   it('has Connection: close while the server shuts down', async (t) => {
@@ -81,8 +81,8 @@ describe('an unknown path', () => {
   it('gets a suggestion, or a pointer to /openapi.json', async (t) => {
     const { open } = await serve(t, [NEVER, { ...NEVER, path: '/secondaries/{}/faults' }]);
     const detailOf = async (path: string) => {
-      const answer = await open(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).until('"requestId"');
-      return /"detail":"([^"]*)"/.exec(answer)?.[1];
+      const response = await open(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).until('"requestId"');
+      return /"detail":"([^"]*)"/.exec(response)?.[1];
     };
     assert.equal(await detailOf('/Never/'), 'no route matches /Never/; did you mean /never?');
     assert.equal(
@@ -165,15 +165,15 @@ describe('the server', () => {
   it('returns 503 when bodies exceed the memory budget, but still accepts small ones', async (t) => {
     const { open } = await serve(t, [ECHO]);
     const part = 'x'.repeat(32 * 1024 * 1024);
-    const some: RawConnection[] = [];
+    const uploads: RawConnection[] = [];
     for (let bytes = 0; bytes < BODIES_BYTES_MAX; bytes += part.length) {
-      some.push(open(post(BODY_BYTES_MAX) + part));
+      uploads.push(open(post(BODY_BYTES_MAX) + part));
     }
-    const refused = () => some.filter(({ received }) => received.includes('503'));
-    await waitFor('a 503', () => refused().length > 0);
-    assert.match(refused()[0]?.received ?? '', /^HTTP\/1.1 503 .*Retry-After.*overloaded/s);
+    const rejected = () => uploads.filter(({ received }) => received.includes('503'));
+    await waitFor('a 503', () => rejected().length > 0);
+    assert.match(rejected()[0]?.received ?? '', /^HTTP\/1.1 503 .*Retry-After.*overloaded/s);
     assert.match(await open(`${post(5)}hello`).until('}'), /{"length":5}/);
-    for (const connection of some) connection.destroy();
+    for (const connection of uploads) connection.destroy();
     const again = () => open(post(part.length) + part).until('}');
     await waitFor('the budget to be released', async () =>
       (await again()).includes(`"length":${part.length}`),
@@ -194,8 +194,8 @@ describe('a replication stream', () => {
   it('gets 413 with the limit for a line that is too long', async (t) => {
     const { open } = await serveStreams(t);
     const line = 'x'.repeat(FRAME_LINE_BYTES_MAX + 1);
-    const answer = await open(line).until('"requestId"');
-    assert.match(answer, /^HTTP\/1.1 413 .*"limit":67108864,/s);
+    const response = await open(line).until('"requestId"');
+    assert.match(response, /^HTTP\/1.1 413 .*"limit":67108864,/s);
   });
 
   it('is closed if it stalls within a line, but not while it is idle', async (t) => {

@@ -60,10 +60,10 @@ describe('parseTime', () => {
 
   it('uses local time if no zone is given', () => {
     const now = new Date(2026, 2, 1, 9).getTime();
-    const typed = (text: string) => parseTime(text, '', now)?.time;
-    assert.equal(typed('yesterday'), new Date(2026, 1, 28).getTime());
-    assert.equal(typed('08:30'), new Date(2026, 2, 1, 8, 30).getTime());
-    assert.equal(typed('22:00'), new Date(2026, 1, 28, 22).getTime());
-    assert.equal(typed('2026-07-01 10:00'), new Date(2026, 6, 1, 10).getTime());
+    const parse = (text: string) => parseTime(text, '', now)?.time;
+    assert.equal(parse('yesterday'), new Date(2026, 1, 28).getTime());
+    assert.equal(parse('08:30'), new Date(2026, 2, 1, 8, 30).getTime());
+    assert.equal(parse('22:00'), new Date(2026, 1, 28, 22).getTime());
+    assert.equal(parse('2026-07-01 10:00'), new Date(2026, 6, 1, 10).getTime());
   });
 });

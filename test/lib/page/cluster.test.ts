@@ -14,27 +14,27 @@ const SECONDARY = { id: 'a', url: 'http://a:8080', length: 5, sent: 6, held: 1 }
 
 async function open(cluster: 'elected' | 'fixed') {
   const page = await openPage({ cluster })('data/cluster.js');
-  const hear = (body: object): Health => {
+  const reportHealth = (body: object): Health => {
     page.applyHealth(healthOf(body));
     return page.health as Health;
   };
-  return { page, hear };
+  return { page, hear: reportHealth };
 }
 
 describe('the cluster state in the web UI', () => {
   it('infers the master role from `secondaries` if `role` is missing', async () => {
-    const { page, hear } = await open('fixed');
+    const { page, hear: reportHealth } = await open('fixed');
     const quorum = { required: 1, available: 2, nodes: 2 };
-    const told = { ...LOG, nodeId: 'master', quorum, waiting: 4, secondaries: [SECONDARY] };
-    const { master, members, waiting, ...health } = hear(told);
+    const body = { ...LOG, nodeId: 'master', quorum, waiting: 4, secondaries: [SECONDARY] };
+    const { master, members, waiting, ...health } = reportHealth(body);
     assert.deepEqual([page.isMaster(), master, members], [true, null, []]);
     assert.deepEqual([health.quorum, waiting], [quorum, 4]);
     assert.deepEqual(page.acksFor(5), { acked: ['master', 'a'], pending: [] });
   });
 
   it("derives the quorum and local progress from a secondary's health", async () => {
-    const { page, hear } = await open('elected');
-    const health = hear({ ...B, members: MEMBERS, held: 2 });
+    const { page, hear: reportHealth } = await open('elected');
+    const health = reportHealth({ ...B, members: MEMBERS, held: 2 });
     assert.deepEqual([page.isMaster(), health.master?.id], [false, 'a']);
     assert.deepEqual(health.secondaries, []);
     assert.deepEqual([page.nodesFor('majority'), page.nodesFor('all')], [2, 3]);
@@ -51,23 +51,23 @@ describe('the cluster state in the web UI', () => {
     ['fixed', 'visible'],
   ] as const) {
     it(`marks uncommitted messages only with elections: ${cluster}`, async () => {
-      const { page, hear } = await open(cluster);
+      const { page, hear: reportHealth } = await open(cluster);
       const members = cluster === 'elected' ? MEMBERS : [];
-      const ends = page.localProgress(hear({ ...B, members, held: 1 }));
-      const words = [3, 4, 6].map((seq) => page.STATE_LABELS[page.stateAt(ends, seq, false)]);
-      assert.deepEqual(words, ['visible', third, 'buffered']);
+      const progress = page.localProgress(reportHealth({ ...B, members, held: 1 }));
+      const labels = [3, 4, 6].map((seq) => page.STATE_LABELS[page.stateAt(progress, seq, false)]);
+      assert.deepEqual(labels, ['visible', third, 'buffered']);
     });
   }
 
   it('shows the first missing message as in flight and later ones as buffered when reordering', async () => {
-    const { page, hear } = await open('fixed');
+    const { page, hear: reportHealth } = await open('fixed');
     const quorum = { required: 2, available: 2, nodes: 2 };
     /** The states of messages 5 to 8 on the secondary. */
     const states = (secondary: object) => {
       const secondaries = [{ ...SECONDARY, ...secondary }];
-      const told = { ...LOG, length: 8, nodeId: 'master', quorum, waiting: 0, secondaries };
-      const ends = page.progressOf(hear(told).secondaries[0] as SecondaryHealth);
-      return [5, 6, 7, 8].map((seq) => page.stateAt(ends, seq, false));
+      const body = { ...LOG, length: 8, nodeId: 'master', quorum, waiting: 0, secondaries };
+      const progress = page.progressOf(reportHealth(body).secondaries[0] as SecondaryHealth);
+      return [5, 6, 7, 8].map((seq) => page.stateAt(progress, seq, false));
     };
     const ahead = { length: 5, sent: 8, held: 3 };
     assert.deepEqual(states(ahead), ['visible', 'buffered', 'buffered', 'buffered']);
@@ -78,15 +78,18 @@ describe('the cluster state in the web UI', () => {
   });
 
   it('discards the buffer positions recorded under a previous master', async () => {
-    const { page, hear } = await open('elected');
+    const { page, hear: reportHealth } = await open('elected');
     const quorum = { required: 2, available: 2, nodes: 3 };
-    const own = { ...LOG, nodeId: 'b', role: 'master', members: MEMBERS, quorum, waiting: 0 };
+    const asMaster = { ...LOG, nodeId: 'b', role: 'master', members: MEMBERS, quorum, waiting: 0 };
     const bufferedAsMaster = (secondary: object) => {
-      const { secondaries } = hear({ ...own, secondaries: [{ ...SECONDARY, ...secondary }] });
+      const { secondaries } = reportHealth({
+        ...asMaster,
+        secondaries: [{ ...SECONDARY, ...secondary }],
+      });
       return page.progressOf(secondaries[0] as SecondaryHealth).buffered;
     };
     assert.equal(bufferedAsMaster({}), 6);
-    hear({ ...B, members: MEMBERS });
+    reportHealth({ ...B, members: MEMBERS });
     // The same number of entries is buffered, but after a longer log.
     assert.equal(bufferedAsMaster({ length: 6, sent: 9 }), 7);
   });

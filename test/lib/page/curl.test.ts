@@ -11,7 +11,7 @@ const { curlOf } = await openPage({ token: 'none' })('views/curl.js');
 const CURL = `curl() { for one; do printf '%s\\0' "$one"; done; if [ "$one" = @- ]; then cat; fi; }\n`;
 
 /** The arguments that curl receives in this shell, followed by stdin if the body is piped. */
-function given(shell: string, command: string): string[] {
+function curlInput(shell: string, command: string): string[] {
   const { stdout, stderr } = spawnSync(shell, { input: CURL + command, encoding: 'utf8' });
   assert.equal(stderr, '');
   return stdout.split('\0').filter((part) => part !== '');
@@ -30,7 +30,7 @@ describe('the curl command for an append', () => {
   for (const shell of shells) {
     it(`passes arbitrary messages unchanged through ${shell}`, () => {
       const property = fc.property(fc.array(text, { minLength: 1, maxLength: 60 }), (texts) => {
-        const [url, ...rest] = given(shell, curlOf('http://m:1', texts, 'all', '5'));
+        const [url, ...rest] = curlInput(shell, curlOf('http://m:1', texts, 'all', '5'));
         assert.equal(url, 'http://m:1/messages');
         const headers = ['-H', 'content-type: application/json', '-H', 'prefer: wait=5'];
         assert.deepEqual(rest.slice(0, -1), [...headers, '-d']);
@@ -42,9 +42,9 @@ describe('the curl command for an append', () => {
 
     it(`pipes a 200 kB body through stdin in ${shell}`, () => {
       const message = "it's long ".repeat(20_000);
-      const words = given(shell, curlOf('http://m:1', [message], 2, ''));
-      assert.deepEqual(words.slice(-2, -1), ['@-']);
-      assert.deepEqual(JSON.parse(words.at(-1) as string), { message, w: 2 });
+      const args = curlInput(shell, curlOf('http://m:1', [message], 2, ''));
+      assert.deepEqual(args.slice(-2, -1), ['@-']);
+      assert.deepEqual(JSON.parse(args.at(-1) as string), { message, w: 2 });
     });
   }
 

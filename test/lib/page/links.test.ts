@@ -19,11 +19,11 @@ describe('the browser URL of another node', () => {
     ['is unchanged if all nodes use the same port', '127.0.0.1:8080', 8080, 'b:8080', 'b:8080'],
     ['is unchanged if the serving port is unknown', '127.0.0.1:8080', 0, 'b:81', 'b:81'],
   ];
-  for (const [what, here, port, other, wanted] of table) {
+  for (const [what, here, port, other, expected] of table) {
     it(what, async () => {
       const load = openPage({ port: String(port) }, { location: new URL(`http://${here}`) });
       const { browserUrlOf } = await load('data/setup.js');
-      assert.equal(browserUrlOf(`http://${other}`), `http://${wanted}`);
+      assert.equal(browserUrlOf(`http://${other}`), `http://${expected}`);
     });
   }
 });

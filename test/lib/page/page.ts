@@ -43,4 +43,4 @@ export function openPage(setup: Record<string, string>, globals: object = {}) {
 }
 
 /** Casts a partial health body for a test. */
-export const healthOf = (some: object) => some as HealthBody;
+export const healthOf = (partial: object) => partial as HealthBody;

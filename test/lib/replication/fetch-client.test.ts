@@ -8,18 +8,18 @@ import { waitFor } from '../../support/wait.ts';
 import { serve } from './serve.ts';
 
 /** Long enough for a busy machine, but short enough for a test to wait out. */
-const QUIET_MS = 1500;
-const NOTHING_CAME = /^timed out waiting for data$/;
+const IDLE_MS = 1500;
+const TIMED_OUT = /^timed out waiting for data$/;
 const line = (from: number, ...messages: string[]) =>
   `${JSON.stringify({ logId: 'L', epoch: 1, from, messages })}\n`;
 
 type Fetch = (res: ServerResponse) => void;
 
 /** Fetches the log; returns the outcome and the first seqs of the frames. */
-async function fetchAll(url: string, from = 1, quietMs = 10_000) {
+async function fetchAll(url: string, from = 1, idleMs = 10_000) {
   const froms: number[] = [];
   const onFrame = (frame: Frame) => froms.push(frame.from) > 0;
-  return [await fetchLog(url, null, from, quietMs, onFrame), froms] as const;
+  return [await fetchLog(url, null, from, idleMs, onFrame), froms] as const;
 }
 
 describe('fetchLog', () => {
@@ -42,8 +42,8 @@ describe('fetchLog', () => {
       setTimeout(() => res.end(line(2, 'b')), 20);
     });
     const froms: number[] = [];
-    const outcome = await fetchLog(url, null, 1, QUIET_MS, ({ from }) => {
-      const until = performance.now() + (from === 1 ? QUIET_MS + 100 : 0);
+    const outcome = await fetchLog(url, null, 1, IDLE_MS, ({ from }) => {
+      const until = performance.now() + (from === 1 ? IDLE_MS + 100 : 0);
       while (performance.now() < until);
       return froms.push(from) > 0;
     });
@@ -66,7 +66,7 @@ describe('fetchLog', () => {
 
   const problem = '{"type":"/problems/x","detail":"why"}';
   const location = 'http://127.0.0.1:1/';
-  const breakOff = (res: ServerResponse) =>
+  const dropConnection = (res: ServerResponse) =>
     res.write(line(1, 'a'), () => setImmediate(() => res.destroy()));
   const broken: [what: string, reason: RegExp, count: number, fetch: Fetch][] = [
     ['404', /^HTTP 404$/, 0, (res) => res.writeHead(404).end()],
@@ -75,17 +75,17 @@ describe('fetchLog', () => {
     ['HTML', /not valid JSON/, 0, (res) => res.end('<html>\n')],
     ['an invalid frame', /'logId' must be/, 1, (res) => res.end(`${line(1, 'a')}{}\n`)],
     ['a torn last line', /not valid JSON/, 1, (res) => res.end(`${line(1, 'a')}{"logId":`)],
-    ['a dropped connection', /./, 1, breakOff],
+    ['a dropped connection', /./, 1, dropConnection],
     ['a redirect', /./, 0, (res) => res.writeHead(307, { location }).end()],
-    ['silence', NOTHING_CAME, 0, () => {}],
-    ['a stall after the headers', NOTHING_CAME, 0, (res) => res.writeHead(200).flushHeaders()],
-    ['a stall after a frame', NOTHING_CAME, 1, (res) => res.write(line(1, 'a'))],
-    ['an error response that stalls', NOTHING_CAME, 0, (res) => res.writeHead(500).write('{')],
+    ['silence', TIMED_OUT, 0, () => {}],
+    ['a stall after the headers', TIMED_OUT, 0, (res) => res.writeHead(200).flushHeaders()],
+    ['a stall after a frame', TIMED_OUT, 1, (res) => res.write(line(1, 'a'))],
+    ['an error response that stalls', TIMED_OUT, 0, (res) => res.writeHead(500).write('{')],
   ];
   for (const [what, reason, count, fetch] of broken) {
     it(`reports ${what} as a failure`, async (t) => {
-      const quietMs = reason === NOTHING_CAME ? QUIET_MS : 10_000;
-      const [outcome, froms] = await fetchAll(await serve(t, (_, res) => fetch(res)), 1, quietMs);
+      const idleMs = reason === TIMED_OUT ? IDLE_MS : 10_000;
+      const [outcome, froms] = await fetchAll(await serve(t, (_, res) => fetch(res)), 1, idleMs);
       assert.match(outcome as string, reason);
       assert.equal(froms.length, count);
     });
@@ -105,8 +105,8 @@ describe('fetchLog', () => {
         if (seq < 8) return;
         clearInterval(timer);
         res.end();
-      }, QUIET_MS / 6);
+      }, IDLE_MS / 6);
     });
-    assert.deepEqual(await fetchAll(url, 1, QUIET_MS), [null, [1, 2, 3, 4, 5, 6, 7, 8]]);
+    assert.deepEqual(await fetchAll(url, 1, IDLE_MS), [null, [1, 2, 3, 4, 5, 6, 7, 8]]);
   });
 });

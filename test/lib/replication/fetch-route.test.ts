@@ -8,7 +8,7 @@ import {
 import { FRAME_EPOCHS_MAX } from '../../../src/lib/core/replication/outgoing-stream.ts';
 import { request } from '../../support/client.ts';
 import { openRaw } from '../../support/raw.ts';
-import { SlowDisk } from '../core/log/slow-disk.ts';
+import { ManualDisk } from '../core/log/slow-disk.ts';
 import { preparing } from '../support.ts';
 import { type ServedSecondary, serveSecondary } from './secondary-server.ts';
 
@@ -30,7 +30,7 @@ async function framesOf({ url }: ServedSecondary, query = '') {
 }
 
 /** The status and problem name of a rejected request. */
-async function refusalOf({ url }: ServedSecondary, path: string, options = {}) {
+async function rejectionOf({ url }: ServedSecondary, path: string, options = {}) {
   const { status, body } = await request(url + path, options);
   return [status, body.type.replace('/problems/', '')];
 }
@@ -53,9 +53,9 @@ describe('GET /replicate on a secondary', () => {
     const count = 2 * FRAME_EPOCHS_MAX + 5;
     for (let epoch = 1; epoch <= count; epoch += 1) node.feed(epoch, epoch, [`${epoch}`]);
     const { frames } = await framesOf(node, '?from=2');
-    const told = frames.flatMap(({ epochsPart = [] }) => epochsPart);
+    const sentEpochs = frames.flatMap(({ epochsPart = [] }) => epochsPart);
     const all = Array.from({ length: count }, (_, i) => [i + 1, i + 1]);
-    assert.deepEqual(told, all);
+    assert.deepEqual(sentEpochs, all);
     const shapes = frames.map(({ from, messages, epochsOffset, epochsMore }) => {
       return [from, messages.length, epochsOffset, epochsMore];
     });
@@ -86,7 +86,7 @@ describe('GET /replicate on a secondary', () => {
   });
 
   it('exports only durable entries', async (t) => {
-    const journal = new SlowDisk();
+    const journal = new ManualDisk();
     const node = await serveSecondary(t, { journal });
     node.feed(1, 1, ['a', 'b', 'c']);
     journal.sync(2);
@@ -122,14 +122,18 @@ describe('GET /replicate on a secondary', () => {
   it('returns 404 without a log, 400 for an invalid query, and 405 for PUT', async (t) => {
     const node = await serveSecondary(t);
     for (const empty of [node, await serveSecondary(t, { logId: 'L' })]) {
-      assert.deepEqual(await refusalOf(empty, '/replicate'), [404, 'not-found']);
+      assert.deepEqual(await rejectionOf(empty, '/replicate'), [404, 'not-found']);
     }
     node.feed(1, 1, ['a']);
     for (const from of ['0', '-1', 'x', '1.5', '']) {
-      assert.deepEqual(await refusalOf(node, `/replicate?from=${from}`), [400, 'bad-range'], from);
+      assert.deepEqual(
+        await rejectionOf(node, `/replicate?from=${from}`),
+        [400, 'bad-range'],
+        from,
+      );
     }
     for (const query of ['?to=1', '?from=1&from=2']) {
-      assert.deepEqual(await refusalOf(node, `/replicate${query}`), [400, 'bad-request'], query);
+      assert.deepEqual(await rejectionOf(node, `/replicate${query}`), [400, 'bad-request'], query);
     }
     const { status, headers } = await request(`${node.url}/replicate`, { method: 'PUT' });
     assert.deepEqual(
@@ -148,7 +152,12 @@ describe('a long response of a secondary', () => {
   }
 
   /** Starts a read, pauses it for `act`, and asserts that the response does not look complete. */
-  async function breaksOff(t: TestContext, node: ServedSecondary, path: string, act: () => void) {
+  async function assertAborted(
+    t: TestContext,
+    node: ServedSecondary,
+    path: string,
+    act: () => void,
+  ) {
     const connection = openRaw(t, node).send(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`);
     await connection.until('xx');
     connection.pause();
@@ -161,7 +170,7 @@ describe('a long response of a secondary', () => {
   for (const path of ['/replicate', '/messages']) {
     it(`to ${path} is aborted when the log is truncated`, async (t) => {
       const node = await serveLarge(t);
-      await breaksOff(t, node, path, () => {
+      await assertAborted(t, node, path, () => {
         const epochs = [{ epoch: 2, writer: 'W', firstSeq: 1 }];
         node.feed(2, 1, ['other'], { writer: 'W', epochs });
         assert.equal(node.core.length, 1);
@@ -173,7 +182,7 @@ describe('a long response of a secondary', () => {
   it('to /replicate is aborted when a newer master prepares', async (t) => {
     const node = await serveLarge(t);
     for (const writer of ['A', 'B']) {
-      await breaksOff(t, node, '/replicate', () => {
+      await assertAborted(t, node, '/replicate', () => {
         node.core.heartbeat(preparing({ logId: 'L', epoch: 2, writer }));
         assert.deepEqual([node.core.epoch, node.core.writer, node.core.length], [2, writer, 40]);
       });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
 import { describe, it } from 'node:test';
 import { isDown } from '../../../src/lib/replication/down.ts';
-import { askHeartbeat } from '../../../src/lib/replication/heartbeat-client.ts';
+import { sendHeartbeat } from '../../../src/lib/replication/heartbeat-client.ts';
 import { readProblem } from '../../../src/lib/replication/peer-answers.ts';
 import { ReplicationStream } from '../../../src/lib/replication/stream-client.ts';
 import { freePort } from '../../support/port.ts';
@@ -28,16 +28,16 @@ function several(...codes: string[]): Error {
 describe('isDown', () => {
   const down =
     'ECONNREFUSED EHOSTUNREACH EHOSTDOWN ENOTFOUND EAI_NONAME EAI_NODATA ConnectionRefused';
-  const silent =
+  const inconclusive =
     'EAI_AGAIN EAI_FAIL ENETUNREACH EADDRNOTAVAIL ECONNRESET EPIPE ETIMEDOUT ECONNABORTED EPROTO ' +
     'EACCES UND_ERR_SOCKET UND_ERR_CONNECT_TIMEOUT UND_ERR_HEADERS_TIMEOUT HPE_INVALID_CONSTANT ' +
     'ConnectionClosed';
-  const byCode = (codes: string, isIt: boolean) =>
-    codes.split(' ').map((code) => [code, failed(coded(code)), isIt] as const);
+  const byCode = (codes: string, expected: boolean) =>
+    codes.split(' ').map((code) => [code, failed(coded(code)), expected] as const);
   const broken = Object.assign(coded('EHOSTUNREACH'), { syscall: 'read' });
-  const nobody = Object.assign(new AggregateError([]), { code: 'X' });
+  const emptyAggregate = Object.assign(new AggregateError([]), { code: 'X' });
   const table: (readonly [what: string, error: unknown, isIt: boolean])[] = [
-    ...[...byCode(down, true), ...byCode(silent, false)],
+    ...[...byCode(down, true), ...byCode(inconclusive, false)],
     ['ECONNREFUSED without a cause', coded('ECONNREFUSED'), true],
     ['ECONNREFUSED two causes deep', failed(failed(coded('ECONNREFUSED'))), true],
     ['a refused and an unroutable address', failed(several('ECONNREFUSED', 'ENETUNREACH')), true],
@@ -45,14 +45,14 @@ describe('isDown', () => {
     ['a refused address, then a timeout', failed(several('ECONNREFUSED', 'ETIMEDOUT')), false],
     ['a timeout, then a refused address', failed(several('ETIMEDOUT', 'ECONNREFUSED')), false],
     ['a failure on an established connection', failed(broken), false],
-    ['an empty AggregateError', failed(nobody), false],
+    ['an empty AggregateError', failed(emptyAggregate), false],
     ['a failure without a cause', new TypeError('fetch failed'), false],
     ['a cause that is not an Error', failed('ECONNREFUSED'), false],
     ['a timeout', new DOMException('', 'TimeoutError'), false],
     ['an oversized response', new Error('the response is too large'), false],
   ];
-  for (const [what, error, isIt] of table) {
-    it(`returns ${isIt} for ${what}`, () => assert.equal(isDown(error), isIt));
+  for (const [what, error, expected] of table) {
+    it(`returns ${expected} for ${what}`, () => assert.equal(isDown(error), expected));
   }
 });
 
@@ -82,8 +82,8 @@ describe('readProblem', () => {
 
 describe('sendHeartbeat', () => {
   const outcomeOf = async (url: string, timeoutMs = LONG_MS) => {
-    const answer = await askHeartbeat(url, null, POLL, timeoutMs);
-    return 'reason' in answer ? answer : { reason: 'a valid response', isDown: false };
+    const response = await sendHeartbeat(url, null, POLL, timeoutMs);
+    return 'reason' in response ? response : { reason: 'a valid response', isDown: false };
   };
 
   it('reports the peer as down if the connection is refused', async () => {
@@ -98,8 +98,8 @@ describe('sendHeartbeat', () => {
       seen.push(`${req.url} ${req.headers.authorization}`);
       res.writeHead(req.headers.authorization === `Bearer "${token}"` ? 503 : 401).end();
     });
-    const answer = await askHeartbeat(url, token, POLL, LONG_MS);
-    assert.equal('reason' in answer && answer.reason, 'HTTP 503');
+    const response = await sendHeartbeat(url, token, POLL, LONG_MS);
+    assert.equal('reason' in response && response.reason, 'HTTP 503');
     const reason = await new Promise((resolve) => {
       const onFailed = (failure: { reason: string }) => resolve(failure.reason);
       new ReplicationStream(url, token, { onAck() {}, onTaken() {}, onFailed }).send([
@@ -117,7 +117,7 @@ describe('sendHeartbeat', () => {
   });
 
   const unauthorized = '{"type":"/problems/unauthorized","detail":"no"}';
-  const there: [what: string, answer: RequestListener, reason: RegExp, timeoutMs?: number][] = [
+  const cases: [what: string, answer: RequestListener, reason: RegExp, timeoutMs?: number][] = [
     ['never responds', () => {}, /^request timed out$/, 100],
     ['resets the connection', (req) => req.socket.resetAndDestroy(), /fetch failed/],
     ['sends an invalid response', (_, res) => res.end('<html>'), /^invalid heartbeat response$/],
@@ -128,9 +128,9 @@ describe('sendHeartbeat', () => {
       /^HTTP 401 unauthorized: no$/,
     ],
   ];
-  for (const [what, answer, reason, timeoutMs] of there) {
+  for (const [what, response, reason, timeoutMs] of cases) {
     it(`does not report a peer as down that ${what}`, async (t) => {
-      const outcome = await outcomeOf(await serve(t, answer), timeoutMs);
+      const outcome = await outcomeOf(await serve(t, response), timeoutMs);
       assert.equal(outcome.isDown, false, outcome.reason);
       assert.match(outcome.reason, reason);
     });

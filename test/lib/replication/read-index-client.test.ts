@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import { askMasterLength } from '../../../src/lib/replication/read-index-client.ts';
+import { fetchReadIndex } from '../../../src/lib/replication/read-index-client.ts';
 import { freePort } from '../../support/port.ts';
 import { serve } from './serve.ts';
 
 /** A fake master that responds with `respond`, and records its requests. */
-async function master(t: TestContext, answer: (res: http.ServerResponse) => void) {
+async function master(t: TestContext, respond: (res: http.ServerResponse) => void) {
   const requests: http.IncomingMessage[] = [];
   const url = await serve(t, (req, res) => {
     requests.push(req);
-    answer(res);
+    respond(res);
   });
   return { requests, finder: finderOf(url) };
 }
@@ -27,7 +27,7 @@ describe('fetchReadIndex', () => {
   it("returns the master's length, and clamps waitMs to the timer limit", async (t) => {
     const { requests, finder } = await master(t, (res) => res.end('{"length":42,"epoch":3}'));
     for (const timeoutMs of [4000.7, 2 ** 31, 1e18]) {
-      assert.equal(await askMasterLength(finder, 'sesame', timeoutMs), 42);
+      assert.equal(await fetchReadIndex(finder, 'sesame', timeoutMs), 42);
     }
     const longest = '/read-index?waitMs=2147483647';
     const urls = requests.map(({ url }) => url);
@@ -38,7 +38,7 @@ describe('fetchReadIndex', () => {
   it('sends waitMs=1 for a timeout of 0', async (t) => {
     const { requests, finder } = await master(t, (res) => res.end('{"length":0}'));
     // The response may arrive too late; only the request matters here.
-    await askMasterLength(finder, null, 0).catch(() => {});
+    await fetchReadIndex(finder, null, 0).catch(() => {});
     const { url, headers } = requests[0] ?? {};
     assert.deepEqual(
       [url ?? '/read-index?waitMs=1', headers?.authorization],
@@ -48,7 +48,7 @@ describe('fetchReadIndex', () => {
 
   it('rejects if no master is known', async () => {
     const expected = notLinearizable(/^this node knows of no master$/);
-    await assert.rejects(askMasterLength(finderOf(null), null, 1000), expected);
+    await assert.rejects(fetchReadIndex(finderOf(null), null, 1000), expected);
   });
 
   const lengths = ['{"length":-1}', '{"length":"1"}', '{"length":1.5}'];
@@ -56,7 +56,7 @@ describe('fetchReadIndex', () => {
     it(`rejects if the master returns ${text || 'an empty body'}`, async (t) => {
       const { finder } = await master(t, (res) => res.end(text));
       const expected = notLinearizable(/^the master, a, sent an invalid response$/);
-      await assert.rejects(askMasterLength(finder, null, 10_000), expected);
+      await assert.rejects(fetchReadIndex(finder, null, 10_000), expected);
     });
   }
 
@@ -71,11 +71,11 @@ describe('fetchReadIndex', () => {
       [await serve(t, () => {}), 20, 'request timed out$'],
       [`http://127.0.0.1:${await freePort()}`, 10_000, '.*ECONNREFUSED'],
     ];
-    for (const [url, timeoutMs, why] of table) {
+    for (const [url, timeoutMs, reason] of table) {
       const expected = notLinearizable(
-        new RegExp(`^the master, a, has not confirmed the read: ${why}`),
+        new RegExp(`^the master, a, has not confirmed the read: ${reason}`),
       );
-      await assert.rejects(askMasterLength(finderOf(url), null, timeoutMs), expected);
+      await assert.rejects(fetchReadIndex(finderOf(url), null, timeoutMs), expected);
     }
   });
 });

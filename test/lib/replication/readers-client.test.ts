@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { askReaders } from '../../../src/lib/replication/readers-client.ts';
+import { fetchReaders } from '../../../src/lib/replication/readers-client.ts';
 import { freePort } from '../../support/port.ts';
 import { serve } from './serve.ts';
 
@@ -14,21 +14,21 @@ describe('fetchReaders', () => {
       res.end(req.url === '/health' ? JSON.stringify({ readers }) : ''),
     );
     const expected = readers.map(({ id, url: at }) => ({ id, url: at }));
-    assert.deepEqual(await askReaders(url), expected);
+    assert.deepEqual(await fetchReaders(url), expected);
   });
 
-  const answers = ['{}', '{"readers":1}', '{"readers":[null,1,{"id":"r"},{"url":"http://r:1"}]}'];
-  for (const text of ['', '<', 'null', ...answers]) {
+  const bodies = ['{}', '{"readers":1}', '{"readers":[null,1,{"id":"r"},{"url":"http://r:1"}]}'];
+  for (const text of ['', '<', 'null', ...bodies]) {
     it(`returns an empty list if the response is ${text || 'empty'}`, async (t) => {
-      assert.deepEqual(await askReaders(await serve(t, (_, res) => res.end(text))), []);
+      assert.deepEqual(await fetchReaders(await serve(t, (_, res) => res.end(text))), []);
     });
   }
 
   it('returns an empty list if the master fails, is unresponsive, or is down', async (t) => {
-    const refusing = await serve(t, (_, res) => res.writeHead(500).end('{"readers":[]}'));
-    const silent = await serve(t, () => {});
-    for (const url of [refusing, silent, `http://127.0.0.1:${await freePort()}`]) {
-      assert.deepEqual(await askReaders(url), []);
+    const failing = await serve(t, (_, res) => res.writeHead(500).end('{"readers":[]}'));
+    const unresponsive = await serve(t, () => {});
+    for (const url of [failing, unresponsive, `http://127.0.0.1:${await freePort()}`]) {
+      assert.deepEqual(await fetchReaders(url), []);
     }
   });
 });

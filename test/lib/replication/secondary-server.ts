@@ -18,9 +18,9 @@ export interface ServedSecondary {
   readonly url: string;
   readonly core: Secondary;
   /** The paths of all requests so far, with their queries. */
-  readonly asked: readonly string[];
+  readonly requestedPaths: readonly string[];
   /** Delivers a frame of log L, as a master would. */
-  feed(epoch: number, from: number, texts: readonly string[], told?: Partial<Frame>): void;
+  feed(epoch: number, from: number, texts: readonly string[], overrides?: Partial<Frame>): void;
   /** Shuts the node down. */
   stop(): void;
 }
@@ -40,14 +40,14 @@ export async function serveSecondary(
   const node = { nodeId: 's', faultInjection: false, master: null, masterLength: null };
   const routes = nodeRoutes(driver, node);
   const { server } = createServer({ routes, apiToken: null, clusterToken: null, logger });
-  const asked: string[] = [];
-  server.on('request', ({ url = '' }) => asked.push(url));
+  const requestedPaths: string[] = [];
+  server.on('request', ({ url = '' }) => requestedPaths.push(url));
   const url = `http://127.0.0.1:${await listen(t, server)}`;
   t.after(() => driver.close());
-  const feed: ServedSecondary['feed'] = (epoch, from, texts, told = {}) => {
+  const feed: ServedSecondary['feed'] = (epoch, from, texts, overrides = {}) => {
     const origin = { logId: 'L', epoch, writer: '', keys: [], epochs: null };
-    const frame = { ...origin, from, messages: packMessages(texts), ...told };
+    const frame = { ...origin, from, messages: packMessages(texts), ...overrides };
     driver.receive(frame, () => {});
   };
-  return { url, core: driver.core.secondary, asked, feed, stop: () => driver.close() };
+  return { url, core: driver.core.secondary, requestedPaths, feed, stop: () => driver.close() };
 }

@@ -3,6 +3,6 @@ import type { TestContext } from 'node:test';
 import { listen } from '../http/listen.ts';
 
 /** Serves a fake peer until the test ends, and returns its URL. */
-export async function serve(t: TestContext, answer: RequestListener): Promise<string> {
-  return `http://127.0.0.1:${await listen(t, createServer(answer))}`;
+export async function serve(t: TestContext, handler: RequestListener): Promise<string> {
+  return `http://127.0.0.1:${await listen(t, createServer(handler))}`;
 }

@@ -23,23 +23,23 @@ function open(fake: FakeSecondary) {
 describe('ReplicationStream', () => {
   it('sends frames, reports acks, and closes without a failure', async (t) => {
     const fake = await new FakeSecondary({}).listen(t);
-    const { stream, told } = open(fake);
-    await waitFor('the ack', () => told.lengths.length === 1);
+    const { stream, told: reported } = open(fake);
+    await waitFor('the ack', () => reported.lengths.length === 1);
     stream.close();
     stream.close();
     stream.send(LINE);
     await waitFor('the end of the body', () => fake.ended === 1);
-    assert.deepEqual(told, { lengths: [1], failures: [] });
+    assert.deepEqual(reported, { lengths: [1], failures: [] });
     assert.equal(fake.frames.length, 1);
   });
 
   it('aborts the connection after close() if the secondary does not end its response', async (t) => {
     const fake = await new FakeSecondary({ end: () => {} }).listen(t);
-    const { stream, told } = open(fake);
-    await waitFor('the ack', () => told.lengths.length === 1);
+    const { stream, told: reported } = open(fake);
+    await waitFor('the ack', () => reported.lengths.length === 1);
     stream.close();
     await waitFor('the connection to be closed', () => fake.closed === 1);
-    assert.deepEqual(told.failures, []);
+    assert.deepEqual(reported.failures, []);
   });
 
   it('reports a failure once, and nothing after abort()', async (t) => {
@@ -74,12 +74,12 @@ describe('ReplicationStream', () => {
       'the response is not an ack',
     ],
   ];
-  for (const [what, answer, reason, staleBy = null] of failures) {
+  for (const [what, respond, reason, staleBy = null] of failures) {
     it(`reports ${what}`, async (t) => {
-      const fake = await new FakeSecondary({ frame: (_, res) => answer(res) }).listen(t);
-      const { told } = open(fake);
-      await waitFor('the failure', () => told.failures.length === 1);
-      assert.deepEqual(told.failures, [
+      const fake = await new FakeSecondary({ frame: (_, res) => respond(res) }).listen(t);
+      const { told: reported } = open(fake);
+      await waitFor('the failure', () => reported.failures.length === 1);
+      assert.deepEqual(reported.failures, [
         { reason, staleBy, isRestarted: false, isServerError: false },
       ]);
     });
@@ -94,9 +94,9 @@ describe('ReplicationStream', () => {
   for (const [what, respond, isServerError] of endings) {
     it(`reports ${what} with isServerError=${isServerError}`, async (t) => {
       const fake = await new FakeSecondary({ frame: (_, res) => respond(res) }).listen(t);
-      const { told } = open(fake);
-      await waitFor('the failure', () => told.failures.length === 1);
-      assert.equal(told.failures[0]?.isServerError, isServerError);
+      const { told: reported } = open(fake);
+      await waitFor('the failure', () => reported.failures.length === 1);
+      assert.equal(reported.failures[0]?.isServerError, isServerError);
     });
   }
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { reasonOf } from '../../../src/lib/replication/peer-answers.ts';
-import { tlsProblemOf } from '../../../src/lib/replication/tls-problems.ts';
+import { describeTlsError } from '../../../src/lib/replication/tls-problems.ts';
 
 const coded = (code: string, more = {}) => Object.assign(new Error(code), { code, ...more });
 const failed = (cause: unknown) => new TypeError('fetch failed', { cause });
@@ -24,7 +24,7 @@ describe('describeTlsError', () => {
     [new DOMException('', 'TimeoutError'), null],
   ];
   for (const [error, problem] of table) {
-    it(`returns ${problem}`, () => assert.equal(tlsProblemOf(error), problem));
+    it(`returns ${problem}`, () => assert.equal(describeTlsError(error), problem));
   }
 
   it('is used by reasonOf for TLS errors only', () => {
@@ -39,6 +39,6 @@ describe('describeTlsError', () => {
   it('truncates a long list of certificate names', () => {
     const cert = { subjectaltname: 'DNS:a.test, '.repeat(1000) };
     const error = coded('ERR_TLS_CERT_ALTNAME_INVALID', { host: 'b.test', cert });
-    assert((tlsProblemOf(error) ?? '').length < 300);
+    assert((describeTlsError(error) ?? '').length < 300);
   });
 });

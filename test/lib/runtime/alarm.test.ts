@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Alarm } from '../../../src/lib/runtime/alarm.ts';
+import { WakeTimer } from '../../../src/lib/runtime/alarm.ts';
 
 describe('WakeTimer', () => {
   /** Maps each time to the deadlines that are set then; null clears the timer. */
@@ -20,34 +20,34 @@ describe('WakeTimer', () => {
     it(what, (t) => {
       t.mock.timers.enable({ apis: ['setTimeout'] });
       let now = 0;
-      const rang: number[] = [];
-      const alarm = new Alarm(
+      const fired: number[] = [];
+      const timer = new WakeTimer(
         () => now,
-        () => rang.push(now),
+        () => fired.push(now),
       );
       while (now < 150) {
         for (const time of plan[now] ?? []) {
-          if (time === null) alarm.clear();
-          else alarm.setBy(time);
+          if (time === null) timer.clear();
+          else timer.wakeBy(time);
         }
         now += 1;
         t.mock.timers.tick(1);
       }
-      assert.deepEqual(rang, expected);
+      assert.deepEqual(fired, expected);
     });
   }
 
   it('fires after 2^31 - 1 ms for a delay beyond the setTimeout limit', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
-    let rang = 0;
-    const alarm = new Alarm(
+    let fired = 0;
+    const timer = new WakeTimer(
       () => 0,
       () => {
-        rang += 1;
+        fired += 1;
       },
     );
-    alarm.setBy(2 ** 40);
+    timer.wakeBy(2 ** 40);
     t.mock.timers.tick(2 ** 31 - 1);
-    assert.equal(rang, 1);
+    assert.equal(fired, 1);
   });
 });

@@ -5,14 +5,14 @@ import { X509Certificate } from 'node:crypto';
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import type { Certificate } from '../../../src/lib/http/server.ts';
-import { keepRenewed, readCertificateFiles } from '../../../src/lib/runtime/certificate.ts';
+import { readCertificateFiles, watchCertificate } from '../../../src/lib/runtime/certificate.ts';
 import { Logger } from '../../../src/lib/runtime/logger.ts';
-import { Reader } from '../../../src/lib/runtime/reader.ts';
+import { EnvParser } from '../../../src/lib/runtime/reader.ts';
 import { Authority } from '../../support/certificates.ts';
 
 function read(environment: Record<string, string>) {
-  const reader = new Reader(environment);
-  return { files: readCertificateFiles(reader), problems: reader.problems };
+  const parser = new EnvParser(environment);
+  return { files: readCertificateFiles(parser), problems: parser.problems };
 }
 
 const pairOf = (certFile: string, keyFile: string) => ({
@@ -72,13 +72,13 @@ function watched(t: TestContext, use = (_: Certificate) => {}) {
   assert(files !== null);
   // Disable the poll timer, so that only the test polls.
   t.mock.timers.enable({ apis: ['setInterval'] });
-  const look = keepRenewed(files, logger, (pair) => {
+  const poll = watchCertificate(files, logger, (pair) => {
     use(pair);
     used.push(pair);
   });
   const next = authority.issue('next', 'DNS:new.test');
   const events = () => log.map(({ event }) => event);
-  return { look, certFile, keyFile, next, log, used, events };
+  return { look: poll, certFile, keyFile, next, log, used, events };
 }
 
 describe('certificate reloading', () => {
@@ -91,51 +91,58 @@ describe('certificate reloading', () => {
   });
 
   it('reloads once after both files have changed, and logs it once', async (t) => {
-    const { look, certFile, keyFile, next, used, events } = watched(t);
-    for (let i = 0; i < 3; i += 1) await look(false);
+    const { look: poll, certFile, keyFile, next, used, events } = watched(t);
+    for (let i = 0; i < 3; i += 1) await poll(false);
     copyFileSync(next.certFile, certFile);
-    await look(false);
+    await poll(false);
     copyFileSync(next.keyFile, keyFile);
-    await look(false);
+    await poll(false);
     assert.deepEqual([used.length, events().length], [0, 1], 'a half-written pair is ignored');
-    for (let i = 0; i < 3; i += 1) await look(false);
+    for (let i = 0; i < 3; i += 1) await poll(false);
     assert.equal(used.length, 1);
     assert.deepEqual(used[0]?.cert, readFileSync(next.certFile));
     assert.deepEqual(events(), ['certificate', 'certificate']);
   });
 
   it('keeps the old pair if the new files are invalid, and logs each error once', async (t) => {
-    const { look, certFile, next, log, used } = watched(t);
+    const { look: poll, certFile, next, log, used } = watched(t);
     copyFileSync(next.certFile, certFile);
-    for (let i = 0; i < 4; i += 1) await look(false);
+    for (let i = 0; i < 4; i += 1) await poll(false);
     rmSync(certFile);
-    for (let i = 0; i < 4; i += 1) await look(false);
+    for (let i = 0; i < 4; i += 1) await poll(false);
     assert.deepEqual(used, []);
-    const refused = log.slice(1).map(({ level, event, reason }) => `${level} ${event} ${reason}`);
-    assert.deepEqual(refused, [
+    const rejected = log.slice(1).map(({ level, event, reason }) => `${level} ${event} ${reason}`);
+    assert.deepEqual(rejected, [
       `error certificate-refused ${otherKey}`,
       `error certificate-refused TLS_CERT_FILE ${unreadable} (ENOENT)`,
     ]);
   });
 
   it('reloads immediately on every forced poll, even if nothing has changed', async (t) => {
-    const { look, certFile, keyFile, next, used, events } = watched(t);
+    const { look: poll, certFile, keyFile, next, used, events } = watched(t);
     copyFileSync(next.certFile, certFile);
-    await look(true);
+    await poll(true);
     copyFileSync(next.keyFile, keyFile);
-    await look(true);
-    await look(true);
+    await poll(true);
+    await poll(true);
     assert.equal(events().join(), 'certificate,certificate-refused,certificate,certificate');
     assert.equal(used.length, 2);
   });
 
   it('keeps the old pair if the server fails to switch', async (t) => {
-    const { look, certFile, keyFile, next, log, used } = watched(t, () => {
+    const {
+      look: poll,
+      certFile,
+      keyFile,
+      next,
+      log,
+      used,
+    } = watched(t, () => {
       throw new Error('restart it');
     });
     copyFileSync(next.certFile, certFile);
     copyFileSync(next.keyFile, keyFile);
-    await look(true);
+    await poll(true);
     assert.deepEqual(used, []);
     assert.deepEqual([log[1]?.event, log[1]?.reason], ['certificate-refused', 'restart it']);
   });

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 
 const SOURCES = fileURLToPath(new URL('../../../src/lib/', import.meta.url));
 /** The folders of node code. The web UI and the client have events of a different kind. */
-const ROOMS = ['api', 'core', 'http', 'replication', 'runtime', 'storage'];
+const NODE_FOLDERS = ['api', 'core', 'http', 'replication', 'runtime', 'storage'];
 /**
  * Matches `event: 'name'`, or the name passed to a logger method or `frameEvent`, and the fields
  * object that follows.
@@ -21,10 +21,10 @@ const EVENT =
 /** Finds the log events in the sources, each with the names of its inline fields. */
 function eventsInSources(): Map<string, string[]> {
   const files = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' });
-  const isNodes = (file: string) =>
-    file.endsWith('.ts') && ROOMS.includes(file.split('/')[0] ?? '');
+  const isNodeSource = (file: string) =>
+    file.endsWith('.ts') && NODE_FOLDERS.includes(file.split('/')[0] ?? '');
   const events = new Map<string, string[]>();
-  for (const file of files.filter(isNodes)) {
+  for (const file of files.filter(isNodeSource)) {
     const text = readFileSync(join(SOURCES, file), 'utf8');
     for (const [, event = '', fields = ''] of text.matchAll(EVENT)) {
       const names = [...fields.matchAll(/(?:^|,)\s*(\w+)/g)].map(([, name = '']) => name);

@@ -67,12 +67,12 @@ describe('Logger', () => {
   for (const [index, level] of all.entries()) {
     it(`at level ${level} omits lower levels`, () => {
       const lines = logged(level, 'json', (logger) => {
-        for (const one of all) logger[one]('event');
+        for (const name of all) logger[name]('event');
         logger.logEvent({ level: 'error', event: 'note', fields: { a: 1 } });
       });
       const events = lines.map((line) => JSON.parse(line));
-      const told = events.map(({ level, event }) => `${level} ${event}`);
-      assert.deepEqual(told, [...all.slice(index).map((one) => `${one} event`), 'error note']);
+      const summary = events.map(({ level, event }) => `${level} ${event}`);
+      assert.deepEqual(summary, [...all.slice(index).map((name) => `${name} event`), 'error note']);
     });
   }
 });
@@ -104,8 +104,8 @@ describe('Logger with a blocked stdout', () => {
     read(fitting / 2);
     logger.error('after');
     const last = lines.slice(fitting).map((line) => JSON.parse(line));
-    const told = last.map(({ event, lines: dropped }) => `${event} ${dropped}`);
-    assert.deepEqual(told, ['log-lines-dropped 2', 'after undefined']);
+    const summary = last.map(({ event, lines: dropped }) => `${event} ${dropped}`);
+    assert.deepEqual(summary, ['log-lines-dropped 2', 'after undefined']);
   });
 
   it('drops lines beyond the 4 MiB buffer, and logs a fresh count for each gap', () => {

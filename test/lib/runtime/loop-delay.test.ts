@@ -7,10 +7,10 @@ it('LoopDelay expires old samples from its quantiles, but not from its sum and c
   const monitor = Object.assign(createHistogram(), { enable: () => true });
   const delay = new LoopDelay(monitor);
   // Record one delay per minute, then read the 0.99 quantile, the sum and the count.
-  const told = [500, 0, 0, 0].map((delayMs, minute) => {
+  const reported = [500, 0, 0, 0].map((delayMs, minute) => {
     monitor.record((20 + delayMs) * 1e6);
     const values = delay.samples(minute * 60_000).map(([value]) => Number(value.toFixed(2)));
     return values.slice(2).join(' ');
   });
-  assert.deepEqual(told, ['0.5 0.5 1', '0.5 0.5 2', '0.5 0.5 3', '0 0.5 4']);
+  assert.deepEqual(reported, ['0.5 0.5 1', '0.5 0.5 2', '0.5 0.5 3', '0 0.5 4']);
 });

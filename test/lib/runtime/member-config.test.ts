@@ -48,9 +48,9 @@ describe('member configuration', () => {
   it('has a digest that ignores order and scheme, but changes with an address or member', () => {
     const digest = (MEMBERS: string) => read({ MEMBERS }).election.membersDigest;
     const text = (MEMBERS: string) => read({ MEMBERS }).membersText;
-    const turned = LIST.split(',').reverse().join(', ');
+    const reversed = LIST.split(',').reverse().join(', ');
     const secure = LIST.replaceAll('http:', 'https:');
-    for (const same of [turned, secure]) {
+    for (const same of [reversed, secure]) {
       assert.deepEqual([digest(same), text(same)], [digest(LIST), text(LIST)]);
     }
     for (const other of [LIST.replace('8080', '8090'), `${LIST},d=http://d:8080`]) {

@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MemberList } from '../../../src/lib/core/member-list.ts';
-import type { Heartbeat } from '../../../src/lib/core/protocol.ts';
+import type { HeartbeatResponse } from '../../../src/lib/core/protocol.ts';
 import { Logger } from '../../../src/lib/runtime/logger.ts';
-import { OtherClusters } from '../../../src/lib/runtime/other-clusters.ts';
+import { ClusterGuard } from '../../../src/lib/runtime/other-clusters.ts';
 
 /**
  * `listOf('a b', 'other')` is a master-written list with a at host `a.other` and b at `b.other`.
@@ -24,86 +24,89 @@ function listOf(ids: string, place = 'here', epoch = 3): MemberList {
  * Runs node `d`'s guard twice for caller `id`. `bootIds` maps each live host to the incarnation
  * that responds there.
  */
-async function seen(
+async function check(
   id: string,
   theirs: MemberList,
-  runs: Readonly<Record<string, string>> = {},
+  bootIds: Readonly<Record<string, string>> = {},
   ours = listOf('a b d'),
   isJoining = false,
 ) {
   const probed: string[] = [];
-  const look = async (url: string) => {
+  const probe = async (url: string) => {
     const name = new URL(url).hostname;
     probed.push(name);
-    const bootId = runs[name];
+    const bootId = bootIds[name];
     if (bootId === undefined) return { reason: 'refused' };
-    return { nodeId: bootId.split('/')[0], bootId } as Heartbeat;
+    return { nodeId: bootId.split('/')[0], bootId } as HeartbeatResponse;
   };
-  const clusters = new OtherClusters('d', look, new Logger('d', 'error', 'json'));
-  const asker = { id, bootId: `${id}/1` };
-  const rejection = await clusters.refusalOf(asker, theirs, ours, isJoining);
+  const guard = new ClusterGuard('d', probe, new Logger('d', 'error', 'json'));
+  const caller = { id, bootId: `${id}/1` };
+  const rejection = await guard.rejectionOf(caller, theirs, ours, isJoining);
   const first = probed.length;
-  await clusters.refusalOf(asker, theirs, ours, isJoining);
+  await guard.rejectionOf(caller, theirs, ours, isJoining);
   return { rejection, probed, isRemembered: probed.length === first };
 }
 
-async function belongs(...asked: Parameters<typeof seen>): Promise<void> {
-  const { rejection, isRemembered } = await seen(...asked);
+async function assertAccepted(...args: Parameters<typeof check>): Promise<void> {
+  const { rejection, isRemembered } = await check(...args);
   assert.deepEqual([rejection, isRemembered], [null, true]);
 }
 
-async function isOther(why: RegExp, ...asked: Parameters<typeof seen>): Promise<void> {
-  const { rejection } = await seen(...asked);
+async function assertRejected(reason: RegExp, ...args: Parameters<typeof check>): Promise<void> {
+  const { rejection } = await check(...args);
   assert.ok(rejection?.problem === 'other-cluster');
-  assert.match(rejection.reason, why);
+  assert.match(rejection.reason, reason);
 }
 
 describe('ClusterGuard accepts a caller', () => {
   it('without probing if its own address matches our list', async () => {
-    const { rejection, probed } = await seen('a', listOf('a b@moved d'));
+    const { rejection, probed } = await check('a', listOf('a b@moved d'));
     assert.deepEqual([rejection, probed], [null, []]);
-    await belongs('a', listOf('a b d', 'here', 0));
+    await assertAccepted('a', listOf('a b d', 'here', 0));
   });
 
   it('if no master has written a list yet, or if its list is empty', async () => {
-    await belongs('a', listOf('a b d', 'else'), {}, listOf('a b d', 'here', 0));
-    await belongs('r', { ...listOf('a', 'here', 0), members: [] });
+    await assertAccepted('a', listOf('a b d', 'else'), {}, listOf('a b d', 'here', 0));
+    await assertAccepted('r', { ...listOf('a', 'here', 0), members: [] });
   });
 
   it('if the same incarnation responds at both spellings of an address', async () => {
-    await belongs('a', listOf('a b d', 'full'), { 'a.here': 'a/1' });
-    await belongs('x', listOf('a b d x', 'full'), { 'a.here': 'a/1', 'a.full': 'a/1' });
+    await assertAccepted('a', listOf('a b d', 'full'), { 'a.here': 'a/1' });
+    await assertAccepted('x', listOf('a b d x', 'full'), { 'a.here': 'a/1', 'a.full': 'a/1' });
   });
 
   it('if one member has moved, or members were added and removed', async () => {
-    await belongs('a', listOf('a@moved b d'), {}, listOf('a b d'), true);
-    await belongs('a', listOf('a@moved d'), {}, listOf('a d'));
-    await belongs('x', listOf('d x y'));
-    await belongs('c', listOf('a b c', 'here', 0));
+    await assertAccepted('a', listOf('a@moved b d'), {}, listOf('a b d'), true);
+    await assertAccepted('a', listOf('a@moved d'), {}, listOf('a d'));
+    await assertAccepted('x', listOf('d x y'));
+    await assertAccepted('c', listOf('a b c', 'here', 0));
   });
 });
 
 describe('ClusterGuard rejects a caller with other-cluster', () => {
   it('if a different incarnation with its id runs at the address in our list', async () => {
-    const why = /^a lists a at http:\/\/a.copy:8080, but in this cluster a runs at http:\/\/a.here/;
-    await isOther(why, 'a', listOf('a@copy b@copy d'), { 'a.here': 'a/9' });
+    const reason =
+      /^a lists a at http:\/\/a.copy:8080, but in this cluster a runs at http:\/\/a.here/;
+    await assertRejected(reason, 'a', listOf('a@copy b@copy d'), { 'a.here': 'a/9' });
   });
 
   it('if other members of its list have different incarnations at our addresses', async () => {
-    await isOther(/in this cluster a runs at/, 'c', listOf('a@copy b@copy d'), { 'a.here': 'a/9' });
+    await assertRejected(/in this cluster a runs at/, 'c', listOf('a@copy b@copy d'), {
+      'a.here': 'a/9',
+    });
   });
 
   it('if it has no log and its MEMBERS do not match this cluster', async () => {
-    const why = /has no log, and its MEMBERS are not those of this cluster/;
-    await isOther(why, 'a', listOf('a@new b@new d', 'here', 0));
-    await isOther(why, 'x', listOf('x y d', 'here', 0));
+    const reason = /has no log, and its MEMBERS are not those of this cluster/;
+    await assertRejected(reason, 'a', listOf('a@new b@new d', 'here', 0));
+    await assertRejected(reason, 'x', listOf('x y d', 'here', 0));
   });
 
   it('if members have moved without joining, even when the old addresses are dead', async () => {
     const moved = listOf('a@new b@new d');
-    const why =
+    const reason =
       /^a from .*, b from .*: if these members have moved, update MEMBERS or JOIN on this node/;
-    await isOther(why, 'c', moved, { 'a.here': 'x/1' });
-    await isOther(/^a from/, 'a', listOf('a@new b d'));
+    await assertRejected(reason, 'c', moved, { 'a.here': 'x/1' });
+    await assertRejected(/^a from/, 'a', listOf('a@new b d'));
   });
 });

@@ -8,13 +8,13 @@ import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { readDataDirectory, readFilePath } from '../../../src/lib/runtime/paths.ts';
-import { Reader } from '../../../src/lib/runtime/reader.ts';
+import { EnvParser } from '../../../src/lib/runtime/reader.ts';
 import { newDirectory } from '../../support/directory.ts';
 
 /** Parses `DATA_DIR` in an environment that also sets `HOME` and `BASE`. */
 function read(DATA_DIR: string, HOME = '/home/me') {
-  const reader = new Reader({ DATA_DIR, HOME, BASE: '/srv/log' });
-  return { ...readDataDirectory(reader), problems: reader.problems };
+  const parser = new EnvParser({ DATA_DIR, HOME, BASE: '/srv/log' });
+  return { ...readDataDirectory(parser), problems: parser.problems };
 }
 
 /** Creates a directory that contains a segment file. */
@@ -91,8 +91,8 @@ describe('DATA_DIR', () => {
 
 describe('other file paths', () => {
   it('are expanded like DATA_DIR', () => {
-    const reader = new Reader({ TLS_CERT_FILE: '"~/tls.crt"', HOME: '/home/me' });
-    assert.equal(readFilePath(reader, 'TLS_CERT_FILE'), '/home/me/tls.crt');
-    assert.equal(readFilePath(reader, 'TLS_KEY_FILE'), null);
+    const parser = new EnvParser({ TLS_CERT_FILE: '"~/tls.crt"', HOME: '/home/me' });
+    assert.equal(readFilePath(parser, 'TLS_CERT_FILE'), '/home/me/tls.crt');
+    assert.equal(readFilePath(parser, 'TLS_KEY_FILE'), null);
   });
 });

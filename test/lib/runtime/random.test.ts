@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { seededRandom } from '../../../src/lib/runtime/random.ts';
 
-const draw = (seed: number, count: number) => {
+const generate = (seed: number, count: number) => {
   const random = seededRandom(seed);
   return Array.from({ length: count }, () => random());
 };
@@ -10,7 +10,7 @@ const draw = (seed: number, count: number) => {
 describe('seededRandom', () => {
   it('returns numbers in [0, 1) with a mean near 0.5', () => {
     for (const seed of [0, 1, -1, 2 ** 40 + 3]) {
-      const numbers = draw(seed, 10_000);
+      const numbers = generate(seed, 10_000);
       assert.ok(numbers.every((number) => number >= 0 && number < 1));
       const mean = numbers.reduce((sum, number) => sum + number, 0) / numbers.length;
       assert.ok(Math.abs(mean - 0.5) < 0.02, `mean ${mean}`);

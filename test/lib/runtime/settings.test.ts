@@ -5,25 +5,25 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readMasterConfig, readSecondaryConfig } from '../../../src/lib/runtime/config.ts';
 import { readMemberConfig } from '../../../src/lib/runtime/member-config.ts';
-import { type Environment, Reader } from '../../../src/lib/runtime/reader.ts';
+import { type Environment, EnvParser } from '../../../src/lib/runtime/reader.ts';
 import { SETTINGS, type SettingName } from '../../../src/lib/runtime/settings.ts';
 import { problemsOf } from './problems.ts';
 
 /** Invalid as an address, name, path, number, keyword, URL or token. */
-const NONSENSE = 'a /\u0007b';
+const INVALID = 'a /\u0007b';
 const MEMBER = { MEMBERS: 'a=http://127.0.0.1:8080', NODE_ID: 'a', DATA_DIR: 'data' };
 
-const READERS = {
+const PARSERS = {
   master: (env: Environment) => readMasterConfig(env, false),
   secondary: (env: Environment) => readSecondaryConfig(env, false),
   member: (env: Environment) => readMemberConfig({ ...MEMBER, ...env }, false),
 };
 
 /** The kinds of node that reject an invalid value of this variable. */
-function refusing(name: string): string[] {
-  const refuses = (read: (env: Environment) => object) =>
-    problemsOf(read, { [name]: NONSENSE }).some((problem) => problem.startsWith(`${name} must `));
-  return Object.entries(READERS).flatMap(([kind, read]) => (refuses(read) ? [kind] : []));
+function kindsRejecting(name: string): string[] {
+  const rejects = (read: (env: Environment) => object) =>
+    problemsOf(read, { [name]: INVALID }).some((problem) => problem.startsWith(`${name} must `));
+  return Object.entries(PARSERS).flatMap(([kind, read]) => (rejects(read) ? [kind] : []));
 }
 
 describe('SETTINGS', () => {
@@ -36,7 +36,7 @@ describe('SETTINGS', () => {
   for (const [name, { nodes }] of Object.entries(SETTINGS)) {
     // A member serves the master's web UI, so it does not need MASTER_URL.
     const expected = name === 'MASTER_URL' ? ['secondary'] : kinds[nodes];
-    it(`declares which nodes read ${name}`, () => assert.deepEqual(refusing(name), expected));
+    it(`declares which nodes read ${name}`, () => assert.deepEqual(kindsRejecting(name), expected));
   }
 
   it('accepts both ends of each numeric range, and rejects the values just outside', () => {
@@ -44,8 +44,8 @@ describe('SETTINGS', () => {
       if (range === undefined) continue;
       const [from, to] = range;
       const read = (value: number | bigint) => {
-        const reader = new Reader({ [name]: String(value) });
-        return [reader.value(name as SettingName), ...reader.problems];
+        const parser = new EnvParser({ [name]: String(value) });
+        return [parser.value(name as SettingName), ...parser.problems];
       };
       for (const end of range) assert.deepEqual(read(end), [end]);
       for (const beyond of [BigInt(from) - 1n, BigInt(to) + 1n]) {

@@ -23,8 +23,8 @@ it('a master warns once about tokens sent over plain http to other machines', ()
   const tokens = { CLUSTER_TOKEN: 'x'.repeat(16), API_TOKEN: 'sesame' };
   const warning = (names: string) => [`warn tokens-in-plain-http ${names} ${plain}`];
   assert.deepEqual(warningsOf({ SECONDARIES, ...tokens }), warning('CLUSTER_TOKEN'));
-  const passesOn = { SECONDARIES, ...tokens, FAULT_INJECTION: 'true' };
-  assert.deepEqual(warningsOf(passesOn), warning('CLUSTER_TOKEN,API_TOKEN'));
+  const withFaults = { SECONDARIES, ...tokens, FAULT_INJECTION: 'true' };
+  assert.deepEqual(warningsOf(withFaults), warning('CLUSTER_TOKEN,API_TOKEN'));
   assert.deepEqual(warningsOf({ SECONDARIES }), []);
   assert.deepEqual(warningsOf({ SECONDARIES: safe, ...tokens }), []);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { provideThreads } from '../../../src/lib/runtime/threads.ts';
+import { sizeThreadpool } from '../../../src/lib/runtime/threads.ts';
 
 describe('threadpool size', () => {
   it('grows by two per hostname up to 128, unless UV_THREADPOOL_SIZE is set', () => {
@@ -12,7 +12,7 @@ describe('threadpool size', () => {
     ];
     for (const [names, set, expected] of cases) {
       const environment = set === undefined ? {} : { UV_THREADPOOL_SIZE: set };
-      provideThreads(names, environment);
+      sizeThreadpool(names, environment);
       assert.equal((environment as NodeJS.ProcessEnv).UV_THREADPOOL_SIZE, expected);
     }
   });

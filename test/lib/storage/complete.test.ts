@@ -7,7 +7,16 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { machineRun, type StorageOptions } from '../../../src/lib/storage/storage.ts';
 import { newDirectory } from '../../support/directory.ts';
-import { append, diskWith, FIRST, failing, logPath, readLines, refusal, using } from './support.ts';
+import {
+  append,
+  diskWith,
+  FIRST,
+  failing,
+  logPath,
+  openError,
+  readLines,
+  using,
+} from './support.ts';
 
 /** Parses storage options written as `<FSYNC> in <OS boot id>`. */
 function optionsOf(start: string): Partial<StorageOptions> {
@@ -71,13 +80,13 @@ describe('the complete flag across reboots', () => {
     ['never in one', 'always in one', true, ['one', null]],
     ['never in one', 'always in two', false, ['one']],
   ];
-  for (const [written, read, isIt, then] of table) {
-    it(`is ${isIt} when written with ${written}, read with ${read}`, async (t) => {
+  for (const [written, read, expected, then] of table) {
+    it(`is ${expected} when written with ${written}, read with ${read}`, async (t) => {
       const path = await completed(t, written);
-      assert.equal(await isComplete(path, read), isIt);
+      assert.equal(await isComplete(path, read), expected);
       assert.deepEqual(records(path), then);
       // Open again: the record written by the previous open now applies.
-      assert.equal(await isComplete(path, read), isIt);
+      assert.equal(await isComplete(path, read), expected);
       assert.deepEqual(records(path), then);
     });
   }
@@ -102,7 +111,11 @@ describe('the complete flag across reboots', () => {
   it('fails startup with exit code 73 and releases the lock if the record cannot be rewritten', async (t) => {
     const path = await completed(t, 'always in one');
     const disk = diskWith({ writeSync: failing('ENOSPC') });
-    const { exitCode, message } = await refusal(path, { fsync: 'never', disk, machineRun: 'one' });
+    const { exitCode, message } = await openError(path, {
+      fsync: 'never',
+      disk,
+      machineRun: 'one',
+    });
     assert.equal(exitCode, 73);
     assert.match(message, /node-\S+: cannot be used: ENOSPC/);
     assert.equal(await isComplete(path, 'never in one'), true);

@@ -30,7 +30,7 @@ export class CrashDisk {
   /** The probability that a file sync fails. */
   failureRate = 0;
   /** The remaining free space. */
-  roomBytes = Number.POSITIVE_INFINITY;
+  freeBytes = Number.POSITIVE_INFINITY;
   canTruncate = true;
   readonly #dice: Dice;
   #names: Names = new Map();
@@ -52,13 +52,13 @@ export class CrashDisk {
    * Simulates a power failure and reboot. With `isProcessOnly`, only the process dies and no data
    * is lost.
    */
-  crash(isKept: boolean): void {
+  crash(isProcessOnly: boolean): void {
     this.#run += 1;
     this.callsLeft = Number.POSITIVE_INFINITY;
-    this.roomBytes = Number.POSITIVE_INFINITY;
+    this.freeBytes = Number.POSITIVE_INFINITY;
     this.canTruncate = true;
     this.#open.clear();
-    if (isKept) return;
+    if (isProcessOnly) return;
     this.#names = this.#dice.pick(this.#states);
     this.#states = [this.#names];
     for (const inode of new Set(this.#names.values())) {
@@ -78,7 +78,7 @@ export class CrashDisk {
         return work(...args);
       };
     };
-    const later = (work: (target: never) => void) => {
+    const asyncCall = (work: (target: never) => void) => {
       return (target: never, done: Done): void => {
         setImmediate(() => {
           if (run !== this.#run) return;
@@ -94,7 +94,7 @@ export class CrashDisk {
     };
     const sync = (fd: number) => this.#sync(fd);
     const unlink = (path: string) => {
-      this.roomBytes += this.#named(path).bytes.length;
+      this.freeBytes += this.#named(path).bytes.length;
       this.#change((names) => names.delete(keyOf(path)));
     };
     const calls = {
@@ -107,13 +107,13 @@ export class CrashDisk {
         if (run === this.#run) this.#open.delete(fd);
         done(null);
       },
-      readSync: call((fd: number, into: Buffer, offset: number, room: number, at: number) =>
-        this.#inode(fd).bytes.copy(into, offset, at, at + room),
+      readSync: call((fd: number, into: Buffer, offset: number, length: number, at: number) =>
+        this.#inode(fd).bytes.copy(into, offset, at, at + length),
       ),
       writeSync: call((fd: number, from: Buffer, offset: number, count: number, at: number) => {
-        if (this.roomBytes === 0) throw failure('ENOSPC');
-        const written = Math.min(count, this.roomBytes);
-        this.roomBytes -= written;
+        if (this.freeBytes === 0) throw failure('ENOSPC');
+        const written = Math.min(count, this.freeBytes);
+        this.freeBytes -= written;
         const inode = this.#inode(fd);
         const added = Buffer.from(from.subarray(offset, offset + written));
         inode.bytes = Buffer.concat([inode.bytes.subarray(0, at), added]);
@@ -127,10 +127,10 @@ export class CrashDisk {
       }),
       fdatasyncSync: call(sync),
       fsyncSync: call(sync),
-      fdatasync: later(sync as (target: never) => void),
-      fsync: later(sync as (target: never) => void),
+      fdatasync: asyncCall(sync as (target: never) => void),
+      fsync: asyncCall(sync as (target: never) => void),
       unlinkSync: call(unlink),
-      unlink: later(unlink as (target: never) => void),
+      unlink: asyncCall(unlink as (target: never) => void),
       renameSync: call((from: string, to: string) =>
         this.#change((names) => {
           names.set(keyOf(to), this.#named(from));
@@ -179,7 +179,7 @@ export class CrashDisk {
     const isNew = !this.#names.has(name);
     if (flags === 'wx' && !isNew) throw failure('EEXIST');
     if (flags.startsWith('w')) {
-      if (this.roomBytes === 0) throw failure('ENOSPC');
+      if (this.freeBytes === 0) throw failure('ENOSPC');
       const inode = { ino: fd, bytes: Buffer.alloc(0), synced: 0 };
       this.#change((names) => names.set(name, inode));
     }

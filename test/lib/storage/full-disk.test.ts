@@ -10,26 +10,26 @@ import { append, diskWith, failing, failure, logFiles, SECOND, using } from './s
 describe('a full disk', () => {
   it('still accepts trims, promises and epochs, and accepts entries again once there is space', async (t) => {
     const path = newDirectory(t);
-    let roomBytes = Number.POSITIVE_INFINITY;
+    let freeBytes = Number.POSITIVE_INFINITY;
     const disk = diskWith({
       writeSync: ((fd: number, bytes: Uint8Array, offset: number, length: number, at: number) => {
-        if (roomBytes === 0) throw failure('ENOSPC');
-        const written = fs.writeSync(fd, bytes, offset, Math.min(length, roomBytes), at);
-        roomBytes -= written;
+        if (freeBytes === 0) throw failure('ENOSPC');
+        const written = fs.writeSync(fd, bytes, offset, Math.min(length, freeBytes), at);
+        freeBytes -= written;
         return written;
       }) as typeof fs.writeSync,
       unlinkSync: (file) => {
-        roomBytes += fs.statSync(file).size;
+        freeBytes += fs.statSync(file).size;
         fs.unlinkSync(file);
       },
     });
     await using(path, { disk }, ({ replica }) => {
       append(replica, ['one', 'two']);
-      roomBytes = 0;
+      freeBytes = 0;
       assert.equal(append(replica, ['three']), false);
       assert.ok(replica.promise(SECOND) && replica.beginEpoch(SECOND) && replica.trim(2));
       assert.equal(append(replica, ['three']), false, 'entries must not use the reserved space');
-      roomBytes = Number.POSITIVE_INFINITY;
+      freeBytes = Number.POSITIVE_INFINITY;
       assert.ok(append(replica, ['three'], SECOND));
     });
     await using(path, ({ replica }) => {
@@ -56,7 +56,7 @@ describe('a full disk', () => {
         isBroken = true;
         assert.equal(append(replica, ['three']), false);
         isBroken = false;
-        assert.ok(replica.cut(1));
+        assert.ok(replica.truncate(1));
         assert.ok(append(replica, ['zwei']));
       });
       await using(path, { fsync }, ({ replica }) => {
@@ -67,8 +67,8 @@ describe('a full disk', () => {
 
   it('keeps segments under their old names if renames fail, and archives the old log at the next startup', async (t) => {
     const path = newDirectory(t);
-    const refuse = failing('ENOSPC');
-    const disk = diskWith({ linkSync: refuse, renameSync: refuse });
+    const failFull = failing('ENOSPC');
+    const disk = diskWith({ linkSync: failFull, renameSync: failFull });
     await using(path, { disk, fsync: 'always' }, ({ replica }) => {
       append(replica, ['of the old log']);
       assert.ok(replica.begin('M'));
@@ -80,8 +80,8 @@ describe('a full disk', () => {
     ]);
     await using(path, { fsync: 'always' }, ({ replica }) => assert.equal(replica.logId, 'M'));
     assert.deepEqual(logFiles(path), ['log-000002-from-1.ndjson']);
-    const aside = fs.readFileSync(`${path}/discarded-L-1.ndjson`, 'utf8');
-    assert.match(aside, /"message":"of the old log"/);
+    const archived = fs.readFileSync(`${path}/discarded-L-1.ndjson`, 'utf8');
+    assert.match(archived, /"message":"of the old log"/);
   });
 
   it('accepts a trim after a restart if it is reported only at sync time (NFS, quotas)', async (t) => {
@@ -92,7 +92,7 @@ describe('a full disk', () => {
     const sync = (fd: number) => {
       const { ino, size } = fs.fstatSync(fd);
       const sizes = fs.readdirSync(path).map((name) => fs.statSync(`${path}/${name}`).size);
-      if (sizes.reduce((sum, one) => sum + one, 0) > quota) {
+      if (sizes.reduce((sum, fileSize) => sum + fileSize, 0) > quota) {
         fs.ftruncateSync(fd, Math.min(size, synced.get(ino) ?? 0));
         throw failure('EDQUOT');
       }

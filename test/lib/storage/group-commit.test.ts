@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { LOG_BEGIN } from '../../../src/lib/core/log/log.ts';
+import { UNTRIMMED_BASE } from '../../../src/lib/core/log/log.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { append, diskWith, failure, open, SECOND } from './support.ts';
 
@@ -59,7 +59,7 @@ describe('group commit', () => {
     const { replica, storage, slow } = await openSlow(t);
     append(replica, ['a']);
     await turn();
-    assert.ok(storage.journal.begin('M', SECOND, LOG_BEGIN));
+    assert.ok(storage.journal.begin('M', SECOND, UNTRIMMED_BASE));
     const closed = slow.closeSync.mock.callCount();
     assert.equal(storage.journal.durableLength, 0);
     slow.end();
@@ -96,8 +96,8 @@ describe('group commit', () => {
     assert.equal(storage.journal.durableLength, 0);
     assert.equal(append(replica, ['c']), false);
     assert.equal(storage.journal.promise(SECOND), false);
-    assert.equal(storage.journal.begin('M', SECOND, LOG_BEGIN), false);
-    assert.equal(replica.cut(1), false);
+    assert.equal(storage.journal.begin('M', SECOND, UNTRIMMED_BASE), false);
+    assert.equal(replica.truncate(1), false);
     assert.equal(failures.length, 1);
     await storage.close();
   });

@@ -12,7 +12,7 @@ import { newDirectory } from '../../support/directory.ts';
 import { commandOf } from '../../support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { messagesOf } from '../support.ts';
-import { append, open, refusal, using } from './support.ts';
+import { append, open, openError, using } from './support.ts';
 
 const HOLDER = fileURLToPath(new URL('./holder.ts', import.meta.url));
 
@@ -25,8 +25,8 @@ async function holder(t: TestContext, path: string): Promise<[child: ChildProces
   const child = spawn(command, [...args, path], { stdio: ['ignore', 'pipe', 'inherit'] });
   t.after(() => child.kill('SIGKILL'));
   const lines = createInterface({ input: child.stdout as NodeJS.ReadableStream });
-  const [said] = await once(lines, 'line', { signal: AbortSignal.timeout(DEADLINE_MS) });
-  return [child, said as string];
+  const [output] = await once(lines, 'line', { signal: AbortSignal.timeout(DEADLINE_MS) });
+  return [child, output as string];
 }
 
 async function kill(child: ChildProcess): Promise<void> {
@@ -45,11 +45,11 @@ describe('the directory lock', () => {
     const { storage } = await open(path);
     assert.equal((await holder(t, path))[1], '75');
     await storage.close();
-    const [child, said] = await holder(t, path);
-    assert.equal(said, 'open');
-    assert.equal((await refusal(path)).exitCode, 75);
+    const [child, output] = await holder(t, path);
+    assert.equal(output, 'open');
+    assert.equal((await openError(path)).exitCode, 75);
     child.kill('SIGSTOP');
-    for (let i = 0; i < 20; i += 1) assert.equal((await refusal(path)).exitCode, 75, 'stopped');
+    for (let i = 0; i < 20; i += 1) assert.equal((await openError(path)).exitCode, 75, 'stopped');
     await kill(child);
     assert.equal(locks(path).length, 1, 'the killed process leaves a stale socket');
     await using(path, () =>
@@ -83,7 +83,7 @@ describe('the directory lock', () => {
   it('is released if the log in the directory is corrupt', async (t) => {
     const path = newDirectory(t);
     fs.writeFileSync(join(path, 'log.ndjson'), 'something else\n');
-    for (let i = 0; i < 2; i += 1) assert.equal((await refusal(path)).exitCode, 65);
+    for (let i = 0; i < 2; i += 1) assert.equal((await openError(path)).exitCode, 65);
     assert.deepEqual(locks(path), []);
   });
 
@@ -101,17 +101,17 @@ describe('the directory lock', () => {
     const path = newDirectory(t);
     const loop = join(path, 'lock-0123456789abcdef.sock');
     fs.symlinkSync(loop, loop);
-    assert.equal((await refusal(path)).exitCode, 75);
+    assert.equal((await openError(path)).exitCode, 75);
   });
 
   it('works if the directory path exceeds the socket path limit', async (t) => {
     const path = join(newDirectory(t), 'd'.repeat(150), 'é'.repeat(60));
     if (process.platform !== 'linux') {
-      assert.match((await refusal(path)).message, /longer than/);
+      assert.match((await openError(path)).message, /longer than/);
       return;
     }
     await using(path, async () => {
-      assert.equal((await refusal(path)).exitCode, 75);
+      assert.equal((await openError(path)).exitCode, 75);
       assert.equal((await holder(t, path))[1], '75');
     });
     assert.deepEqual(locks(path), []);

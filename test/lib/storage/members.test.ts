@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import type { Replica } from '../../../src/lib/core/log/replica.ts';
 import type { MemberList } from '../../../src/lib/core/member-list.ts';
 import { newDirectory } from '../../support/directory.ts';
-import { append, diskWith, failing, open, refusal, using } from './support.ts';
+import { append, diskWith, failing, open, openError, using } from './support.ts';
 
 const LIST = 'a=http://a:1,b=http://b:1,c=http://c:1';
 const OTHER = 'a=http://a:1,b=http://b:1';
@@ -35,10 +35,10 @@ describe('the member list', () => {
   it('fails a startup without MEMBERS with exit code 78, and prints the stored list', async (t) => {
     const path = newDirectory(t);
     await using(path, { members: LIST }, ({ replica }) => append(replica, ['one']));
-    const { exitCode, message } = await refusal(path, { members: null });
+    const { exitCode, message } = await openError(path, { members: null });
     assert.equal(exitCode, 78);
-    const kept = `the log in DATA_DIR belongs to a cluster of ${LIST}, see ${membersPath(path)}`;
-    assert.equal(message, `MEMBERS is not set, but ${kept}`);
+    const detail = `the log in DATA_DIR belongs to a cluster of ${LIST}, see ${membersPath(path)}`;
+    assert.equal(message, `MEMBERS is not set, but ${detail}`);
     await using(path, { members: LIST }, ({ replica }) => assert.equal(replica.log.length, 1));
   });
 
@@ -89,7 +89,7 @@ describe('the member list', () => {
     it(`fails startup with exit code 73 if ${call} fails`, async (t) => {
       const path = newDirectory(t);
       const disk = diskWith({ [call]: failing(reason) });
-      const error = await refusal(path, { members: LIST, fsync: 'always', disk });
+      const error = await openError(path, { members: LIST, fsync: 'always', disk });
       assert.equal(error.exitCode, 73);
       assert.equal(error.message, `${join(path, 'disk.json')}: ${reason}`);
       await storeIn(path);
@@ -99,7 +99,7 @@ describe('the member list', () => {
   it('fails startup with exit code 73 if it cannot be read', async (t) => {
     const path = newDirectory(t);
     fs.mkdirSync(membersPath(path));
-    const error = await refusal(path, { members: LIST });
+    const error = await openError(path, { members: LIST });
     assert.equal(error.exitCode, 73);
     assert.equal(error.message, `${membersPath(path)}: EISDIR`);
   });
@@ -119,7 +119,7 @@ describe('the disk id', () => {
   it('is generated once, and survives a restart together with the latest list', async (t) => {
     const path = newDirectory(t);
     const disk = await using(path, { members: LIST }, ({ replica }) => {
-      assert.ok(storeOf(replica).keep(NEWER));
+      assert.ok(storeOf(replica).save(NEWER));
       assert.deepEqual(storeOf(replica).list, NEWER);
       return storeOf(replica).disk;
     });
@@ -164,13 +164,13 @@ describe('the disk id', () => {
       [listPath(path), '{"format":"replicated-log-members/9","list":null}'],
       [diskPath(path), '{"disk":""}'],
     ] as const) {
-      const whole = fs.readFileSync(file);
+      const original = fs.readFileSync(file);
       fs.writeFileSync(file, text);
-      const error = await refusal(path, { members: LIST });
+      const error = await openError(path, { members: LIST });
       assert.equal(error.exitCode, 65);
       assert.ok(error.message.startsWith(`${file}: `), error.message);
       assert.match(error.message, /move disk.json and members.json away/);
-      fs.writeFileSync(file, whole);
+      fs.writeFileSync(file, original);
     }
   });
 });

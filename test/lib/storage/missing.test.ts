@@ -8,7 +8,7 @@ import { waitFor } from '../../support/wait.ts';
 import { append, diskWith, failure, logPath, type Opened, SECOND, watched } from './support.ts';
 
 /** Opens a log with one durable entry, and records the failures reported from then on. */
-async function begun(t: TestContext, options: Partial<StorageOptions>) {
+async function openWithEntry(t: TestContext, options: Partial<StorageOptions>) {
   const opened = await watched(t, `${newDirectory(t)}/d`, options);
   assert.ok(append(opened.replica, ['a']));
   await waitFor('the entry to be durable', () => opened.storage.journal.durableLength === 1);
@@ -17,7 +17,7 @@ async function begun(t: TestContext, options: Partial<StorageOptions>) {
 }
 
 /** A disk that calls `before` on every stat. */
-function looking(before: () => void) {
+function diskWithStatHook(before: () => void) {
   const statSync = (path: string, options: fs.StatSyncOptions) => {
     before();
     return fs.statSync(path, options);
@@ -50,10 +50,10 @@ function replaceLog(path: string): void {
 
 describe('the data directory of a running node', () => {
   for (const fsync of ['always', 'never'] as const) {
-    for (const [what, happens, reason] of ACCIDENTS) {
+    for (const [what, tamper, reason] of ACCIDENTS) {
       it(`accepts no more writes once ${what}, FSYNC=${fsync}`, async (t) => {
-        const { replica, storage, path, failures } = await begun(t, { fsync });
-        happens(path);
+        const { replica, storage, path, failures } = await openWithEntry(t, { fsync });
+        tamper(path);
         append(replica, ['b']);
         await waitFor('the failure to be reported', () => failures.length > 0);
         assert.match(failures.join(), reason);
@@ -64,13 +64,13 @@ describe('the data directory of a running node', () => {
         const steps: ((opened: Opened) => boolean)[] = [
           (opened) => opened.storage.journal.promise(SECOND),
           (opened) => opened.storage.journal.beginEpoch(SECOND),
-          (opened) => opened.storage.journal.complete(),
-          (opened) => opened.replica.cut(0),
+          (opened) => opened.storage.journal.markComplete(),
+          (opened) => opened.replica.truncate(0),
           (opened) => opened.replica.begin('M'),
         ];
         for (const step of steps) {
-          const opened = await begun(t, { fsync });
-          happens(opened.path);
+          const opened = await openWithEntry(t, { fsync });
+          tamper(opened.path);
           assert.equal(step(opened), false);
           assert.match(opened.failures.join(), reason);
         }
@@ -89,14 +89,14 @@ describe('the data directory of a running node', () => {
   }
 
   it('is checked once per event loop iteration with FSYNC=never', async (t) => {
-    let looks = 0;
-    const { replica } = await begun(t, { disk: looking(() => looks++) });
-    const before = looks;
+    let stats = 0;
+    const { replica } = await openWithEntry(t, { disk: diskWithStatHook(() => stats++) });
+    const before = stats;
     for (let i = 0; i < 100; i += 1) append(replica, ['a']);
-    assert.equal(looks - before, 1);
+    assert.equal(stats - before, 1);
     await nextTurn();
     append(replica, ['a']);
-    assert.equal(looks - before, 2);
+    assert.equal(stats - before, 2);
   });
 
   it('may be on a file system that changes the inode number of an open file', async (t) => {
@@ -106,7 +106,7 @@ describe('the data directory of a running node', () => {
       statSync: ((path: string) => shifted(fs.statSync(path))) as typeof fs.statSync,
       fstatSync: ((fd: number) => shifted(fs.fstatSync(fd))) as typeof fs.fstatSync,
     });
-    const { storage, replica } = await begun(t, { disk });
+    const { storage, replica } = await openWithEntry(t, { disk });
     shift = 1;
     assert.ok(append(replica, ['a']));
     assert.equal(storage.journal.durableLength, 2);
@@ -114,10 +114,10 @@ describe('the data directory of a running node', () => {
 
   it('accepts no more writes if stat fails', async (t) => {
     let isHidden = false;
-    const disk = looking(() => {
+    const disk = diskWithStatHook(() => {
       if (isHidden) throw failure('EIO');
     });
-    const { replica, failures } = await begun(t, { disk });
+    const { replica, failures } = await openWithEntry(t, { disk });
     isHidden = true;
     assert.equal(append(replica, ['a']), false);
     assert.match(failures.join(), /log-000001-from-1\.ndjson\S*: .*\(EIO\)/);

@@ -7,7 +7,7 @@ import { describe, it } from 'node:test';
 import { type Ballot, compareBallots } from '../../../src/lib/core/ballot.ts';
 import { type EpochStart, startAt } from '../../../src/lib/core/log/epochs.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import { Replica, TIME_NOTED_EVERY_MS } from '../../../src/lib/core/log/replica.ts';
+import { OPEN_TIME_INTERVAL_MS, Replica } from '../../../src/lib/core/log/replica.ts';
 import { Directory } from '../../../src/lib/storage/directory.ts';
 import { EXIT_IO, type StorageError } from '../../../src/lib/storage/disk.ts';
 import { DiskJournal } from '../../../src/lib/storage/disk-journal.ts';
@@ -30,48 +30,48 @@ interface Written {
 
 const NOTHING: Written = { logId: null, start: 1, entries: [undefined] };
 
-class Crashing {
+class CrashSimulation {
   readonly #dice: Dice;
-  readonly #power: CrashDisk;
+  readonly #crashDisk: CrashDisk;
   readonly #isSynced: boolean;
   #written = NOTHING;
   #writer: Ballot = { epoch: 1, writer: 'a' };
   #now = 0;
   #texts = 0;
-  readonly seen = { files: 0, trimmed: 0, dropped: 0, refused: 0 };
+  readonly stats = { files: 0, trimmed: 0, dropped: 0, refused: 0 };
 
   constructor(seed: number, isSynced: boolean) {
     this.#dice = new Dice(seed);
-    this.#power = new CrashDisk(this.#dice);
+    this.#crashDisk = new CrashDisk(this.#dice);
     this.#isSynced = isSynced;
-    if (isSynced) this.#power.failureRate = 0.01;
+    if (isSynced) this.#crashDisk.failureRate = 0.01;
   }
 
   /**
    * Opens the log, runs random operations until the power fails, and checks the recovered state.
    */
-  async live(): Promise<void> {
+  async runUntilCrash(): Promise<void> {
     const dice = this.#dice;
     const { replica, hasFailed } = this.#open();
     const steps = dice.integer(0, STEPS_MAX);
-    if (dice.chance(0.6)) this.#power.callsLeft = dice.integer(0, 4 * STEPS_MAX);
+    if (dice.chance(0.6)) this.#crashDisk.callsLeft = dice.integer(0, 4 * STEPS_MAX);
     let possible = [this.#written];
     for (let step = 0; step < steps && !hasFailed(); step += 1) {
-      this.#power.roomBytes = dice.pick([0, dice.integer(1, 400), ...PLENTY]);
-      this.#power.canTruncate = dice.chance(0.8);
-      const asideBefore = this.#aside;
+      this.#crashDisk.freeBytes = dice.pick([0, dice.integer(1, 400), ...PLENTY]);
+      this.#crashDisk.canTruncate = dice.chance(0.8);
+      const discardedBefore = this.#discardedFiles;
       const next = this.#step(replica);
       if (!next.isDone) {
-        this.seen.refused += 1;
+        this.stats.refused += 1;
         if (!hasFailed())
           assert.equal(
-            this.#aside,
-            asideBefore,
+            this.#discardedFiles,
+            discardedBefore,
             'a rejected operation must leave no discarded file',
           );
         // Force a write, which truncates the partial record. After a crash before that write, the
         // record would still be there.
-        if (!this.#power.canTruncate) this.#promise(replica);
+        if (!this.#crashDisk.canTruncate) this.#promise(replica);
       }
       const result = next.isDone ? next.written : this.#written;
       // An operation interrupted by a failure may or may not have taken effect.
@@ -81,10 +81,10 @@ class Crashing {
     }
     const { durableBallot, isComplete, durableLength } = replica;
     const { start, epochs } = replica.log;
-    const isKept = !this.#isSynced || dice.chance(0.3);
-    this.seen.files = Math.max(this.seen.files, this.#power.files.length);
+    const isProcessOnly = !this.#isSynced || dice.chance(0.3);
+    this.stats.files = Math.max(this.stats.files, this.#crashDisk.files.length);
     const isDuringStep = hasFailed();
-    this.#power.crash(isKept);
+    this.#crashDisk.crash(isProcessOnly);
 
     const found = this.#open().replica;
     const problems = possible.map((written) => problemOf(found, written));
@@ -101,38 +101,39 @@ class Crashing {
         `${durableLength} entries were durable, but only ${length} were restored`,
       );
       assert.equal(found.isComplete, isComplete);
-      if (length < state.entries.length - 1) this.seen.dropped += 1;
-      else if (isKept) assert.deepEqual(found.newest, epochs.at(-1) ?? found.newest);
+      if (length < state.entries.length - 1) this.stats.dropped += 1;
+      else if (isProcessOnly)
+        assert.deepEqual(found.newestEpochStart, epochs.at(-1) ?? found.newestEpochStart);
     }
     assert.ok(compareBallots(found.ballot, durableBallot) >= 0, 'a durable promise was lost');
-    if (found.log.start > 1) this.seen.trimmed += 1;
+    if (found.log.start > 1) this.stats.trimmed += 1;
     this.#written = { ...state, entries: state.entries.slice(0, length + 1) };
   }
 
   /** The number of `discarded-*` files. */
-  get #aside(): number {
-    return this.#power.files.filter((name) => name.startsWith('discarded')).length;
+  get #discardedFiles(): number {
+    return this.#crashDisk.files.filter((name) => name.startsWith('discarded')).length;
   }
 
   /** Opens the log as a node does. Sometimes the power fails again during recovery. */
   #open(): { replica: Replica; hasFailed: () => boolean } {
     for (;;) {
-      if (this.#dice.chance(0.2)) this.#power.callsLeft = this.#dice.integer(0, 30);
+      if (this.#dice.chance(0.2)) this.#crashDisk.callsLeft = this.#dice.integer(0, 30);
       try {
         return this.#openOnce();
       } catch (error) {
         const isSyncFailure = (error as StorageError).exitCode === EXIT_IO;
-        if (this.#power.callsLeft > 0 && !isSyncFailure) throw error;
-        this.#power.crash(!this.#isSynced);
+        if (this.#crashDisk.callsLeft > 0 && !isSyncFailure) throw error;
+        this.#crashDisk.crash(!this.#isSynced);
       }
     }
   }
 
   #openOnce(): { replica: Replica; hasFailed: () => boolean } {
-    const directory = new Directory('/data', this.#isSynced, this.#power.disk);
-    directory.own();
+    const directory = new Directory('/data', this.#isSynced, this.#crashDisk.disk);
+    directory.recordOwnership();
     const opened = openLog(directory);
-    this.#power.callsLeft = Number.POSITIVE_INFINITY;
+    this.#crashDisk.callsLeft = Number.POSITIVE_INFINITY;
     let failed = false;
     const onFailed = () => {
       failed = true;
@@ -142,7 +143,7 @@ class Crashing {
     const options = { segmentBytes: 500, onSynced: () => replica.settleTrim(), onFailed };
     const journal = new DiskJournal(directory, options, opened, isComplete, null);
     const replica = new Replica(journal, { logId, ballot, log, keys, isComplete });
-    return { replica, hasFailed: () => failed || this.#power.callsLeft <= 0 };
+    return { replica, hasFailed: () => failed || this.#crashDisk.callsLeft <= 0 };
   }
 
   /** Runs one random operation. Returns whether it succeeded, and the model's state if it did. */
@@ -151,8 +152,8 @@ class Crashing {
     const { logId, start, entries } = this.#written;
     const end = entries.length;
     if (dice.chance(0.25)) {
-      this.#now += TIME_NOTED_EVERY_MS;
-      replica.noteAge(this.#now);
+      this.#now += OPEN_TIME_INTERVAL_MS;
+      replica.recordAge(this.#now);
     }
     const then = (isDone: boolean, next: Partial<Written> = {}) => {
       return { isDone, written: { ...this.#written, ...next } };
@@ -172,7 +173,7 @@ class Crashing {
     }
     if (kind < 88) {
       const length = dice.integer(start - 1, end - 1);
-      return then(replica.cut(length), { entries: entries.slice(0, length + 1) });
+      return then(replica.truncate(length), { entries: entries.slice(0, length + 1) });
     }
     if (kind < 92) return then(replica.becomeComplete());
     if (kind < 96) {
@@ -185,8 +186,8 @@ class Crashing {
 
   /** Frees disk space and promises the next ballot. */
   #promise(replica: Replica): void {
-    this.#power.roomBytes = Number.POSITIVE_INFINITY;
-    this.#power.canTruncate = true;
+    this.#crashDisk.freeBytes = Number.POSITIVE_INFINITY;
+    this.#crashDisk.canTruncate = true;
     this.#writer = this.#nextWriter();
     replica.promise(this.#writer);
   }
@@ -232,15 +233,15 @@ const entryOf = ({ epoch, writer }: Ballot, key: string, text: string) =>
  * valid prefix.
  */
 function problemOf({ logId, log, keys }: Replica, written: Written): string | null {
-  const whole = `${logId} from ${log.start} to ${log.length}`;
-  if (logId !== written.logId) return `${whole} is not ${written.logId}`;
-  if (log.start > written.start) return `${whole} starts after ${written.start}`;
+  const label = `${logId} from ${log.start} to ${log.length}`;
+  if (logId !== written.logId) return `${label} is not ${written.logId}`;
+  if (log.start > written.start) return `${label} starts after ${written.start}`;
   const keyOf = new Map(keys.within(log.start, log.length));
   for (let seq = log.start; seq <= log.length; seq += 1) {
     const text = JSON.parse(Buffer.from(log.textAt(seq)).toString());
     const entry = entryOf(startAt(log.epochs, seq) as EpochStart, keyOf.get(seq) ?? '', text);
     if (entry === written.entries[seq]) continue;
-    return `${whole} has "${entry}" at ${seq}, where "${written.entries[seq]}" was written`;
+    return `${label} has "${entry}" at ${seq}, where "${written.entries[seq]}" was written`;
   }
   return null;
 }
@@ -249,11 +250,11 @@ describe('crash recovery', () => {
   for (const isSynced of [true, false]) {
     const what = isSynced ? 'the machine' : 'the process with FSYNC=never';
     it(`restores all durable entries after ${CRASHES} crashes of ${what}`, async () => {
-      const crashing = new Crashing(7, isSynced);
-      for (let crash = 0; crash < CRASHES; crash += 1) await crashing.live();
-      const { files, trimmed, dropped, refused } = crashing.seen;
+      const simulation = new CrashSimulation(7, isSynced);
+      for (let crash = 0; crash < CRASHES; crash += 1) await simulation.runUntilCrash();
+      const { files, trimmed, dropped, refused } = simulation.stats;
       const isEnough = files > 3 && trimmed > CRASHES / 10 && refused > CRASHES;
-      assert.ok(isEnough, JSON.stringify(crashing.seen));
+      assert.ok(isEnough, JSON.stringify(simulation.stats));
       assert.equal(dropped > 0, isSynced, 'only machine crashes must produce torn tails');
     });
   }

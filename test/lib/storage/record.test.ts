@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { decodeRecord, endsWithRecord } from '../../../src/lib/storage/reading/decode.ts';
-import type { RareRecord } from '../../../src/lib/storage/record.ts';
+import type { MetaRecord } from '../../../src/lib/storage/record.ts';
 import { RecordBuffer } from '../../../src/lib/storage/record-buffer.ts';
 
 function line(records: RecordBuffer): Buffer {
@@ -63,7 +63,7 @@ describe('a metadata record', () => {
     ...{ logId: 'L', firstSeq: 5, start: 2, epochs: [{ epoch: 1, firstSeq: 1, writer: 'W' }] },
     ...{ ballot: { epoch: 1, writer: 'W' }, complete: true, machineRun: null, isCut: false },
   };
-  const good: RareRecord[] = [
+  const good: MetaRecord[] = [
     header,
     { ballot: { epoch: 2, writer: '' } },
     { epoch: 2, writer: 'Wörter', from: 3 },
@@ -72,7 +72,7 @@ describe('a metadata record', () => {
   ];
   const kindOf = (record: unknown) => {
     const records = new RecordBuffer();
-    records.add(record as RareRecord);
+    records.add(record as MetaRecord);
     const written = line(records);
     return decodeRecord(written, 0, written.length).kind;
   };

@@ -3,9 +3,9 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { NO_BALLOT } from '../../../src/lib/core/ballot.ts';
-import { LOG_BEGIN, Log } from '../../../src/lib/core/log/log.ts';
+import { Log, UNTRIMMED_BASE } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import { type Replica, TIME_NOTED_EVERY_MS } from '../../../src/lib/core/log/replica.ts';
+import { OPEN_TIME_INTERVAL_MS, type Replica } from '../../../src/lib/core/log/replica.ts';
 import { newDirectory } from '../../support/directory.ts';
 import {
   append,
@@ -16,9 +16,9 @@ import {
   logFiles,
   logPath,
   open,
+  openError,
   plain,
   readLines,
-  refusal,
   SECOND,
   using,
 } from './support.ts';
@@ -28,19 +28,19 @@ const ALWAYS = { fsync: 'always' } as const;
 describe('entry age', () => {
   /** The ages of the first `count` entries, in sampling intervals. */
   const agesOf = ({ ages }: Replica, now: number, count: number) =>
-    Array.from({ length: count }, (_, i) => (now - ages.timeOf(i + 1)) / TIME_NOTED_EVERY_MS);
+    Array.from({ length: count }, (_, i) => (now - ages.timeOf(i + 1)) / OPEN_TIME_INTERVAL_MS);
 
   it('survives a restart, and excludes the time during which the log was closed', async (t) => {
     const path = newDirectory(t);
     await using(path, ({ replica }) => {
       for (let minute = 1; minute <= 3; minute += 1) {
         append(replica, [`minute ${minute}`]);
-        replica.noteAge(minute * TIME_NOTED_EVERY_MS);
+        replica.recordAge(minute * OPEN_TIME_INTERVAL_MS);
       }
     });
     for (const now of [1_000_000, 5]) {
       await using(path, ({ replica }) => {
-        replica.noteAge(now);
+        replica.recordAge(now);
         assert.deepEqual(agesOf(replica, now, 3), [2, 1, 0]);
       });
     }
@@ -50,13 +50,13 @@ describe('entry age', () => {
     const path = newDirectory(t);
     await using(path, ({ replica }) => {
       for (const [minute, texts] of [['a'], ['b', 'c'], ['d']].entries()) {
-        if (minute === 2) replica.cut(1);
+        if (minute === 2) replica.truncate(1);
         append(replica, texts);
-        replica.noteAge(minute * TIME_NOTED_EVERY_MS);
+        replica.recordAge(minute * OPEN_TIME_INTERVAL_MS);
       }
     });
     await using(path, ({ replica }) => {
-      replica.noteAge(5);
+      replica.recordAge(5);
       assert.deepEqual(agesOf(replica, 5, 2), [2, 0]);
     });
   });
@@ -78,11 +78,11 @@ describe('the data directory', () => {
   it('fails with exit code 73 if it cannot be created or written', async (t) => {
     const path = newDirectory(t);
     fs.writeFileSync(join(path, 'file'), '');
-    const error = await refusal(join(path, 'file', 'below'));
+    const error = await openError(join(path, 'file', 'below'));
     assert.equal(error.exitCode, 73);
     assert.match(error.message, /file\/below: cannot be used: ENOTDIR/);
     fs.mkdirSync(logPath(path));
-    const second = await refusal(path);
+    const second = await openError(path);
     assert.equal(second.exitCode, 73);
     assert.match(second.message, /ndjson\S*: cannot be used: EISDIR/);
   });
@@ -91,10 +91,10 @@ describe('the data directory', () => {
     const path = newDirectory(t);
     await using(path, ({ replica }) => replica.begin('L'));
     const fail = failing('EIO');
-    const unreadable = await refusal(path, { disk: diskWith({ readSync: fail }) });
+    const unreadable = await openError(path, { disk: diskWith({ readSync: fail }) });
     assert.equal(unreadable.exitCode, 74);
     assert.match(unreadable.message, /ndjson\S*: byte 0: cannot be read: EIO/);
-    const unsynced = await refusal(path, { ...ALWAYS, disk: diskWith({ fdatasyncSync: fail }) });
+    const unsynced = await openError(path, { ...ALWAYS, disk: diskWith({ fdatasyncSync: fail }) });
     assert.equal(unsynced.exitCode, 74);
     assert.match(unsynced.message, /cannot be synced: EIO/);
     await using(path, ({ replica }) => assert.equal(replica.logId, 'L'));
@@ -107,7 +107,7 @@ describe('a log on disk', () => {
     await using(path, ({ replica }) => {
       append(replica, ['Msg1', 'Msg2'], FIRST, 'k');
       replica.promise({ epoch: 2, writer: 'w' });
-      replica.cut(1);
+      replica.truncate(1);
       append(replica, ['Msg2'], { epoch: 3, writer: '' });
     });
     const lines = logFiles(path).flatMap((name) => readLines(join(path, name)));
@@ -144,7 +144,7 @@ describe('a log on disk', () => {
       for (const time of [9, 12]) {
         replica.append({ ...packMessages(['a']), times: [[0, time]] }, FIRST, []);
       }
-      replica.cut(1);
+      replica.truncate(1);
       replica.trim(2);
     });
     assert.deepEqual(
@@ -161,7 +161,7 @@ describe('a log on disk', () => {
       replica.promise(SECOND);
       append(replica, ['a', 'b'], SECOND);
       for (const logId of ['newer', 'newer', 'newest'])
-        assert.ok(storage.journal.begin(logId, SECOND, LOG_BEGIN));
+        assert.ok(storage.journal.begin(logId, SECOND, UNTRIMMED_BASE));
       assert.equal(storage.journal.durableLength, 0);
     });
     // Empty logs are not archived.
@@ -181,7 +181,7 @@ describe('a log on disk', () => {
     for (const early of [
       () => journal.promise(FIRST),
       () => journal.beginEpoch(FIRST),
-      () => journal.complete(),
+      () => journal.markComplete(),
     ]) {
       assert.throws(early, RangeError);
     }
@@ -204,9 +204,9 @@ describe('truncation', () => {
       append(replica, ['two', 'three'], FIRST, 'k');
       append(replica, Array(2500).fill('many'), SECOND);
       append(replica, Array(5).fill(large), SECOND);
-      assert.ok(replica.cut(2));
+      assert.ok(replica.truncate(2));
       assert.ok(append(replica, ['drei'], SECOND));
-      assert.ok(replica.cut(2));
+      assert.ok(replica.truncate(2));
     });
     const side = readLines(join(path, 'discarded-1.ndjson'));
     const header = /"logId":"L","firstSeq":3,"start":3,"epochs":\[\],"ballot":{"epoch":0,/;
@@ -229,7 +229,7 @@ describe('truncation', () => {
 
   it('is a no-op if there is no log', async (t) => {
     await using(newDirectory(t), ({ replica }) => {
-      assert.ok(replica.cut(0));
+      assert.ok(replica.truncate(0));
       assert.deepEqual(replica.ballot, NO_BALLOT);
     });
   });

@@ -73,7 +73,7 @@ export function append(
 }
 
 /** Expects opening to fail, and returns the error. */
-export async function refusal(path: string, options?: Partial<StorageOptions>) {
+export async function openError(path: string, options?: Partial<StorageOptions>) {
   let opened: Opened;
   try {
     opened = await open(path, options);
@@ -124,7 +124,7 @@ export function readLines(path: string): string[] {
 }
 
 /** Adds the correct checksum and a newline to a record. */
-export function sealed(body: string, encoding: BufferEncoding = 'utf8'): string {
+export function withChecksum(body: string, encoding: BufferEncoding = 'utf8'): string {
   const text = body.slice(0, -1);
   const sum = crc32(Buffer.from(text, encoding)).toString(16).padStart(8, '0');
   return `${text},"crc":"${sum}"}\n`;

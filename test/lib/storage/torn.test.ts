@@ -3,7 +3,7 @@ import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
 import type { StorageError } from '../../../src/lib/storage/disk.ts';
 import { linesOf } from '../../../src/lib/storage/reading/line-reader.ts';
-import { type FileEnd, readFile } from '../../../src/lib/storage/reading/reader.ts';
+import { type FileEnd, readSegment } from '../../../src/lib/storage/reading/reader.ts';
 import { RestoredLog } from '../../../src/lib/storage/reading/restored-log.ts';
 import { isInDepth } from '../../support/depth.ts';
 import { newDirectory } from '../../support/directory.ts';
@@ -16,8 +16,8 @@ import {
   replay,
   SECOND,
   sampleLog,
-  sealed,
   using,
+  withChecksum,
 } from './support.ts';
 
 interface Loaded extends FileEnd {
@@ -29,13 +29,13 @@ interface Loaded extends FileEnd {
  * boundaries.
  */
 function read(bytes: Buffer, chunkBytes = 64, lineBytesMax = 1e9): Loaded {
-  const readSync = (_fd: number, into: Uint8Array, offset: number, room: number, at: number) => {
-    return bytes.copy(into, offset, at, at + room);
+  const readSync = (_fd: number, into: Uint8Array, offset: number, length: number, at: number) => {
+    return bytes.copy(into, offset, at, at + length);
   };
   const disk = diskWith({ readSync: readSync as typeof fs.readSync });
   const lines = linesOf(disk, 0, Buffer.alloc(chunkBytes), lineBytesMax);
   const restored = new RestoredLog();
-  return { restored, ...readFile(lines, 'FILE', restored) };
+  return { restored, ...readSegment(lines, 'FILE', restored) };
 }
 
 /** The restored state, assuming that the machine has not rebooted. */
@@ -46,8 +46,8 @@ function loadedAs({ restored }: Loaded): Plain {
 
 /** The complete lines within the first `length` bytes. */
 function wholeLines(bytes: Buffer, length: number): string {
-  const begun = bytes.subarray(0, length);
-  return begun.subarray(0, begun.lastIndexOf(0x0a) + 1).toString();
+  const prefix = bytes.subarray(0, length);
+  return prefix.subarray(0, prefix.lastIndexOf(0x0a) + 1).toString();
 }
 
 function problemOf(bytes: Buffer | string, lineBytesMax?: number): StorageError {
@@ -59,14 +59,15 @@ function problemOf(bytes: Buffer | string, lineBytesMax?: number): StorageError 
   throw new Error('expected reading the segment to fail');
 }
 
-const HEADER = sealed('{"format":"replicated-log/1","logId":"L"}');
-const WRITER = sealed('{"epoch":1,"writer":"w","from":1}');
-const COMPLETE = sealed('{"complete":true,"machineRun":null}');
-const entry = (seq: number, epoch = 1) => sealed(`{"seq":${seq},"epoch":${epoch},"message":"a"}`);
+const HEADER = withChecksum('{"format":"replicated-log/1","logId":"L"}');
+const WRITER = withChecksum('{"epoch":1,"writer":"w","from":1}');
+const COMPLETE = withChecksum('{"complete":true,"machineRun":null}');
+const entry = (seq: number, epoch = 1) =>
+  withChecksum(`{"seq":${seq},"epoch":${epoch},"message":"a"}`);
 const ENTRY = entry(1);
 /** The first entry of a keyed multi-entry append. */
-const OPEN = sealed('{"seq":1,"epoch":1,"key":"k","more":true,"message":"a"}');
-const BEGUN = HEADER + WRITER;
+const UNFINISHED = withChecksum('{"seq":1,"epoch":1,"key":"k","more":true,"message":"a"}');
+const PREAMBLE = HEADER + WRITER;
 
 describe('a segment torn by a crash', () => {
   it('loads as a prefix wherever it ends, and accepts new writes', async (t) => {
@@ -104,7 +105,7 @@ describe('a segment torn by a crash', () => {
   });
 
   it('drops any trailing garbage that contains no record', () => {
-    const whole = Buffer.from(BEGUN + ENTRY);
+    const whole = Buffer.from(PREAMBLE + ENTRY);
     for (const tail of ['\0'.repeat(300), '\n', '\n\n\n', 'garbage\n\n{"seq":2', '{"{"{"\n{"x"']) {
       const loaded = read(Buffer.concat([whole, Buffer.from(tail)]));
       assert.deepEqual([loaded.droppedBytes, loaded.restored.nextSeq], [tail.length, 2]);
@@ -142,15 +143,15 @@ describe('a segment with one corrupted byte', () => {
 });
 
 describe('an edited segment with valid checksums', () => {
-  const FUTURE = sealed('{"format":"replicated-log/2","logId":"L"}');
-  const NAMELESS = sealed('{"format":"replicated-log/1","logId":null}');
-  const LATE = sealed('{"epoch":281474976710657,"writer":null,"from":1}');
-  const LATE_PROMISE = sealed('{"ballot":{"epoch":9007199254740991,"writer":"w"}}');
-  const ELSEWHERE = sealed('{"epoch":1,"writer":"w","from":2}');
-  const NOBODY = /no version of this program writes such a record/;
-  const HALF = /the preceding append with key "k" is incomplete/;
-  const cut = (length: number) => sealed(`{"cut":${length}}`);
-  const refused: [what: string, lines: string, problem: RegExp][] = [
+  const FUTURE = withChecksum('{"format":"replicated-log/2","logId":"L"}');
+  const NAMELESS = withChecksum('{"format":"replicated-log/1","logId":null}');
+  const LATE = withChecksum('{"epoch":281474976710657,"writer":null,"from":1}');
+  const LATE_PROMISE = withChecksum('{"ballot":{"epoch":9007199254740991,"writer":"w"}}');
+  const ELSEWHERE = withChecksum('{"epoch":1,"writer":"w","from":2}');
+  const UNKNOWN_RECORD = /no version of this program writes such a record/;
+  const INCOMPLETE_APPEND = /the preceding append with key "k" is incomplete/;
+  const cut = (length: number) => withChecksum(`{"cut":${length}}`);
+  const rejected: [what: string, lines: string, problem: RegExp][] = [
     ['with the wrong format', FUTURE, /the format is "replicated-log\/2", not/],
     ['without a header', WRITER + ENTRY, /does not start with a header/],
     ['with unrelated content', 'hello\nworld\n', /line 1, byte 0/],
@@ -169,13 +170,13 @@ describe('an edited segment with valid checksums', () => {
     ],
     ['with a promise above the maximum epoch', HEADER + LATE_PROMISE, /exceeds the maximum of/],
     ['without a writer record', HEADER + ENTRY, /no writer record for epoch 1/],
-    ['with a gap', BEGUN + entry(2), /seq 1 should follow: the entry has seq 2/],
+    ['with a gap', PREAMBLE + entry(2), /seq 1 should follow: the entry has seq 2/],
     [
       'with a duplicate entry',
-      BEGUN + ENTRY + ENTRY,
+      PREAMBLE + ENTRY + ENTRY,
       /line 4.*seq 2 should follow: the entry has seq 1/,
     ],
-    ['with an entry of another epoch', BEGUN + entry(1, 2), /no writer record for epoch 2/],
+    ['with an entry of another epoch', PREAMBLE + entry(1, 2), /no writer record for epoch 2/],
     [
       'with a writer record at the wrong seq',
       HEADER + ELSEWHERE,
@@ -184,12 +185,24 @@ describe('an edited segment with valid checksums', () => {
     ['with a complete record before the header', COMPLETE + HEADER, /does not start with a header/],
     [
       'with a truncation beyond its end',
-      BEGUN + ENTRY + cut(2),
+      PREAMBLE + ENTRY + cut(2),
       /the log spans seq 1 to 1, but the record requires it to end at 2/,
     ],
-    ['with a complete record in the middle of an append', BEGUN + OPEN + COMPLETE, HALF],
-    ['with a truncation in the middle of an append', BEGUN + OPEN + cut(0), HALF],
-    ['with an append that continues without its key', BEGUN + OPEN + entry(2), HALF],
+    [
+      'with a complete record in the middle of an append',
+      PREAMBLE + UNFINISHED + COMPLETE,
+      INCOMPLETE_APPEND,
+    ],
+    [
+      'with a truncation in the middle of an append',
+      PREAMBLE + UNFINISHED + cut(0),
+      INCOMPLETE_APPEND,
+    ],
+    [
+      'with an append that continues without its key',
+      PREAMBLE + UNFINISHED + entry(2),
+      INCOMPLETE_APPEND,
+    ],
     ...[
       '{"seq":0,"epoch":1,"message":"a"}',
       '{"seq":01,"epoch":1,"message":"a"}',
@@ -230,9 +243,13 @@ describe('an edited segment with valid checksums', () => {
       '[1]',
       'null',
       '{"cut"}',
-    ].map((body): [string, string, RegExp] => [`with ${body}`, BEGUN + sealed(body), NOBODY]),
+    ].map((body): [string, string, RegExp] => [
+      `with ${body}`,
+      PREAMBLE + withChecksum(body),
+      UNKNOWN_RECORD,
+    ]),
   ];
-  for (const [what, lines, problem] of refused) {
+  for (const [what, lines, problem] of rejected) {
     it(`is rejected ${what}`, () => {
       const { exitCode, message } = problemOf(lines);
       assert.equal(exitCode, 65);
@@ -247,8 +264,8 @@ describe('an edited segment with valid checksums', () => {
       '{"ballot":{"epoch":1,"writer":"\xff"}}',
     ]) {
       assert.match(
-        problemOf(Buffer.from(BEGUN + sealed(body, 'latin1'), 'latin1')).message,
-        NOBODY,
+        problemOf(Buffer.from(PREAMBLE + withChecksum(body, 'latin1'), 'latin1')).message,
+        UNKNOWN_RECORD,
       );
     }
   });
@@ -256,8 +273,8 @@ describe('an edited segment with valid checksums', () => {
   it('is rejected if an intact record follows a corrupt one, on the same line or later', () => {
     const broken = ENTRY.replace('"a"', '"b"').replace('\n', ' ');
     const cutAll = cut(0);
-    assert.match(problemOf(BEGUN + broken + cutAll).message, /checksum is wrong|not end/);
-    const onLine3 = `${BEGUN}${broken}\n${'#'.repeat(200)}\n${cutAll}`;
+    assert.match(problemOf(PREAMBLE + broken + cutAll).message, /checksum is wrong|not end/);
+    const onLine3 = `${PREAMBLE}${broken}\n${'#'.repeat(200)}\n${cutAll}`;
     assert.match(problemOf(onLine3).message, /line 3/);
   });
 });
@@ -274,7 +291,7 @@ describe('a large log', () => {
       throw new TypeError('a fault');
     };
     const lines = linesOf(diskWith({ readSync }), 0, Buffer.alloc(64));
-    assert.throws(() => readFile(lines, 'FILE', new RestoredLog()), TypeError);
+    assert.throws(() => readSegment(lines, 'FILE', new RestoredLog()), TypeError);
   });
 
   it('loads correctly for any line length and chunk size', async (t) => {

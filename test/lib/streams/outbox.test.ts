@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type Logged, NO_DATA } from '../../../src/lib/streams/commands.ts';
+import { type LoggedCommand, NO_DATA } from '../../../src/lib/streams/commands.ts';
 import { Outbox } from '../../../src/lib/streams/outbox.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -12,8 +12,8 @@ it('resends a command that predates the snapshot, and returns 503 while over 256
   const add = (op: 'begin' | 'sweep', data = NO_DATA) => outbox.add({ command: { op }, data });
   const [first, second] = [add('begin'), add('sweep', { length: 2 ** 28 } as Buffer)];
   const [id] = await waitFor('a group', () => groups[0]);
-  outbox.cameBack({ id, index: 0 } as Logged, { result: 'done' });
-  outbox.cameBack({ id, index: 1 } as Logged, null);
+  outbox.onApplied({ id, index: 0 } as LoggedCommand, { result: 'done' });
+  outbox.onApplied({ id, index: 1 } as LoggedCommand, null);
   assert.deepEqual(await first, { result: 'done' });
   assert.equal((await waitFor('the resent group', () => groups[1]))[1], 'sweep');
   assert.throws(() => add('sweep'), { status: 503 });

@@ -11,21 +11,21 @@ import {
   type Command,
   encode,
   type Group,
-  type Logged,
+  type LoggedCommand,
   NO_DATA,
   type Write,
 } from '../../../src/lib/streams/commands.ts';
-import type { Machine } from '../../../src/lib/streams/machine.ts';
+import type { StateMachine } from '../../../src/lib/streams/machine.ts';
 import type { Outcome } from '../../../src/lib/streams/outcome.ts';
 import { Replay } from '../../../src/lib/streams/replay.ts';
-import { snapshotOf } from '../../../src/lib/streams/snapshot.ts';
+import { takeSnapshot } from '../../../src/lib/streams/snapshot.ts';
 import { Dice, seeds } from '../support.ts';
 
 const PATHS = ['/a', '/b', '/c', '/d'];
 const LIMITS = [300_000, 500_000] as const;
 
 /** The state machine's full state, in comparable form. */
-function stateOf({ facts, size, streams }: Machine) {
+function stateOf({ metadata: facts, size, streams }: StateMachine) {
   const all = [...streams.values()].map(({ content, ...stream }) => {
     return {
       ...stream,
@@ -40,16 +40,16 @@ class World {
   readonly #dice: Dice;
   readonly #log: { readonly message: string; readonly time: number }[] = [];
   /** The gateway that has seen the whole log. */
-  readonly whole = new Replay(1, this.#applied.bind(this));
+  readonly reference = new Replay(1, this.#applied.bind(this));
   #start = 1;
   #time = 1_800_000_000_000;
-  readonly #gathered: Write[] = [];
+  readonly #coalesced: Write[] = [];
   /** Groups in flight. A delivered group stays here if its response is lost, and is retried. */
-  #onTheirWay: Group[] = [];
+  #inFlight: Group[] = [];
   /** The seq of each group. The log deduplicates by key until the entry is trimmed. */
   readonly #keys = new Map<string, number>();
   readonly #sent = new Map<string, Group>();
-  readonly #counted = new Set<Write>();
+  readonly #appliedWrites = new Set<Write>();
   /** The expected content of each stream, derived from the commands reported as done. */
   readonly #expected = new Map<string, Buffer>();
   /** Snapshots in progress, by the seq of their `begin`. */
@@ -60,8 +60,8 @@ class World {
     this.#dice = new Dice(seed);
   }
 
-  get #machine(): Machine {
-    return this.whole.machine as Machine;
+  get #machine(): StateMachine {
+    return this.reference.machine as StateMachine;
   }
 
   step(): void {
@@ -69,29 +69,29 @@ class World {
     this.#time += dice.pick([0, 1, 1, 100, 100, 700, 20_000]);
     if (dice.chance(0.6)) this.#send(...this.#anyCommand());
     if (dice.chance(0.05)) this.#send({ op: 'begin' });
-    if (dice.chance(0.6) && this.#gathered.length > 0) {
-      const writes = this.#gathered.splice(0);
-      const group = { id: `${this.#sent.size}`, known: this.whole.seq, writes };
+    if (dice.chance(0.6) && this.#coalesced.length > 0) {
+      const writes = this.#coalesced.splice(0);
+      const group = { id: `${this.#sent.size}`, known: this.reference.seq, writes };
       this.#sent.set(group.id, group);
-      this.#onTheirWay.push(group);
+      this.#inFlight.push(group);
     }
-    for (const group of this.#onTheirWay.splice(0)) {
+    for (const group of this.#inFlight.splice(0)) {
       const arrives = dice.chance(0.7);
       if (arrives) this.#append(group);
-      if (dice.chance(arrives ? 0.15 : 0.97)) this.#onTheirWay.push(group);
+      if (dice.chance(arrives ? 0.15 : 0.97)) this.#inFlight.push(group);
     }
     // A long-delayed duplicate.
     if (dice.chance(0.05) && this.#sent.size > 0) this.#append(dice.pick([...this.#sent.values()]));
     if (dice.chance(0.3))
-      this.#start = dice.integer(this.#start, Math.max(1, this.#machine.facts.floor));
+      this.#start = dice.integer(this.#start, Math.max(1, this.#machine.metadata.floor));
     if (dice.chance(0.05)) this.check();
   }
 
   /** Starts a new gateway at the log's current start, and compares it with the reference. */
   check(): void {
     const fresh = new Replay(this.#start, () => {});
-    for (const { message, time } of this.#log.slice(this.#start - 1)) fresh.take(message, time);
-    assert.deepEqual(stateOf(fresh.machine as Machine), stateOf(this.#machine));
+    for (const { message, time } of this.#log.slice(this.#start - 1)) fresh.consume(message, time);
+    assert.deepEqual(stateOf(fresh.machine as StateMachine), stateOf(this.#machine));
     if (this.#start > 1) this.loads += 1;
     const streams = [...this.#machine.streams.values()];
     assert.equal(
@@ -149,13 +149,13 @@ class World {
       0.4,
     );
     return [
-      { op, path, type, seq: maybe(`${this.whole.seq}`), producer, close, limits: LIMITS },
+      { op, path, type, seq: maybe(`${this.reference.seq}`), producer, close, limits: LIMITS },
       data,
     ];
   }
 
   #send(command: Command, data = NO_DATA): void {
-    this.#gathered.push({ command, data });
+    this.#coalesced.push({ command, data });
   }
 
   #append(group: Group): void {
@@ -163,22 +163,23 @@ class World {
     for (const message of [encode(group)].flat()) {
       assert(message.isWellFormed());
       this.#keys.set(group.id, this.#log.push({ message, time: this.#time }));
-      this.whole.take(message, this.#time);
+      this.reference.consume(message, this.#time);
     }
   }
 
-  #applied({ id, index, seq }: Logged, outcome: Outcome | null): void {
+  #applied({ id, index, seq }: LoggedCommand, outcome: Outcome | null): void {
     if (outcome?.result !== 'done') return;
     const write = this.#sent.get(id)?.writes[index] as Write;
-    assert(!this.#counted.has(write), `command ${index} of ${id} was applied twice`);
-    this.#counted.add(write);
+    assert(!this.#appliedWrites.has(write), `command ${index} of ${id} was applied twice`);
+    this.#appliedWrites.add(write);
     const { command, data } = write;
     if (command.op === 'begin') {
       this.#snapshots.set(
         seq,
-        snapshotOf(this.#machine, this.#dice.pick([150, 400, 100_000]) + (this.#machine.size >> 6))[
-          Symbol.iterator
-        ](),
+        takeSnapshot(
+          this.#machine,
+          this.#dice.pick([150, 400, 100_000]) + (this.#machine.size >> 6),
+        )[Symbol.iterator](),
       );
       this.#sendPart(seq, 0);
     } else if (command.op === 'part') this.#sendPart(command.of, command.index + 1);
@@ -218,8 +219,8 @@ describe('gateways that start anywhere in a trimmed log', () => {
       const text = readFileSync(new URL(`format-${format}.ndjson`, import.meta.url), 'utf8');
       const entries = text.split(/\n(?=.)/).map((line) => JSON.parse(line));
       const replay = new Replay(entries[0].seq, () => {});
-      for (const { message, time } of entries) replay.take(message, Date.parse(time));
-      const { streams } = stateOf(replay.machine as Machine);
+      for (const { message, time } of entries) replay.consume(message, Date.parse(time));
+      const { streams } = stateOf(replay.machine as StateMachine);
       assert.deepEqual(
         streams.map(({ path, state, bytes, producers }) => [path, state, bytes, [...producers]]),
         [
@@ -231,13 +232,13 @@ describe('gateways that start anywhere in a trimmed log', () => {
     });
 
   it('treat a malformed command as a foreign message', () => {
-    const halves = ['[', '["id",0,{"op":"create"}]\n', '["id",0,[[{"op":"sweep"},9]]]\n'];
+    const malformed = ['[', '["id",0,{"op":"create"}]\n', '["id",0,[[{"op":"sweep"},9]]]\n'];
     for (const message of [
       'Hello',
-      ...halves.flatMap((half) => [`streams/1 ${half}`, `streams/2 ${half}`]),
+      ...malformed.flatMap((body) => [`streams/1 ${body}`, `streams/2 ${body}`]),
     ]) {
       const replay = new Replay(1, assert.fail as () => void);
-      replay.take(message, 0);
+      replay.consume(message, 0);
       assert.deepEqual([replay.firstForeign, replay.machine?.size], [1, 0]);
     }
   });

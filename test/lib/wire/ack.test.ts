@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseAck } from '../../../src/lib/wire/ack.ts';
-import { bytes, each, shown } from './refusals.ts';
+import { bytes, each, formatValue } from './refusals.ts';
 
 describe('parseAck', () => {
   const ack = { bootId: 'B', logId: 'L', epoch: 1, length: 6 };
@@ -15,15 +15,15 @@ describe('parseAck', () => {
     assert.deepEqual(parse({ ...ack, agreed: false }), { ...ack, isLogMatched: false });
   });
 
-  const bad = each({
+  const invalid = each({
     bootId: [''],
     logId: [null],
     epoch: ['1', 2 ** 48 + 1],
     agreed: [true, null],
     length: [-1, 1.5, undefined],
   });
-  for (const changes of bad) {
-    it(`returns null for an ack with ${shown(changes)}`, () => {
+  for (const changes of invalid) {
+    it(`returns null for an ack with ${formatValue(changes)}`, () => {
       assert.equal(parse({ ...ack, ...changes }), null);
     });
   }

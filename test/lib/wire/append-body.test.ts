@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BATCH_MESSAGES_MAX } from '../../../src/lib/http/limits.ts';
 import { parseAppend, parseW, parseWText } from '../../../src/lib/wire/append-body.ts';
-import { each, refuses } from './refusals.ts';
+import { each, itRejects } from './refusals.ts';
 
 describe('parseAppend', () => {
   const parse = (body: unknown) => parseAppend(body, 10);
 
   const lengths = [null, '1', -1, 1.5, true].map((n) => ({ message: 'a', expectedLength: n }));
-  refuses<unknown>(parse, 'bad-request', [
+  itRejects<unknown>(parse, 'bad-request', [
     [/not null/, null],
     [/not a list/, []],
     [/not a string/, 'a'],
@@ -30,11 +30,11 @@ describe('parseAppend', () => {
     [/'messages\[1\]' must be a string, not a boolean; .*JSON/, { messages: ['a', true] }],
     [/'messages\[1\]' has a lone surrogate/, { messages: ['a', '\udc00'] }],
   ]);
-  refuses(parse, 'content-too-large', [
+  itRejects(parse, 'content-too-large', [
     [/'message' has 12 bytes; the limit for a message is 10/, { message: 'éééééé' }],
     [/'messages\[1\]' has 11 bytes/, { messages: ['a', 'x'.repeat(11)] }],
   ]);
-  refuses(parse, 'bad-w', [
+  itRejects(parse, 'bad-w', [
     [/got a string/, { message: 'a', w: '2' }],
     [/got null/, { message: 'a', w: null }],
   ]);
@@ -60,7 +60,7 @@ describe('parseW', () => {
   });
 
   const rule = /w must be an integer from 1/;
-  refuses<unknown>(parseW, 'bad-w', [
+  itRejects<unknown>(parseW, 'bad-w', [
     [rule, 0, -1, 1.5, 2 ** 53, Number.NaN, '2', 'ALLE', '', true, null, [1], {}, undefined],
     [/got a string: send the number 2 without quotes \(httpie: w:=2\)$/, '2'],
     [/got a string$/, '0', '1.5', 'two', ''],

@@ -63,13 +63,13 @@ describe('an event id', () => {
   });
 
   const good = textAt(logOf('one', 'two'), 3);
-  const bad = [
+  const invalid = [
     ...['', 'x', '-1', '1.5', '9007199254740991', '3-', `${good} `, `${good}-`, `x${good}`],
     ...[good.slice(1), good.replace('3-', '2-'), good.replace('.3.', '.0.')],
     ...[good.replace('.3.', '..'), good.replace(/\.[^.]*$/, '')],
     good.replace(/\.[\w-]{5}\./, '.four.'),
   ];
-  for (const text of bad) {
+  for (const text of invalid) {
     it(`is rejected if it is ${JSON.stringify(text)}`, () => {
       assert.throws(() => parseEventId(text), { problem: 'bad-range' });
     });

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Histogram } from '../../../src/lib/runtime/metrics/histogram.ts';
-import { exposed } from '../../../src/lib/wire/exposition.ts';
+import { formatMetric } from '../../../src/lib/wire/exposition.ts';
 
 describe('formatMetric', () => {
   it('formats samples with escaped labels', () => {
-    const text = exposed('b_total', 'counter', 'Two.', [
+    const text = formatMetric('b_total', 'counter', 'Two.', [
       [1.5],
       [1, { node: 'x"y\\z\n' }],
       [2, { node: 's2', w: 3 }, '_sum'],
@@ -23,7 +23,7 @@ describe('formatMetric', () => {
   it('formats cumulative histogram buckets', () => {
     const histogram = new Histogram();
     for (const seconds of [0.00005, 0.0001, 0.003, 1000]) histogram.observe(seconds);
-    const text = exposed('h_seconds', 'histogram', 'H.', histogram.samples({ w: 2 }));
+    const text = formatMetric('h_seconds', 'histogram', 'H.', histogram.samples({ w: 2 }));
     const counts = { '0.0001': 2, '0.0025': 2, '0.005': 3, '60': 3, '+Inf': 4 };
     for (const [le, count] of Object.entries(counts)) {
       assert(text.includes(`\nh_seconds_bucket{w="2",le="${le}"} ${count}\n`), text);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { inUtf8, parseJson, requireObject } from '../../../src/lib/wire/fields.ts';
-import { bytes, refuses } from './refusals.ts';
+import { parseJson, requireObject, toUtf8 } from '../../../src/lib/wire/fields.ts';
+import { bytes, itRejects } from './refusals.ts';
 
 describe('parseJson', () => {
   const parse = (text: string) => parseJson(bytes(text));
@@ -21,20 +21,20 @@ describe('parseJson', () => {
     '{"message":"first","message":"second"}',
     '{"mess\\u0061ge":1,"message":2}',
   ];
-  refuses(parse, 'bad-request', [
+  itRejects(parse, 'bad-request', [
     [/'message' is given twice/, first, again],
     [/'w' is given twice/, '{"w":1,"message":"a\\\\","w" : 1}'],
     [/'' is given twice/, '\ufeff {"a":{"a":[{}]},"":"","b":[",",{"":1}],"":2}'],
   ]);
-  refuses(parse, 'bad-json', [[/not valid JSON/, '', '{', '{a:1}', '[1,]', '1 2', 'NaN']]);
+  itRejects(parse, 'bad-json', [[/not valid JSON/, '', '{', '{a:1}', '[1,]', '1 2', 'NaN']]);
 
-  const once = [
+  const withoutDuplicates = [
     '{"message":"{\\"message\\":1,\\"message\\":2}"}',
     '{"a":{"b":1,"c":2},"b":["b","b",{"a":1}],"c":"a"}',
     '[{"a":1},{"a":1}]',
     '{ }',
   ];
-  for (const text of once) {
+  for (const text of withoutDuplicates) {
     it(`accepts ${text}`, () => assert.deepEqual(parse(text), JSON.parse(text)));
   }
 });
@@ -45,27 +45,27 @@ describe('toUtf8', () => {
     const little = Buffer.from(text, 'utf16le');
     const marked = Buffer.concat([Buffer.from([0xff, 0xfe]), little]);
     for (const sent of [little, marked]) {
-      assert.equal(Buffer.from(inUtf8(sent)).toString(), text);
-      assert.equal(Buffer.from(inUtf8(Buffer.from(sent).swap16())).toString(), text);
+      assert.equal(Buffer.from(toUtf8(sent)).toString(), text);
+      assert.equal(Buffer.from(toUtf8(Buffer.from(sent).swap16())).toString(), text);
     }
   });
 
   it('returns UTF-8 unchanged', () => {
     for (const sent of ['', '1', '{"a":"é漢"}', '\ufeff{}'].map(bytes)) {
-      assert.equal(inUtf8(sent), sent);
+      assert.equal(toUtf8(sent), sent);
     }
   });
 
   // What is left of UTF-16 after `curl -d`.
   const rest = Buffer.from('\xff\xfe{"a":1}', 'latin1');
-  const parse = (sent: Uint8Array) => parseJson(inUtf8(sent));
-  refuses(parse, 'bad-json', [[/UTF-16.*curl -d/, rest, rest.subarray(0, 3)]]);
+  const parse = (sent: Uint8Array) => parseJson(toUtf8(sent));
+  itRejects(parse, 'bad-json', [[/UTF-16.*curl -d/, rest, rest.subarray(0, 3)]]);
 });
 
 describe('requireObject', () => {
   const known =
     /unknown field 'delayMs'; known fields: message, messages, w, expectedLength; 'delayMs' is for PUT \/faults/;
-  refuses<unknown>((value) => requireObject(value, 'POST /messages'), 'bad-request', [
+  itRejects<unknown>((value) => requireObject(value, 'POST /messages'), 'bad-request', [
     [known, { delayMs: 1 }],
     [/the JSON was encoded twice/, '{"message":"a"}'],
   ]);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseFrame } from '../../../src/lib/wire/frame.ts';
-import { each, json, refuses } from './refusals.ts';
+import { each, itRejects, json } from './refusals.ts';
 
 const USUAL = { logId: 'L', epoch: 9, from: 5, messages: ['é', 'b'] };
 
@@ -54,7 +54,7 @@ describe('parseFrame with an invalid frame', () => {
     ...json('{"5-7":"k"} {"6-5":"k"} {"5":"k","5-6":"l"} {"5-5-6":"k"}'),
     ...json('{"4":"k"} {"7":"k"} {"05":"k"} {"5":1} {"5":"é"}'),
   ];
-  refuses(changed, 'bad-request', [
+  itRejects(changed, 'bad-request', [
     [/'logId' must be a string of 1 to 255/, ...each({ logId: [undefined, ...names] })],
     [/'writer' must be a string of 1 to 255/, ...each({ writer: names })],
     [/'bootId' must be a string of 1 to 255/, ...each({ bootId: [null, ...names] })],
@@ -73,7 +73,7 @@ describe('parseFrame with an invalid frame', () => {
     ...json('1 null [1] [[1]] [[1,1,1]] [[0,1]] [["1",1]] [[1,1.5]] [[1,2]] [[1,0]]'),
     ...json('[[2,1],[1,5]] [[1,1],[2,5],[3,4]]'),
   ];
-  refuses((changes) => changed({ epochs: [[1, 1]], ...changes }), 'bad-request', [
+  itRejects((changes) => changed({ epochs: [[1, 1]], ...changes }), 'bad-request', [
     [/'epochs' must be a list of/, ...each({ epochs: lists })],
     [/must not exceed its 'epoch'/, ...each({ epochs: json('[[1,1],[10,5]]') })],
     [/'writers' must be a list as long/, ...each({ writers: ['A', [], ['A', 'B']] })],
@@ -81,7 +81,7 @@ describe('parseFrame with an invalid frame', () => {
   ]);
 
   const part = { epochsPart: [[4, 7]], epochsOffset: 3, epochsMore: false };
-  refuses((changes) => changed({ ...part, ...changes }), 'bad-request', [
+  itRejects((changes) => changed({ ...part, ...changes }), 'bad-request', [
     [/must not have 'epochs' and 'epochsPart'/, { epochs: [[1, 1]] }],
     [/needs an 'epochsOffset'.* and 'epochsMore'/, ...each({ epochsOffset: [undefined, -1] })],
     [/needs an 'epochsOffset'.* and 'epochsMore'/, { epochsMore: undefined }],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type EpochStart, WHOLE } from '../../../src/lib/core/log/epochs.ts';
+import { type EpochStart, WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts';
 import { KeyIndex } from '../../../src/lib/core/log/idempotency.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
@@ -16,7 +16,7 @@ function frameOf(messages: readonly string[]) {
   const [log, keys] = [new Log(), new KeyIndex()];
   log.append(packMessages(messages), { epoch: 1, writer: '' });
   const origin = { logId: 'L', epoch: 1, writer: '' };
-  return { ...origin, epochs: null, part: WHOLE, log, keys, from: 1, to: 1 };
+  return { ...origin, epochs: null, part: WHOLE_LIST, log, keys, from: 1, to: 1 };
 }
 
 describe('encodeFrame', () => {
@@ -24,13 +24,13 @@ describe('encodeFrame', () => {
   usual.keys.record('client-key', 3);
   const unnamed = { epoch: 1, writer: '', firstSeq: 1 };
   const named = { epoch: 3, writer: 'W', firstSeq: 60 };
-  const told = { epoch: 3, writer: 'W', bootId: 'B', completeFrom: 0, committed: 7 };
+  const header = { epoch: 3, writer: 'W', bootId: 'B', completeFrom: 0, committed: 7 };
   const part = { offset: 6, hasMore: true, start: 3 };
   const table: [what: string, frame: Partial<OutgoingFrame>, line: string][] = [
     ['only the required fields', {}, '"epoch":1,"from":1,"messages":["a"]'],
     [
       'all optional fields',
-      { ...told, from: 2, to: 3, epochs: [unnamed, named] },
+      { ...header, from: 2, to: 3, epochs: [unnamed, named] },
       '"epoch":3,"writer":"W","bootId":"B","completeFrom":0,"committed":7,"from":2,' +
         '"epochs":[[1,1],[3,60]],"writers":[null,"W"],"messages":["b\\"","c"],"keys":{"3":"client-key"}',
     ],
@@ -105,7 +105,7 @@ describe('encodeFrame', () => {
       }
       const from = dice.integer(1, messages.length);
       const to = dice.integer(from, messages.length);
-      const told = {
+      const header = {
         logId: 'L',
         epoch: 9,
         writer: dice.pick(['', 'W']),
@@ -114,10 +114,10 @@ describe('encodeFrame', () => {
         epochs: dice.pick([null, randomStarts(dice)]),
         from,
       };
-      const line = Buffer.concat(encodeFrame({ ...told, part: WHOLE, log, keys, to }));
+      const line = Buffer.concat(encodeFrame({ ...header, part: WHOLE_LIST, log, keys, to }));
       assert.equal(line.indexOf(0x0a), line.length - 1, 'one line');
       const sent = packMessages(messages.slice(from - 1, to));
-      const expected = { ...told, messages: sent, keys: keys.within(from, to) };
+      const expected = { ...header, messages: sent, keys: keys.within(from, to) };
       assert.deepEqual(parseFrame(parseJson(line)), expected);
     }
   });

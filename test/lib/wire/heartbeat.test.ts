@@ -10,7 +10,7 @@ import {
   parseHeartbeatRequest,
 } from '../../../src/lib/wire/heartbeat.ts';
 import { Dice, preparing, seeds } from '../support.ts';
-import { bytes, each, json, refuses, shown } from './refusals.ts';
+import { bytes, each, formatValue, itRejects, json } from './refusals.ts';
 
 const PREPARE = { logId: 'L', epoch: 3, writer: 'W' };
 const HEADERS = { 'log-id': 'L', 'log-epoch': '3', 'log-writer': 'W' };
@@ -23,8 +23,8 @@ const LENGTH_MAX = Number.MAX_SAFE_INTEGER;
 describe('heartbeatHeaders', () => {
   const prepare = preparing(PREPARE);
   const poll: HeartbeatRequest = { ...prepare, prepare: null };
-  const told = { bootId: 'B', completeFrom: 0, committed: LENGTH_MAX };
-  const toldHeaders = {
+  const details = { bootId: 'B', completeFrom: 0, committed: LENGTH_MAX };
+  const detailHeaders = {
     ...{ 'boot-id': 'B', 'log-complete-from': '0' },
     'log-committed': '9007199254740991',
   };
@@ -34,14 +34,22 @@ describe('heartbeatHeaders', () => {
   const table: [what: string, request: HeartbeatRequest, headers: Record<string, string>][] = [
     ['a poll', poll, { 'log-poll': 'true' }],
     ['a prepare for any incarnation', prepare, HEADERS],
-    ['a prepare with all optional fields', { ...prepare, ...told }, { ...HEADERS, ...toldHeaders }],
+    [
+      'a prepare with all optional fields',
+      { ...prepare, ...details },
+      { ...HEADERS, ...detailHeaders },
+    ],
     ['the poll of a member', { ...poll, ...SENDER }, { 'log-poll': 'true', ...SENDER_HEADERS }],
     [
       'the ballot of a leadership transfer',
       { ...MEMBER, handover },
       { ...MEMBER_HEADERS, ...ofHandover },
     ],
-    ['a candidate that creates a log', { ...MEMBER, isCandidate: true, isBirth: true }, ofBirth],
+    [
+      'a candidate that creates a log',
+      { ...MEMBER, isCandidate: true, isBootstrap: true },
+      ofBirth,
+    ],
   ];
   for (const [what, request, headers] of table) {
     it(`encodes ${what}, which parses back`, () => {
@@ -87,12 +95,12 @@ describe('heartbeatHeaders', () => {
 
 describe('parseHeartbeatRequest', () => {
   it('returns null without a poll or a prepare', () => {
-    const strangers = [
+    const otherHeaders = [
       { host: 'x' },
       { 'log-poll': 'false' },
       { 'boot-id': 'B', 'log-committed': '5' },
     ];
-    for (const headers of strangers) assert.equal(parseHeartbeatRequest(headers), null);
+    for (const headers of otherHeaders) assert.equal(parseHeartbeatRequest(headers), null);
   });
 
   it('treats a prepare with Log-Poll as a prepare', () => {
@@ -121,7 +129,7 @@ describe('parseHeartbeatRequest', () => {
     ...['4/%', '4/%ff', '4/a/b', `4/${long}`, '4/W, 5/W/'],
   ];
   const parse = (headers: object) => parseHeartbeatRequest({ ...MEMBER_HEADERS, ...headers });
-  refuses(parse, 'bad-request', [
+  itRejects(parse, 'bad-request', [
     [
       /^a prepare needs Log-Id and Log-Writer/,
       ...each({ 'log-id': [undefined, ...names], 'log-writer': [undefined, ...names] }),
@@ -160,9 +168,9 @@ describe('a heartbeat response', () => {
 
   it('parses back, also for an empty node, and drops unknown fields', () => {
     const empty = { ...beat, logId: null, epoch: 0, length: 0 };
-    for (const one of [beat, empty]) {
-      assert.equal(heartbeatJson({ ...one, prepareReply: null }), JSON.stringify(one));
-      assert.deepEqual(parse({ ...one, more: 1 }), { ...one, prepareReply: null });
+    for (const heartbeat of [beat, empty]) {
+      assert.equal(heartbeatJson({ ...heartbeat, prepareReply: null }), JSON.stringify(heartbeat));
+      assert.deepEqual(parse({ ...heartbeat, more: 1 }), { ...heartbeat, prepareReply: null });
     }
   });
 
@@ -173,8 +181,8 @@ describe('a heartbeat response', () => {
     for (const writer of [null, undefined]) {
       assert.deepEqual(replyTo({ writer })?.prepareReply, { ...reply, writer: '' });
     }
-    const silent = replyTo({ complete: undefined })?.prepareReply;
-    assert.deepEqual(silent, { ...reply, isComplete: false }, 'complete defaults to false');
+    const omitted = replyTo({ complete: undefined })?.prepareReply;
+    assert.deepEqual(omitted, { ...reply, isComplete: false }, 'complete defaults to false');
     const named = parse({ ...beat, writer: 'W' });
     assert.equal(named?.prepareReply, null, 'a writer alone is not a reply');
   });
@@ -182,16 +190,19 @@ describe('a heartbeat response', () => {
   it('parses back with the additional fields of a member', () => {
     const prepareReply = { ...names, lastEpoch: 1, isLogMatched: false, isComplete: true };
     const member = { ...beat, held: 2, receivedBytes: 9, members: 'digest' };
-    const said = { ...member, master: { id: 'a', epoch: 1 } };
-    for (const answer of [said, member, { ...said, prepareReply }]) {
-      const whole = { prepareReply: null, ...answer };
+    const withMaster = { ...member, master: { id: 'a', epoch: 1 } };
+    for (const response of [withMaster, member, { ...withMaster, prepareReply }]) {
+      const whole = { prepareReply: null, ...response };
       assert.deepEqual(parseHeartbeat(bytes(heartbeatJson(whole))), whole);
     }
-    assert.deepEqual(parse({ ...said, master: { ...said.master, url: 'x' } })?.master, said.master);
+    assert.deepEqual(
+      parse({ ...withMaster, master: { ...withMaster.master, url: 'x' } })?.master,
+      withMaster.master,
+    );
   });
 
   const masters = json('null "a" {"id":"a"} {"id":"","epoch":1} {"id":"a","epoch":-1}');
-  const bad = each({
+  const invalid = each({
     nodeId: [7],
     bootId: [''],
     logId: ['\ud800', undefined, ''],
@@ -207,8 +218,8 @@ describe('a heartbeat response', () => {
     writer: [''],
     lastWriter: [1],
   });
-  for (const changes of bad) {
-    it(`is invalid with ${shown(changes)}`, () => {
+  for (const changes of invalid) {
+    it(`is invalid with ${formatValue(changes)}`, () => {
       assert.notEqual(parse(agreed), null);
       assert.equal(parse({ ...agreed, ...changes }), null);
     });

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isUnquoted, mistakeIn } from '../../../src/lib/wire/json-mistakes.ts';
+import { isUnquoted, jsonHintFor } from '../../../src/lib/wire/json-mistakes.ts';
 
 const table: [text: string, mistake: RegExp | null][] = [
   [' \r\n', /empty/],
@@ -37,19 +37,19 @@ const table: [text: string, mistake: RegExp | null][] = [
 ];
 
 describe('jsonHintFor', () => {
-  for (const [text, mistake] of table) {
+  for (const [text, hint] of table) {
     it(`explains ${JSON.stringify(text.slice(0, 60))}`, () => {
       assert.throws(() => JSON.parse(text));
-      const found = mistakeIn(text);
-      if (mistake === null) assert.equal(found, null);
-      else assert.match(String(found), mistake);
+      const found = jsonHintFor(text);
+      if (hint === null) assert.equal(found, null);
+      else assert.match(String(found), hint);
     });
   }
 
   it('stays fast on input crafted for regex backtracking', () => {
     const began = process.cpuUsage().user;
     for (const part of ['"\\"', '\\', '"', "'", '{a', ' ', '{ a:', 'a.'])
-      mistakeIn(part.repeat(4096));
+      jsonHintFor(part.repeat(4096));
     assert(process.cpuUsage().user - began < 1_000_000);
   });
 });

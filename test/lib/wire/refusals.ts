@@ -18,19 +18,19 @@ export function each(table: Readonly<Record<string, readonly unknown[]>>) {
 }
 
 /** Formats a value for a test name. */
-export function shown(value: unknown): string {
+export function formatValue(value: unknown): string {
   return inspect(value, { breakLength: Number.POSITIVE_INFINITY, maxStringLength: 40, depth: 9 });
 }
 
 /** Defines one test per value, which expects this problem and a detail that matches the pattern. */
-export function refuses<Value>(
+export function itRejects<Value>(
   read: (value: Value) => unknown,
   problem: string,
   table: readonly (readonly [detail: RegExp, ...values: Value[]])[],
 ): void {
   for (const [message, ...values] of table) {
     for (const value of values) {
-      it(`rejects ${shown(value)}`, () => {
+      it(`rejects ${formatValue(value)}`, () => {
         assert.throws(() => read(value), { name: 'Error', problem, message });
       });
     }

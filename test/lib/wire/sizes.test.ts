@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { type EpochStart, WHOLE } from '../../../src/lib/core/log/epochs.ts';
+import { type EpochStart, WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts';
 import { KeyIndex } from '../../../src/lib/core/log/idempotency.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { frameEnd } from '../../../src/lib/core/replication/frame-end.ts';
@@ -16,7 +16,7 @@ import {
   BODIES_BYTES_MAX,
   FRAME_LINE_BYTES_MAX,
   FRAME_LINES_BYTES_MAX,
-  FRAME_MESSAGES_TAKEN_MAX,
+  FRAME_MESSAGES_ACCEPTED_MAX,
   frameLineBytesMax,
   MESSAGE_BYTES_CEILING,
   PEER_NAME_LENGTH_MAX,
@@ -51,7 +51,7 @@ function frameOf(body: Uint8Array, messageBytesMax: number, name: string, epochs
   for (let seq = 1; seq <= length; seq += 1) keys.record(LONGEST_KEY, seq);
   assert.equal(frameEnd(log, keys, 1, length), length, 'a keyed append is one frame');
   const origin = { logId: name, epoch: 2 ** 48, writer: name };
-  const frame = { ...origin, log, keys, from: 1, to: length, epochs, part: WHOLE };
+  const frame = { ...origin, log, keys, from: 1, to: length, epochs, part: WHOLE_LIST };
   const line = Buffer.concat(encodeFrame(frame)).subarray(0, -1);
   return { texts, line, count: length };
 }
@@ -66,20 +66,20 @@ describe('the largest append', () => {
       }),
     );
     assert(FRAME_LINE_BYTES_MAX <= FRAME_LINES_BYTES_MAX);
-    assert(BATCH_MESSAGES_MAX <= FRAME_MESSAGES_TAKEN_MAX);
+    assert(BATCH_MESSAGES_MAX <= FRAME_MESSAGES_ACCEPTED_MAX);
   });
 
   const name = fc
     .string({ unit: 'binary', minLength: 1, maxLength: PEER_NAME_LENGTH_MAX })
     .map((text) => text.slice(0, PEER_NAME_LENGTH_MAX).toWellFormed());
   const text = fc.oneof(
-    fc.string({ unit: 'binary' }).map((one) => JSON.stringify(one.toWellFormed())),
+    fc.string({ unit: 'binary' }).map((value) => JSON.stringify(value.toWellFormed())),
     fc.constantFrom('"\\u0041"', '"\\/"', '"\\u000a"', '"\\ud83d\\ude00"', '"\u007f"', '"\u2028"'),
     fc.integer({ min: 0, max: 300 }).map((length) => `"${'\\u0001'.repeat(length)}"`),
   );
 
   it('encodes to a line that exceeds its body by at most the reserved overhead', () => {
-    const around = frameLineBytesMax(1) - appendBodyBytesMax(1);
+    const overhead = frameLineBytesMax(1) - appendBodyBytesMax(1);
     fc.assert(
       fc.property(
         fc.array(text, { minLength: 1, maxLength: 40 }),
@@ -91,7 +91,7 @@ describe('the largest append', () => {
           const bodyBytes = body.length;
           const epochs = epochsUpTo(count, count, names);
           const { line, texts: kept, count: length } = frameOf(body, 10_000, names, epochs);
-          assert(line.length <= bodyBytes + around);
+          assert(line.length <= bodyBytes + overhead);
           const read = readFrame(line);
           assert.equal(Buffer.from(read.messages.bytes).toString('latin1'), kept);
           assert.deepEqual(read.epochs, count === 0 ? null : epochs);

@@ -32,29 +32,29 @@ function outcomeOf(read: (bytes: Uint8Array) => Read, bytes: Uint8Array): string
 }
 
 /** Splits these strings at spaces. */
-const pieces = (...texts: string[]) => texts.join(' ').split(' ');
+const words = (...texts: string[]) => texts.join(' ').split(' ');
 
-const ODD_TEXTS = pieces(
+const ODD_TEXTS = words(
   '"\\u0041" "\\/" "\\u00e9" "\\u001F" "\\u000a" "\\u001f" "\\u0007" "\\u',
   '"\\ud800" "\\udc00\\ud800" "\\ud83d\\ude00" "\t" "\u007f" "\u2028" "\\x" " "\\"',
   '\'a\' """" "\\\\\\"" "message" "\\"messages\\":[\\"a\\"]" "\ufeff"',
 );
 const VALUES = [
   '',
-  ...pieces(
+  ...words(
     '1 2 7 0 -1 1.0 1e0 2.5 01 1e999 9007199254740992 NaN 5 6 null true "all" "majority" "most"',
     '"L" "W" [] {} [[1,1]] [[1,1],[2,3]] [null] ["W"] [[[[]]]] [1,] {"a":1}} {"1":"k"}',
     '{"5":"k","6":"k"} {"__proto__":{"w":1}} {"messages":["x"]} {"message":"x"}',
   ),
 ];
-const NAMES = pieces('message messages w __proto__ logId from \\u006dessages x\\"messages');
-const ODD_SEQS = ['', ...pieces('0 05 4 5 6 9 5-6 6-5 5.0 x 9007199254740993 \\u0035')];
+const NAMES = words('message messages w __proto__ logId from \\u006dessages x\\"messages');
+const ODD_SEQS = ['', ...words('0 05 4 5 6 9 5-6 6-5 5.0 x 9007199254740993 \\u0035')];
 const ODD_KEYS = [
-  ...pieces('"" "\\"" "\\\\" "\\u0041" "é" "\t" "\u007f" "~" "}" 1 null ["k"]'),
+  ...words('"" "\\"" "\\\\" "\\u0041" "é" "\t" "\u007f" "~" "}" 1 null ["k"]'),
   `"${'k'.repeat(255)}"`,
   `"${'k'.repeat(256)}"`,
 ];
-const SPLINTERS = [' ', ...pieces('" \\ , : [ ] { } \n \0 \ufeff é 0 {, ,}')];
+const JUNK = [' ', ...words('" \\ , : [ ] { } \n \0 \ufeff é 0 {, ,}')];
 
 /** Generates a body: usually valid, in one of several JSON styles, and sometimes corrupted. */
 class Bodies {
@@ -141,7 +141,7 @@ class Bodies {
       () => head,
       () => Buffer.concat([head, tail.subarray(length)]),
       () => Buffer.concat([head, Buffer.of(dice.integer(0, 255)), tail.subarray(1)]),
-      () => Buffer.concat([head, Buffer.from(dice.pick(SPLINTERS)), tail]),
+      () => Buffer.concat([head, Buffer.from(dice.pick(JUNK)), tail]),
       () => Buffer.concat([head, tail.subarray(0, length), tail]),
     ])();
   }
@@ -155,7 +155,7 @@ class Bodies {
   }
 }
 
-const WAYS = [
+const DECODERS = [
   {
     what: 'appends',
     bodyOf: (seed: number) => new Bodies(seed).append(),
@@ -178,7 +178,7 @@ const WAYS = [
 ];
 
 describe('the fast path and the full parse', () => {
-  for (const { what, cases = CASES, bodyOf, quick, thorough } of WAYS) {
+  for (const { what, cases = CASES, bodyOf, quick, thorough } of DECODERS) {
     it(`agree on ${cases} random ${what}`, () => {
       const counts = { found: 0, refused: 0 };
       for (let seed = 1; seed <= cases; seed += 1) {
@@ -231,7 +231,7 @@ describe('the fast path and the full parse', () => {
       ],
     ],
   };
-  for (const { what, quick, thorough } of WAYS) {
+  for (const { what, quick, thorough } of DECODERS) {
     for (const [name, body] of tables[what] ?? []) {
       it(`agree on ${what} with ${name}`, () => {
         const expected = outcomeOf(thorough, Buffer.from(body));

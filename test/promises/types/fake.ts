@@ -25,8 +25,8 @@ export class FakeLog implements Log {
     const messages = typeof given === 'string' ? [given] : given;
     const seq = this.lastWritten + 1;
     for (const message of messages) this.#entries.push({ seq: this.lastWritten + 1, message });
-    const held = { status: 'acknowledged', w: 1, acked: ['a'], pending: [] } as const;
-    return { ...held, seq, epoch: 1, count: messages.length, isDuplicate: false, key };
+    const acknowledged = { status: 'acknowledged', w: 1, acked: ['a'], pending: [] } as const;
+    return { ...acknowledged, seq, epoch: 1, count: messages.length, isDuplicate: false, key };
   }
 
   async read({ from = 1, limit }: ReadOptions = {}): Promise<Page> {
@@ -48,7 +48,7 @@ export class FakeLog implements Log {
   async health(): Promise<Health> {
     const length = this.lastWritten;
     const position = { epoch: 1, logId: 'L', start: 1, length, committed: length, complete: true };
-    const own = { nodeId: 's1', bootId: 'b', held: 0, discarded: 0 };
-    return { role: 'secondary', status: 'ok', ...position, ...own };
+    const node = { nodeId: 's1', bootId: 'b', held: 0, discarded: 0 };
+    return { role: 'secondary', status: 'ok', ...position, ...node };
   }
 }

@@ -2,7 +2,7 @@
  * `POST /appends` with an NDJSON body, which a busy sender keeps open as a bulk stream. Each line is one bulk append with
  * its own headers. Appends are numbered from 0 across all lines, and each result is written as soon as it is known.
  */
-import { allBodies, tooSlow } from '../../http/body.ts';
+import { bodyBudget, tooSlow } from '../../http/body.ts';
 import {
   APPEND_BODY_BYTES_MAX,
   BODY_TIMEOUT_MS,
@@ -13,7 +13,7 @@ import {
 import { HttpProblem } from '../../http/problems.ts';
 import { type RequestContext, STREAMED } from '../../http/request-context.ts';
 import { isRequestId, type Origin, parseTrace } from '../../http/trace.ts';
-import { afterTurn } from '../../http/turn.ts';
+import { onImmediate } from '../../http/turn.ts';
 import { type BulkBody, type LineHeaders, readBulkLine } from '../../wire/append-body.ts';
 import { type AppendResult, resultLine } from '../../wire/append-result.ts';
 import { NDJSON } from '../../wire/bulk-request.ts';
@@ -46,7 +46,7 @@ interface OpenLine {
 export class BulkStreamRequest {
   readonly #pipeline: AppendPipeline;
   readonly #context: RequestContext;
-  readonly #lines = new LineSplitter(APPEND_BODY_BYTES_MAX, allBodies);
+  readonly #lines = new LineSplitter(APPEND_BODY_BYTES_MAX, bodyBudget);
   /** Lines with outstanding results, by the index of their first append. */
   readonly #open = new Map<number, OpenLine>();
   readonly #deferred = { lines: 0, bytes: 0 };
@@ -67,7 +67,7 @@ export class BulkStreamRequest {
     const { req, res } = this.#context;
     const { stopping } = this.#pipeline.port;
     const keepAlive = setInterval(() => {
-      if (this.#lines.isInLine) this.#lineMs += KEEP_ALIVE_MS;
+      if (this.#lines.hasPartialLine) this.#lineMs += KEEP_ALIVE_MS;
       if (this.#lineMs > BODY_TIMEOUT_MS) this.#context.fail(tooSlow());
       else if (this.#open.size > 0) this.#write('\n');
     }, KEEP_ALIVE_MS);
@@ -189,7 +189,7 @@ export class BulkStreamRequest {
   }
 
   #write(line: string): void {
-    if (this.#output === '') afterTurn(() => this.#flush());
+    if (this.#output === '') onImmediate(() => this.#flush());
     this.#output += line;
   }
 

@@ -6,13 +6,13 @@ import type { Accepted } from '../../core/appends.ts';
 import type { WaitEnd, Waiter, WriteConcern } from '../../core/concerns/write-concern.ts';
 import { messageText, type PackedMessages, sliceMessages } from '../../core/log/messages.ts';
 import type { Master } from '../../core/master.ts';
-import type { Refusal } from '../../core/refusal.ts';
+import type { Rejection } from '../../core/refusal.ts';
 import { unmetCondition } from '../../http/headers.ts';
 import { HttpProblem, problemOf } from '../../http/problems.ts';
 import { tooLarge } from '../../wire/append-body.ts';
 import { logEtags } from '../messages.ts';
 import type { NodePort, WaitListener } from '../ports.ts';
-import { isStillMaster } from '../still-master.ts';
+import { confirmLeadership } from '../still-master.ts';
 import {
   type AppendOptions,
   type BulkAppend,
@@ -25,7 +25,7 @@ import { receiptOf, statusOf, writeConcernError } from './receipt.ts';
 /**
  * Rejections that depend on the log or the membership. A deposed master may be wrong about them.
  */
-const NEED_LEADERSHIP_CHECK: readonly Refusal['problem'][] = [
+const NEED_LEADERSHIP_CHECK: readonly Rejection['problem'][] = [
   'length-differs',
   'idempotency-key-reused',
   'w-exceeds-cluster',
@@ -61,7 +61,7 @@ class Run implements WaitListener {
     return true;
   }
 
-  over(end: WaitEnd): void {
+  onWaitEnd(end: WaitEnd): void {
     this.#placement.waitEnded(this, end);
   }
 }
@@ -110,7 +110,7 @@ export class Placement {
       }
       if (outcome.kind === 'accepted') {
         run.count = this.#remaining;
-        this.#note(run, outcome);
+        this.#recordAccepted(run, outcome);
         this.#waitFor(run);
         this.#flush();
         return true;
@@ -156,7 +156,7 @@ export class Placement {
     return true;
   }
 
-  #appendAll(run: Run): Accepted | Refusal | HttpProblem {
+  #appendAll(run: Run): Accepted | Rejection | HttpProblem {
     const port = this.#port;
     const { messages, keys, expectedLength, hasPreconditions, context, origin } = this.#bulk;
     const [w, deadline] = [this.#w, this.#deadline];
@@ -184,7 +184,7 @@ export class Placement {
     const unconfirmed: [at: number, HttpProblem][] = [];
     // The appends wait in runs, below. At the waiter limit each passes its deadline, so that the core rejects it before
     // it is stored.
-    const deadline = port.core.master?.isCrowded ? this.#deadline : port.now();
+    const deadline = port.core.master?.isAtWaiterLimit ? this.#deadline : port.now();
     for (const [at, key] of (keys as readonly string[]).entries()) {
       const message = sliceMessages(messages, at, at + 1);
       const run = new Run(this, at);
@@ -192,7 +192,7 @@ export class Placement {
       const outcome = this.#sizeProblem(message) ?? port.append(request, run, origin);
       if (outcome instanceof HttpProblem) this.#reject(at, 1, outcome);
       else if (outcome.kind === 'accepted') {
-        this.#note(run, outcome);
+        this.#recordAccepted(run, outcome);
         if (!runs.at(-1)?.extend(run)) runs.push(run);
       } else {
         const problem = problemOf(outcome);
@@ -231,7 +231,7 @@ export class Placement {
   async #rejectOnceConfirmed(
     problems: readonly (readonly [at: number, HttpProblem])[],
   ): Promise<void> {
-    const isMaster = await isStillMaster(this.#port).catch(() => false);
+    const isMaster = await confirmLeadership(this.#port).catch(() => false);
     const reason = 'no majority has confirmed that this node is the master';
     const noMaster = problemOf({ kind: 'rejected', problem: 'no-master', reason });
     for (const [at, problem] of problems) this.#reject(at, 1, isMaster ? problem : noMaster);
@@ -252,7 +252,7 @@ export class Placement {
     return null;
   }
 
-  #note(run: Run, accepted: Accepted): void {
+  #recordAccepted(run: Run, accepted: Accepted): void {
     this.#master = this.#port.core.master as Master;
     run.accepted = accepted;
     run.epoch = this.#master.log.epochAt(accepted.seq);

@@ -24,7 +24,7 @@ export function statusOf(end: WaitEnd, isDuplicate: boolean): number {
   return isDuplicate ? 200 : 201;
 }
 
-const SEND_AGAIN =
+const RETRY_HINT =
   'retry at the new master with the same idempotency key; without a key the message may be stored twice';
 
 const WRITE_CONCERN_ERRORS = {
@@ -35,12 +35,12 @@ const WRITE_CONCERN_ERRORS = {
   fenced: [
     'fenced',
     'the message is stored on this node, but another master has taken over and may not have it; ' +
-      SEND_AGAIN,
+      RETRY_HINT,
   ],
   'stepped-down': [
     'fenced',
     'the message is stored on this node, but it is no longer the master, and the next master may not have the message; ' +
-      SEND_AGAIN,
+      RETRY_HINT,
   ],
   trimmed: [
     'trimmed',

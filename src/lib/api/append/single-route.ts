@@ -63,7 +63,7 @@ class SingleResponse implements ResultSink {
     this.isDone = true;
     if (result.status >= 300) sendRejection(this.#context, result);
     else if (this.hasWaited) this.#sendReceipt(result);
-    else this.#context.answerSoon(() => this.#sendReceipt(result));
+    else this.#context.respondSoon(() => this.#sendReceipt(result));
   }
 
   flush(): void {

@@ -45,7 +45,7 @@ export class AppendPipeline {
     const { core } = this.port;
     // Until a master has contacted it, a read replica does not know whether the cluster's master is
     // fixed or elected.
-    if (core.role === 'reader' && core.members === null && core.hasHeardMaster) {
+    if (core.role === 'reader' && core.members === null && core.hasSeenMaster) {
       const headers = { Allow: 'GET, HEAD' };
       throw new HttpProblem('method-not-allowed', APPENDS_GO_TO_THE_MASTER, {}, headers);
     }

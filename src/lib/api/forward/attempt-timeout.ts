@@ -1,29 +1,29 @@
 /** Limits an attempt to forward a request, or the backoff before the next one. */
-import { Scope } from '../../client/scope.ts';
-import type { MasterFacts } from '../../core/node-ports.ts';
-import { LAST_ANSWERS_MS, TIMER_MS_MAX } from '../../http/limits.ts';
+import { CancelScope } from '../../client/scope.ts';
+import type { MasterInfo } from '../../core/node-ports.ts';
+import { SHUTDOWN_FORWARD_GRACE_MS, TIMER_MS_MAX } from '../../http/limits.ts';
 import type { NodePort } from '../ports.ts';
 
 export class AttemptTimeout {
   /** Ends with the outer scope, after `ms`, when the master changes, or shortly after this node begins to stop. */
-  readonly scope: Scope;
+  readonly scope: CancelScope;
   /** Whether the scope ended by timeout. */
   hasExpired = false;
   #timer: NodeJS.Timeout;
   readonly #unwatch: () => void;
 
-  constructor(port: NodePort, outer: Scope, master: MasterFacts | null, ms: number) {
-    this.scope = new Scope([outer]);
+  constructor(port: NodePort, outer: CancelScope, master: MasterInfo | null, ms: number) {
+    this.scope = new CancelScope([outer]);
     const expire = () => {
       this.hasExpired = true;
       this.close();
     };
-    const limitMs = port.stopping.aborted ? LAST_ANSWERS_MS : TIMER_MS_MAX;
+    const limitMs = port.stopping.aborted ? SHUTDOWN_FORWARD_GRACE_MS : TIMER_MS_MAX;
     this.#timer = setTimeout(expire, Math.min(ms, limitMs));
     this.#unwatch = port.whenMasterChanges(master, () => {
       // During shutdown the master gets a grace period, so that this node's clients still get their
       // responses.
-      const graceMs = port.stopping.aborted ? Math.min(ms, LAST_ANSWERS_MS) : 0;
+      const graceMs = port.stopping.aborted ? Math.min(ms, SHUTDOWN_FORWARD_GRACE_MS) : 0;
       clearTimeout(this.#timer);
       this.#timer = setTimeout(() => this.close(), graceMs);
     });

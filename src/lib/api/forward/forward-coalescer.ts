@@ -8,10 +8,10 @@ import {
   type SendListener,
   utf8Length,
 } from '../../client/append/bulk-sender.ts';
-import { Scope } from '../../client/scope.ts';
-import { Gatherer } from '../../http/gatherer.ts';
+import { CancelScope } from '../../client/scope.ts';
+import { Coalescer } from '../../http/gatherer.ts';
 import type { Origin } from '../../http/trace.ts';
-import { afterTurn } from '../../http/turn.ts';
+import { onImmediate } from '../../http/turn.ts';
 import { fetchPeer } from '../../replication/peer-fetch.ts';
 import { type AppendResult, bodyAt } from '../../wire/append-result.ts';
 import type { BulkRequest } from '../../wire/bulk-request.ts';
@@ -36,7 +36,7 @@ export interface Forwarding extends SendListener {
   readonly authorization: string | undefined;
   readonly request: BulkRequest;
   readonly origin: Origin;
-  readonly scope: Scope;
+  readonly scope: CancelScope;
 }
 
 interface Queued {
@@ -49,10 +49,10 @@ interface Queued {
 
 export class ForwardCoalescer {
   readonly #senders = new Map<string, BulkSender>();
-  readonly #gatherer = new Gatherer<Queued>((queued, onTaken) => {
+  readonly #coalescer = new Coalescer<Queued>((queued, onTaken) => {
     sendCoalesced(queued, onTaken).finally(onTaken);
     return LINGER_MS;
-  }, afterTurn);
+  }, onImmediate);
   #uncoalesced = 0;
 
   /** Resolves when every append has a result. Rejects if the request fails, or when its scope ends. */
@@ -71,7 +71,7 @@ export class ForwardCoalescer {
     const bytes = keys.reduce((sum, key) => sum + key.length, utf8Length(json));
     return new Promise((resolve, reject) => {
       scope.onEnd(reject);
-      this.#gatherer.add(lane, { forwarding, sender, bytes, resolve, reject });
+      this.#coalescer.add(lane, { forwarding, sender, bytes, resolve, reject });
     });
   }
 
@@ -90,7 +90,7 @@ async function sendCoalesced(all: readonly Queued[], onTaken: () => void): Promi
   const queued = all.filter(({ forwarding }) => !forwarding.scope.isOver);
   const [first] = queued;
   if (first === undefined) return;
-  const scope = new Scope([]);
+  const scope = new CancelScope([]);
   const open = new Set(queued);
   let active = queued.length;
   for (const { forwarding } of queued) {
@@ -102,11 +102,11 @@ async function sendCoalesced(all: readonly Queued[], onTaken: () => void): Promi
   const onResult = (result: AppendResult) => {
     onTaken();
     if (queued.length === 1) return first.forwarding.onResult(result);
-    for (const [offset, one] of queued.slice(result.at, result.at + result.count).entries()) {
-      if (!one.forwarding.scope.isOver)
-        one.forwarding.onResult({ ...result, at: 0, count: 1, body: bodyAt(result, offset) });
-      open.delete(one);
-      one.resolve();
+    for (const [offset, item] of queued.slice(result.at, result.at + result.count).entries()) {
+      if (!item.forwarding.scope.isOver)
+        item.forwarding.onResult({ ...result, at: 0, count: 1, body: bodyAt(result, offset) });
+      open.delete(item);
+      item.resolve();
     }
   };
   const onPlaced = () => {
@@ -115,7 +115,7 @@ async function sendCoalesced(all: readonly Queued[], onTaken: () => void): Promi
   };
   const { sender } = first;
   const request = requestOf(queued);
-  const bytes = queued.reduce((sum, one) => sum + one.bytes, 0);
+  const bytes = queued.reduce((sum, item) => sum + item.bytes, 0);
   const encoding = sender.encodingFor(request.keys.length, bytes, request.isSingleOnly, false);
   try {
     await sender.send([request], encoding, { onResult, onPlaced }, scope);
@@ -124,7 +124,7 @@ async function sendCoalesced(all: readonly Queued[], onTaken: () => void): Promi
     const rejection = error instanceof FallbackError ? error.rejection : null;
     if (rejection === null) for (const { reject } of open) reject(error);
     // The route or the size was rejected, and nothing was appended. Each append is sent by itself.
-    else if (queued.length > 1) for (const one of open) sendCoalesced([one], onTaken);
+    else if (queued.length > 1) for (const item of open) sendCoalesced([item], onTaken);
     // A client's own bulk request is split by that client.
     else {
       first.forwarding.onResult(rejection);
@@ -141,6 +141,6 @@ function requestOf(queued: readonly Queued[]): BulkRequest {
   if (queued.length === 1)
     return { ...request, headers: { ...request.headers, 'x-request-id': origin.requestId } };
   const requests = queued.map(({ forwarding }) => forwarding.request);
-  const json = requests.map((one) => one.json).join();
+  const json = requests.map((item) => item.json).join();
   return { ...request, json, keys: requests.map(({ keys }) => keys[0] as string) };
 }

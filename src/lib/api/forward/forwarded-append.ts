@@ -7,7 +7,7 @@ import { CONDITIONS } from '../../http/headers.ts';
 import { newKey } from '../../http/new-key.ts';
 import { quote } from '../../http/quoted-string.ts';
 import { isDown } from '../../replication/down.ts';
-import { leaveConnection } from '../../replication/peer-fetch.ts';
+import { discardConnection } from '../../replication/peer-fetch.ts';
 import { bodyAt, problemNameOf } from '../../wire/append-result.ts';
 import { AFTER_KEY, type BulkRequest } from '../../wire/bulk-request.ts';
 import {
@@ -116,7 +116,7 @@ export class ForwardedAppend implements Forwardable {
     if (status !== 421 && status < 500) return this.isInDoubt(status);
     const problem = problemNameOf(body);
     if (problem !== null && !NOT_MASTER_PROBLEMS.includes(problem)) return this.isInDoubt(status);
-    leaveConnection(master.url);
+    discardConnection(master.url);
     // A proxy may have delivered the request before it failed, and the next master may have what this one stored.
     this.#mayBeAppended ||= problem === null || body.appended !== undefined;
     return true;

@@ -4,9 +4,9 @@ import { CONDITIONS, parsePrefer, type WaitPreference } from '../../http/headers
 import { SMALL_BODY_BYTES_MAX } from '../../http/limits.ts';
 import { type RequestContext, readyForMore, send } from '../../http/request-context.ts';
 import type { Route } from '../../http/server.ts';
-import { sendToken } from '../../http/token-forms.ts';
-import { readAnswer } from '../../replication/peer-answers.ts';
-import { fetchPeer, leaveConnection } from '../../replication/peer-fetch.ts';
+import { sendWithToken } from '../../http/token-forms.ts';
+import { readResponseBody } from '../../replication/peer-answers.ts';
+import { discardConnection, fetchPeer } from '../../replication/peer-fetch.ts';
 import { problemNameOf } from '../../wire/append-result.ts';
 import { fieldsOf } from '../../wire/fields.ts';
 import type { NodePort } from '../ports.ts';
@@ -93,13 +93,13 @@ class ForwardedRequest implements Forwardable {
       await this.#pipe(response, signal).catch(() => res.destroy());
       return 'done';
     }
-    const body = await readAnswer(response, signal, SMALL_BODY_BYTES_MAX);
+    const body = await readResponseBody(response, signal, SMALL_BODY_BYTES_MAX);
     if (status === 421 || status >= 500) {
       const problem = problemNameOf(fieldsOf(body) ?? {});
       // The error comes from a proxy, not from a node.
       if (problem === null) return 'failed';
       if (NOT_MASTER_PROBLEMS.includes(problem)) {
-        leaveConnection(attempt.master.url);
+        discardConnection(attempt.master.url);
         return 'failed';
       }
     }
@@ -119,7 +119,7 @@ class ForwardedRequest implements Forwardable {
     // HEAD becomes GET: without a body, an error would not show whether it comes from the master.
     const method = req.method === 'DELETE' ? 'DELETE' : 'GET';
     const init = { method, redirect: 'error', signal: scope.signal } as const;
-    return sendToken(master.url, headers, (withToken) =>
+    return sendWithToken(master.url, headers, (withToken) =>
       fetchPeer(url, { ...init, headers: withToken }),
     );
   }

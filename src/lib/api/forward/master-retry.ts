@@ -3,14 +3,14 @@
  * fails or another master is elected, until it has a response or there has been no master for too long. If this node is the
  * master by then, it serves the request itself.
  */
-import { Scope } from '../../client/scope.ts';
-import type { MasterFacts } from '../../core/node-ports.ts';
+import { CancelScope } from '../../client/scope.ts';
+import type { MasterInfo } from '../../core/node-ports.ts';
 import type { WaitPreference } from '../../http/headers.ts';
 import { READ_WAIT_MS } from '../../http/limits.ts';
 import { HttpProblem, problemOf } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/request-context.ts';
 import type { NodePort } from '../ports.ts';
-import { isStillMaster } from '../still-master.ts';
+import { confirmLeadership } from '../still-master.ts';
 import { AttemptTimeout } from './attempt-timeout.ts';
 
 /** Marks a forwarded request, which must not be forwarded again. */
@@ -30,11 +30,11 @@ const POLL_MS_MAX = 30_000;
 export type AttemptOutcome = 'done' | 'pending' | 'failed';
 
 export interface ForwardAttempt {
-  readonly master: MasterFacts;
+  readonly master: MasterInfo;
   /** How long the master is to wait, in ms; null for its default. */
   readonly waitMs: number | null;
   /** Ends when the attempt times out, the master changes or the client disconnects. */
-  readonly scope: Scope;
+  readonly scope: CancelScope;
   /**
    * Whether a 202 that arrives now only ends a poll. An early 202 means that too few members are
    * left.
@@ -67,15 +67,15 @@ export function isForwarded({ req }: RequestContext): boolean {
  * it. If it has stepped down, serving the request produces that rejection.
  */
 export async function confirmUnlessReplaced(port: NodePort): Promise<void> {
-  const isSettled = port.core.activeMaster === null || (await isStillMaster(port));
+  const isSettled = port.core.activeMaster === null || (await confirmLeadership(port));
   if (!isSettled && port.core.activeMaster !== null)
-    throw problemOf(port.core.notMaster(port.now()));
+    throw problemOf(port.core.notMasterRejection(port.now()));
 }
 
 export class MasterRetry {
   readonly #port: NodePort;
   readonly #context: RequestContext;
-  readonly #scope = new Scope([]);
+  readonly #scope = new CancelScope([]);
   /** Whether the client has limited its wait with `Prefer`. */
   readonly #hasDeadline: boolean;
   /** How long the request may go without a master, or without a response, in ms. */
@@ -133,7 +133,7 @@ export class MasterRetry {
   /** Returns false if the request has to be retried. */
   async #serveHere(request: Forwardable): Promise<boolean> {
     try {
-      if (!(await isStillMaster(this.#port))) return false;
+      if (!(await confirmLeadership(this.#port))) return false;
       await request.serve();
       return true;
     } catch (error) {
@@ -142,7 +142,7 @@ export class MasterRetry {
     }
   }
 
-  async #attempt(request: Forwardable, master: MasterFacts): Promise<AttemptOutcome> {
+  async #attempt(request: Forwardable, master: MasterInfo): Promise<AttemptOutcome> {
     const port = this.#port;
     const pollMs = this.#pollMs;
     const startedAt = port.now();

@@ -7,17 +7,17 @@ import { isIdempotencyKey } from '../../core/log/idempotency.ts';
 import { printableJson } from '../../runtime/printable.ts';
 import { Appender } from '../appender.ts';
 import { batchesOf, linesOf } from '../batches.ts';
-import { adviseDemo, clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
+import { clientOf, NODES, suggestDemo, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
-import { CommandError, EXIT, note, report, UsageError } from '../failures.ts';
+import { CommandError, EXIT, note, reportError, UsageError } from '../failures.ts';
 import { isFile, partsOfInput } from '../input.ts';
 import { Output, StatusLine } from '../output.ts';
-import { ownName } from '../own-name.ts';
+import { programName } from '../own-name.ts';
 
 /** The maximum length of `--key`, which leaves room for the batch number suffix. */
-const KEY_LENGTH = 240;
+const KEY_LENGTH_MAX = 240;
 /** The maximum backoff, in ms. It is short because the command is interactive. */
-const PAUSE_MS_MAX = 500;
+const BACKOFF_MS_MAX = 500;
 
 export const append: Command = {
   name: 'append',
@@ -53,10 +53,10 @@ ${TOKEN_NOTE}`,
     const key = keyIn(call);
     const waitMs = call.seconds('wait') ?? Number.POSITIVE_INFINITY;
     const w = writeConcernIn(call);
-    const expectedLength = call.count('expected-length');
+    const expectedLength = call.nonNegativeInt('expected-length');
     const client = clientOf(call, {
       signal: interrupt.signal,
-      backoffMaxMs: PAUSE_MS_MAX,
+      backoffMaxMs: BACKOFF_MS_MAX,
       onRetry: (retry) => appender.checkRetry(retry),
     });
     const appender = new Appender(client, status, { w, waitMs, key, expectedLength });
@@ -68,15 +68,15 @@ ${TOKEN_NOTE}`,
       process.stdin.destroy();
     });
     try {
-      const isHeld = await appendAll(call, input, appender, status);
+      const isAcked = await appendAll(call, input, appender, status);
       interrupt.signal.throwIfAborted();
-      return isHeld ? EXIT.done : EXIT.pending;
+      return isAcked ? EXIT.done : EXIT.pending;
     } catch (error) {
       status.clear();
       const facts = { stored: appender.stored, unsure: appender.unsure, key };
-      const exitCode = report(interrupt.signal.reason ?? error, call.isJson, facts);
-      if (!call.isJson) note(outcome(input, appender, key));
-      adviseDemo(call, error);
+      const exitCode = reportError(interrupt.signal.reason ?? error, call.isJson, facts);
+      if (!call.isJson) note(describeOutcome(input, appender, key));
+      suggestDemo(call, error);
       return exitCode;
     }
   },
@@ -91,28 +91,32 @@ interface Input {
    * Whether the same input always produces the same batches, so that rerunning with the same key is
    * safe.
    */
-  readonly isFixed: boolean;
+  readonly isDeterministic: boolean;
 }
 
 function inputOf(call: Call, signal: AbortSignal): Input {
   const { operands, isLiteral } = call;
   const isStdin = operands.length === 0 || (operands.join() === '-' && !isLiteral);
   if (!isStdin) {
-    requireText(operands);
+    requireUtf8(operands);
     if (/^\{\s*[\w$-]+\s*:[^"]*\}$/.test(operands.join(' '))) {
       note('the shell has removed the double quotes of this JSON: put single quotes around it');
     }
-    return { batches: batchesOf([operands]), count: operands.length, isFixed: true };
+    return { batches: batchesOf([operands]), count: operands.length, isDeterministic: true };
   }
-  const isFixed = call.has('key') || isFile();
-  return { batches: batchesOf(linesOf(partsOfInput(signal), isFixed)), count: null, isFixed };
+  const isDeterministic = call.has('key') || isFile();
+  return {
+    batches: batchesOf(linesOf(partsOfInput(signal), isDeterministic)),
+    count: null,
+    isDeterministic,
+  };
 }
 
 /**
  * Throws if an argument is not valid UTF-8, because the runtime has then replaced some of its bytes
  * with U+FFFD.
  */
-function requireText(operands: readonly string[]): void {
+function requireUtf8(operands: readonly string[]): void {
   if (!operands.some((text) => text.includes('\ufffd'))) return;
   let line: Buffer;
   try {
@@ -134,33 +138,33 @@ async function appendAll(
   status: StatusLine,
 ): Promise<boolean> {
   const output = new Output();
-  const isTyped = count === null && process.stdin.isTTY;
-  const isSummary = count === null && !isTyped && !isJson;
-  if (isTyped) note('each line is a message; press Ctrl-D to finish');
-  let isHeld = true;
+  const isInteractive = count === null && process.stdin.isTTY;
+  const isSummary = count === null && !isInteractive && !isJson;
+  if (isInteractive) note('each line is a message; press Ctrl-D to finish');
+  let isAcked = true;
   for await (const messages of batches) {
     const receipt = await appender.append(messages);
-    isHeld &&= receipt.status === 'acknowledged';
+    isAcked &&= receipt.status === 'acknowledged';
     if (isSummary) appender.showProgress();
     else {
       status.clear();
-      await output.line(isJson ? printableJson(receipt) : told(receipt));
+      await output.line(isJson ? printableJson(receipt) : formatReceipt(receipt));
     }
   }
   if (isSummary) {
-    if (!isHeld) await appender.settle();
-    isHeld = appender.last?.status !== 'pending';
+    if (!isAcked) await appender.refreshLast();
+    isAcked = appender.last?.status !== 'pending';
     status.clear();
     await output.line(summary(appender));
   }
   await output.end();
-  return isHeld;
+  return isAcked;
 }
 
 function summary({ stored, last, lastSeq }: Appender): string {
-  if (last === null) return inWords(stored);
-  const missing = last.status === 'pending' ? missingIn(last) : '';
-  return `${inWords(stored)}, up to seq ${lastSeq}${missing}`;
+  if (last === null) return messageCount(stored);
+  const missing = last.status === 'pending' ? pendingSuffix(last) : '';
+  return `${messageCount(stored)}, up to seq ${lastSeq}${missing}`;
 }
 
 function writeConcernIn(call: Call): WriteConcern | undefined {
@@ -172,36 +176,41 @@ function writeConcernIn(call: Call): WriteConcern | undefined {
 
 function keyIn(call: Call): string {
   const key = call.text('key') ?? randomUUID();
-  if (isIdempotencyKey(key) && key.length <= KEY_LENGTH) return key;
-  throw new UsageError(`--key must be 1 to ${KEY_LENGTH} printable ASCII characters`);
+  if (isIdempotencyKey(key) && key.length <= KEY_LENGTH_MAX) return key;
+  throw new UsageError(`--key must be 1 to ${KEY_LENGTH_MAX} printable ASCII characters`);
 }
 
 /** Formats a receipt for humans. */
-function told(receipt: Receipt): string {
+function formatReceipt(receipt: Receipt): string {
   const { seq, count, acked, isDuplicate } = receipt;
-  const place = count === 1 ? `seq ${seq}` : `seq ${seq} to ${seq + count - 1}`;
+  const seqs = count === 1 ? `seq ${seq}` : `seq ${seq} to ${seq + count - 1}`;
   const before = isDuplicate ? '; appended before' : '';
-  return `${place} on ${acked.join(', ')}${missingIn(receipt)}${before}`;
+  return `${seqs} on ${acked.join(', ')}${pendingSuffix(receipt)}${before}`;
 }
 
-function missingIn({ pending }: Receipt): string {
+function pendingSuffix({ pending }: Receipt): string {
   return pending.length === 0 ? '' : `; not yet on ${pending.join(', ')}`;
 }
 
 /** After a failure, describes what was stored and how to resume without duplicates. */
-function outcome({ count, isFixed }: Input, appender: Appender, key: string): string {
+function describeOutcome(
+  { count, isDeterministic }: Input,
+  appender: Appender,
+  key: string,
+): string {
   const { stored, unsure, lastSeq } = appender;
   if (stored + unsure === 0) return 'nothing was appended';
-  const perhaps = unsure === 0 ? '' : `, and possibly ${unsure} more`;
-  const facts = `${inWords(stored)} stored${perhaps}`;
+  const unsureSuffix = unsure === 0 ? '' : `, and possibly ${unsure} more`;
+  const facts = `${messageCount(stored)} stored${unsureSuffix}`;
   if (stored === count) return facts;
-  if (isFixed) return `${facts}; to append the rest without duplicates, rerun with --key ${key}`;
+  if (isDeterministic)
+    return `${facts}; to append the rest without duplicates, rerun with --key ${key}`;
   if (process.stdin.isTTY) return facts;
   const command = lastSeq === 0 ? 'tail' : `read --from ${lastSeq + 1}`;
-  const look = unsure === 0 ? '' : ` (check with ${ownName()} ${command})`;
-  return `${facts}${look}; to resume after line ${stored}: tail -n +${stored + 1}`;
+  const checkHint = unsure === 0 ? '' : ` (check with ${programName()} ${command})`;
+  return `${facts}${checkHint}; to resume after line ${stored}: tail -n +${stored + 1}`;
 }
 
-function inWords(messages: number): string {
+function messageCount(messages: number): string {
   return messages === 1 ? '1 message' : `${messages} messages`;
 }

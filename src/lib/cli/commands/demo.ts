@@ -5,7 +5,7 @@ import type { Call, Command } from '../command.ts';
 import { DemoNodes } from '../demo-nodes.ts';
 import { CommandError, EXIT, UsageError } from '../failures.ts';
 import { printResult } from '../output.ts';
-import { ownName } from '../own-name.ts';
+import { programName } from '../own-name.ts';
 
 const PORT = 8080;
 const NODES = 3;
@@ -24,8 +24,8 @@ export const demo: Command = {
 Other node settings apply too; see replicated-log master --help.`,
 
   async run(call) {
-    const port = call.position('port') ?? PORT;
-    await requireFree(port);
+    const port = call.positiveInt('port') ?? PORT;
+    await requireFreePorts(port);
     const nodes = new DemoNodes(port);
     const stopped = nodes.stopped();
     await Promise.race([nodes.ready().then(() => announce(call, nodes.urls)), stopped]);
@@ -35,7 +35,7 @@ Other node settings apply too; see replicated-log master --help.`,
 };
 
 /** Throws if a port is in use, because the server there could be mistaken for a demo node. */
-async function requireFree(first: number): Promise<void> {
+async function requireFreePorts(first: number): Promise<void> {
   if (first + NODES > 65_536) throw new UsageError(`--port must be at most ${65_536 - NODES}`);
   for (let port = first; port < first + NODES; port += 1) {
     const server = createServer().listen(port, '127.0.0.1');
@@ -43,7 +43,7 @@ async function requireFree(first: number): Promise<void> {
       await once(server, 'listening');
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      const advice = `choose other ports: ${ownName()} demo --port ${first + 1000}`;
+      const advice = `choose other ports: ${programName()} demo --port ${first + 1000}`;
       throw new CommandError(`port ${port} cannot be used (${code}); ${advice}`, EXIT.unavailable);
     }
     server.close();
@@ -53,7 +53,7 @@ async function requireFree(first: number): Promise<void> {
 
 async function announce(call: Call, urls: readonly string[]): Promise<void> {
   const [page] = urls as [string];
-  const name = ownName();
+  const name = programName();
   const ports = urls.map((url) => url.replace(/.*:/, ''));
   const nodes = ports[0] === String(PORT) ? '' : ` --nodes ${ports}`;
   const text = `A master and two secondaries are ready. Web UI: ${page}

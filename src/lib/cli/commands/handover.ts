@@ -1,6 +1,6 @@
 /** `replicated-log handover`: transfers leadership to another member. */
 import { NoAnswerError, ProblemError } from '../../../client.ts';
-import { clientOf, NODES, PATIENCE, variable } from '../cluster.ts';
+import { clientOf, envVar, NODES, THRESHOLDS } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../failures.ts';
 import { printResult } from '../output.ts';
@@ -16,19 +16,19 @@ CLUSTER_TOKEN is sent to the master, if it is set.`,
   async run(call) {
     const [to, ...more] = call.operands;
     if (more.length > 0) throw new UsageError('handover takes at most one member');
-    const clusterToken = variable('CLUSTER_TOKEN');
+    const clusterToken = envVar('CLUSTER_TOKEN');
     const client = clientOf(call);
     // The request times out only after a minute, so report the wait in case the master hangs.
-    const say = () => note(`still waiting for the master among ${client.nodes.join(', ')}`);
-    const timer = setTimeout(say, PATIENCE.waitMs);
+    const warn = () => note(`still waiting for the master among ${client.nodes.join(', ')}`);
+    const timer = setTimeout(warn, THRESHOLDS.warnMs);
     const successor = await client
       .handOver({ to, clusterToken })
       .catch((error) => {
-        throw explained(error, client.nodes);
+        throw explainError(error, client.nodes);
       })
       .finally(() => clearTimeout(timer));
-    const words = `${successor.master} is the master, epoch ${successor.epoch}`;
-    await printResult(call, successor, words);
+    const text = `${successor.master} is the master, epoch ${successor.epoch}`;
+    await printResult(call, successor, text);
     return EXIT.done;
   },
 };
@@ -37,11 +37,11 @@ CLUSTER_TOKEN is sent to the master, if it is set.`,
  * Adds the node list to a failed master discovery, and explains a 404. Returns other errors
  * unchanged.
  */
-function explained(error: unknown, nodes: readonly string[]): unknown {
+function explainError(error: unknown, nodes: readonly string[]): unknown {
   if (error instanceof NoAnswerError && error.silent.length === 0) {
     return new CommandError(`${error.message}; tried: ${nodes.join(', ')}`, EXIT.unavailable);
   }
-  const isFixed = error instanceof ProblemError && error.problem === 'not-found';
-  if (!isFixed) return error;
-  return new CommandError('the master of this cluster is fixed: MEMBERS is not set', EXIT.refused);
+  const isFixedMaster = error instanceof ProblemError && error.problem === 'not-found';
+  if (!isFixedMaster) return error;
+  return new CommandError('the master of this cluster is fixed: MEMBERS is not set', EXIT.rejected);
 }

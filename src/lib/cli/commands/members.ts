@@ -1,6 +1,13 @@
 /** `replicated-log members`: lists the members and read replicas, and changes the membership. */
 import type { ListedMember, MemberList, Retry } from '../../../client.ts';
-import { askAll, clientOf, isSilence, NODES, PATIENCE, variable } from '../cluster.ts';
+import {
+  clientOf,
+  envVar,
+  fetchAllHealth,
+  isAllUnreachable,
+  NODES,
+  THRESHOLDS,
+} from '../cluster.ts';
 import { type ClusterView, viewOf } from '../cluster-view.ts';
 import type { Call, Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../failures.ts';
@@ -26,7 +33,7 @@ If they are set, CLUSTER_TOKEN is sent to the master with a change, and API_TOKE
     if (action !== undefined && (!['add', 'remove'].includes(action) || !id || more.length > 0)) {
       throw new UsageError('expected members, members add NAME or members remove NAME');
     }
-    const isCertain = id === undefined || (await change(call, id, action === 'add'));
+    const isCommitted = id === undefined || (await change(call, id, action === 'add'));
     const list = await clientOf(call).members();
     if (list.members.length === 0) {
       throw new CommandError(
@@ -34,11 +41,11 @@ If they are set, CLUSTER_TOKEN is sent to the master with a change, and API_TOKE
         EXIT.unavailable,
       );
     }
-    const rows = rowsOf(list, viewOf(await askAll(call)));
+    const rows = rowsOf(list, viewOf(await fetchAllHealth(call)));
     const { epoch, version } = list;
-    const words = table(rows, ['node', 'role', 'status', 'length', 'url']);
-    await printResult(call, { epoch, version, nodes: rows }, words);
-    if (isCertain) return EXIT.done;
+    const text = table(rows, ['node', 'role', 'status', 'length', 'url']);
+    await printResult(call, { epoch, version, nodes: rows }, text);
+    if (isCommitted) return EXIT.done;
     if (!call.isJson)
       note('a majority has not stored the change yet; rerun the command to confirm it');
     return EXIT.pending;
@@ -49,11 +56,13 @@ If they are set, CLUSTER_TOKEN is sent to the master with a change, and API_TOKE
 async function change(call: Call, id: string, isMember: boolean): Promise<boolean> {
   const waitMs = call.seconds('wait') ?? Number.POSITIVE_INFINITY;
   const onRetry = (retry: Retry) => {
-    const mostMs = isSilence(retry) ? PATIENCE.silenceMs : Math.max(waitMs, PATIENCE.silenceMs);
-    if (retry.failingMs + retry.pauseMs > mostMs) throw retry.error;
+    const giveUpMs = isAllUnreachable(retry)
+      ? THRESHOLDS.unreachableMs
+      : Math.max(waitMs, THRESHOLDS.unreachableMs);
+    if (retry.failingMs + retry.pauseMs > giveUpMs) throw retry.error;
   };
   const client = clientOf(call, { onRetry });
-  const options = { waitMs, clusterToken: variable('CLUSTER_TOKEN') };
+  const options = { waitMs, clusterToken: envVar('CLUSTER_TOKEN') };
   const changed = await client[isMember ? 'addMember' : 'removeMember'](id, options);
   return changed.status === 'acknowledged';
 }
@@ -61,17 +70,17 @@ async function change(call: Call, id: string, isMember: boolean): Promise<boolea
 /** Joins the member list with the health of each node. */
 function rowsOf({ members, readers }: MemberList, { nodes }: ClusterView) {
   const rowOf = ({ id, url, disk }: ListedMember, role: string) => {
-    const seen = nodes.find(({ node }) => node === id);
+    const row = nodes.find(({ node }) => node === id);
     return {
       node: id,
-      role: seen?.role === 'master' ? 'master' : role,
-      status: disk === null ? 'vacant' : (seen?.status ?? 'unknown'),
-      length: seen?.length ?? null,
-      url: url ?? seen?.url ?? null,
+      role: row?.role === 'master' ? 'master' : role,
+      status: disk === null ? 'vacant' : (row?.status ?? 'unknown'),
+      length: row?.length ?? null,
+      url: url ?? row?.url ?? null,
     };
   };
   return [
-    ...members.map((one) => rowOf(one, 'member')),
-    ...readers.map((one) => rowOf(one, 'reader')),
+    ...members.map((member) => rowOf(member, 'member')),
+    ...readers.map((member) => rowOf(member, 'reader')),
   ];
 }

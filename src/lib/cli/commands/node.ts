@@ -21,7 +21,7 @@ function nodeCommand(
     async run(call) {
       // Imported lazily, so that other commands do not load the server.
       const { startFrom } = await import('../../runtime/start.ts');
-      endWithParent();
+      stopWithParent();
       if (call.isJson) process.env.LOG_FORMAT = 'json';
       const join = call.text('join');
       // The scheme is optional.
@@ -45,7 +45,7 @@ export const secondary = nodeCommand(
 );
 
 /** Shuts down a node started by `demo` gracefully when the parent process exits for any reason. */
-function endWithParent(): void {
+function stopWithParent(): void {
   if (process.send === undefined) return;
   const stop = () => process.kill(process.pid, 'SIGTERM');
   // The parent may have exited while this program was loading.

@@ -3,7 +3,7 @@ import { clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { EXIT } from '../failures.ts';
 import { entryLine, LONG, Output } from '../output.ts';
-import { endWithReader } from '../stdout-reader.ts';
+import { exitOnBrokenPipe } from '../stdout-reader.ts';
 
 export const read: Command = {
   name: 'read',
@@ -27,12 +27,12 @@ export const read: Command = {
   notes: `Prints each message verbatim, followed by a newline. With --json: {"seq":1,"message":"Hello","time":"..."}.\n${TOKEN_NOTE}`,
 
   async run(call) {
-    endWithReader();
+    exitOnBrokenPipe();
     call.requireAtMostOne('from', 'last', 'since');
-    const from = call.position('from');
-    const last = call.count('last');
+    const from = call.positiveInt('from');
+    const last = call.nonNegativeInt('last');
     const since = call.time('since');
-    const limit = call.position('limit');
+    const limit = call.positiveInt('limit');
     const readConcern = call.oneOf('read-concern', ['local', 'majority', 'linearizable']);
     const output = new Output();
     for await (const entry of clientOf(call).readAll({ from, last, since, limit, readConcern })) {

@@ -6,11 +6,11 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Logger } from '../../runtime/logger.ts';
-import { handleSignals, obeyNohup } from '../../runtime/signals.ts';
-import { keepYoungObjectsApart } from '../../runtime/young-objects.ts';
+import { handleSignals, supportNohup } from '../../runtime/signals.ts';
+import { disablePretenuring } from '../../runtime/young-objects.ts';
 import type { Connect } from '../../streams/follower.ts';
 import type { StreamsOptions } from '../../streams/front-end.ts';
-import { clientOf, NODES, variable } from '../cluster.ts';
+import { clientOf, envVar, NODES } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
 import { CommandError, EXIT, UsageError } from '../failures.ts';
 
@@ -54,40 +54,40 @@ STREAMS_READ_TOKEN grants read-only access.`,
 
   async run(call) {
     const [port, host] = [
-      call.count('port') ?? 8090,
-      call.text('host') ?? variable('HOST') ?? '127.0.0.1',
+      call.nonNegativeInt('port') ?? 8090,
+      call.text('host') ?? envVar('HOST') ?? '127.0.0.1',
     ];
     if (port > 65_535) throw new UsageError(`--port must be at most 65535; got ${port}`);
     const isPretty =
-      !call.isJson && (variable('LOG_FORMAT') ?? (process.stdout.isTTY && 'pretty')) === 'pretty';
+      !call.isJson && (envVar('LOG_FORMAT') ?? (process.stdout.isTTY && 'pretty')) === 'pretty';
     const logger = new Logger('streams', 'info', isPretty ? 'pretty' : 'json');
     const connect: Connect = (signal, nodes) =>
       clientOf(call, nodes ? { signal, nodes } : { signal });
     // Imported lazily, so that other commands do not load the gateway.
     const { Gateway } = await import('../../streams/front-end.ts');
     const { UnsupportedFormatError } = await import('../../streams/commands.ts');
-    keepYoungObjectsApart();
-    obeyNohup();
-    const frontEnd = new Gateway(connect, { ...optionsOf(call), log: logger });
-    const { server } = frontEnd.http;
+    disablePretenuring();
+    supportNohup();
+    const gateway = new Gateway(connect, { ...optionsOf(call), log: logger });
+    const { server } = gateway.http;
     await once(server.listen(port, host), 'listening').catch(({ code }) => {
       throw new CommandError(
         `cannot listen on ${host}:${port}: ${code}; see --port`,
         EXIT.unavailable,
       );
     });
-    const { port: taken } = server.address() as AddressInfo;
+    const { port: boundPort } = server.address() as AddressInfo;
     logger.info('listening', {
-      url: `http://${host.includes(':') ? `[${host}]` : host}:${taken}`,
-      port: taken,
+      url: `http://${host.includes(':') ? `[${host}]` : host}:${boundPort}`,
+      port: boundPort,
     });
     const stopped = new Promise<void>((resolve) => {
-      const stop = () => Promise.race([frontEnd.stop(), sleep(STOP_MS)]).then(resolve);
-      handleSignals({ stop, endNow: resolve });
+      const stop = () => Promise.race([gateway.stop(), sleep(STOP_MS)]).then(resolve);
+      handleSignals({ stop, forceExit: resolve });
     });
-    await Promise.race([frontEnd.run(), stopped]).catch((error: Error) => {
+    await Promise.race([gateway.run(), stopped]).catch((error: Error) => {
       throw error instanceof UnsupportedFormatError
-        ? new CommandError(error.message, EXIT.refused)
+        ? new CommandError(error.message, EXIT.rejected)
         : error;
     });
     return EXIT.done;
@@ -95,25 +95,25 @@ STREAMS_READ_TOKEN grants read-only access.`,
 };
 
 function optionsOf(call: Call): Omit<StreamsOptions, 'log'> {
-  const token = variable('STREAMS_TOKEN') ?? variable('API_TOKEN') ?? null;
-  const readToken = variable('STREAMS_READ_TOKEN') ?? null;
+  const token = envVar('STREAMS_TOKEN') ?? envVar('API_TOKEN') ?? null;
+  const readToken = envVar('STREAMS_READ_TOKEN') ?? null;
   if (token === null && readToken !== null)
     throw new UsageError(
       'STREAMS_READ_TOKEN needs STREAMS_TOKEN; without it, writes would be unauthenticated',
     );
-  const all = call.position('max-bytes') ?? 512 * MIB;
-  if (all > BYTES_CEILING)
-    throw new UsageError(`--max-bytes must be at most ${BYTES_CEILING}; got ${all}`);
-  const given = (call.text('cors') ?? variable('STREAMS_CORS') ?? '')
+  const totalBytes = call.positiveInt('max-bytes') ?? 512 * MIB;
+  if (totalBytes > BYTES_CEILING)
+    throw new UsageError(`--max-bytes must be at most ${BYTES_CEILING}; got ${totalBytes}`);
+  const origins = (call.text('cors') ?? envVar('STREAMS_CORS') ?? '')
     .split(/[\s,]+/)
-    .filter((one) => one !== '');
+    .filter((origin) => origin !== '');
   return {
-    limits: [call.position('max-stream-bytes') ?? 64 * MIB, all],
-    lifetimeMs: 1000 * (call.count('lifetime') ?? 604_800),
+    limits: [call.positiveInt('max-stream-bytes') ?? 64 * MIB, totalBytes],
+    lifetimeMs: 1000 * (call.nonNegativeInt('lifetime') ?? 604_800),
     longPollMs: call.seconds('long-poll') ?? 3000,
-    garbageBytes: call.count('garbage-bytes') ?? 16 * MIB,
+    garbageBytes: call.nonNegativeInt('garbage-bytes') ?? 16 * MIB,
     dropsForeign: call.has('drop-foreign'),
-    origins: given.map(originOf),
+    origins: origins.map(originOf),
     token,
     readToken,
   };

@@ -5,10 +5,10 @@ import { clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { EXIT, note } from '../failures.ts';
 import { entryLine, LONG, Output } from '../output.ts';
-import { endWithReader } from '../stdout-reader.ts';
+import { exitOnBrokenPipe } from '../stdout-reader.ts';
 
 /** How many existing messages are printed first, as in `tail -f`. */
-const NEWEST = 10;
+const DEFAULT_LAST = 10;
 
 export const tail: Command = {
   name: 'tail',
@@ -19,7 +19,7 @@ export const tail: Command = {
     last: {
       value: 'N',
       short: 'n',
-      help: `start with the last N messages; default ${NEWEST}`,
+      help: `start with the last N messages; default ${DEFAULT_LAST}`,
     },
     since: {
       value: 'TIME',
@@ -40,13 +40,13 @@ With --json, the warning is a line {"reset":{"from":3,"reason":"cut","logId":"..
 ${TOKEN_NOTE}`,
 
   async run(call) {
-    endWithReader();
+    exitOnBrokenPipe();
     const readConcern = call.oneOf('read-concern', ['local', 'majority']);
     call.requireAtMostOne('from', 'last', 'since');
     const since = call.time('since');
-    const from = call.position('from');
-    const isPlaced = from !== undefined || since !== undefined;
-    const last = isPlaced ? undefined : (call.count('last') ?? NEWEST);
+    const from = call.positiveInt('from');
+    const hasStart = from !== undefined || since !== undefined;
+    const last = hasStart ? undefined : (call.nonNegativeInt('last') ?? DEFAULT_LAST);
     const client = clientOf(call);
     // Fails fast if no node responds at startup. After that, the tail retries without limit.
     await client.read({ last: 0 });
@@ -55,7 +55,7 @@ ${TOKEN_NOTE}`,
       const { from, reason, logId } = reset;
       if (call.isJson) output.line(printableJson({ reset: { from, reason, logId } }));
       else if (reason === 'trimmed') note(`messages before seq ${from} have been trimmed`);
-      else note(`messages from seq ${from} on were replaced: ${WHY[reason]}`);
+      else note(`messages from seq ${from} on were replaced: ${RESET_REASONS[reason]}`);
     };
     for await (const entry of client.tail({ from, last, since, readConcern, onReset })) {
       await output.line(entryLine(call, entry));
@@ -64,7 +64,7 @@ ${TOKEN_NOTE}`,
   },
 };
 
-const WHY = {
+const RESET_REASONS = {
   cut: 'the log was truncated',
   'other-log': 'the node now has a different log',
 } as const;

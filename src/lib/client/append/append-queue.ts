@@ -8,13 +8,13 @@
  *    client has not noticed yet, rejects the request, like Kafka's check of producer sequence numbers.
  */
 import { BATCH_MESSAGES_MAX } from '../../http/limits.ts';
-import type { Caller } from '../caller.ts';
+import type { Transport } from '../caller.ts';
 import { ProblemError, retryAfterMs } from '../errors.ts';
 import type { AssumedMaster } from '../master-search.ts';
-import type { Nodes } from '../nodes.ts';
+import type { NodePool } from '../nodes.ts';
 import type { AppendOptions } from '../options.ts';
 import type { Receipt } from '../receipt.ts';
-import { Scope } from '../scope.ts';
+import { CancelScope } from '../scope.ts';
 import { NO_MASTER, RetryState } from '../writing.ts';
 import { Attempt, type AttemptOwner } from './attempt.ts';
 import { Backlog } from './backlog.ts';
@@ -42,15 +42,15 @@ interface Failure {
 
 /** Failures in a row. */
 interface Outage {
-  readonly scope: Scope;
+  readonly scope: CancelScope;
   readonly retry: RetryState;
   /** Appends with a smaller index were pending when it began. */
   readonly endIndex: number;
 }
 
 export class AppendQueue implements AppendOwner, AttemptOwner {
-  readonly caller: Caller;
-  readonly nodes: Nodes;
+  readonly transport: Transport;
+  readonly nodes: NodePool;
   readonly needsContext: boolean;
   readonly #signal: AbortSignal | undefined;
   readonly #onWritten: (seq: number, logId: string | null) => void;
@@ -59,25 +59,25 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
   readonly #attempts = new Set<Attempt>();
   readonly #senders = new Map<string, BulkSender>();
   /** Lasts while there are unsettled appends. */
-  #scope: Scope | null = null;
+  #scope: CancelScope | null = null;
   #nextIndex = 0;
   #isSending = false;
   /** The failure to back off from before the next request. */
   #failure: Failure | null = null;
   #outage: Outage | null = null;
-  #backoff: { readonly scope: Scope; readonly interruptibleAt: number } | null = null;
+  #backoff: { readonly scope: CancelScope; readonly interruptibleAt: number } | null = null;
   #lastStoredAt = 0;
 
   /** @param onWritten called with the last seq of appends that are in the log */
   constructor(
-    caller: Caller,
-    nodes: Nodes,
+    transport: Transport,
+    nodes: NodePool,
     signal: AbortSignal | undefined,
     onWritten: (seq: number, logId: string | null) => void,
   ) {
-    this.caller = caller;
+    this.transport = transport;
     this.nodes = nodes;
-    this.needsContext = caller.hasOnRetry;
+    this.needsContext = transport.hasOnRetry;
     this.#signal = signal;
     this.#onWritten = onWritten;
   }
@@ -117,7 +117,7 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
     this.#onWritten(lastSeq, logId);
     if (plan.polled !== undefined) return;
     this.#lastStoredAt = performance.now();
-    this.#outage?.retry.answered(receipt, 0);
+    this.#outage?.retry.succeeded(receipt, 0);
     this.#endOutage();
   }
 
@@ -141,7 +141,7 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
   #rewind(index: number): void {
     const lastOf = ({ plan }: Attempt) => (plan.appends.at(-1) as PendingAppend).index;
     let from = index;
-    for (const attempt of [...this.#attempts].sort((one, other) => lastOf(other) - lastOf(one))) {
+    for (const attempt of [...this.#attempts].sort((a, b) => lastOf(b) - lastOf(a))) {
       if (lastOf(attempt) < from) break;
       from = Math.min(from, (attempt.plan.appends[0] as PendingAppend).index);
       attempt.cancel();
@@ -149,8 +149,8 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
     this.#backlog.requeue(from);
   }
 
-  #newScope(): Scope {
-    const scope = new Scope([this.#signal]);
+  #newScope(): CancelScope {
+    const scope = new CancelScope([this.#signal]);
     scope.onEnd((reason) => {
       if (this.#signal?.aborted)
         for (const append of this.#backlog.unsettled()) append.abort(reason);
@@ -167,7 +167,7 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
 
   async #sendQueued(): Promise<void> {
     while (this.#backlog.next !== undefined) {
-      const scope = this.#scope as Scope;
+      const scope = this.#scope as CancelScope;
       const failure = this.#failure;
       this.#failure = null;
       if (failure !== null) await this.#backOff(failure, scope);
@@ -218,7 +218,7 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
   #senderFor(url: string): BulkSender {
     let sender = this.#senders.get(url);
     if (sender === undefined) {
-      const { headers, timeoutMs } = this.caller;
+      const { headers, timeoutMs } = this.transport;
       const times = { idleMs: STREAM_IDLE_MS, silenceMs: timeoutMs + 1000 };
       // Looked up for each request, because tests replace it.
       sender = new BulkSender({ url, headers, fetch: (...request) => fetch(...request), ...times });
@@ -228,16 +228,16 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
   }
 
   /** Waits before the next attempt. If retrying is pointless or `onRetry` throws, rejects the appends that saw every failure. */
-  async #backOff({ master, error }: Failure, outer: Scope): Promise<void> {
+  async #backOff({ master, error }: Failure, outer: CancelScope): Promise<void> {
     const oldest = this.#backlog.next as PendingAppend;
     if (this.#outage === null) {
-      const scope = new Scope([outer]);
+      const scope = new CancelScope([outer]);
       const since = Math.max(oldest.calledAt, this.#lastStoredAt);
-      const retry = new RetryState(this.caller, this.nodes, scope, 'append', since);
+      const retry = new RetryState(this.transport, this.nodes, scope, 'append', since);
       this.#outage = { scope, retry, endIndex: this.#nextIndex };
     }
     const { retry, endIndex } = this.#outage;
-    const scope = new Scope([outer]);
+    const scope = new CancelScope([outer]);
     const interruptibleAt = performance.now() + Math.max(BACKOFF_INTERRUPT_MS, retryAfterMs(error));
     this.#backoff = { scope, interruptibleAt };
     try {

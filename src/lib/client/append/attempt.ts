@@ -4,14 +4,14 @@
  */
 import { type AppendResult, bodyAt, headerOf } from '../../wire/append-result.ts';
 import type { BulkRequest } from '../../wire/bulk-request.ts';
-import { type Caller, noAnswerUnlessProblem } from '../caller.ts';
+import { type Transport, toClientError } from '../caller.ts';
 import { type ProblemError, problemOf } from '../errors.ts';
 import type { AssumedMaster } from '../master-search.ts';
-import type { Nodes } from '../nodes.ts';
+import type { NodePool } from '../nodes.ts';
 import { type Receipt, readReceipt } from '../receipt.ts';
-import { Scope } from '../scope.ts';
-import type { Wait } from '../silence.ts';
-import { isRetryableAt, pollMsOf, untilSucceeded } from '../writing.ts';
+import { CancelScope } from '../scope.ts';
+import type { StallWarning } from '../silence.ts';
+import { abortOnNewMaster, isRetryableAt, pollMsOf } from '../writing.ts';
 import { type Run, requestOf, runsOf, waitMsOf } from './bulk-builder.ts';
 import { type BulkSender, type Encoding, FallbackError, mayHaveArrived } from './bulk-sender.ts';
 import type { Carrier, PendingAppend } from './pending-append.ts';
@@ -23,8 +23,8 @@ const SHORT_WAIT_MS = 50;
 
 /** What an attempt needs of the queue. */
 export interface AttemptOwner {
-  readonly caller: Caller;
-  readonly nodes: Nodes;
+  readonly transport: Transport;
+  readonly nodes: NodePool;
   /** Later appends cannot overtake those of this attempt any more. */
   onPlaced(attempt: Attempt): void;
   /** The log has appends of this attempt up to `lastSeq`. */
@@ -55,14 +55,14 @@ export class Attempt implements Carrier {
   readonly bytes: number;
   readonly sentAt = performance.now();
   readonly #owner: AttemptOwner;
-  readonly #scope = new Scope([]);
+  readonly #scope = new CancelScope([]);
   readonly #runs: readonly Run[];
   /** The longest wait that the master is asked for, in ms. */
   readonly #waitMsMax: number;
   /** Appends that are stored and still wait, with their receipts. */
   readonly #waiting = new Map<PendingAppend, Receipt>();
   /** Warns if the call waits for long. */
-  readonly #stall: Wait | null;
+  readonly #stall: StallWarning | null;
   /** Resolves with whether the probe got a verdict for every append; null if none was sent. */
   #probe: Promise<boolean> | null = null;
   /** Rejections that are handled later, but before the attempt ends. */
@@ -82,14 +82,14 @@ export class Attempt implements Carrier {
       afterKey !== null,
     );
     const appendsMax = this.encoding === 'stream' ? LINE_APPENDS_MAX : Number.POSITIVE_INFINITY;
-    const pollMs = pollMsOf(owner.caller, polled === undefined);
+    const pollMs = pollMsOf(owner.transport, polled === undefined);
     const runs = runsOf(appends, { pollMs, stepMs: waitStepMsOf(sender) }, appendsMax);
     this.#waitMsMax = this.#shortWaitMs(runs) ?? pollMs;
     this.#runs = runs.map((run) => ({ ...run, waitMs: Math.min(run.waitMs, this.#waitMsMax) }));
     this.#stall = plan.isRetry
       ? null
-      : owner.caller.stallWarning(owner.nodes.urls, this.#scope, polled && first.calledAt);
-    if (polled !== undefined) this.#stall?.held(polled, first.deadline);
+      : owner.transport.stallWarning(owner.nodes.urls, this.#scope, polled && first.calledAt);
+    if (polled !== undefined) this.#stall?.noteAcks(polled, first.deadline);
     for (const append of appends) append.carrier = this;
   }
 
@@ -105,18 +105,18 @@ export class Attempt implements Carrier {
       onResult: (result: AppendResult) => this.#onResult(result),
       onPlaced: () => this.#owner.onPlaced(this),
     };
-    const waitMs = this.#runs.reduce((most, run) => Math.max(most, run.waitMs), 0);
-    const request = new Scope([this.#scope]);
+    const waitMs = this.#runs.reduce((max, run) => Math.max(max, run.waitMs), 0);
+    const request = new CancelScope([this.#scope]);
     // Older nodes round the wait up to whole seconds.
-    request.expireIn(waitMs + 1000 + this.#owner.caller.timeoutMs);
+    request.expireIn(waitMs + 1000 + this.#owner.transport.timeoutMs);
     try {
-      await untilSucceeded(this.#owner.nodes, request, master, (scope) =>
+      await abortOnNewMaster(this.#owner.nodes, request, master, (scope) =>
         sender.send(this.#requestsOf(this.#runs), this.encoding, listener, scope),
       );
       if (this.#deferred.length > 0) await Promise.all(this.#deferred);
       if (!this.#scope.isOver) this.#end(this.#polls());
     } catch (error) {
-      this.#fail(error instanceof FallbackError ? error : noAnswerUnlessProblem(master.url, error));
+      this.#fail(error instanceof FallbackError ? error : toClientError(master.url, error));
     } finally {
       request.close();
     }
@@ -140,8 +140,8 @@ export class Attempt implements Carrier {
           this.#waiting.set(append, receipt),
         );
     };
-    const scope = new Scope([this.#scope]);
-    scope.expireIn(this.#owner.caller.timeoutMs);
+    const scope = new CancelScope([this.#scope]);
+    scope.expireIn(this.#owner.transport.timeoutMs);
     const requests = this.#requestsOf(
       runsOf(appends, { pollMs: 0, stepMs: 1000 }, Number.POSITIVE_INFINITY),
     );
@@ -233,7 +233,7 @@ export class Attempt implements Carrier {
   ): void {
     const first = readReceipt(result.body, result.status, '');
     const { status, count, epoch, w, acked, pending } = first;
-    this.#stall?.held({ status, acked }, 0);
+    this.#stall?.noteAcks({ status, acked }, 0);
     this.#owner.onStored(
       this,
       first,
@@ -284,7 +284,7 @@ export class Attempt implements Carrier {
     const groups = new Map<string, PendingAppend[]>();
     const now = performance.now();
     const limits = {
-      pollMs: pollMsOf(this.#owner.caller, false),
+      pollMs: pollMsOf(this.#owner.transport, false),
       stepMs: waitStepMsOf(this.plan.sender),
     };
     for (const append of this.plan.appends) {

@@ -27,8 +27,8 @@ export function waitMsOf(
 }
 
 /** Whether two appends can be in the same run if they are consecutive and wait equally long. */
-export function canShareRun(one: PendingAppend, next: PendingAppend): boolean {
-  return one.w === next.w && !one.isBatch && !next.isBatch;
+export function canShareRun(previous: PendingAppend, next: PendingAppend): boolean {
+  return previous.w === next.w && !previous.isBatch && !next.isBatch;
 }
 
 export function runsOf(

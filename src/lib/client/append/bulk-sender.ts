@@ -3,8 +3,8 @@
  * on the way to that node, and reports the same results for all of them. It makes one attempt; its callers retry.
  */
 import { linesOf } from '../../http/chunks.ts';
-import { sendToken } from '../../http/token-forms.ts';
-import { IS_BROWSER, sentOnce } from '../../replication/sent-once.ts';
+import { sendWithToken } from '../../http/token-forms.ts';
+import { IS_BROWSER, oneShotBody } from '../../replication/sent-once.ts';
 import {
   type AppendResult,
   problemNameOf,
@@ -20,9 +20,9 @@ import {
   encodeSingle,
   NDJSON,
 } from '../../wire/bulk-request.ts';
-import { errorText, isUnsent, noAnswerUnlessProblem } from '../caller.ts';
+import { errorText, isUnsent, toClientError } from '../caller.ts';
 import { NoAnswerError } from '../errors.ts';
-import { Scope } from '../scope.ts';
+import { CancelScope } from '../scope.ts';
 import { BulkStream, type Post, type StreamTimes } from './bulk-stream.ts';
 import { afterRealMs } from './real-timer.ts';
 import { RouteHealth } from './route-health.ts';
@@ -123,12 +123,12 @@ export class BulkSender {
     bulks: readonly BulkRequest[],
     encoding: Encoding,
     listener: SendListener,
-    outer: Scope,
+    outer: CancelScope,
   ): Promise<void> {
     if (encoding === 'stream') return this.#sendLines(bulks, listener, outer);
     const [first] = bulks as [BulkRequest];
     if (!first.isSingleOnly) this.#openStreamIfBusy();
-    const scope = new Scope([outer]);
+    const scope = new CancelScope([outer]);
     this.#inFlight += 1;
     try {
       if (encoding === 'single') await this.#sendSingle(first, listener, scope);
@@ -137,7 +137,7 @@ export class BulkSender {
     } catch (error) {
       const isCancelled = outer.isOver && !(error instanceof NoAnswerError);
       if (error instanceof FallbackError || isCancelled) throw error;
-      const failure = noAnswerUnlessProblem(this.#options.url, error);
+      const failure = toClientError(this.#options.url, error);
       if (encoding === 'single') this.health.singleFailed();
       else if (this.health.bulkFailed()) throw new FallbackError(failure);
       throw failure;
@@ -148,7 +148,7 @@ export class BulkSender {
     }
   }
 
-  async #sendSingle(bulk: BulkRequest, listener: SendListener, scope: Scope): Promise<void> {
+  async #sendSingle(bulk: BulkRequest, listener: SendListener, scope: CancelScope): Promise<void> {
     const response = await this.#request(encodeSingle(bulk), scope);
     const result = response.ok
       ? await receiptIn(response, scope)
@@ -161,7 +161,7 @@ export class BulkSender {
   async #sendBulk(
     bulks: readonly BulkRequest[],
     listener: SendListener,
-    scope: Scope,
+    scope: CancelScope,
   ): Promise<void> {
     const request = encodeBulk(bulks);
     const count = bulks.reduce((sum, { keys }) => sum + keys.length, 0);
@@ -218,7 +218,7 @@ export class BulkSender {
   async #sendLines(
     bulks: readonly BulkRequest[],
     listener: SendListener,
-    scope: Scope,
+    scope: CancelScope,
   ): Promise<void> {
     const stream = this.#stream as BulkStream;
     const cancels: (() => void)[] = [];
@@ -253,7 +253,7 @@ export class BulkSender {
     }
   }
 
-  async #request(request: EncodedRequest, scope: Scope): Promise<Response> {
+  async #request(request: EncodedRequest, scope: CancelScope): Promise<Response> {
     const startedAt = performance.now();
     const response = await scope.within(this.#post(request, request.body, scope.signal));
     if (response.headers.has('log-committed'))
@@ -268,14 +268,14 @@ export class BulkSender {
     if (IS_BROWSER) delete all[AFTER_KEY];
     const init = { method: 'POST', redirect: 'error', signal } as const;
     const send = (headers: Readonly<Record<string, string>>) =>
-      fetch(url + request.path, { ...init, headers, ...sentOnce(body) });
-    return sendToken(url, all, send, typeof body !== 'string');
+      fetch(url + request.path, { ...init, headers, ...oneShotBody(body) });
+    return sendWithToken(url, all, send, typeof body !== 'string');
   };
 
   #openStreamIfBusy(): void {
-    const hasRested =
+    const wasIdle =
       this.#inFlight === 0 && performance.now() - this.#lastEndedAt > this.#options.idleMs;
-    this.#inARow = hasRested ? 1 : this.#inARow + 1;
+    this.#inARow = wasIdle ? 1 : this.#inARow + 1;
     if (this.#inARow <= BUSY_REQUESTS || this.#stream !== null || !this.health.mayTryStream) return;
     this.#stream = 'starting';
     const proofMs = Math.min(
@@ -307,14 +307,18 @@ function resultHeaders({ headers }: Response): string[] {
   return found;
 }
 
-async function receiptIn(response: Response, scope: Scope): Promise<AppendResult> {
+async function receiptIn(response: Response, scope: CancelScope): Promise<AppendResult> {
   const body = JSON.parse(await scope.within(response.text()));
   if (!Number.isSafeInteger(body?.seq)) throw new TypeError('the response is not a receipt');
   return { at: 0, count: 1, status: response.status, headers: resultHeaders(response), body };
 }
 
 /** The result of all `count` appends of a request that was rejected as a whole, by a node or by a proxy. */
-async function rejectionIn(response: Response, count: number, scope: Scope): Promise<AppendResult> {
+async function rejectionIn(
+  response: Response,
+  count: number,
+  scope: CancelScope,
+): Promise<AppendResult> {
   const { status } = response;
   const detail = 'the response is not problem+json; it may come from a proxy';
   const body = problemIn(await errorText(response, scope)) ?? {

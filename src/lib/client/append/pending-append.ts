@@ -154,5 +154,7 @@ function isValid(messages: string | readonly string[], w: unknown): boolean {
   if (typeof messages === 'string') return messages.isWellFormed();
   if (messages.length === 0 || messages.length > BATCH_MESSAGES_MAX) return false;
   // Unlike `every`, this also visits the holes of a sparse array.
-  return messages.findIndex((one) => typeof one !== 'string' || !one.isWellFormed()) < 0;
+  return (
+    messages.findIndex((message) => typeof message !== 'string' || !message.isWellFormed()) < 0
+  );
 }

@@ -7,34 +7,34 @@ import { countStarts } from '../log/epochs.ts';
 import type { Log } from '../log/log.ts';
 import {
   comparePosition,
+  divergedAt,
   type LogPosition,
   type NameDigests,
-  partedAt,
   type Reset,
 } from '../log/log-position.ts';
 import type { ReadConcern } from './read-concern.ts';
 
 /** A node's log. The object stays valid when the log is truncated or replaced. */
-export interface FollowedLog {
+export interface LogView {
   readonly log: Log;
   readonly logId: string | null;
 }
 
-export class Follower {
-  readonly #view: FollowedLog;
-  readonly #shown: () => number;
+export class TailCursor {
+  readonly #view: LogView;
+  readonly #visibleLength: () => number;
   readonly #digests: NameDigests;
   readonly #concern: ReadConcern;
   #next: number;
   /**
    * The position that the consumer resumes from; null once this log was long enough to verify it.
    */
-  #brought: LogPosition | null;
+  #resumeFrom: LogPosition | null;
   /**
    * The consumer's entries matched this log up to this seq, as of truncation number `#truncations`.
    */
   #matched = 0;
-  #cuts: number;
+  #truncations: number;
   #logId: string | null;
 
   /**
@@ -44,19 +44,19 @@ export class Follower {
    *   uncommitted entries of a deposed master cause no reset
    */
   constructor(
-    view: FollowedLog,
-    shown: () => number,
+    view: LogView,
+    visibleLength: () => number,
     start: number | LogPosition,
     digests: NameDigests,
     concern: ReadConcern = 'local',
   ) {
     this.#view = view;
-    this.#shown = shown;
+    this.#visibleLength = visibleLength;
     this.#digests = digests;
     this.#concern = concern;
-    this.#brought = typeof start === 'number' ? null : start;
+    this.#resumeFrom = typeof start === 'number' ? null : start;
     this.#next = typeof start === 'number' ? start : start.seq + 1;
-    this.#cuts = view.log.cuts;
+    this.#truncations = view.log.truncations;
     this.#logId = view.logId;
   }
 
@@ -67,70 +67,72 @@ export class Follower {
 
   /** The last seq that may be sent now; less than `next` if there is nothing to send. */
   get last(): number {
-    return this.#brought === null ? this.#shown() : 0;
+    return this.#resumeFrom === null ? this.#visibleLength() : 0;
   }
 
   /** The seq to wait for before the next `checkReset`. */
-  get awaited(): number {
-    if (this.#brought === null) return this.#next;
+  get awaitedSeq(): number {
+    if (this.#resumeFrom === null) return this.#next;
     // The next committed entry may reveal that the logs have diverged.
     const isCommitted = this.#concern === 'majority';
-    return isCommitted ? Math.min(this.#brought.seq, this.#shown() + 1) : this.#brought.seq;
+    return isCommitted
+      ? Math.min(this.#resumeFrom.seq, this.#visibleLength() + 1)
+      : this.#resumeFrom.seq;
   }
 
   /**
    * Checks whether the log was truncated or replaced, and returns the reset to send. Call it before
    * sending entries.
    */
-  look(): Reset | null {
-    return this.#brought === null ? this.#lookForCuts() : this.#compare(this.#brought);
+  checkReset(): Reset | null {
+    return this.#resumeFrom === null ? this.#checkTruncations() : this.#compare(this.#resumeFrom);
   }
 
   /** Records that all entries up to `last` were sent. */
-  told(last: number): void {
+  advanceTo(last: number): void {
     this.#next = last + 1;
     this.#matched = last;
   }
 
-  #compare(brought: LogPosition): Reset | null {
+  #compare(resumeFrom: LogPosition): Reset | null {
     const { log, logId } = this.#view;
-    const shown = this.#shown();
-    const length = this.#concern === 'majority' ? shown : log.length;
+    const visibleLength = this.#visibleLength();
+    const length = this.#concern === 'majority' ? visibleLength : log.length;
     const starts =
       this.#concern === 'majority'
-        ? log.epochs.slice(0, countStarts(log.epochs, shown))
+        ? log.epochs.slice(0, countStarts(log.epochs, visibleLength))
         : log.epochs;
-    const compared = { logId, start: log.start, starts, length, visibleLength: shown };
-    const found = comparePosition(compared, brought, this.#digests);
-    if (found === 'behind') return null;
-    this.#brought = null;
-    this.#cuts = log.cuts;
+    const compared = { logId, start: log.start, starts, length, visibleLength };
+    const result = comparePosition(compared, resumeFrom, this.#digests);
+    if (result === 'behind') return null;
+    this.#resumeFrom = null;
+    this.#truncations = log.truncations;
     this.#logId = logId;
-    if (found !== 'same') return this.#reset(found);
-    this.#matched = brought.seq;
+    if (result !== 'same') return this.#reset(result);
+    this.#matched = resumeFrom.seq;
     return null;
   }
 
-  #lookForCuts(): Reset | null {
+  #checkTruncations(): Reset | null {
     const { log, logId } = this.#view;
-    if (log.cuts !== this.#cuts) {
+    if (log.truncations !== this.#truncations) {
       // A log that was just emptied is about to get its logId and its first entries.
       if (log.epochs.length === 0) return null;
-      const kept = log.lowestCutSince(this.#cuts);
-      const isOther = logId !== this.#logId;
-      this.#cuts = log.cuts;
+      const kept = log.lowestTruncationSince(this.#truncations);
+      const isOtherLog = logId !== this.#logId;
+      this.#truncations = log.truncations;
       this.#logId = logId;
       if (kept < this.#matched) {
         return this.#reset(
-          isOther ? { from: log.start, reason: 'other-log' } : partedAt(log, kept + 1),
+          isOtherLog ? { from: log.start, reason: 'other-log' } : divergedAt(log, kept + 1),
         );
       }
     }
     this.#logId = logId;
-    if (this.#next < log.start) return this.#reset(partedAt(log, this.#next));
+    if (this.#next < log.start) return this.#reset(divergedAt(log, this.#next));
     // A bare seq does not identify a log. It is assumed to refer to this log once this log is that
     // long.
-    this.#matched = Math.max(this.#matched, Math.min(this.#next - 1, this.#shown()));
+    this.#matched = Math.max(this.#matched, Math.min(this.#next - 1, this.#visibleLength()));
     return null;
   }
 

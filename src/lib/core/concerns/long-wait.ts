@@ -5,33 +5,37 @@
  */
 
 /** How long an entry must be awaited to count as stalled, in ms. */
-const LONG_MS = 3000;
+const STALL_MS = 3000;
 
-export class LongWait {
+export class StallDetector {
   /** The first awaited seq at the last check, and since when it has been the first. */
   #seq = 0;
   #since = 0;
   /** The nodes already reported that still have not acknowledged `#reportedSeq`. */
-  #told: readonly string[] = [];
-  #toldSeq = 0;
+  #reported: readonly string[] = [];
+  #reportedSeq = 0;
 
   /**
    * Returns the nodes to report; empty if there is no new stall. Call it about once a second.
    * @param seq the first seq that a client waits for; Infinity if no client waits
    * @param pendingNodes returns the nodes that have not acknowledged an entry
    */
-  look(now: number, seq: number, lacking: (seq: number) => readonly string[]): readonly string[] {
-    if (this.#told.length > 0) {
-      const still = lacking(this.#toldSeq);
-      this.#told = this.#told.filter((node) => still.includes(node));
+  check(
+    now: number,
+    seq: number,
+    pendingNodes: (seq: number) => readonly string[],
+  ): readonly string[] {
+    if (this.#reported.length > 0) {
+      const stillPending = pendingNodes(this.#reportedSeq);
+      this.#reported = this.#reported.filter((node) => stillPending.includes(node));
     }
     if (seq === Number.POSITIVE_INFINITY) return [];
     if (seq !== this.#seq) [this.#seq, this.#since] = [seq, now];
-    if (now - this.#since < LONG_MS) return [];
-    const nodes = lacking(seq);
-    if (nodes.every((node) => this.#told.includes(node))) return [];
-    this.#told = nodes;
-    this.#toldSeq = seq;
+    if (now - this.#since < STALL_MS) return [];
+    const nodes = pendingNodes(seq);
+    if (nodes.every((node) => this.#reported.includes(node))) return [];
+    this.#reported = nodes;
+    this.#reportedSeq = seq;
     return nodes;
   }
 }

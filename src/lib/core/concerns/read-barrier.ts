@@ -3,7 +3,7 @@
  * reuses `WriteConcernTracker` as a cluster of two, with the visible length as one node and the
  * committed length as the other. Wake-ups can be spurious, so callers must check again.
  */
-import { type ReadConcern, type Shown, shownTo } from './read-concern.ts';
+import { type ReadConcern, type VisibleLengths, visibleLengthFor } from './read-concern.ts';
 import { type WaitEnd, type Waiter, WriteConcernTracker } from './write-concern.ts';
 
 /** Why a read stopped waiting. A truncation of the log also ends the wait with `time-is-up`. */
@@ -53,11 +53,11 @@ export class ReadBarrier {
    * Sets the current lengths and the log's revision (see `Log`). If the log got shorter or the
    * revision changed, all waits end so that every read checks again.
    */
-  shows(shown: Shown, revision: number): void {
-    const { length } = shown;
-    const committed = shownTo(shown, 'majority');
-    const isOther = length < this.#length || revision !== this.#revision;
-    if (isOther) this.#tracker.endAll('time-is-up');
+  update(lengths: VisibleLengths, revision: number): void {
+    const { length } = lengths;
+    const committed = visibleLengthFor(lengths, 'majority');
+    const isRewritten = length < this.#length || revision !== this.#revision;
+    if (isRewritten) this.#tracker.endAll('time-is-up');
     this.#revision = revision;
     if (length === this.#length && committed === this.#committed) return;
     this.#length = length;

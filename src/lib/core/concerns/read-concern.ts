@@ -5,12 +5,15 @@
 export type ReadConcern = 'local' | 'majority';
 
 /** A node's visible length and its committed length. */
-export interface Shown {
+export interface VisibleLengths {
   readonly length: number;
   readonly committed: number;
 }
 
 /** How many entries are visible at this read concern. */
-export function shownTo({ length, committed }: Shown, concern: ReadConcern): number {
+export function visibleLengthFor(
+  { length, committed }: VisibleLengths,
+  concern: ReadConcern,
+): number {
   return concern === 'majority' ? Math.min(committed, length) : length;
 }

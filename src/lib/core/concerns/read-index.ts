@@ -15,7 +15,7 @@ export type ConfirmEnd = 'confirmed' | 'time-is-up' | 'stopping' | 'fenced';
 
 export interface ReadWait {
   /** The id of the last heartbeat sent before the read arrived. */
-  readonly question: number;
+  readonly heartbeatId: number;
   /** The log length when the read arrived. */
   readonly length: number;
   /** In ms on the core's clock; Infinity for never. */
@@ -47,7 +47,7 @@ export class ReadIndex {
 
   /** Removes the wait of a client that has disconnected. */
   cancel(wait: ReadWait): void {
-    this.#waits = this.#waits.filter((one) => one !== wait);
+    this.#waits = this.#waits.filter((other) => other !== wait);
   }
 
   /**
@@ -55,9 +55,10 @@ export class ReadIndex {
    * @param confirmedId the id of the last heartbeat that a majority has responded to
    * @param committed the committed length
    */
-  settle(answered: number, committed: number): void {
-    const isOpen = ({ question, length }: ReadWait) => question >= answered || length > committed;
-    const count = this.#waits.findIndex(isOpen);
+  settle(confirmedId: number, committed: number): void {
+    const isPending = ({ heartbeatId, length }: ReadWait) =>
+      heartbeatId >= confirmedId || length > committed;
+    const count = this.#waits.findIndex(isPending);
     const confirmed = this.#waits.splice(0, count < 0 ? this.#waits.length : count);
     for (const wait of confirmed) wait.onEnd('confirmed');
   }

@@ -12,54 +12,54 @@ export class WaitQueue<Waiter extends Waiting> {
   /** The number of active waiters. */
   size = 0;
   /** Invariant: unless the queue is empty, the waiter at `#start` and the last one are active. */
-  #places: Waiter[] = [];
+  #slots: Waiter[] = [];
   #start = 0;
-  readonly #orderOf: (waiter: Waiter) => number;
+  readonly #sortKey: (waiter: Waiter) => number;
 
-  constructor(orderOf: (waiter: Waiter) => number) {
-    this.#orderOf = orderOf;
+  constructor(sortKey: (waiter: Waiter) => number) {
+    this.#sortKey = sortKey;
   }
 
   get first(): Waiter | undefined {
-    return this.#places[this.#start];
+    return this.#slots[this.#start];
   }
 
   get last(): Waiter | undefined {
-    return this.#places.at(-1);
+    return this.#slots.at(-1);
   }
 
   insert(waiter: Waiter): void {
-    const place = this.#behind(this.#orderOf(waiter));
-    if (place === this.#places.length) this.#places.push(waiter);
-    else this.#places.splice(place, 0, waiter);
+    const index = this.#upperBound(this.#sortKey(waiter));
+    if (index === this.#slots.length) this.#slots.push(waiter);
+    else this.#slots.splice(index, 0, waiter);
     this.size += 1;
   }
 
   /** The active waiters whose sort key is at most `limit`, in order. */
   upTo(limit = Number.POSITIVE_INFINITY): Waiter[] {
-    return this.#places.slice(this.#start, this.#behind(limit)).filter(isWaiting);
+    return this.#slots.slice(this.#start, this.#upperBound(limit)).filter(isWaiting);
   }
 
   /** Call after setting `isOver` on a waiter in this queue. */
-  oneLeft(): void {
+  noteRemoval(): void {
     this.size -= 1;
-    if (this.#places.length > 2 * this.size) {
-      this.#places = this.#places.filter(isWaiting);
+    if (this.#slots.length > 2 * this.size) {
+      this.#slots = this.#slots.filter(isWaiting);
       this.#start = 0;
     }
     while (this.first?.isOver) this.#start += 1;
-    while (this.last?.isOver) this.#places.pop();
+    while (this.last?.isOver) this.#slots.pop();
   }
 
   /**
    * Binary search for the first slot whose sort key exceeds `limit`. Tries the end first, where
    * most waiters belong.
    */
-  #behind(limit: number): number {
+  #upperBound(limit: number): number {
     let low = this.#start;
-    let high = this.#places.length;
+    let high = this.#slots.length;
     for (let middle = high - 1; low < high; middle = (low + high) >>> 1) {
-      if (this.#orderOf(this.#places[middle] as Waiter) <= limit) low = middle + 1;
+      if (this.#sortKey(this.#slots[middle] as Waiter) <= limit) low = middle + 1;
       else high = middle;
     }
     return low;

@@ -111,8 +111,8 @@ export class WriteConcernTracker {
   remove(waiter: Waiter): void {
     if (waiter.isOver) return;
     waiter.isOver = true;
-    this.#bySeq[waiter.w - 1]?.oneLeft();
-    if (waiter.deadline !== Number.POSITIVE_INFINITY) this.#byDeadline.oneLeft();
+    this.#bySeq[waiter.w - 1]?.noteRemoval();
+    if (waiter.deadline !== Number.POSITIVE_INFINITY) this.#byDeadline.noteRemoval();
   }
 
   /**
@@ -158,11 +158,11 @@ export class WriteConcernTracker {
   #sort(lengths: readonly number[]): void {
     for (let count = 0; count < lengths.length; count += 1) {
       const length = lengths[count] as number;
-      let place = count;
-      for (; place > 0 && (this.#lengths[place - 1] as number) < length; place -= 1) {
-        this.#lengths[place] = this.#lengths[place - 1] as number;
+      let slot = count;
+      for (; slot > 0 && (this.#lengths[slot - 1] as number) < length; slot -= 1) {
+        this.#lengths[slot] = this.#lengths[slot - 1] as number;
       }
-      this.#lengths[place] = length;
+      this.#lengths[slot] = length;
     }
   }
 

@@ -6,22 +6,22 @@
 import type { Ballot } from '../ballot.ts';
 import type { MasterConfig } from '../master-ports.ts';
 import type { Member } from '../member-list.ts';
-import type { MasterFacts, NodeConfig } from '../node-ports.ts';
+import type { MasterInfo, NodeConfig } from '../node-ports.ts';
 
 export type Campaign =
   /** No master is known. */
-  | { readonly why: 'no-master' }
+  | { readonly cause: 'no-master' }
   /** Leadership transfer from the member `from`, which is the master under `ballot`. */
-  | { readonly why: 'handover'; readonly of: Ballot; readonly from: string }
+  | { readonly cause: 'handover'; readonly ballot: Ballot; readonly from: string }
   /**
    * An operator forces a takeover with the reachable nodes and accepts that messages may be lost.
    * `onEnd` receives the outcome. `ballot` is set if this node was the master: the other members
    * still follow that ballot.
    */
   | {
-      readonly why: 'accept-loss';
-      readonly of: Ballot | null;
-      readonly onEnd: (end: MasterFacts | string) => void;
+      readonly cause: 'accept-loss';
+      readonly ballot: Ballot | null;
+      readonly onEnd: (end: MasterInfo | string) => void;
     };
 
 /**
@@ -33,13 +33,15 @@ export function candidateConfig(
   campaign: Campaign,
   secondaries: readonly Member[],
 ): MasterConfig {
-  const writer = config.drawWriter();
+  const writer = config.newWriterId();
   return {
     ...(config.master as MasterConfig),
     writer,
     newLogId: writer,
     secondaries,
-    ...(campaign.why === 'no-master' || campaign.of === null ? {} : { handover: campaign.of }),
-    ...(campaign.why === 'handover' ? { handedOverBy: campaign.from } : {}),
+    ...(campaign.cause === 'no-master' || campaign.ballot === null
+      ? {}
+      : { handover: campaign.ballot }),
+    ...(campaign.cause === 'handover' ? { handedOverBy: campaign.from } : {}),
   };
 }

@@ -36,19 +36,19 @@ export type ProbeOutcome = { readonly bootId: string } | { readonly isDown: bool
 /**
  * When the master is down, the node campaigns at a random time within this fraction of the timeout.
  */
-const GONE_PART = 0.1;
+const MASTER_DOWN_FACTOR = 0.1;
 /** Scales the delay between campaigns while the cluster has no log yet. */
-const FIRST_START_PART = 0.1;
+const BOOTSTRAP_FACTOR = 0.1;
 
 export class ElectionTimer {
   readonly #config: ElectionConfig;
   #master: KnownMaster | null = null;
-  #hasHeard = false;
-  #heardAt = Number.NEGATIVE_INFINITY;
+  #hasSeenMaster = false;
+  #lastContactAt = Number.NEGATIVE_INFINITY;
   /** When to campaign, in ms, overriding the election timeout; null if the timeout applies. */
-  #standAt: number | null = null;
+  #campaignAt: number | null = null;
   /** The random multiplier of the timeout, 1 to 1.5; null until it is generated. */
-  #patience: number | null = null;
+  #timeoutFactor: number | null = null;
   /** When to probe the master next, in ms. */
   #probeAt = Number.POSITIVE_INFINITY;
 
@@ -57,8 +57,8 @@ export class ElectionTimer {
   }
 
   /** Whether this incarnation has had contact with a master, or has been the master. */
-  get hasHeardMaster(): boolean {
-    return this.#hasHeard;
+  get hasSeenMaster(): boolean {
+    return this.#hasSeenMaster;
   }
 
   /**
@@ -66,7 +66,7 @@ export class ElectionTimer {
    * none.
    */
   masterAt(now: number): KnownMaster | null {
-    return now < this.#heardAt + this.#config.timeoutMs ? this.#master : null;
+    return now < this.#lastContactAt + this.#config.timeoutMs ? this.#master : null;
   }
 
   /**
@@ -81,22 +81,22 @@ export class ElectionTimer {
    * Leader stickiness: returns the live master because of which this candidate is ignored, or null
    * if the candidate may be considered.
    */
-  heardInsteadOf({ sender, handover }: HeartbeatRequest, now: number): KnownMaster | null {
+  stickyMaster({ sender, handover }: HeartbeatRequest, now: number): KnownMaster | null {
     const known = this.masterAt(now);
     if (known === null || isSameBallot(handover, known)) return null;
     // The candidate is another incarnation of the master. Either the master has restarted, or this
     // is a delayed request from an earlier incarnation.
-    const isAnotherRun = sender?.id === known.id && sender.bootId !== known.bootId;
-    if (isAnotherRun) this.probeSoon(now);
+    const isOtherIncarnation = sender?.id === known.id && sender.bootId !== known.bootId;
+    if (isOtherIncarnation) this.probeSoon(now);
     return known;
   }
 
   /** Records an accepted heartbeat or frame from a master. */
-  heard(master: KnownMaster, now: number): void {
+  recordContact(master: KnownMaster, now: number): void {
     this.#master = master;
-    this.#hasHeard = true;
-    this.#heardAt = now;
-    this.#standAt = null;
+    this.#hasSeenMaster = true;
+    this.#lastContactAt = now;
+    this.#campaignAt = null;
     this.#probeAt = now + 1.5 * this.#config.heartbeatIntervalMs;
   }
 
@@ -116,18 +116,18 @@ export class ElectionTimer {
   probed(member: string, outcome: ProbeOutcome, now: number, random: number): boolean {
     const known = this.masterAt(now);
     if (known === null || known.id !== member) return false;
-    const isGone = 'bootId' in outcome ? outcome.bootId !== known.bootId : outcome.isDown;
-    if (isGone) this.gone(now, random);
-    return isGone;
+    const isDown = 'bootId' in outcome ? outcome.bootId !== known.bootId : outcome.isDown;
+    if (isDown) this.masterDown(now, random);
+    return isDown;
   }
 
   /**
    * Schedules an early campaign because the master is down or has stepped down. `random` is in [0,
    * 1).
    */
-  gone(now: number, random: number): void {
-    this.#forget();
-    this.#standAt = now + random * GONE_PART * this.#config.timeoutMs;
+  masterDown(now: number, random: number): void {
+    this.#forgetMaster();
+    this.#campaignAt = now + random * MASTER_DOWN_FACTOR * this.#config.timeoutMs;
   }
 
   /**
@@ -135,11 +135,11 @@ export class ElectionTimer {
    * disrupts nothing.
    * @param isBootstrap whether there is no log yet, and therefore no master to disturb
    */
-  lost(now: number, random: number, isFirstStart: boolean): void {
-    this.#forget();
+  lost(now: number, random: number, isBootstrap: boolean): void {
+    this.#forgetMaster();
     const { heartbeatIntervalMs, timeoutMs } = this.#config;
     const delayMs = Math.min(heartbeatIntervalMs, timeoutMs / 3);
-    this.#standAt = now + (0.5 + random) * delayMs * (isFirstStart ? FIRST_START_PART : 1);
+    this.#campaignAt = now + (0.5 + random) * delayMs * (isBootstrap ? BOOTSTRAP_FACTOR : 1);
   }
 
   /**
@@ -147,22 +147,22 @@ export class ElectionTimer {
    * another node has time to win (Raft, 5.2). An early campaign would revoke the promise to a slow
    * candidate.
    */
-  giveWay(now: number, random: number): void {
-    this.#forget();
-    this.#standAt = now + (1 + random / 2) * this.#config.timeoutMs;
+  postpone(now: number, random: number): void {
+    this.#forgetMaster();
+    this.#campaignAt = now + (1 + random / 2) * this.#config.timeoutMs;
   }
 
   /** Stops the timer because this node has become the master. */
   won(): void {
-    this.#forget();
-    this.#hasHeard = true;
-    this.#standAt = Number.POSITIVE_INFINITY;
+    this.#forgetMaster();
+    this.#hasSeenMaster = true;
+    this.#campaignAt = Number.POSITIVE_INFINITY;
   }
 
-  #forget(): void {
+  #forgetMaster(): void {
     this.#master = null;
-    this.#patience = null;
-    this.#heardAt = Number.NEGATIVE_INFINITY;
+    this.#timeoutFactor = null;
+    this.#lastContactAt = Number.NEGATIVE_INFINITY;
     this.#probeAt = Number.POSITIVE_INFINITY;
   }
 
@@ -170,19 +170,20 @@ export class ElectionTimer {
    * When to campaign unless a master makes contact first, in ms. Starts and randomizes the timeout
    * if necessary.
    */
-  standAt(now: number, random: () => number): number {
-    if (!Number.isFinite(this.#heardAt) && this.#standAt === null) this.#heardAt = now;
-    this.#patience ??= 1 + random() / 2;
-    return this.#standingAt;
+  campaignAt(now: number, random: () => number): number {
+    if (!Number.isFinite(this.#lastContactAt) && this.#campaignAt === null)
+      this.#lastContactAt = now;
+    this.#timeoutFactor ??= 1 + random() / 2;
+    return this.#campaignDeadline;
   }
 
-  get #standingAt(): number {
+  get #campaignDeadline(): number {
     const { timeoutMs } = this.#config;
-    return this.#standAt ?? this.#heardAt + (this.#patience ?? 1) * timeoutMs;
+    return this.#campaignAt ?? this.#lastContactAt + (this.#timeoutFactor ?? 1) * timeoutMs;
   }
 
   /** When the next campaign or probe is due, in ms. */
   get nextWakeAt(): number {
-    return Math.min(this.#standingAt, this.#probeAt);
+    return Math.min(this.#campaignDeadline, this.#probeAt);
   }
 }

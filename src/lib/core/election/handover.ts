@@ -6,12 +6,12 @@
 
 import { type Ballot, isSameBallot } from '../ballot.ts';
 import type { Master } from '../master.ts';
-import type { MasterFacts } from '../node-ports.ts';
+import type { MasterInfo } from '../node-ports.ts';
 import type { HeartbeatRequest } from '../protocol.ts';
 import type { LogEvent } from '../refusal.ts';
 
 /** The new master, or the reason why the transfer failed. */
-export type HandoverEnd = MasterFacts | string;
+export type HandoverEnd = MasterInfo | string;
 
 /** How often to check whether the successor is in sync, in ms. */
 const CHECK_MS = 5;
@@ -68,7 +68,7 @@ export class Handover {
    * Called on a heartbeat from a master, which completes the transfer if this node has stepped
    * down.
    */
-  heard(master: MasterFacts): void {
+  sawMaster(master: MasterInfo): void {
     if (this.#isSteppedDown) this.#end(master);
   }
 
@@ -79,7 +79,7 @@ export class Handover {
 
   tick(now: number): void {
     if (now >= this.#deadline) {
-      this.#end(this.#reason());
+      this.#end(this.#timeoutReason());
       return;
     }
     if (this.#isSteppedDown || now < this.#nextAt) return;
@@ -91,7 +91,7 @@ export class Handover {
     this.#nextAt = now + (this.#offeredTo === null ? CHECK_MS : OFFER_AGAIN_MS);
   }
 
-  #reason(): string {
+  #timeoutReason(): string {
     if (this.#isSteppedDown)
       return `the master stepped down, but ${this.#offeredTo} was not elected in time`;
     if (this.#offeredTo !== null) return `${this.#offeredTo} did not start an election in time`;

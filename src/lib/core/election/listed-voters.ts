@@ -4,15 +4,15 @@
  * (`member-changes.ts`).
  */
 
-import { names } from '../member-list.ts';
-import type { Heartbeat, Prepare } from '../protocol.ts';
+import { isVoter } from '../member-list.ts';
+import type { HeartbeatResponse, Prepare } from '../protocol.ts';
 import {
   mayBeElected,
+  mayForceTakeOver,
   type PolledMember,
   type Verdict,
-  whoeverAnswers,
 } from '../recovery/completeness.ts';
-import type { Claim, Voters } from '../voters.ts';
+import type { StorageClaim, Voters } from '../voters.ts';
 import type { Membership } from './membership.ts';
 
 export class ListedVoters implements Voters {
@@ -29,26 +29,26 @@ export class ListedVoters implements Voters {
     this.isElection = !acceptsLoss;
   }
 
-  get own(): Claim {
+  get ownClaim(): StorageClaim {
     return { disk: this.#membership.disk, isComplete: null };
   }
 
-  get told(): Membership['told'] {
-    return this.#membership.told;
+  get senderInfo(): Membership['senderInfo'] {
+    return this.#membership.senderInfo;
   }
 
-  problemOf(id: string, { nodeId, members, list }: Heartbeat): string | null {
+  validate(id: string, { nodeId, members, list }: HeartbeatResponse): string | null {
     if (nodeId !== id) return `a node named ${nodeId} responds at the address of ${id}`;
-    const isAlike = list !== undefined || members === this.#membership.digest;
-    return isAlike ? null : 'members-mismatch: the node has a different member list';
+    const isSameList = list !== undefined || members === this.#membership.digest;
+    return isSameList ? null : 'members-mismatch: the node has a different member list';
   }
 
-  isComplete(id: string, { disk }: Claim): boolean {
-    return names(this.#membership.list, id, disk);
+  isComplete(id: string, { disk }: StorageClaim): boolean {
+    return isVoter(this.#membership.list, id, disk);
   }
 
   verdict(polled: readonly PolledMember[], logId: string | null): Verdict {
-    return this.isElection ? mayBeElected(polled, logId) : whoeverAnswers(polled);
+    return this.isElection ? mayBeElected(polled, logId) : mayForceTakeOver(polled);
   }
 
   /**
@@ -59,11 +59,11 @@ export class ListedVoters implements Voters {
   takeOver(
     { logId, epoch, writer }: Prepare,
     polled: readonly PolledMember[],
-    isBirth: boolean,
+    isBootstrap: boolean,
   ): boolean {
     const diskOfPolled = new Map(polled.map(({ id, disk }) => [id, disk]));
     const members = this.#membership.list.members.map((member) =>
-      this.isElection && !isBirth
+      this.isElection && !isBootstrap
         ? member
         : { ...member, disk: diskOfPolled.get(member.id) ?? null },
     );

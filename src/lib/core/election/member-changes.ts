@@ -14,11 +14,11 @@
  * since its last response.
  */
 
-import { compareLists, type ListedMember, type MemberList, names } from '../member-list.ts';
+import { compareLists, isVoter, type ListedMember, type MemberList } from '../member-list.ts';
 import { majorityOf } from '../quorum.ts';
-import type { Refusal } from '../refusal.ts';
+import type { Rejection } from '../refusal.ts';
 import type { Cluster } from '../replication/cluster.ts';
-import type { Said } from '../replication/progress.ts';
+import type { LastReport } from '../replication/progress.ts';
 import type { Membership } from './membership.ts';
 
 type ListedMembers = readonly ListedMember[];
@@ -31,7 +31,7 @@ export interface ChangeRequest {
    * Called once: with the new list when a majority of its members has stored it, or with a
    * rejection.
    */
-  readonly onEnd: (end: MemberList | Refusal) => void;
+  readonly onEnd: (end: MemberList | Rejection) => void;
 }
 
 export class MemberChanges {
@@ -43,8 +43,8 @@ export class MemberChanges {
    * The proposed members as JSON, and the id of the last heartbeat sent before they were proposed
    * or a change was requested.
    */
-  #wanted = '';
-  #wantedAfter = 0;
+  #proposal = '';
+  #proposedAfter = 0;
 
   constructor(membership: Membership, cluster: Cluster) {
     this.#cluster = cluster;
@@ -55,22 +55,22 @@ export class MemberChanges {
    * Completes the requests that are fulfilled, and writes the next list if a change is needed and
    * safe. Returns whether the list changed.
    */
-  review(now: number): boolean {
+  advance(now: number): boolean {
     const { list } = this.#membership;
-    const isSettled = this.#isSaidByMajority(
-      (one) => one.list !== null && compareLists(one.list, list) === 0,
+    const isListReplicated = this.#isReportedByMajority(
+      (report) => report.list !== null && compareLists(report.list, list) === 0,
     );
-    if (!isSettled) return false;
+    if (!isListReplicated) return false;
     const [request] = this.#requests;
-    if (request !== undefined && this.#isAsWanted(request) && this.#isSeated(request))
+    if (request !== undefined && this.#isApplied(request) && this.#hasLiveDisk(request))
       this.#end(list);
     const { neededLength } = this.#cluster;
-    const isCarried = this.#isSaidByMajority(({ length }) => length >= neededLength);
-    if (!isCarried || hasOldMember(this.#cluster)) return false;
-    const members = this.#wantedMembers().find((proposal) => {
-      return proposal !== null && this.#lackOf(proposal) === null;
+    const isLogReplicated = this.#isReportedByMajority(({ length }) => length >= neededLength);
+    if (!isLogReplicated || hasLegacyMember(this.#cluster)) return false;
+    const members = this.#proposals().find((proposal) => {
+      return proposal !== null && this.#checkElectable(proposal) === null;
     });
-    if (!members || !this.#isProven(members, now)) return false;
+    if (!members || !this.#isConfirmed(members, now)) return false;
     return this.#membership.write({ ...list, version: list.version + 1, members });
   }
 
@@ -78,54 +78,54 @@ export class MemberChanges {
    * Whether enough of the proposed members have responded since the proposal. A new proposal
    * triggers heartbeats.
    */
-  #isProven(members: ListedMembers, now: number): boolean {
-    const wanted = JSON.stringify(members);
-    if (wanted !== this.#wanted) {
-      this.#wanted = wanted;
-      this.#wantedAfter = this.#cluster.questions.last;
-      this.#cluster.wantAnswers(now);
+  #isConfirmed(members: ListedMembers, now: number): boolean {
+    const proposal = JSON.stringify(members);
+    if (proposal !== this.#proposal) {
+      this.#proposal = proposal;
+      this.#proposedAfter = this.#cluster.heartbeatIds.last;
+      this.#cluster.heartbeatNow(now);
     }
     const { list } = this.#membership;
-    const isNew = ({ id, disk }: ListedMember) => disk !== null && !names(list, id, disk);
-    const areThere = members.filter(isNew).every((seat) => this.#isThere(seat));
-    return areThere && this.#lackOf(members, this.#wantedAfter) === null;
+    const isNew = ({ id, disk }: ListedMember) => disk !== null && !isVoter(list, id, disk);
+    const areResponsive = members.filter(isNew).every((slot) => this.#isResponsive(slot));
+    return areResponsive && this.#checkElectable(members, this.#proposedAfter) === null;
   }
 
   /**
    * Whether the disk in this slot is available and has responded to a heartbeat with an id above
    * `after`.
    */
-  #isThere({ id, disk }: ListedMember, after = this.#wantedAfter): boolean {
+  #isResponsive({ id, disk }: ListedMember, after = this.#proposedAfter): boolean {
     if (id === this.#membership.id) return true;
     const peer = this.#cluster.peerOf(id);
     if (!peer?.isAvailable || disk === null || peer.progress.disk !== disk) return false;
-    return peer.heartbeats.confirmed.question > after;
+    return peer.heartbeats.confirmed.heartbeatId > after;
   }
 
   /**
    * Whether an added member responds with the listed disk; it may have restarted with another one.
    * True for a removal.
    */
-  #isSeated(request: ChangeRequest): boolean {
-    const seat = this.#membership.list.members.find(({ id }) => id === request.id);
-    return seat === undefined || this.#isThere(seat);
+  #hasLiveDisk(request: ChangeRequest): boolean {
+    const slot = this.#membership.list.members.find(({ id }) => id === request.id);
+    return slot === undefined || this.#isResponsive(slot);
   }
 
   /** Whether the listed disks that respond now are enough to elect a master. */
   get canElect(): boolean {
-    return this.#lackOf(this.#membership.list.members) === null;
+    return this.#checkElectable(this.#membership.list.members) === null;
   }
 
   /**
    * Starts an operator's change. Returns null if it is in progress, or a rejection. The caller must
    * call `advance` next.
    */
-  ask(request: ChangeRequest): Refusal | null {
-    const problem = this.#problemOf(request);
+  submit(request: ChangeRequest): Rejection | null {
+    const problem = this.#validate(request);
     if (problem !== null) return problem;
     this.#requests = [...this.#requests, request];
-    this.#wanted = '';
-    this.#wantedAfter = this.#cluster.questions.last;
+    this.#proposal = '';
+    this.#proposedAfter = this.#cluster.heartbeatIds.last;
     return null;
   }
 
@@ -133,65 +133,65 @@ export class MemberChanges {
    * Cancels a request. A change that is not written yet is dropped, unless another request waits
    * for it. Returns the reason why it was not written, or null if it was.
    */
-  giveUp(request: ChangeRequest): Refusal | null {
+  cancel(request: ChangeRequest): Rejection | null {
     const [first] = this.#requests;
     this.#requests = this.#requests.filter((other) => other !== request);
-    if (first !== undefined && this.#isAsWanted(first)) return null;
+    if (first !== undefined && this.#isApplied(first)) return null;
     const reader = this.#cluster.peerOf(request.id);
-    const members = this.#requested(request);
-    const seat = members.find(({ id }) => id === request.id);
-    if (reader !== null && seat !== undefined) {
+    const members = this.#membersAfter(request);
+    const slot = members.find(({ id }) => id === request.id);
+    if (reader !== null && slot !== undefined) {
       // The current incarnation may not have the entries that an earlier one acknowledged.
-      const isThere = this.#isThere(seat);
-      const length = isThere ? reader.progress.acked : 0;
+      const isResponsive = this.#isResponsive(slot);
+      const length = isResponsive ? reader.progress.acked : 0;
       const needed = this.#cluster.neededLength;
-      if (!isThere || !this.#cluster.hasCommitted(reader))
+      if (!isResponsive || !this.#cluster.hasCommitted(reader))
         return { kind: 'rejected', problem: 'reader-behind', length, needed };
     }
-    const lack = this.#lackOf(members, this.#wantedAfter);
-    return lack ?? refused('change-under-way');
+    const rejection = this.#checkElectable(members, this.#proposedAfter);
+    return rejection ?? rejected('change-under-way');
   }
 
   /** Rejects the pending requests, because this node is no longer the master. */
-  over(): void {
+  abort(): void {
     this.#end({ kind: 'rejected', problem: 'fenced', epoch: this.#membership.list.epoch });
   }
 
-  #end(end: MemberList | Refusal): void {
+  #end(end: MemberList | Rejection): void {
     const requests = this.#requests;
     this.#requests = [];
     for (const { onEnd } of requests) onEnd(end);
   }
 
-  #isAsWanted({ id, isMember }: ChangeRequest): boolean {
+  #isApplied({ id, isMember }: ChangeRequest): boolean {
     return this.#membership.list.members.some((member) => member.id === id) === isMember;
   }
 
-  #problemOf(request: ChangeRequest): Refusal | null {
+  #validate(request: ChangeRequest): Rejection | null {
     const { id, isMember } = request;
     const [other] = this.#requests;
-    const isOther = other !== undefined && (other.id !== id || other.isMember !== isMember);
-    if (isOther) return refused('change-under-way');
-    if (!isMember && id === this.#membership.id) return refused('is-master');
-    if (this.#isAsWanted(request)) return null;
-    if (hasOldMember(this.#cluster)) return refused('old-member');
+    const isConflicting = other !== undefined && (other.id !== id || other.isMember !== isMember);
+    if (isConflicting) return rejected('change-under-way');
+    if (!isMember && id === this.#membership.id) return rejected('is-master');
+    if (this.#isApplied(request)) return null;
+    if (hasLegacyMember(this.#cluster)) return rejected('old-member');
     const reader = this.#cluster.peerOf(id);
     if (isMember && reader === null) return { kind: 'rejected', problem: 'no-such-reader', id };
     // Whether the node has a disk is unknown until its first response.
-    if (isMember && reader?.progress.disk && !reader.hasDisk) return refused('no-disk');
-    return this.#lackOf(this.#requested(request));
+    if (isMember && reader?.progress.disk && !reader.hasDisk) return rejected('no-disk');
+    return this.#checkElectable(this.#membersAfter(request));
   }
 
   /** The possible next lists in order of priority; null where a kind of change is not needed. */
-  #wantedMembers(): readonly (ListedMembers | null)[] {
+  #proposals(): readonly (ListedMembers | null)[] {
     const { members } = this.#membership.list;
     const others = [withNewDisk(members, this.#cluster), this.#withNewAddress()];
     const [request] = this.#requests;
-    if (request === undefined || this.#isAsWanted(request)) return others;
+    if (request === undefined || this.#isApplied(request)) return others;
     const reader = this.#cluster.peerOf(request.id);
     const isReady = reader?.hasDisk === true && this.#cluster.hasCommitted(reader);
     if (request.isMember && !isReady) return others;
-    return [this.#requested(request), ...others];
+    return [this.#membersAfter(request), ...others];
   }
 
   /**
@@ -199,15 +199,15 @@ export class MemberChanges {
    * changed.
    */
   #withNewAddress(): ListedMembers | null {
-    const { id: own, list } = this.#membership;
-    const isCalledAt = addressOfMaster(this.#cluster);
+    const { id: ownId, list } = this.#membership;
+    const masterUrl = addressOfMaster(this.#cluster);
     const urlOf = ({ id, url }: ListedMember) =>
-      (id === own ? isCalledAt : this.#cluster.peerOf(id)?.url) ?? url;
-    if (list.members.every((seat) => urlOf(seat) === seat.url)) return null;
-    return list.members.map((seat) => ({ ...seat, url: urlOf(seat) }));
+      (id === ownId ? masterUrl : this.#cluster.peerOf(id)?.url) ?? url;
+    if (list.members.every((slot) => urlOf(slot) === slot.url)) return null;
+    return list.members.map((slot) => ({ ...slot, url: urlOf(slot) }));
   }
 
-  #requested({ id, isMember }: ChangeRequest): ListedMembers {
+  #membersAfter({ id, isMember }: ChangeRequest): ListedMembers {
     const others = this.#membership.list.members.filter((member) => member.id !== id);
     const reader = this.#cluster.peerOf(id);
     if (!isMember || reader === null) return others;
@@ -218,38 +218,38 @@ export class MemberChanges {
    * Returns a rejection if these members could not elect a master now, because too few of their
    * disks have responded to a heartbeat with an id above `after`. Otherwise null.
    */
-  #lackOf(members: ListedMembers, after = -1): Refusal | null {
-    const answering = members.filter((seat) => this.#isThere(seat, after));
-    const [available, required] = [answering.length, majorityOf(members.length)];
+  #checkElectable(members: ListedMembers, after = -1): Rejection | null {
+    const responsive = members.filter((slot) => this.#isResponsive(slot, after));
+    const [available, required] = [responsive.length, majorityOf(members.length)];
     if (available >= required) return null;
     return { kind: 'rejected', problem: 'too-few-members', available, required };
   }
 
-  #isSaidByMajority(isSo: (one: Said) => boolean): boolean {
+  #isReportedByMajority(predicate: (report: LastReport) => boolean): boolean {
     const { members } = this.#membership.list;
-    const said = members.flatMap((member) => this.#saidBy(member) ?? []);
-    return said.filter(isSo).length >= majorityOf(members.length);
+    const reports = members.flatMap((member) => this.#lastReportOf(member) ?? []);
+    return reports.filter(predicate).length >= majorityOf(members.length);
   }
 
   /**
    * The last report of the disk in this slot; null or undefined if the slot is vacant or has no
    * peer.
    */
-  #saidBy({ id, disk }: ListedMember): Said | null | undefined {
+  #lastReportOf({ id, disk }: ListedMember): LastReport | null | undefined {
     if (disk === null) return null;
-    const { id: own, list } = this.#membership;
-    if (id === own) return { length: this.#cluster.ownLength, list };
-    return this.#cluster.peerOf(id)?.progress.saidBy(disk);
+    const { id: ownId, list } = this.#membership;
+    if (id === ownId) return { length: this.#cluster.ownLength, list };
+    return this.#cluster.peerOf(id)?.progress.lastReportOf(disk);
   }
 }
 
-function refused(problem: 'change-under-way' | 'is-master' | 'old-member' | 'no-disk'): Refusal {
+function rejected(problem: 'change-under-way' | 'is-master' | 'old-member' | 'no-disk'): Rejection {
   return { kind: 'rejected', problem };
 }
 
 /** Whether a member runs a version without member lists. It would keep using the old membership. */
-function hasOldMember({ members }: Cluster): boolean {
-  return members.some(({ progress }) => progress.isOld === true);
+function hasLegacyMember({ members }: Cluster): boolean {
+  return members.some(({ progress }) => progress.isLegacy === true);
 }
 
 /**
@@ -258,13 +258,13 @@ function hasOldMember({ members }: Cluster): boolean {
  * first, because {a,b,c} and {a,b,d} have disjoint majorities.
  */
 function withNewDisk(members: ListedMembers, cluster: Cluster): ListedMembers | null {
-  for (const [index, seat] of members.entries()) {
-    const peer = cluster.peerOf(seat.id);
+  for (const [index, slot] of members.entries()) {
+    const peer = cluster.peerOf(slot.id);
     const present = peer?.progress.disk ?? null;
-    if (peer === null || present === seat.disk) continue;
+    if (peer === null || present === slot.disk) continue;
     if (!peer.hasDisk || !cluster.hasCommitted(peer)) continue;
-    const isVacated = seat.disk !== null && members.length % 2 === 1;
-    return members.with(index, { ...seat, disk: isVacated ? null : present });
+    const isVacated = slot.disk !== null && members.length % 2 === 1;
+    return members.with(index, { ...slot, disk: isVacated ? null : present });
   }
   return null;
 }
@@ -274,7 +274,7 @@ function withNewDisk(members: ListedMembers, cluster: Cluster): ListedMembers | 
  * if they disagree.
  */
 function addressOfMaster({ members }: Cluster): string | null {
-  const answering = members.filter(({ isAvailable, progress }) => isAvailable && progress.disk);
-  const [first, ...others] = answering.map(({ progress }) => progress.calling.calledAt);
+  const responsive = members.filter(({ isAvailable, progress }) => isAvailable && progress.disk);
+  const [first, ...others] = responsive.map(({ progress }) => progress.reachability.calledAt);
   return first !== undefined && others.every((url) => url === first) ? first : null;
 }

@@ -9,13 +9,13 @@ import {
   firstDisk,
   firstList,
   hasFirstDisks,
+  isVoter,
   type Member,
   type MemberList,
   type MemberStore,
-  names,
 } from '../member-list.ts';
 import type { HeartbeatRequest, Sender } from '../protocol.ts';
-import type { LogEvent, Refusal } from '../refusal.ts';
+import type { LogEvent, Rejection } from '../refusal.ts';
 import type { ElectionConfig } from './election-timer.ts';
 
 export interface MembersConfig extends ElectionConfig {
@@ -32,27 +32,27 @@ export interface MembersConfig extends ElectionConfig {
  * How many mismatched senders are remembered. At this limit all are forgotten, and will be logged
  * again.
  */
-const STRANGERS_MAX = 100;
+const MISMATCHES_MAX = 100;
 
 export class Membership {
   readonly #config: MembersConfig;
-  readonly #own: Omit<Sender, 'members'>;
+  readonly #self: Omit<Sender, 'members'>;
   readonly #replica: Replica;
   readonly #store: MemberStore | null;
   readonly #logEvent: (event: LogEvent) => void;
   #list: MemberList;
   /** The id and digest of each sender whose mismatch was already logged. */
-  readonly #strangers = new Set<string>();
+  readonly #loggedMismatches = new Set<string>();
 
   /** @param self the node id and bootId of this incarnation */
   constructor(
     config: MembersConfig,
-    own: Omit<Sender, 'members'>,
+    self: Omit<Sender, 'members'>,
     replica: Replica,
     logEvent: (event: LogEvent) => void,
   ) {
     this.#config = config;
-    this.#own = own;
+    this.#self = self;
     this.#replica = replica;
     this.#store = replica.members;
     this.#logEvent = logEvent;
@@ -62,13 +62,16 @@ export class Membership {
   /** Applies the configured addresses, which may be newer than those in the list. */
   #withAddresses(list: MemberList): MemberList {
     const addresses = new Map(this.#config.members.map(({ id, url }) => [id, url]));
-    const members = list.members.map((one) => ({ ...one, url: addresses.get(one.id) ?? one.url }));
+    const members = list.members.map((member) => ({
+      ...member,
+      url: addresses.get(member.id) ?? member.url,
+    }));
     return { ...list, members };
   }
 
   /** The id of this node. */
   get id(): string {
-    return this.#own.id;
+    return this.#self.id;
   }
 
   get list(): MemberList {
@@ -80,7 +83,7 @@ export class Membership {
    * master of a version without member lists, has the id of its initial slot (`firstDisk`).
    */
   get disk(): string {
-    const { id, bootId } = this.#own;
+    const { id, bootId } = this.#self;
     const mayBeFirst = this.#store?.mayBeFirst ?? true;
     if (mayBeFirst && this.#replica.isComplete) return firstDisk(id);
     return this.#store?.disk ?? bootId;
@@ -88,7 +91,7 @@ export class Membership {
 
   /** Whether this node is a voter, which requires that the list contains its disk. */
   get isMember(): boolean {
-    return names(this.#list, this.#own.id, this.disk);
+    return isVoter(this.#list, this.#self.id, this.disk);
   }
 
   /**
@@ -96,20 +99,20 @@ export class Membership {
    * with the smallest id does, so that there is no race. Bootstrap needs all configured members, so
    * no node qualifies after it has seen a list without one of them: a log existed by then.
    */
-  get isFirst(): boolean {
+  get isBootstrapper(): boolean {
     const [first, ...others] = this.#config.members.map(({ id }) => id).sort();
     const areListed = others.every((id) => this.urlOf(id) !== undefined);
-    return this.isListed && areListed && this.#own.id === first;
+    return this.isListed && areListed && this.#self.id === first;
   }
 
   /** All members except this node. */
   get others(): readonly Member[] {
-    return this.#list.members.filter(({ id }) => id !== this.#own.id);
+    return this.#list.members.filter(({ id }) => id !== this.#self.id);
   }
 
   /** Whether the list contains this node's id, with its current disk or another one. */
   get isListed(): boolean {
-    return this.urlOf(this.#own.id) !== undefined;
+    return this.urlOf(this.#self.id) !== undefined;
   }
 
   /** Whether this node has no member list yet. It then follows any master, elected or not. */
@@ -126,14 +129,16 @@ export class Membership {
    * Records that a member was reached at an address other than the listed one. The address applies
    * until a newer list arrives.
    */
-  moved(id: string, url: string): void {
-    const members = this.#list.members.map((one) => (one.id === id ? { ...one, url } : one));
+  updateAddress(id: string, url: string): void {
+    const members = this.#list.members.map((member) =>
+      member.id === id ? { ...member, url } : member,
+    );
     this.write({ ...this.#list, members });
   }
 
   /** The sender identity and member list that go with every heartbeat request. */
-  get told(): Required<Pick<HeartbeatRequest, 'sender' | 'list'>> {
-    return { sender: { ...this.#own, members: this.digest }, list: this.#list };
+  get senderInfo(): Required<Pick<HeartbeatRequest, 'sender' | 'list'>> {
+    return { sender: { ...this.#self, members: this.digest }, list: this.#list };
   }
 
   /** The digest by which versions without member lists compare their membership. */
@@ -157,7 +162,7 @@ export class Membership {
 
   /** Persists the list and makes it current. Returns false if the disk is full. */
   write(list: MemberList): boolean {
-    if (this.#store?.keep(list) === false) return false;
+    if (this.#store?.save(list) === false) return false;
     const before = describe(this.#list);
     const [isChanged, wasMember] = [describe(list) !== before, this.isMember];
     this.#list = list;
@@ -174,7 +179,7 @@ export class Membership {
    * Whether the sender's list is older than this node's. A promise to that sender would be counted
    * against an outdated membership.
    */
-  isBehind({ list }: HeartbeatRequest): boolean {
+  hasStaleList({ list }: HeartbeatRequest): boolean {
     return list !== undefined && this.#replica.hasLog && compareLists(list, this.#list) < 0;
   }
 
@@ -183,7 +188,7 @@ export class Membership {
    * A sender is rejected if it was configured with other members and no master has written an
    * authoritative list yet, or if it does not support member lists and the membership has changed.
    */
-  refusalOf({ sender, prepare, list }: HeartbeatRequest): Refusal | null {
+  checkSender({ sender, prepare, list }: HeartbeatRequest): Rejection | null {
     const ours = this.digest;
     const isDecided = list !== undefined && Math.max(list.epoch, this.#list.epoch) > 0;
     const isMember = sender?.members === ours && this.urlOf(sender.id) !== undefined;
@@ -191,10 +196,10 @@ export class Membership {
     if (this.isUnbound) return null;
     const fields = { sender: sender?.id ?? null, theirs: sender?.members ?? null, ours };
     // The mismatch recurs with every heartbeat, so log it only once.
-    const stranger = `${fields.sender} ${fields.theirs}`;
-    const isKnown = this.#strangers.has(stranger);
-    if (this.#strangers.size >= STRANGERS_MAX) this.#strangers.clear();
-    this.#strangers.add(stranger);
+    const mismatch = `${fields.sender} ${fields.theirs}`;
+    const isKnown = this.#loggedMismatches.has(mismatch);
+    if (this.#loggedMismatches.size >= MISMATCHES_MAX) this.#loggedMismatches.clear();
+    this.#loggedMismatches.add(mismatch);
     if (!isKnown) this.#logEvent({ level: 'warn', event: 'members-mismatch', fields });
     const members = this.#list.members.map(({ id, url }) => `${id}=${url}`).join(',');
     return { kind: 'rejected', problem: 'members-mismatch', members };

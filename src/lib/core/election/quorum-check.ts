@@ -33,14 +33,14 @@ export class QuorumCheck {
    * Whether the master has lost its quorum.
    * @param sentAt the send time of the last heartbeat that a majority has responded to, in ms
    */
-  isLost(now: number, askedAt: number, durableLength: number, length: number): boolean {
+  isLost(now: number, sentAt: number, durableLength: number, length: number): boolean {
     // Assume the earliest time at which the sync can have finished: after a pause, the last check
     // may be long ago.
     if (durableLength >= length) this.#syncedAt = now;
     else if (durableLength > this.#durableLength) this.#syncedAt = this.#checkedAt;
     this.#checkedAt = now;
     this.#durableLength = durableLength;
-    const heardAt = Math.min(Math.max(askedAt, this.#tookOverAt), this.#syncedAt);
-    return now >= heardAt + this.#timeoutMs;
+    const confirmedAt = Math.min(Math.max(sentAt, this.#tookOverAt), this.#syncedAt);
+    return now >= confirmedAt + this.#timeoutMs;
   }
 }

@@ -2,7 +2,7 @@
  * Election statistics of one incarnation, for metrics and status: campaigns, leadership transfers
  * and time without a master.
  */
-export class Tally {
+export class ElectionStats {
   /** This node's campaigns, by outcome. */
   readonly elections = { won: 0, lost: 0 };
   /** Leadership transfers away from this node, by outcome. */
@@ -13,7 +13,7 @@ export class Tally {
    */
   lastFailure: string | null = null;
   #withoutMasterMs = 0;
-  #lookedAt = 0;
+  #sampledAt = 0;
   #hadMaster = true;
 
   /**
@@ -21,8 +21,8 @@ export class Tally {
    * call.
    */
   withoutMasterMs(now: number, hasMaster: boolean): number {
-    if (!this.#hadMaster) this.#withoutMasterMs += now - this.#lookedAt;
-    this.#lookedAt = now;
+    if (!this.#hadMaster) this.#withoutMasterMs += now - this.#sampledAt;
+    this.#sampledAt = now;
     this.#hadMaster = hasMaster;
     return this.#withoutMasterMs;
   }

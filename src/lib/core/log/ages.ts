@@ -6,16 +6,16 @@
  */
 
 /** The log length at a point in time, in ms on the core's clock. */
-export interface LengthAt {
+export interface LengthSample {
   readonly length: number;
   readonly at: number;
 }
 
 /** The maximum number of samples. */
-export const NOTES_MAX = 1024;
+export const SAMPLES_MAX = 1024;
 
-export class Ages {
-  #notes: LengthAt[] = [];
+export class AgeIndex {
+  #samples: LengthSample[] = [];
   /** How long earlier incarnations had the log open, in ms. */
   readonly #openBeforeMs: number;
   /** When this incarnation took its first sample, on the core's clock; null before that. */
@@ -27,26 +27,26 @@ export class Ages {
    * @param before the samples of earlier incarnations, timed by how long the log had been open, in
    *   ms
    */
-  constructor(before: readonly LengthAt[] = []) {
+  constructor(before: readonly LengthSample[] = []) {
     this.#openBeforeMs = before.at(-1)?.at ?? 0;
-    this.#notes = [...before];
+    this.#samples = [...before];
   }
 
   /** The retained samples, oldest first. */
-  get notes(): readonly LengthAt[] {
-    return this.#notes;
+  get samples(): readonly LengthSample[] {
+    return this.#samples;
   }
 
   /** Records the current length of the log. */
-  note(length: number, now: number): void {
+  record(length: number, now: number): void {
     if (this.#startedAt === null) this.#start(now);
-    if (length <= (this.#notes.at(-1)?.length ?? 0)) return;
+    if (length <= (this.#samples.at(-1)?.length ?? 0)) return;
     this.#add({ length, at: now });
-    if (this.#notes.length <= NOTES_MAX) return;
-    const notes = this.#notes;
-    this.#gapMs = (4 * (now - (notes[0] as LengthAt).at)) / NOTES_MAX;
-    this.#notes = [];
-    for (const note of notes) this.#add(note);
+    if (this.#samples.length <= SAMPLES_MAX) return;
+    const samples = this.#samples;
+    this.#gapMs = (4 * (now - (samples[0] as LengthSample).at)) / SAMPLES_MAX;
+    this.#samples = [];
+    for (const sample of samples) this.#add(sample);
   }
 
   /**
@@ -55,9 +55,9 @@ export class Ages {
    */
   #start(now: number): void {
     this.#startedAt = now;
-    const before = this.#notes;
-    this.#notes = [];
-    for (const { length, at } of before) this.note(length, at + now - this.#openBeforeMs);
+    const before = this.#samples;
+    this.#samples = [];
+    for (const { length, at } of before) this.record(length, at + now - this.#openBeforeMs);
   }
 
   /**
@@ -68,10 +68,10 @@ export class Ages {
     return this.#openBeforeMs + now - (this.#startedAt as number);
   }
 
-  #add(note: LengthAt): void {
-    const before = this.#notes.at(-2);
-    if (before !== undefined && note.at - before.at < this.#gapMs) this.#notes.pop();
-    this.#notes.push(note);
+  #add(sample: LengthSample): void {
+    const before = this.#samples.at(-2);
+    if (before !== undefined && sample.at - before.at < this.#gapMs) this.#samples.pop();
+    this.#samples.push(sample);
   }
 
   /**
@@ -79,9 +79,9 @@ export class Ages {
    */
   lengthAt(time: number): number {
     let length = 0;
-    for (const note of this.#notes) {
-      if (note.at > time) break;
-      length = note.length;
+    for (const sample of this.#samples) {
+      if (sample.at > time) break;
+      length = sample.length;
     }
     return length;
   }
@@ -90,17 +90,17 @@ export class Ages {
    * An upper bound on when the entry at `seq` was appended; Infinity if no sample covers it yet.
    */
   timeOf(seq: number): number {
-    return this.#notes.find(({ length }) => length >= seq)?.at ?? Number.POSITIVE_INFINITY;
+    return this.#samples.find(({ length }) => length >= seq)?.at ?? Number.POSITIVE_INFINITY;
   }
 
   /** Drops the samples beyond `length`, because other entries will take those seqs. */
   truncate(length: number): void {
-    while ((this.#notes.at(-1)?.length ?? 0) > length) this.#notes.pop();
+    while ((this.#samples.at(-1)?.length ?? 0) > length) this.#samples.pop();
   }
 
   /** Drops the samples of entries before `start`. */
   trim(start: number): void {
-    const first = this.#notes.findIndex(({ length }) => length >= start);
-    this.#notes.splice(0, first < 0 ? this.#notes.length : first);
+    const first = this.#samples.findIndex(({ length }) => length >= start);
+    this.#samples.splice(0, first < 0 ? this.#samples.length : first);
   }
 }

@@ -10,17 +10,17 @@
  *   restarts at the master's start.
  */
 
-import { type Ballot, compareBallots, goesWith } from '../ballot.ts';
+import { type Ballot, ballotMatches, compareBallots } from '../ballot.ts';
 import type { Frame, HeartbeatRequest, Prepare } from '../protocol.ts';
 import { hasCaughtUp } from '../recovery/completeness.ts';
-import type { LogEvent, Refusal } from '../refusal.ts';
+import type { LogEvent, Rejection } from '../refusal.ts';
 import {
   countStarts,
   type EpochStart,
   type EpochsPart,
   startAt,
   startsWithin,
-  WHOLE,
+  WHOLE_LIST,
 } from './epochs.ts';
 import { HoldBack } from './hold-back.ts';
 import type { EntryKeys } from './idempotency.ts';
@@ -35,10 +35,10 @@ import {
 } from './messages.ts';
 import type { Replica } from './replica.ts';
 
-const DISK_FULL: Refusal = { kind: 'rejected', problem: 'disk-full' };
+const DISK_FULL: Rejection = { kind: 'rejected', problem: 'disk-full' };
 
 /** The parts of an epoch list received so far. The master omitted the first `offset` items. */
-interface ToldEpochs {
+interface PartialEpochList {
   readonly offset: number;
   /** The start of the master's log when it captured the list. */
   readonly start: number;
@@ -49,28 +49,28 @@ export class Applier {
   readonly #replica: Replica;
   readonly #bootId: string;
   readonly #logEvent: (event: LogEvent) => void;
-  readonly #held = new HoldBack();
+  readonly #holdBack = new HoldBack();
   #duplicates = 0;
   /**
    * The current master's epochs, from the one in which the local log continues; null until the two
    * epoch lists have been compared.
    */
-  #starts: readonly EpochStart[] | null = null;
+  #masterEpochs: readonly EpochStart[] | null = null;
   /** The master's epoch list so far, while it arrives in several frames. */
-  #told: ToldEpochs | null = null;
+  #partialList: PartialEpochList | null = null;
   /**
    * The length at which this incarnation becomes complete; null until the current master sends it.
    */
   #completeFrom: number | null = null;
   /** The committed length reported by the current master. */
-  #committed = 0;
+  #masterCommitted = 0;
   /** The log start reported by the current master. */
-  #start = 1;
+  #masterStart = 1;
   /**
    * The length that counts as caught up: the current master's committed length at first contact.
    * Null before its first frame.
    */
-  #needed: number | null = null;
+  #catchUpLength: number | null = null;
   #hasCaughtUp = false;
   /**
    * Whether this node was last a master or candidate itself, and has not followed another master
@@ -86,12 +86,12 @@ export class Applier {
   }
 
   /** The seqs in the hold-back buffer, unordered. */
-  heldSeqs(): Iterable<number> {
-    return this.#held.seqs();
+  bufferedSeqs(): Iterable<number> {
+    return this.#holdBack.seqs();
   }
 
-  get heldCount(): number {
-    return this.#held.size;
+  get bufferedCount(): number {
+    return this.#holdBack.size;
   }
 
   /**
@@ -103,15 +103,15 @@ export class Applier {
   }
 
   /** The length required for `hasCaughtUp`, as far as it is known. */
-  get needed(): number {
-    return this.#needed ?? this.#committed;
+  get catchUpLength(): number {
+    return this.#catchUpLength ?? this.#masterCommitted;
   }
 
   /** A lower bound on the length of the current master's log; null before its first frame. */
-  get toldLength(): number | null {
-    if (this.#hasLed || this.#needed === null) return null;
-    const takenOver = (this.#starts?.at(-1)?.firstSeq ?? 1) - 1;
-    return Math.max(this.#needed, this.#committed, takenOver);
+  get masterLength(): number | null {
+    if (this.#hasLed || this.#catchUpLength === null) return null;
+    const takenOver = (this.#masterEpochs?.at(-1)?.firstSeq ?? 1) - 1;
+    return Math.max(this.#catchUpLength, this.#masterCommitted, takenOver);
   }
 
   /** How many received entries were already in the log. */
@@ -121,26 +121,26 @@ export class Applier {
 
   /** Whether the local log has been compared with the log of the master that has this ballot. */
   isLogMatchedBy(ballot: Ballot): boolean {
-    return this.#starts !== null && compareBallots(ballot, this.#replica.ballot) === 0;
+    return this.#masterEpochs !== null && compareBallots(ballot, this.#replica.ballot) === 0;
   }
 
   /**
    * Handles the prepare in a heartbeat, after which this node rejects older ballots. A request
    * addressed to another incarnation is ignored, because its sender may be dead by now.
    */
-  hear(request: HeartbeatRequest): void {
-    const { prepare, bootId, completeFrom, committed, isBirth, start } = request;
+  applyHeartbeat(request: HeartbeatRequest): void {
+    const { prepare, bootId, completeFrom, committed, isBootstrap, start } = request;
     if (prepare === null || (bootId !== null && bootId !== this.#bootId)) return;
-    if (!this.#listenTo(prepare)) return;
-    if (isBirth && bootId !== null) this.#beCompleteFromBirth(prepare);
-    this.#believe(bootId, completeFrom, committed, start);
+    if (!this.#acceptPrepare(prepare)) return;
+    if (isBootstrap && bootId !== null) this.#completeAtBootstrap(prepare);
+    this.#recordMasterState(bootId, completeFrom, committed, start);
   }
 
   /**
    * A node that promises a bootstrap prepare is complete: all members have reported that they have
    * no log, so nothing was ever acknowledged. The promise must be durable first.
    */
-  #beCompleteFromBirth(prepare: Prepare): void {
+  #completeAtBootstrap(prepare: Prepare): void {
     const { hasLog, isComplete, durableBallot } = this.#replica;
     if (hasLog || isComplete || compareBallots(durableBallot, prepare) !== 0) return;
     if (!this.#replica.becomeComplete()) return;
@@ -149,25 +149,30 @@ export class Applier {
   }
 
   /** Records what the current master reports about this node and about its own log. */
-  #believe(bootId: string | null, completeFrom: number | null, committed: number, start = 1): void {
+  #recordMasterState(
+    bootId: string | null,
+    completeFrom: number | null,
+    committed: number,
+    start = 1,
+  ): void {
     // A hand-written request has no bootId, and cannot make a node complete.
     if (bootId !== null) this.#completeFrom = completeFrom ?? this.#completeFrom;
-    this.#committed = Math.max(this.#committed, committed);
-    this.#start = Math.max(this.#start, start);
-    this.settle();
+    this.#masterCommitted = Math.max(this.#masterCommitted, committed);
+    this.#masterStart = Math.max(this.#masterStart, start);
+    this.refresh();
   }
 
   /**
    * Updates the committed length, the log start, completeness and `hasCaughtUp`. Call it after a
    * frame, a heartbeat or an fsync.
    */
-  settle(): void {
-    this.#hasCaughtUp ||= this.#hasReached(this.#needed);
+  refresh(): void {
+    this.#hasCaughtUp ||= this.#hasReached(this.#catchUpLength);
     // The master's figures apply to the local log only after the two logs have been compared.
-    if (this.#starts === null) return;
-    this.#replica.commit(this.#committed);
+    if (this.#masterEpochs === null) return;
+    this.#replica.commit(this.#masterCommitted);
     // If the disk is full the trim fails, and the next frame or heartbeat retries it.
-    this.#replica.trim(this.#start);
+    this.#replica.trim(this.#masterStart);
     if (this.#replica.isComplete) return;
     const completeFrom = this.#completeFrom;
     if (!this.#hasReached(completeFrom) || !this.#replica.becomeComplete()) return;
@@ -176,15 +181,15 @@ export class Applier {
   }
 
   #hasReached(completeFrom: number | null): boolean {
-    const { ballot: promised, newest: newestMark, durableLength } = this.#replica;
-    return hasCaughtUp({ promised, newestMark, durableLength, completeFrom });
+    const { ballot: promised, newestEpochStart: newestMarker, durableLength } = this.#replica;
+    return hasCaughtUp({ promised, newestMarker, durableLength, completeFrom });
   }
 
   /**
    * Promises the prepare, and joins its log if this node has none. Returns whether the prepare was
    * accepted.
    */
-  #listenTo(prepare: Prepare): boolean {
+  #acceptPrepare(prepare: Prepare): boolean {
     const { logId, ballot, hasLog } = this.#replica;
     if (compareBallots(prepare, ballot) < 0) {
       // Retry persisting a promise made while the disk was full. Only durable promises are
@@ -207,45 +212,46 @@ export class Applier {
   epochsIn(frame: Frame): readonly EpochStart[] | null {
     const { epochs, part } = frame;
     if (epochs === null || part?.hasMore) return null;
-    const told = this.#toldBefore(frame);
-    return told === null ? epochs : told.starts.concat(epochs);
+    const partial = this.#precedingParts(frame);
+    return partial === null ? epochs : partial.starts.concat(epochs);
   }
 
   /** Applies the whole frame, or rejects it and changes nothing. */
-  take(frame: Frame): Refusal | null {
+  applyFrame(frame: Frame): Rejection | null {
     const epochs = this.epochsIn(frame);
-    const problem = this.#refusalOf(frame, epochs);
-    if (problem !== null) return problem;
+    const invalid = this.#validate(frame, epochs);
+    if (invalid !== null) return invalid;
     if (this.#replica.logId !== frame.logId && !this.#join(frame.logId)) return DISK_FULL;
     this.#promise(frame);
     if (frame.part?.hasMore) {
-      this.#tell(frame);
+      this.#bufferPart(frame);
       return null;
     }
     if (epochs !== null) {
-      this.#told = null;
-      const shared = this.#replica.sharedWith(epochs, frame.start);
-      const isDone = shared === null ? this.#restart(frame, epochs) : this.#cutTo(shared, frame);
+      this.#partialList = null;
+      const shared = this.#replica.commonPrefixWith(epochs, frame.start);
+      const isDone =
+        shared === null ? this.#restart(frame, epochs) : this.#truncateTo(shared, frame);
       if (!isDone) return DISK_FULL;
       const { length } = this.#replica.log;
-      this.#starts = epochs.slice(Math.max(0, countStarts(epochs, length + 1) - 1));
+      this.#masterEpochs = epochs.slice(Math.max(0, countStarts(epochs, length + 1) - 1));
     }
     const known = this.#replica.log.length + 1 - frame.from;
     this.#duplicates += Math.max(0, Math.min(known, frame.messages.ends.length));
-    if (known < 0) this.#hold(frame);
+    if (known < 0) this.#buffer(frame);
     else if (known < frame.messages.ends.length) {
-      const refusal = this.#show(frame, known);
-      if (refusal !== null) return refusal;
+      const rejection = this.#appendFrame(frame, known);
+      if (rejection !== null) return rejection;
     }
     if (!this.#beginEpoch()) {
       // Without the epoch start marker, the log does not count as compared.
-      this.#starts = null;
+      this.#masterEpochs = null;
       return DISK_FULL;
     }
     const { bootId = null, completeFrom = null, committed = 0, start } = frame;
     // Include `completeFrom`, so that a node that has caught up is also complete.
-    this.#needed ??= Math.max(committed, completeFrom ?? 0);
-    this.#believe(bootId, completeFrom, committed, start);
+    this.#catchUpLength ??= Math.max(committed, completeFrom ?? 0);
+    this.#recordMasterState(bootId, completeFrom, committed, start);
     return null;
   }
 
@@ -254,25 +260,27 @@ export class Applier {
    * if the master has appended nothing yet. This is the equivalent of a Raft leader's no-op entry.
    */
   #beginEpoch(): boolean {
-    const start = this.#starts && startAt(this.#starts, this.#replica.log.length + 1);
+    const start = this.#masterEpochs && startAt(this.#masterEpochs, this.#replica.log.length + 1);
     return !start || this.#replica.beginEpoch(start);
   }
 
   /** The buffered parts of the epoch list that this frame continues; null if there are none. */
-  #toldBefore(frame: Frame): ToldEpochs | null {
-    const told = this.#told;
-    if (told === null || !goesWith(frame, this.#replica.ballot)) return null;
+  #precedingParts(frame: Frame): PartialEpochList | null {
+    const partial = this.#partialList;
+    if (partial === null || !ballotMatches(frame, this.#replica.ballot)) return null;
     // A delayed part from an older stream may predate a trim of the list.
-    const { offset, start = 1 } = frame.part ?? WHOLE;
-    return offset === told.offset + told.starts.length && start === told.start ? told : null;
+    const { offset, start = 1 } = frame.part ?? WHOLE_LIST;
+    return offset === partial.offset + partial.starts.length && start === partial.start
+      ? partial
+      : null;
   }
 
   /** Buffers a part of an epoch list until the remaining parts arrive. */
-  #tell(frame: Frame): void {
+  #bufferPart(frame: Frame): void {
     const { epochs, part } = frame as Frame & { epochs: readonly EpochStart[]; part: EpochsPart };
-    const before = this.#toldBefore(frame);
+    const before = this.#precedingParts(frame);
     const { offset, start = 1 } = part;
-    if (before === null) this.#told = { offset, start, starts: [...epochs] };
+    if (before === null) this.#partialList = { offset, start, starts: [...epochs] };
     else for (const start of epochs) before.starts.push(start);
   }
 
@@ -281,21 +289,21 @@ export class Applier {
    * continues the buffered parts, or it begins at an entry that the local log has under the same
    * ballot, which implies identical prefixes.
    */
-  #goesOn(frame: Frame): boolean {
+  #canContinueList(frame: Frame): boolean {
     const { epochs, part } = frame;
     const first = epochs?.[0];
     if (first === undefined || part === undefined || part.offset === 0) return true;
-    const last = this.#toldBefore(frame)?.starts.at(-1);
+    const last = this.#precedingParts(frame)?.starts.at(-1);
     if (last !== undefined) {
       return compareBallots(first, last) > 0 && first.firstSeq >= last.firstSeq;
     }
     const { log, logId } = this.#replica;
     if (logId === null || log.length < first.firstSeq - 1) return false;
-    const own = startAt(log.epochs, first.firstSeq);
-    return own !== undefined && compareBallots(own, first) === 0;
+    const local = startAt(log.epochs, first.firstSeq);
+    return local !== undefined && compareBallots(local, first) === 0;
   }
 
-  #refusalOf(frame: Frame, epochs: readonly EpochStart[] | null): Refusal | null {
+  #validate(frame: Frame, epochs: readonly EpochStart[] | null): Rejection | null {
     const { logId, ballot, log } = this.#replica;
     if (frame.bootId !== undefined && frame.bootId !== this.#bootId) {
       return { kind: 'rejected', problem: 'boot-mismatch', bootId: this.#bootId };
@@ -306,30 +314,30 @@ export class Applier {
     if (logId !== null && frame.logId !== logId && isBound) {
       return { kind: 'rejected', problem: 'log-mismatch', logId };
     }
-    const isKnown = goesWith(frame, ballot);
-    if (!isKnown && compareBallots(frame, ballot) < 0) {
+    const isCurrentBallot = ballotMatches(frame, ballot);
+    if (!isCurrentBallot && compareBallots(frame, ballot) < 0) {
       return { kind: 'rejected', problem: 'stale-epoch', epoch: ballot.epoch };
     }
     // The master's log may differ from the local one anywhere until the epoch lists have been
     // compared.
-    const isCompared = frame.epochs !== null || (this.#starts !== null && isKnown);
-    if ((frame.writer !== '' && !isCompared) || !this.#goesOn(frame)) {
+    const isCompared = frame.epochs !== null || (this.#masterEpochs !== null && isCurrentBallot);
+    if ((frame.writer !== '' && !isCompared) || !this.#canContinueList(frame)) {
       return { kind: 'rejected', problem: 'epochs-missing' };
     }
     const { start = 1 } = frame;
-    const shared = epochs === null ? log.length : this.#replica.sharedWith(epochs, start);
+    const shared = epochs === null ? log.length : this.#replica.commonPrefixWith(epochs, start);
     // If the logs cannot be compared, the local log restarts, and later comparisons need the whole
     // list.
-    const { offset } = this.#toldBefore(frame) ?? frame.part ?? WHOLE;
+    const { offset } = this.#precedingParts(frame) ?? frame.part ?? WHOLE_LIST;
     if (shared === null && offset > 0) return { kind: 'rejected', problem: 'epochs-missing' };
     const length = shared ?? start - 1;
     // Messages buffered under another ballot, or beyond a truncation, will be dropped.
-    const isOther = shared === null || shared < log.length;
-    const held = !isKnown || isOther ? new HoldBack() : this.#held;
+    const isTruncated = shared === null || shared < log.length;
+    const buffered = !isCurrentBallot || isTruncated ? new HoldBack() : this.#holdBack;
     const differsAt = shared === null ? null : log.differsAt(frame.from, frame.messages, length);
-    const seq = differsAt ?? differsFromHeld(frame, held);
+    const seq = differsAt ?? differsFromBuffered(frame, buffered);
     if (seq !== null) return { kind: 'rejected', problem: 'diverged', seq, length: log.length };
-    if (frame.from <= length + 1 || fits(frame, held, length)) return null;
+    if (frame.from <= length + 1 || fits(frame, buffered, length)) return null;
     return { kind: 'rejected', problem: 'gap', length: log.length };
   }
 
@@ -344,7 +352,7 @@ export class Applier {
   #begin(logId: string, base?: LogBase): boolean {
     if (!this.#replica.begin(logId, base)) return false;
     this.#hasCaughtUp = false;
-    this.#needed = null;
+    this.#catchUpLength = null;
     return true;
   }
 
@@ -363,7 +371,7 @@ export class Applier {
     this.#replica.promise(ballot);
     this.#forgetMaster();
     // A master has the whole log once it takes over.
-    this.#needed = 0;
+    this.#catchUpLength = 0;
     this.#hasLed = true;
   }
 
@@ -372,23 +380,23 @@ export class Applier {
    * master may not share.
    */
   #forgetMaster(): void {
-    this.#held.clear();
-    this.#starts = null;
-    this.#told = null;
+    this.#holdBack.clear();
+    this.#masterEpochs = null;
+    this.#partialList = null;
     this.#completeFrom = null;
-    this.#committed = 0;
-    this.#start = 1;
-    this.#needed = null;
+    this.#masterCommitted = 0;
+    this.#masterStart = 1;
+    this.#catchUpLength = null;
     this.#hasLed = false;
   }
 
   /** Truncates the entries that the current master does not have, and logs a warning. */
-  #cutTo(shared: number, { epoch, writer }: Frame): boolean {
+  #truncateTo(shared: number, { epoch, writer }: Frame): boolean {
     const { length } = this.#replica.log;
     if (shared >= length) return true;
-    const newest = this.#replica.newest;
-    if (!this.#replica.cut(shared)) return false;
-    this.#held.clear();
+    const newest = this.#replica.newestEpochStart;
+    if (!this.#replica.truncate(shared)) return false;
+    this.#holdBack.clear();
     const by = { epoch, writer: writer || null };
     const fields = { from: shared + 1, to: length, writtenUnder: newest.epoch, ...by };
     this.#logEvent({ level: 'warn', event: 'log-cut', fields });
@@ -405,17 +413,17 @@ export class Applier {
     const { length, start: from } = this.#replica.log;
     const base = { start, epochs: epochs.slice(0, countStarts(epochs, start - 1)), trimmedTime };
     if (!this.#begin(logId, base)) return false;
-    this.#held.clear();
+    this.#holdBack.clear();
     const fields = { from, to: length, start, epoch, writer: writer || null };
     const level = length < from ? 'info' : 'warn';
     this.#logEvent({ level, event: 'log-restarted', fields });
     return true;
   }
 
-  #hold(frame: Frame): void {
+  #buffer(frame: Frame): void {
     const keys = new Map(frame.keys);
     const { messages, from } = frame;
-    this.#held.put(
+    this.#holdBack.put(
       timesOf(messages).map((time, i) => [
         from + i,
         { text: messageWithComma(messages, i), key: keys.get(from + i), time },
@@ -428,26 +436,31 @@ export class Applier {
    * follow them, and begins an epoch that starts directly after. Atomic: if the disk is full,
    * nothing changes.
    */
-  #show(frame: Frame, known: number): Refusal | null {
+  #appendFrame(frame: Frame, known: number): Rejection | null {
     const first = frame.from + known;
-    const held = this.#heldFrom(frame.from + frame.messages.ends.length);
-    const own = sliceMessages(frame.messages, known);
+    const buffered = this.#bufferedFrom(frame.from + frame.messages.ends.length);
+    const local = sliceMessages(frame.messages, known);
     const messages =
-      held.length === 0 ? own : joinMessages([own, ...held.map(({ packed }) => packed)]);
-    const keys = keysFrom(frame.keys, first, held);
+      buffered.length === 0
+        ? local
+        : joinMessages([local, ...buffered.map(({ packed }) => packed)]);
+    const keys = keysFrom(frame.keys, first, buffered);
     const last = first + messages.ends.length - 1;
-    const starts = this.#starts ?? [{ epoch: frame.epoch, writer: frame.writer, firstSeq: 1 }];
+    const starts = this.#masterEpochs ?? [
+      { epoch: frame.epoch, writer: frame.writer, firstSeq: 1 },
+    ];
     const [start, ...later] = startsWithin(starts, first, last + 1);
     if (!this.#replica.append(messages, start as EpochStart, keys, later)) return DISK_FULL;
-    if (this.#held.size > 0) for (let seq = first; seq <= last; seq += 1) this.#held.take(seq);
+    if (this.#holdBack.size > 0)
+      for (let seq = first; seq <= last; seq += 1) this.#holdBack.take(seq);
     return null;
   }
 
   /** The consecutive buffered messages that start at `from`. */
-  #heldFrom(from: number): Held[] {
-    const run: Held[] = [];
-    let message = this.#held.get(from);
-    for (let seq = from; message !== undefined; message = this.#held.get(seq)) {
+  #bufferedFrom(from: number): BufferedEntry[] {
+    const run: BufferedEntry[] = [];
+    let message = this.#holdBack.get(from);
+    for (let seq = from; message !== undefined; message = this.#holdBack.get(seq)) {
       const { text, key, time } = message;
       run.push({ seq, key, packed: { bytes: text, ends: [text.length], times: [[0, time]] } });
       seq += 1;
@@ -456,24 +469,24 @@ export class Applier {
   }
 }
 
-interface Held {
+interface BufferedEntry {
   readonly seq: number;
   readonly key: string | undefined;
   readonly packed: PackedMessages;
 }
 
 /** The frame's keys from seq `first` on, followed by the keys of the buffered messages. */
-function keysFrom(keys: EntryKeys, first: number, held: readonly Held[]): EntryKeys {
-  const own = keys.filter(([seq]) => seq >= first);
-  const more = held.flatMap(({ seq, key }) => (key === undefined ? [] : [[seq, key] as const]));
-  return more.length === 0 ? own : [...own, ...more];
+function keysFrom(keys: EntryKeys, first: number, buffered: readonly BufferedEntry[]): EntryKeys {
+  const local = keys.filter(([seq]) => seq >= first);
+  const more = buffered.flatMap(({ seq, key }) => (key === undefined ? [] : [[seq, key] as const]));
+  return more.length === 0 ? local : [...local, ...more];
 }
 
 /** The first seq at which the frame and a buffered message differ; null if there is none. */
-function differsFromHeld(frame: Frame, held: HoldBack): number | null {
-  if (held.size === 0) return null;
+function differsFromBuffered(frame: Frame, buffered: HoldBack): number | null {
+  if (buffered.size === 0) return null;
   for (let i = 0; i < frame.messages.ends.length; i += 1) {
-    const text = held.get(frame.from + i)?.text;
+    const text = buffered.get(frame.from + i)?.text;
     if (text !== undefined && !sameBytes(text, messageWithComma(frame.messages, i)))
       return frame.from + i;
   }
@@ -481,11 +494,12 @@ function differsFromHeld(frame: Frame, held: HoldBack): number | null {
 }
 
 /** Whether the hold-back buffer has room for the frame's messages that it does not have yet. */
-function fits(frame: Frame, held: HoldBack, length: number): boolean {
+function fits(frame: Frame, buffered: HoldBack, length: number): boolean {
   const count = frame.messages.ends.length;
   let bytes = 0;
   for (let i = 0; i < count; i += 1) {
-    if (held.get(frame.from + i) === undefined) bytes += messageWithComma(frame.messages, i).length;
+    if (buffered.get(frame.from + i) === undefined)
+      bytes += messageWithComma(frame.messages, i).length;
   }
-  return held.hasRoom(frame.from + count - 1, bytes, length);
+  return buffered.hasRoom(frame.from + count - 1, bytes, length);
 }

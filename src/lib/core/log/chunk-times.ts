@@ -6,12 +6,12 @@
 
 /** Capacity grows by this fraction, which keeps a run at 15 bytes or less. */
 const GROWTH = 0.25;
-const ROOM_MIN = 4;
+const CAPACITY_MIN = 4;
 
 export class ChunkTimes {
   /** The index of the first message of each run. */
-  #from = new Uint32Array(ROOM_MIN);
-  #times = new Float64Array(ROOM_MIN);
+  #from = new Uint32Array(CAPACITY_MIN);
+  #times = new Float64Array(CAPACITY_MIN);
   #count = 0;
 
   /** Sets the timestamp of the messages from `index` on, replacing earlier values. */
@@ -25,8 +25,8 @@ export class ChunkTimes {
   }
 
   #grow(): void {
-    const room = Math.ceil(this.#count * (1 + GROWTH));
-    const [from, times] = [new Uint32Array(room), new Float64Array(room)];
+    const capacity = Math.ceil(this.#count * (1 + GROWTH));
+    const [from, times] = [new Uint32Array(capacity), new Float64Array(capacity)];
     from.set(this.#from);
     times.set(this.#times);
     [this.#from, this.#times] = [from, times];

@@ -40,11 +40,11 @@ export function newChunk(
   firstSeq: number,
   bytes: number,
   before: Chunk | undefined,
-  isKept: boolean,
+  isAppendOnly: boolean,
 ): Chunk {
   const usual = before === undefined ? FIRST_CHUNK_BYTES : 2 * before.bytes.length;
   const size = Math.max(Math.min(usual, CHUNK_BYTES), bytes);
-  const Memory = isKept ? SharedArrayBuffer : ArrayBuffer;
+  const Memory = isAppendOnly ? SharedArrayBuffer : ArrayBuffer;
   return {
     firstSeq,
     bytes: new Uint8Array(new Memory(size)),
@@ -73,19 +73,19 @@ export function fill(
   const last = lastWithin(messages.ends, index, messages.ends.length - 1, start + room);
   const taken = last - index + 1;
   if (taken === 0) return 0;
-  makeRoom(chunk, taken);
+  reserveEnds(chunk, taken);
   const { ends } = chunk;
   for (let i = 0; i < taken; i += 1) {
     ends[chunk.count + i] = used + (messages.ends[index + i] as number) - start;
   }
-  noteTimes(chunk, messages.times ?? [], index, taken, before);
+  copyTimes(chunk, messages.times ?? [], index, taken, before);
   const end = messages.ends[last] as number;
   const isAll = end - start === messages.bytes.length;
   chunk.bytes.set(isAll ? messages.bytes : messages.bytes.subarray(start, end), used);
   return taken;
 }
 
-function noteTimes(
+function copyTimes(
   { times, count }: Chunk,
   runs: readonly TimeRun[],
   index: number,
@@ -121,7 +121,7 @@ export function newestIn({ times }: Chunk, count: number): number {
 }
 
 /** Grows `ends` to fit `more` additional messages. */
-function makeRoom(chunk: Chunk, more: number): void {
+function reserveEnds(chunk: Chunk, more: number): void {
   const needed = chunk.count + more;
   if (needed <= chunk.ends.length) return;
   const ends = new Uint32Array(Math.max(needed, 2 * chunk.ends.length));

@@ -6,7 +6,7 @@
  * A log can have as many epochs as entries, so nothing here scans the list per entry: lookups are
  * binary searches, and two lists are compared in one pass.
  */
-import { type Ballot, compareBallots, goTogether } from '../ballot.ts';
+import { type Ballot, ballotsCompatible, compareBallots } from '../ballot.ts';
 
 /** An epoch start marker: the entries from `firstSeq` on were written under this ballot. */
 export interface EpochStart extends Ballot {
@@ -25,7 +25,7 @@ export interface EpochsPart {
 }
 
 /** The `EpochsPart` of a list that is sent in one piece. */
-export const WHOLE: EpochsPart = { offset: 0, hasMore: false };
+export const WHOLE_LIST: EpochsPart = { offset: 0, hasMore: false };
 
 /** How many epochs start at or before `seq`. */
 export function countStarts(starts: readonly EpochStart[], seq: number): number {
@@ -51,7 +51,7 @@ export function startAt(starts: readonly EpochStart[], seq: number): EpochStart 
  * `start - 1`, which is used to compare logs (Raft's `lastIncludedTerm`); the epoch before that,
  * which is part of a consumer's position (`log-position.ts`); and all later epochs.
  */
-export function startsKept(starts: readonly EpochStart[], start: number): EpochStart[] {
+export function startsAfterTrim(starts: readonly EpochStart[], start: number): EpochStart[] {
   return starts.slice(Math.max(0, countStarts(starts, start - 1) - 2));
 }
 
@@ -148,5 +148,5 @@ function firstSeqOf(starts: readonly EpochStart[], index: number): number {
 /** Whether both starts exist, cover `seq` and have compatible ballots. */
 function isSame(a: EpochStart | undefined, b: EpochStart | undefined, seq: number): boolean {
   if (a === undefined || b === undefined) return false;
-  return a.firstSeq <= seq && b.firstSeq <= seq && goTogether(a, b);
+  return a.firstSeq <= seq && b.firstSeq <= seq && ballotsCompatible(a, b);
 }

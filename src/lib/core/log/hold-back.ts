@@ -8,11 +8,11 @@
  * How far beyond the end of the log a message may be buffered. A frame further ahead is rejected
  * with `gap`.
  */
-export const HELD_MESSAGES_MAX = 10_000;
+export const BUFFERED_MESSAGES_MAX = 10_000;
 /** Limit on the buffered bytes. A frame that exceeds it is also rejected with `gap`. */
-export const HELD_BYTES_MAX = 16 * 1024 * 1024;
+export const BUFFERED_BYTES_MAX = 16 * 1024 * 1024;
 
-export interface HeldMessage {
+export interface BufferedMessage {
   readonly text: Uint8Array;
   readonly key: string | undefined;
   /** In ms since 1970; 0 for none. */
@@ -20,7 +20,7 @@ export interface HeldMessage {
 }
 
 export class HoldBack {
-  readonly #bySeq = new Map<number, HeldMessage>();
+  readonly #bySeq = new Map<number, BufferedMessage>();
   #bytes = 0;
 
   /** The number of buffered messages. */
@@ -33,7 +33,7 @@ export class HoldBack {
    * `length`.
    */
   hasRoom(to: number, bytes: number, length: number): boolean {
-    return to <= length + HELD_MESSAGES_MAX && this.#bytes + bytes <= HELD_BYTES_MAX;
+    return to <= length + BUFFERED_MESSAGES_MAX && this.#bytes + bytes <= BUFFERED_BYTES_MAX;
   }
 
   /** The buffered seqs, unordered. */
@@ -41,7 +41,7 @@ export class HoldBack {
     return this.#bySeq.keys();
   }
 
-  get(seq: number): HeldMessage | undefined {
+  get(seq: number): BufferedMessage | undefined {
     return this.#bySeq.get(seq);
   }
 
@@ -49,7 +49,7 @@ export class HoldBack {
    * Buffers copies of the messages that are not buffered yet. All copies are made before the first
    * is added, so a failed allocation never leaves a partial append.
    */
-  put(messages: readonly (readonly [seq: number, message: HeldMessage])[]): void {
+  put(messages: readonly (readonly [seq: number, message: BufferedMessage])[]): void {
     const copies = messages.flatMap(([seq, message]) =>
       this.#bySeq.has(seq)
         ? []
@@ -62,7 +62,7 @@ export class HoldBack {
   }
 
   /** Removes and returns the message at `seq`. */
-  take(seq: number): HeldMessage | undefined {
+  take(seq: number): BufferedMessage | undefined {
     const message = this.#bySeq.get(seq);
     if (message !== undefined) {
       this.#bytes -= message.text.length;

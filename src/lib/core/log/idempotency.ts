@@ -88,11 +88,11 @@ export class KeyIndex {
   #firstKept = 0;
   #tail = new KeyTail();
   /** The key of the last lookup, cached because it is often recorded next. */
-  #wanted: string | null = null;
-  readonly #wantedBytes = new Uint8Array(KEY_LENGTH_MAX);
-  #wantedLength = 0;
-  #wantedDigit = NOT_UUID;
-  #wantedHash: number | null = null;
+  #lookupKey: string | null = null;
+  readonly #lookupBytes = new Uint8Array(KEY_LENGTH_MAX);
+  #lookupLength = 0;
+  #lookupDigit = NOT_UUID;
+  #lookupHash: number | null = null;
 
   /** @param hashKey must be secret, or clients could choose colliding keys */
   constructor(hashKey: HashKey = [0, 0], hash = halfSipHash) {
@@ -120,7 +120,7 @@ export class KeyIndex {
         if (tail.needsRun(link)) {
           // A UUID needs less space, but detecting one would mean parsing the key.
           end = key.length + (run % BLOCK_RUNS === 0 ? 0 : end);
-          this.#makeRoom(run, end);
+          this.#reserveRun(run, end);
           run += 1;
         }
         tail.advance(key, seq, link);
@@ -201,11 +201,11 @@ export class KeyIndex {
    */
   find(key: string): KeyedRun | undefined {
     if (key.length > KEY_LENGTH_MAX) return undefined;
-    this.#want(key);
+    this.#setLookupKey(key);
     const run = this.#findRun(1);
     if (run === undefined) return undefined;
     if (this.#isRange(run)) {
-      return { key, seq: this.#firstOf(run) + (this.#wantedDigit - this.#digitOf(run)), count: 1 };
+      return { key, seq: this.#firstOf(run) + (this.#lookupDigit - this.#digitOf(run)), count: 1 };
     }
     const seq = Math.max(this.#start, this.#firstOf(run));
     return { key, seq, count: this.#lastOf(run) - seq + 1 };
@@ -224,16 +224,16 @@ export class KeyIndex {
       for (; end < keys.length && tail.linkOf(keys[end] as string, end) === 'range'; end += 1) {
         tail.advance(keys[end] as string, end, 'range');
       }
-      this.#want(key);
-      const isUuid = this.#wantedDigit !== NOT_UUID;
+      this.#setLookupKey(key);
+      const isUuid = this.#lookupDigit !== NOT_UUID;
       if (this.#findRun(end - first) !== undefined) return false;
-      const bits = isUuid ? digitBits(this.#wantedDigit, end - first) : 0;
+      const bits = isUuid ? digitBits(this.#lookupDigit, end - first) : 0;
       const overlaps = (other: number) =>
         isUuid
           ? ((digits[other] as number) & bits) !== 0 && haveSameStem(keys[other] as string, key)
           : keys[other] === key;
-      if (seen.find(this.#hashOfWanted(), overlaps) !== undefined) return false;
-      seen.add(first, this.#hashOfWanted());
+      if (seen.find(this.#hashOfLookupKey(), overlaps) !== undefined) return false;
+      seen.add(first, this.#hashOfLookupKey());
       digits[first] = bits;
     }
     return true;
@@ -354,21 +354,21 @@ export class KeyIndex {
 
   /** Appends a run. Throws a `RangeError`, and changes nothing, if memory is exhausted. */
   #addRun(key: string, first: number, last: number): void {
-    this.#want(key);
-    const length = this.#wantedLength;
+    this.#setLookupKey(key);
+    const length = this.#lookupLength;
     const run = this.#runs;
     const start = this.#keyStart(run);
-    this.#makeRoom(run, start + length);
+    this.#reserveRun(run, start + length);
     const table = this.#tableFor(run + 1);
     const { seqs, counts, ends, keys } = this.#block(run);
     const index = run % BLOCK_RUNS;
     seqs[index] = first;
     counts[index] = last - first + 1;
     ends[index] = start + length;
-    for (let i = 0; i < length; i += 1) keys[start + i] = this.#wantedBytes[i] as number;
+    for (let i = 0; i < length; i += 1) keys[start + i] = this.#lookupBytes[i] as number;
     this.#keyBytes += length;
     this.#runs += 1;
-    table.add(run, this.#hashOfWanted());
+    table.add(run, this.#hashOfLookupKey());
   }
 
   /** The first run that ends at `seq` or later. */
@@ -390,7 +390,7 @@ export class KeyIndex {
   }
 
   /** Allocates space for a run whose key ends at offset `keyEnd` of its block. */
-  #makeRoom(run: number, keyEnd: number): void {
+  #reserveRun(run: number, keyEnd: number): void {
     const index = Math.floor(run / BLOCK_RUNS);
     if (this.#blocks[index] === undefined) {
       // Slightly above the average, or half of the blocks would have to grow.
@@ -425,9 +425,9 @@ export class KeyIndex {
     return this.#hashAt(this.#block(run).keys, start, start + this.#keyLength(run));
   }
 
-  #hashOfWanted(): number {
-    this.#wantedHash ??= this.#hashAt(this.#wantedBytes, 0, this.#wantedLength);
-    return this.#wantedHash;
+  #hashOfLookupKey(): number {
+    this.#lookupHash ??= this.#hashAt(this.#lookupBytes, 0, this.#lookupLength);
+    return this.#lookupHash;
   }
 
   /** The hash of a stored key; for a UUID, of its stem. */
@@ -438,12 +438,12 @@ export class KeyIndex {
   }
 
   /** Encodes the key that is looked up or recorded next. */
-  #want(key: string): void {
-    if (key === this.#wanted) return;
-    this.#wantedLength = encodeKey(key, this.#wantedBytes);
-    this.#wantedDigit = lastDigitAt(this.#wantedBytes, 0);
-    this.#wantedHash = null;
-    this.#wanted = key;
+  #setLookupKey(key: string): void {
+    if (key === this.#lookupKey) return;
+    this.#lookupLength = encodeKey(key, this.#lookupBytes);
+    this.#lookupDigit = lastDigitAt(this.#lookupBytes, 0);
+    this.#lookupHash = null;
+    this.#lookupKey = key;
   }
 
   /**
@@ -451,26 +451,26 @@ export class KeyIndex {
    * consecutive UUIDs that start with it.
    */
   #findRun(count: number): number | undefined {
-    const hash = this.#hashOfWanted();
-    const isWanted = (run: number) => run >= this.#firstKept && this.#hasWanted(run, count);
+    const hash = this.#hashOfLookupKey();
+    const isMatch = (run: number) => run >= this.#firstKept && this.#containsLookupKey(run, count);
     for (const table of this.#tables) {
-      const run = table.find(hash, isWanted);
+      const run = table.find(hash, isMatch);
       if (run !== undefined) return run;
     }
     return undefined;
   }
 
-  #hasWanted(run: number, count: number): boolean {
+  #containsLookupKey(run: number, count: number): boolean {
     const { keys } = this.#block(run);
     const start = this.#keyStart(run);
     const digit = lastDigitAt(keys, start);
-    const isUuid = digit !== NOT_UUID && this.#wantedDigit !== NOT_UUID;
-    if (isUuid && (this.#keptDigits(run, digit) & digitBits(this.#wantedDigit, count)) === 0)
+    const isUuid = digit !== NOT_UUID && this.#lookupDigit !== NOT_UUID;
+    if (isUuid && (this.#keptDigits(run, digit) & digitBits(this.#lookupDigit, count)) === 0)
       return false;
     const length = this.#keyLength(run);
-    if (length !== this.#wantedLength) return false;
+    if (length !== this.#lookupLength) return false;
     for (let i = isUuid ? 1 : 0; i < length; i += 1) {
-      if (keys[start + i] !== this.#wantedBytes[i]) return false;
+      if (keys[start + i] !== this.#lookupBytes[i]) return false;
     }
     return true;
   }

@@ -47,7 +47,7 @@ export interface Journal {
    * Removes the entries after `length`, which `log` and `keys` still contain, and saves a copy for
    * operators. Durable when it returns true; returns false if the disk is full.
    */
-  cut(length: number, log: Log, keys: KeyIndex): boolean;
+  truncate(length: number, log: Log, keys: KeyIndex): boolean;
   /**
    * Records that the log begins at `start`. Earlier entries may be deleted once that record is
    * durable. Returns false, with nothing written, if the disk is full.
@@ -57,7 +57,7 @@ export interface Journal {
    * Records how long the log has been open, in ms, so that a restart does not reset the age of its
    * messages. Best effort: a failure loses no data.
    */
-  noteTime(openMs: number): void;
+  recordOpenTime(openMs: number): void;
   /**
    * Persists the newest ballot this node has seen. Durable when it returns true; returns false if
    * the disk is full.
@@ -67,7 +67,7 @@ export interface Journal {
    * Persists that this node is complete, after the entries and the epoch start marker that make it
    * so are durable. Durable when it returns true; returns false if the disk is full.
    */
-  complete(): boolean;
+  markComplete(): boolean;
 }
 
 /** The journal of an in-memory node: every write succeeds and counts as durable immediately. */
@@ -78,9 +78,9 @@ export const MEMORY: Journal = {
   begin: () => true,
   beginEpoch: () => true,
   append: () => true,
-  cut: () => true,
+  truncate: () => true,
   trim: () => true,
-  noteTime: () => {},
+  recordOpenTime: () => {},
   promise: () => true,
-  complete: () => true,
+  markComplete: () => true,
 };

@@ -4,9 +4,9 @@
  */
 
 /** The minimum table size, and the size from which a full table is kept instead of rehashed. */
-const [SLOTS_MIN, SLOTS_KEPT] = [2 ** 5, 2 ** 13];
+const [SLOTS_MIN, REHASH_SLOTS_LIMIT] = [2 ** 5, 2 ** 13];
 /** A table is full at this load factor. */
-const SHARE_TAKEN = 3 / 4;
+const LOAD_FACTOR_MAX = 3 / 4;
 
 export class KeyTable {
   /** The number of the first run in this table. */
@@ -24,39 +24,39 @@ export class KeyTable {
   /** Creates a table with capacity for at least `runs` runs. */
   constructor(first: number, runs: number) {
     this.first = first;
-    const slots = 2 ** Math.ceil(Math.log2(runs / SHARE_TAKEN));
+    const slots = 2 ** Math.ceil(Math.log2(runs / LOAD_FACTOR_MAX));
     this.#slots = new Uint32Array(Math.max(SLOTS_MIN, slots));
   }
 
   /** Whether the table is small enough to rehash without a noticeable pause. */
   get isSmall(): boolean {
-    return this.#slots.length < SLOTS_KEPT;
+    return this.#slots.length < REHASH_SLOTS_LIMIT;
   }
 
   /** Whether the table has capacity for all runs before `end`. */
   hasRoom(end: number): boolean {
-    return end - this.first <= this.#slots.length * SHARE_TAKEN;
+    return end - this.first <= this.#slots.length * LOAD_FACTOR_MAX;
   }
 
   add(run: number, hash: number): void {
     const slots = this.#slots;
-    const low = slots.length - 1;
-    let at = hash & low;
-    for (let step = 1; slots[at] !== 0; step += 1) at = (at + step) & low;
-    slots[at] = (hash & ~low) | (run - this.first + 1);
+    const mask = slots.length - 1;
+    let at = hash & mask;
+    for (let step = 1; slots[at] !== 0; step += 1) at = (at + step) & mask;
+    slots[at] = (hash & ~mask) | (run - this.first + 1);
   }
 
   /**
    * The first run with this hash that satisfies `isMatch`. The predicate may also be called for
    * runs with other hashes.
    */
-  find(hash: number, isWanted: (run: number) => boolean): number | undefined {
+  find(hash: number, isMatch: (run: number) => boolean): number | undefined {
     const slots = this.#slots;
-    const low = slots.length - 1;
-    for (let at = hash & low, step = 1; slots[at] !== 0; at = (at + step) & low, step += 1) {
+    const mask = slots.length - 1;
+    for (let at = hash & mask, step = 1; slots[at] !== 0; at = (at + step) & mask, step += 1) {
       const slot = slots[at] as number;
-      const run = this.first + (slot & low) - 1;
-      if (((slot ^ hash) & ~low) === 0 && isWanted(run)) return run;
+      const run = this.first + (slot & mask) - 1;
+      if (((slot ^ hash) & ~mask) === 0 && isMatch(run)) return run;
     }
     return undefined;
   }
@@ -67,9 +67,9 @@ export class KeyTable {
    */
   truncate(end: number): void {
     const slots = this.#slots;
-    const low = slots.length - 1;
-    for (let at = 0; at <= low; at += 1) {
-      if (((slots[at] as number) & low) > end - this.first) slots[at] = 0;
+    const mask = slots.length - 1;
+    for (let at = 0; at <= mask; at += 1) {
+      if (((slots[at] as number) & mask) > end - this.first) slots[at] = 0;
     }
   }
 }

@@ -4,7 +4,7 @@
  * all earlier entries (`epochs.ts`), so a position carries the ballot of the consumer's last entry
  * and the ballot before that.
  */
-import { type Ballot, goTogether } from '../ballot.ts';
+import { type Ballot, ballotsCompatible } from '../ballot.ts';
 import { type EpochStart, endOfStart, startAt, startsOfEpoch } from './epochs.ts';
 
 /**
@@ -36,7 +36,7 @@ export interface ComparedLog {
   readonly starts: readonly EpochStart[];
   readonly length: number;
   /** How many entries the consumer may see. */
-  readonly shown: number;
+  readonly visibleLength: number;
 }
 
 /**
@@ -55,28 +55,28 @@ export interface Reset {
  */
 export function comparePosition(
   log: ComparedLog,
-  told: LogPosition,
+  position: LogPosition,
   digests: NameDigests,
 ): 'same' | 'behind' | Reset {
   const newest = log.starts.at(-1);
   // A node that knows only a logId may still join another log.
   if (log.logId === null || newest === undefined) return 'behind';
-  if (digests.log(log.logId) !== told.log) return { from: log.start, reason: 'other-log' };
-  if (told.seq < log.start - 1) return partedAt(log, told.seq + 1);
-  const start = startOf(log, told, digests);
+  if (digests.log(log.logId) !== position.log) return { from: log.start, reason: 'other-log' };
+  if (position.seq < log.start - 1) return divergedAt(log, position.seq + 1);
+  const start = startOf(log, position, digests);
   const end = start === undefined ? 0 : endOf(log, start);
-  if (end >= told.seq) return 'same';
+  if (end >= position.seq) return 'same';
   // Unless this node knows a newer ballot, the consumer's entries may still arrive.
-  if (start !== undefined) return start === newest ? 'behind' : partedAt(log, end + 1);
-  const before = startOf(log, told.previous, digests);
-  const matched = before === undefined ? 0 : Math.min(endOf(log, before), told.firstSeq - 1);
-  const isOver = newest.epoch > told.epoch || log.shown >= told.seq;
-  if (!isOver && !goesOnOtherwise(log, told, before)) return 'behind';
-  return partedAt(log, matched + 1);
+  if (start !== undefined) return start === newest ? 'behind' : divergedAt(log, end + 1);
+  const before = startOf(log, position.previous, digests);
+  const matched = before === undefined ? 0 : Math.min(endOf(log, before), position.firstSeq - 1);
+  const cannotArrive = newest.epoch > position.epoch || log.visibleLength >= position.seq;
+  if (!cannotArrive && !hasDiverged(log, position, before)) return 'behind';
+  return divergedAt(log, matched + 1);
 }
 
 /** The reset for a consumer whose entries match this log before `from`. */
-export function partedAt({ start }: { readonly start: number }, from: number): Reset {
+export function divergedAt({ start }: { readonly start: number }, from: number): Reset {
   return from < start ? { from: start, reason: 'trimmed' } : { from, reason: 'cut' };
 }
 
@@ -85,7 +85,7 @@ export function partedAt({ start }: { readonly start: number }, from: number): R
  * ballot `before`. This node is then not behind: its log has diverged, possibly under older
  * ballots.
  */
-function goesOnOtherwise(
+function hasDiverged(
   log: ComparedLog,
   { previous }: LogPosition,
   before: EpochStart | undefined,
@@ -97,11 +97,11 @@ function goesOnOtherwise(
 /** Where a ballot starts in this log; undefined if the log does not contain it. */
 function startOf(
   { starts }: ComparedLog,
-  told: Ballot,
+  position: Ballot,
   digests: NameDigests,
 ): EpochStart | undefined {
-  return startsOfEpoch(starts, told.epoch).findLast(({ epoch, writer }) =>
-    goTogether({ epoch, writer: digests.writer(writer) }, told),
+  return startsOfEpoch(starts, position.epoch).findLast(({ epoch, writer }) =>
+    ballotsCompatible({ epoch, writer: digests.writer(writer) }, position),
   );
 }
 

@@ -8,9 +8,9 @@
  * Consumers and peers get slices of those bytes without copying. A message never spans two chunks,
  * so slices always begin and end at message boundaries.
  */
-import { type Ballot, goesWith } from '../ballot.ts';
+import { type Ballot, ballotMatches } from '../ballot.ts';
 import { type Chunk, fill, lastWithin, newChunk, newestIn, shortened } from './chunk.ts';
-import { countStarts, type EpochStart, startAt, startsKept } from './epochs.ts';
+import { countStarts, type EpochStart, startAt, startsAfterTrim } from './epochs.ts';
 import { messageText, type PackedMessages, sameBytes } from './messages.ts';
 
 /**
@@ -47,7 +47,7 @@ export interface LogBase {
 }
 
 /** The base of a log that was never trimmed. */
-export const LOG_BEGIN: LogBase = { start: 1, epochs: [] };
+export const UNTRIMMED_BASE: LogBase = { start: 1, epochs: [] };
 
 export class Log {
   #chunks: Chunk[] = [];
@@ -56,7 +56,7 @@ export class Log {
   #length = 0;
   #textBytes = 0;
   /** The length after each truncation, oldest first. */
-  #cuts: readonly number[] = [];
+  #truncations: readonly number[] = [];
   #revision = 0;
   /** The newest timestamp among the trimmed messages, in ms since 1970; 0 if none had one. */
   trimmedTime = 0;
@@ -88,18 +88,18 @@ export class Log {
    * The number of truncations. A read that resumes after a pause must start over if this has
    * changed.
    */
-  get cuts(): number {
-    return this.#cuts.length;
+  get truncations(): number {
+    return this.#truncations.length;
   }
 
   /**
    * The shortest length that the log was truncated to after its first `truncations` truncations;
    * Infinity if there were no more.
    */
-  lowestCutSince(cuts: number): number {
+  lowestTruncationSince(truncations: number): number {
     let lowest = Number.POSITIVE_INFINITY;
-    for (let i = cuts; i < this.#cuts.length; i += 1) {
-      lowest = Math.min(lowest, this.#cuts[i] as number);
+    for (let i = truncations; i < this.#truncations.length; i += 1) {
+      lowest = Math.min(lowest, this.#truncations[i] as number);
     }
     return lowest;
   }
@@ -119,12 +119,12 @@ export class Log {
 
   #begin({ epoch, writer }: Ballot, firstSeq: number): void {
     const newest = this.#epochs.at(-1);
-    if (newest !== undefined && goesWith({ epoch, writer }, newest)) return;
+    if (newest !== undefined && ballotMatches({ epoch, writer }, newest)) return;
     if (newest?.firstSeq === firstSeq) this.#epochs.pop();
     // With the empty epoch dropped, this ballot may continue the epoch before it.
     const before = this.#epochs.at(-1);
-    const goesOn = before !== undefined && goesWith({ epoch, writer }, before);
-    if (!goesOn) this.#epochs.push({ epoch, firstSeq, writer });
+    const continuesPrevious = before !== undefined && ballotMatches({ epoch, writer }, before);
+    if (!continuesPrevious) this.#epochs.push({ epoch, firstSeq, writer });
     this.#revision += 1;
   }
 
@@ -150,8 +150,8 @@ export class Log {
     for (let index = inLast; index < count; ) {
       const bytes = (messages.ends[index] as number) - (messages.ends[index - 1] ?? 0);
       const before = chunks.at(-1) ?? this.#chunks.at(-1);
-      const isKept = this.#start === 1 && this.#cuts.length === 0;
-      const chunk = newChunk(this.#length + index + 1, bytes, before, isKept);
+      const isAppendOnly = this.#start === 1 && this.#truncations.length === 0;
+      const chunk = newChunk(this.#length + index + 1, bytes, before, isAppendOnly);
       const taken = fill(chunk, messages, index, time);
       chunk.count = taken;
       time = newestIn(chunk, taken);
@@ -186,7 +186,7 @@ export class Log {
     this.trimmedTime = this.newestTimeAt(start - 1);
     // The last chunk is always kept, for the next messages.
     this.#chunks.splice(0, this.#indexOf(start));
-    this.#epochs = startsKept(this.#epochs, start);
+    this.#epochs = startsAfterTrim(this.#epochs, start);
     this.#start = start;
   }
 
@@ -244,10 +244,10 @@ export class Log {
     const last = chunks.pop();
     if (last !== undefined) chunks.push(shortened(last, length - last.firstSeq + 1));
     const textBytes = this.#textBytes - this.#textBytesOf(length + 1, this.#length);
-    const cuts = [...this.#cuts, length];
+    const truncations = [...this.#truncations, length];
     const epochs = this.#epochs.slice(0, countStarts(this.#epochs, length));
     return () => {
-      this.#cuts = cuts;
+      this.#truncations = truncations;
       this.#revision += 1;
       this.#chunks = chunks;
       this.#epochs = epochs;
@@ -257,10 +257,10 @@ export class Log {
   }
 
   /** Drops all messages and epochs, to hold another log or the same log from a later start. */
-  restart({ start, epochs, trimmedTime = 0 }: LogBase = LOG_BEGIN): void {
+  restart({ start, epochs, trimmedTime = 0 }: LogBase = UNTRIMMED_BASE): void {
     // Counts as a truncation to 0: it invalidates every entry that consumers have received, even
     // trimmed ones.
-    if (this.#length > 0) this.#cuts = [...this.#cuts, 0];
+    if (this.#length > 0) this.#truncations = [...this.#truncations, 0];
     this.#revision += 1;
     this.#chunks = [];
     this.#textBytes = 0;

@@ -73,7 +73,7 @@ export function sliceMessages(
 ): PackedMessages {
   if (start === 0 && end === packed.ends.length) return packed;
   const offset = start === 0 ? 0 : (packed.ends[start - 1] as number);
-  const ends = packed.ends.slice(start, end).map((one) => one - offset);
+  const ends = packed.ends.slice(start, end).map((messageEnd) => messageEnd - offset);
   const part = { bytes: packed.bytes.subarray(offset, offset + (ends.at(-1) ?? 0)), ends };
   return packed.times === undefined
     ? part

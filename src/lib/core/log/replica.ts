@@ -4,14 +4,14 @@
  * happen if the journal has no space for it.
  */
 
-import { type Ballot, compareBallots, goesWith, NO_BALLOT, newerBallot } from '../ballot.ts';
+import { type Ballot, ballotMatches, compareBallots, NO_BALLOT, newerBallot } from '../ballot.ts';
 import type { MemberStore } from '../member-list.ts';
-import { Ages, type LengthAt } from './ages.ts';
+import { AgeIndex, type LengthSample } from './ages.ts';
 import { type EpochStart, isSameAt, sharedLength } from './epochs.ts';
 import type { HashKey } from './half-sip-hash.ts';
 import { type EntryKeys, KeyIndex } from './idempotency.ts';
 import { type Journal, MEMORY } from './journal.ts';
-import { LOG_BEGIN, Log, type LogBase } from './log.ts';
+import { Log, type LogBase, UNTRIMMED_BASE } from './log.ts';
 import type { PackedMessages } from './messages.ts';
 
 const NO_STARTS: readonly EpochStart[] = [];
@@ -26,20 +26,20 @@ export interface Restored {
   /** Whether the log was ever truncated. If so, the node has had a log even if it is empty now. */
   readonly wasCut?: boolean;
   /** Samples of the log length, timed by how long the log had been open, in ms. */
-  readonly times?: readonly LengthAt[];
+  readonly times?: readonly LengthSample[];
 }
 
 /**
  * How often the open time is journaled, in ms. A restart makes messages appear younger by at most
  * this much.
  */
-export const TIME_NOTED_EVERY_MS = 60_000;
+export const OPEN_TIME_INTERVAL_MS = 60_000;
 
 export class Replica {
   readonly log: Log;
   readonly keys: KeyIndex;
   /** Maintained in every role, because a node that takes over must know the age of its messages. */
-  readonly ages: Ages;
+  readonly ages: AgeIndex;
   readonly #journal: Journal;
   #logId: string | null;
   #ballot: Ballot;
@@ -50,14 +50,14 @@ export class Replica {
    * `log.truncations` when this log began; -1 if an earlier incarnation began it and it has been
    * truncated since.
    */
-  #cutsBefore: number;
+  #truncationsAtBegin: number;
   #committed: number;
   #discarded = 0;
   readonly #trimmed = { messages: 0, bytes: 0 };
   /** The log start that takes effect once the trim is durable. */
   #trimTo: number;
   /** When to journal the open time next. */
-  #nextTimeAt = Number.NEGATIVE_INFINITY;
+  #nextOpenTimeAt = Number.NEGATIVE_INFINITY;
 
   /**
    * @param hashKey the secret for hashing idempotency keys; a restored index already has its own
@@ -66,12 +66,12 @@ export class Replica {
     this.#journal = journal;
     this.log = restored?.log ?? new Log();
     this.keys = restored?.keys ?? new KeyIndex(hashKey);
-    this.ages = new Ages(restored?.times);
+    this.ages = new AgeIndex(restored?.times);
     this.#logId = restored?.logId ?? null;
     this.#ballot = restored?.ballot ?? NO_BALLOT;
     this.#durableBallot = this.#ballot;
     this.#isComplete = restored?.isComplete ?? false;
-    this.#cutsBefore = restored?.wasCut ? -1 : this.log.cuts;
+    this.#truncationsAtBegin = restored?.wasCut ? -1 : this.log.truncations;
     this.#trimTo = this.log.start;
     // Only committed entries are ever trimmed.
     this.#committed = this.log.start - 1;
@@ -142,7 +142,7 @@ export class Replica {
    * The newest epoch start marker. This log has everything that the master of that ballot had at
    * takeover.
    */
-  get newest(): EpochStart {
+  get newestEpochStart(): EpochStart {
     return this.log.epochs.at(-1) ?? { ...NO_BALLOT, firstSeq: 1 };
   }
 
@@ -152,7 +152,7 @@ export class Replica {
    */
   get countedLength(): number {
     const { durableLength } = this;
-    return durableLength >= this.newest.firstSeq - 1 ? durableLength : 0;
+    return durableLength >= this.newestEpochStart.firstSeq - 1 ? durableLength : 0;
   }
 
   /** Whether appended entries are durable immediately, without waiting for an fsync. */
@@ -171,18 +171,18 @@ export class Replica {
    *
    * @param base where the log begins, if the other nodes have trimmed it
    */
-  begin(logId: string, base: LogBase = LOG_BEGIN): boolean {
+  begin(logId: string, base: LogBase = UNTRIMMED_BASE): boolean {
     // A truncation may have emptied a log in which this node had acknowledged entries.
-    const neverHadLog = !this.hasLog && this.log.cuts === this.#cutsBefore;
+    const neverHadLog = !this.hasLog && this.log.truncations === this.#truncationsAtBegin;
     const staysComplete = this.#isComplete && (neverHadLog || logId === this.#logId);
     if (!this.#journal.begin(logId, this.#ballot, base)) return false;
     if (logId !== this.#logId) this.#discarded += this.log.length + 1 - this.log.start;
     this.log.restart(base);
-    this.#cutsBefore = this.log.cuts;
+    this.#truncationsAtBegin = this.log.truncations;
     this.keys.restart(base.start);
     this.ages.truncate(0);
     this.#durableBallot = this.#ballot;
-    this.#isComplete = staysComplete && this.#journal.complete();
+    this.#isComplete = staysComplete && this.#journal.markComplete();
     this.#committed = base.start - 1;
     this.#trimTo = base.start;
     this.#logId = logId;
@@ -217,17 +217,17 @@ export class Replica {
   }
 
   /** Samples the log length. With retention by age, this must be called on every event. */
-  noteAge(now: number): void {
-    this.ages.note(this.log.length, now);
+  recordAge(now: number): void {
+    this.ages.record(this.log.length, now);
     // An empty log has no messages to age.
-    if (now < this.#nextTimeAt || this.log.length < this.log.start) return;
-    this.#nextTimeAt = now + TIME_NOTED_EVERY_MS;
-    this.#journal.noteTime(Math.floor(this.ages.openMs(now)));
+    if (now < this.#nextOpenTimeAt || this.log.length < this.log.start) return;
+    this.#nextOpenTimeAt = now + OPEN_TIME_INTERVAL_MS;
+    this.#journal.recordOpenTime(Math.floor(this.ages.openMs(now)));
   }
 
   /** Persists that this node is complete. Returns false if the disk is full. */
   becomeComplete(): boolean {
-    if (!this.#isComplete) this.#isComplete = this.#journal.complete();
+    if (!this.#isComplete) this.#isComplete = this.#journal.markComplete();
     return this.#isComplete;
   }
 
@@ -241,7 +241,7 @@ export class Replica {
    * takeover, and later entries are that master's. Returns false if the disk is full.
    */
   beginEpoch(ballot: Ballot): boolean {
-    if (goesWith(ballot, this.newest)) return true;
+    if (ballotMatches(ballot, this.newestEpochStart)) return true;
     if (!this.#journal.beginEpoch(ballot)) return false;
     this.log.beginEpoch(ballot);
     return true;
@@ -282,9 +282,9 @@ export class Replica {
   /**
    * Drops all entries after `length`. Returns false if the disk has no space for the saved copy.
    */
-  cut(length: number): boolean {
+  truncate(length: number): boolean {
     const truncate = this.log.prepareTruncation(length);
-    if (!this.#journal.cut(length, this.log, this.keys)) return false;
+    if (!this.#journal.truncate(length, this.log, this.keys)) return false;
     this.#discarded += this.log.length - length;
     truncate();
     this.keys.truncate(length);
@@ -301,7 +301,7 @@ export class Replica {
    * @returns null if the logs cannot be compared: one ends before the other begins, or they diverge
    *   in a trimmed range
    */
-  sharedWith(starts: readonly EpochStart[], start = 1): number | null {
+  commonPrefixWith(starts: readonly EpochStart[], start = 1): number | null {
     const { epochs, length } = this.log;
     // Entries trimmed in the journal can no longer be truncated, even while they are still in
     // memory.

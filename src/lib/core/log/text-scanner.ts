@@ -17,7 +17,7 @@ export class TextScanner {
   readonly #bytes: Uint8Array;
   /** The same memory as 32-bit words. The first word may begin before the first byte. */
   readonly #words: Int32Array;
-  readonly #ahead: number;
+  readonly #misalignment: number;
   /** The bitwise OR of all bytes scanned since `restart`. */
   #seen = 0;
 
@@ -28,8 +28,12 @@ export class TextScanner {
   constructor(bytes: Uint8Array) {
     const { buffer, byteOffset, length } = bytes;
     this.#bytes = bytes;
-    this.#ahead = byteOffset & 3;
-    this.#words = new Int32Array(buffer, byteOffset - this.#ahead, (length + this.#ahead) >> 2);
+    this.#misalignment = byteOffset & 3;
+    this.#words = new Int32Array(
+      buffer,
+      byteOffset - this.#misalignment,
+      (length + this.#misalignment) >> 2,
+    );
   }
 
   /** Whether all texts scanned since `restart` are ASCII, and so need no UTF-8 validation. */
@@ -59,10 +63,10 @@ export class TextScanner {
    * if there is none.
    */
   #specialFrom(start: number): number {
-    const ahead = this.#ahead;
+    const misalignment = this.#misalignment;
     let at = start;
-    for (; ((at + ahead) & 3) !== 0; at += 1) if (this.#isSpecial(at)) return at;
-    at = (this.#specialWordFrom((at + ahead) >> 2) << 2) - ahead;
+    for (; ((at + misalignment) & 3) !== 0; at += 1) if (this.#isSpecial(at)) return at;
+    at = (this.#specialWordFrom((at + misalignment) >> 2) << 2) - misalignment;
     while (!this.#isSpecial(at)) at += 1;
     return at;
   }

@@ -6,16 +6,16 @@
  * heartbeat responses.
  */
 
-import { type Ballot, compareBallots, goTogether } from '../ballot.ts';
+import { type Ballot, ballotsCompatible, compareBallots } from '../ballot.ts';
 import type { Replica } from '../log/replica.ts';
-import type { Heartbeat, Prepare } from '../protocol.ts';
+import type { HeartbeatResponse, Prepare } from '../protocol.ts';
 
 /** A log that a master could continue. `secondary` is null for the master's own log. */
 export interface OfferedLog {
   readonly secondary: number | null;
   readonly logId: string;
   /** The ballot of its newest epoch start marker. */
-  readonly newest: Ballot;
+  readonly lastBallot: Ballot;
   readonly length: number;
 }
 
@@ -26,35 +26,37 @@ export interface OfferedLog {
  * @param hasCompleteQuorum whether enough complete nodes with this logId have responded
  */
 export function bestLog(
-  { logId, log, newest, hasLog }: Replica,
-  answers: ReadonlyMap<number, Heartbeat>,
-  isVouchedFor: (logId: string) => boolean,
+  { logId, log, newestEpochStart: lastBallot, hasLog }: Replica,
+  responses: ReadonlyMap<number, HeartbeatResponse>,
+  hasCompleteQuorum: (logId: string) => boolean,
 ): OfferedLog | null {
   const logs: OfferedLog[] = [];
   if (hasLog) {
-    logs.push({ secondary: null, logId: logId as string, newest, length: log.length });
+    logs.push({ secondary: null, logId: logId as string, lastBallot, length: log.length });
   }
-  for (const [secondary, answer] of answers) {
-    const { length, epoch, prepareReply } = answer;
-    const id = logOf(answer);
+  for (const [secondary, response] of responses) {
+    const { length, epoch, prepareReply } = response;
+    const id = logOf(response);
     if (id === null) continue;
-    const newest = prepareReply && {
+    const lastBallot = prepareReply && {
       epoch: prepareReply.lastEpoch,
       writer: prepareReply.lastWriter,
     };
-    logs.push({ secondary, logId: id, newest: newest ?? { epoch, writer: '' }, length });
+    logs.push({ secondary, logId: id, lastBallot: lastBallot ?? { epoch, writer: '' }, length });
   }
   const rank = ({ secondary }: OfferedLog) => secondary ?? -1;
   const order = (a: OfferedLog, b: OfferedLog) =>
-    (goTogether(a.newest, b.newest) ? 0 : compareBallots(b.newest, a.newest)) ||
+    (ballotsCompatible(a.lastBallot, b.lastBallot)
+      ? 0
+      : compareBallots(b.lastBallot, a.lastBallot)) ||
     b.length - a.length ||
     rank(a) - rank(b);
   logs.sort(order);
-  return logs.find((one) => isVouchedFor(one.logId)) ?? logs[0] ?? null;
+  return logs.find((offered) => hasCompleteQuorum(offered.logId)) ?? logs[0] ?? null;
 }
 
 /** The secondary's logId if it has applied a frame of that log; otherwise null. */
-export function logOf({ logId, length, prepareReply }: Heartbeat): string | null {
+export function logOf({ logId, length, prepareReply }: HeartbeatResponse): string | null {
   return length > 0 || (prepareReply?.lastEpoch ?? 0) > 0 ? logId : null;
 }
 
@@ -62,8 +64,8 @@ export function logOf({ logId, length, prepareReply }: Heartbeat): string | null
  * Whether the secondary has a different log. It then counts as having responded, but cannot promise
  * this prepare.
  */
-export function isForeign(answer: Heartbeat, { logId }: Prepare): boolean {
-  const other = logOf(answer);
+export function isForeign(response: HeartbeatResponse, { logId }: Prepare): boolean {
+  const other = logOf(response);
   return other !== null && other !== logId;
 }
 
@@ -71,12 +73,12 @@ export function isForeign(answer: Heartbeat, { logId }: Prepare): boolean {
  * Whether the secondary received the prepare without promising it, and so still accepts older
  * masters.
  */
-export function isDeaf(answer: Heartbeat, prepare: Prepare): boolean {
-  if (answer.prepareReply === null || isForeign(answer, prepare)) return false;
-  return answer.logId !== prepare.logId || compareBallots(ballotOf(answer), prepare) < 0;
+export function ignoredPrepare(response: HeartbeatResponse, prepare: Prepare): boolean {
+  if (response.prepareReply === null || isForeign(response, prepare)) return false;
+  return response.logId !== prepare.logId || compareBallots(ballotOf(response), prepare) < 0;
 }
 
 /** The newest ballot that the secondary reports having seen. */
-export function ballotOf({ epoch, prepareReply }: Heartbeat): Ballot {
+export function ballotOf({ epoch, prepareReply }: HeartbeatResponse): Ballot {
   return { epoch, writer: prepareReply?.writer ?? '' };
 }

@@ -15,14 +15,14 @@ import { type Ballot, compareBallots } from '../ballot.ts';
 import { majorityOf } from '../quorum.ts';
 
 /** A node's own state, and what its master has sent it. */
-interface OwnState {
+interface LocalState {
   /** The newest promised ballot, which identifies the master that the node follows. */
   readonly promised: Ballot;
   /**
    * The ballot of the newest epoch start marker: the log has everything that this master had at
    * takeover.
    */
-  readonly newestMark: Ballot;
+  readonly newestMarker: Ballot;
   readonly durableLength: number;
   /** The length that the master requires of this incarnation; null if it has sent none. */
   readonly completeFrom: number | null;
@@ -33,10 +33,10 @@ interface OwnState {
  * length has reached `completeFrom`. Only durable entries count, so entries and marker reach the
  * disk before the node is marked complete.
  */
-export function hasCaughtUp(node: OwnState): boolean {
-  const { promised, newestMark, durableLength, completeFrom } = node;
-  if (completeFrom === null || newestMark.epoch === 0) return false;
-  return compareBallots(newestMark, promised) === 0 && durableLength >= completeFrom;
+export function hasCaughtUp(node: LocalState): boolean {
+  const { promised, newestMarker, durableLength, completeFrom } = node;
+  if (completeFrom === null || newestMarker.epoch === 0) return false;
+  return compareBallots(newestMarker, promised) === 0 && durableLength >= completeFrom;
 }
 
 /** What a candidate knows about a member, or about itself. */
@@ -90,34 +90,35 @@ export function mayTakeOver(
 ): Verdict {
   const nodes = members.length;
   const majority = majorityOf(nodes);
-  const answered = members.filter(({ state }) => state === 'responded');
-  const complete = answered.filter((one) => one.isComplete && one.logId === logId);
+  const responders = members.filter(({ state }) => state === 'responded');
+  const complete = responders.filter((member) => member.isComplete && member.logId === logId);
   if (!needsQuorum) return { rule: 'whoever-answers' };
-  const isEnough = answered.length >= majority || nodes === 2;
-  const isVouchedFor = logId !== null && complete.length >= nodes - majority + 1;
-  if (isVouchedFor && isEnough) return { rule: 'complete-quorum' };
-  if (answered.length === nodes) return { rule: 'all-answered' };
-  const isAnybodySilent = members.some(({ state }) => state === 'unresponsive');
-  if (logId === null && answered.length >= majority && !isAnybodySilent) return { rule: 'new-log' };
-  if ((logId === null || isVouchedFor) && answered.length < majority) {
-    return { rule: null, reason: tooFew(members, majority) };
+  const isEnough = responders.length >= majority || nodes === 2;
+  const hasCompleteQuorum = logId !== null && complete.length >= nodes - majority + 1;
+  if (hasCompleteQuorum && isEnough) return { rule: 'complete-quorum' };
+  if (responders.length === nodes) return { rule: 'all-answered' };
+  const isAnyUnresponsive = members.some(({ state }) => state === 'unresponsive');
+  if (logId === null && responders.length >= majority && !isAnyUnresponsive)
+    return { rule: 'new-log' };
+  if ((logId === null || hasCompleteQuorum) && responders.length < majority) {
+    return { rule: null, reason: tooFewReason(members, majority) };
   }
-  return { rule: null, reason: reasonOf(members, logId) };
+  return { rule: null, reason: blockedReason(members, logId) };
 }
 
 /**
  * Whether the member is complete for this log. A complete member without a log has acknowledged
  * nothing, so it is complete for every log.
  */
-export function isCompleteFor(one: PolledMember, logId: string | null): boolean {
-  return one.isComplete && (one.logId ?? logId) === logId;
+export function isCompleteFor(member: PolledMember, logId: string | null): boolean {
+  return member.isComplete && (member.logId ?? logId) === logId;
 }
 
 /**
  * Why a node cannot be elected if it has lost its disk, has never had the whole log, or has a log
  * from a version that did not record completeness.
  */
-export const MAY_LACK = 'this node may lack acknowledged messages';
+export const INCOMPLETE_REASON = 'this node may lack acknowledged messages';
 
 /**
  * Decides an election. A candidate needs a majority of complete members, and must be one of them.
@@ -128,23 +129,23 @@ export const MAY_LACK = 'this node may lack acknowledged messages';
  */
 export function mayBeElected(members: readonly PolledMember[], logId: string | null): Verdict {
   if (logId === null) {
-    const away = awayOf(members);
-    if (away.length === 0) return { rule: 'new-log' };
-    const verb = away.length === 1 ? 'has' : 'have';
+    const absent = nonResponders(members);
+    if (absent.length === 0) return { rule: 'new-log' };
+    const verb = absent.length === 1 ? 'has' : 'have';
     return {
       rule: null,
-      reason: `all members must respond before the log is created; ${listed(away)} ${verb} not`,
+      reason: `all members must respond before the log is created; ${formatList(absent)} ${verb} not`,
     };
   }
-  const isComplete = (one: PolledMember) => isCompleteFor(one, logId);
-  const complete = members.filter((one) => one.state === 'responded' && isComplete(one));
+  const isComplete = (member: PolledMember) => isCompleteFor(member, logId);
+  const complete = members.filter((member) => member.state === 'responded' && isComplete(member));
   const required = majorityOf(members.length);
   if (members[0] === undefined || !isComplete(members[0])) {
-    return { rule: null, reason: MAY_LACK };
+    return { rule: null, reason: INCOMPLETE_REASON };
   }
   if (complete.length >= required) return { rule: 'complete-quorum' };
-  const missing = members.filter((one) => !complete.includes(one)).map(({ id }) => id);
-  const reason = `${complete.length} of ${required} required complete members have responded; missing: ${listed(missing)}`;
+  const missing = members.filter((member) => !complete.includes(member)).map(({ id }) => id);
+  const reason = `${complete.length} of ${required} required complete members have responded; missing: ${formatList(missing)}`;
   return { rule: null, reason };
 }
 
@@ -152,44 +153,46 @@ export function mayBeElected(members: readonly PolledMember[], logId: string | n
  * Decides a forced takeover, in which an operator accepts data loss. The responders become the
  * voters, so they must be a majority, or no master could be elected later.
  */
-export function whoeverAnswers(members: readonly PolledMember[]): Verdict {
-  const away = awayOf(members);
-  const [responded, required] = [members.length - away.length, majorityOf(members.length)];
+export function mayForceTakeOver(members: readonly PolledMember[]): Verdict {
+  const absent = nonResponders(members);
+  const [responded, required] = [members.length - absent.length, majorityOf(members.length)];
   if (responded >= required) return { rule: 'whoever-answers' };
-  const advice = `start nodes without data as ${listed(away)}, so that a majority responds`;
+  const advice = `start nodes without data as ${formatList(absent)}, so that a majority responds`;
   return { rule: null, reason: `${responded} of ${required} required members respond; ${advice}` };
 }
 
 /** The ids of the members that have not responded. */
-export function awayOf(members: readonly PolledMember[]): string[] {
+export function nonResponders(members: readonly PolledMember[]): string[] {
   return members.filter(({ state }) => state !== 'responded').map(({ id }) => id);
 }
 
 /** The human-readable reason if the only obstacle is that fewer than a majority have responded. */
-function tooFew(members: readonly PolledMember[], majority: number): string {
-  const away = awayOf(members);
-  const who = `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not respond`;
-  const responded = members.length - away.length;
-  return `${who}; ${responded} of ${majority} required nodes have responded, including the master`;
+function tooFewReason(members: readonly PolledMember[], majority: number): string {
+  const absent = nonResponders(members);
+  const subject = `${formatList(absent)} ${absent.length === 1 ? 'does' : 'do'} not respond`;
+  const responded = members.length - absent.length;
+  return `${subject}; ${responded} of ${majority} required nodes have responded, including the master`;
 }
 
 /**
  * The human-readable reason that lists the missing nodes and explains why recovery waits for them.
  */
-function reasonOf(members: readonly PolledMember[], logId: string | null): string {
-  const silent = members.filter(({ state }) => state === 'unresponsive').map(({ id }) => id);
+function blockedReason(members: readonly PolledMember[], logId: string | null): string {
+  const unresponsive = members.filter(({ state }) => state === 'unresponsive').map(({ id }) => id);
   // A node that is down and has no disk has lost its log, but that cannot be detected from outside.
-  const missing = logId === null ? silent : awayOf(members);
-  const forgetful = members
-    .filter((one) => one.state === 'responded' && !(one.isComplete && one.logId === logId))
+  const missing = logId === null ? unresponsive : nonResponders(members);
+  const incomplete = members
+    .filter(
+      (member) => member.state === 'responded' && !(member.isComplete && member.logId === logId),
+    )
     .map(({ id }) => id);
-  const may = `${listed(missing)} ${missing.length === 1 ? 'does' : 'do'} not respond and may store messages that were acknowledged`;
-  if (forgetful.length === 0) return may;
-  return `${may}; ${listed(forgetful)} may lack some of them`;
+  const reason = `${formatList(missing)} ${missing.length === 1 ? 'does' : 'do'} not respond and may store messages that were acknowledged`;
+  if (incomplete.length === 0) return reason;
+  return `${reason}; ${formatList(incomplete)} may lack some of them`;
 }
 
 /** Formats `a`, `a and b`, or `a, b and c`. */
-function listed(names: readonly string[]): string {
+function formatList(names: readonly string[]): string {
   if (names.length < 2) return names.join('');
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }

@@ -15,14 +15,21 @@
 import { type Ballot, compareBallots, NO_BALLOT, newerBallot, nextBallot } from '../ballot.ts';
 import type { Applier } from '../log/apply.ts';
 import type { Replica } from '../log/replica.ts';
-import type { Frame, Heartbeat, Prepare } from '../protocol.ts';
+import type { Frame, HeartbeatResponse, Prepare } from '../protocol.ts';
 import type { LogEvent } from '../refusal.ts';
 import { backoffMs } from '../replication/backoff.ts';
 import type { Peer } from '../replication/peer.ts';
-import { NO_ANSWER_IN_TIME, type PeerConfig } from '../replication/peer-ports.ts';
-import { type Claim, claimOf, type Voters } from '../voters.ts';
-import { ballotOf, bestLog, isDeaf, isForeign, logOf, type OfferedLog } from './best-log.ts';
-import { awayOf, isCompleteFor, type PolledMember, type Verdict } from './completeness.ts';
+import { type PeerConfig, REQUEST_TIMED_OUT } from '../replication/peer-ports.ts';
+import { claimOf, type StorageClaim, type Voters } from '../voters.ts';
+import {
+  ballotOf,
+  bestLog,
+  ignoredPrepare,
+  isForeign,
+  logOf,
+  type OfferedLog,
+} from './best-log.ts';
+import { isCompleteFor, nonResponders, type PolledMember, type Verdict } from './completeness.ts';
 
 export interface RecoveryConfig extends PeerConfig {
   readonly nodeId: string;
@@ -64,10 +71,10 @@ export interface Candidate {
   failed(reason: string): void;
 }
 
-type Stage = 'waiting' | 'polling' | 'preparing' | 'fetching' | 'over';
+type Phase = 'waiting' | 'polling' | 'preparing' | 'fetching' | 'over';
 
 const DISK_FULL = 'the disk is full';
-const ANOTHER_STARTS = 'another master is starting';
+const COMPETING_MASTER = 'another master is starting';
 
 export class Recovery {
   readonly #config: RecoveryConfig;
@@ -84,26 +91,26 @@ export class Recovery {
   #now = 0;
   /** By secondary: the error of its last poll, unless it was merely down or timed out. */
   readonly #problems = new Map<number, string>();
-  #stage: Stage = 'waiting';
+  #phase: Phase = 'waiting';
   /** By secondary: its response in the current round. */
-  readonly #answers = new Map<number, Heartbeat>();
+  readonly #responses = new Map<number, HeartbeatResponse>();
   /** The secondaries that have not responded yet in the current round. */
-  readonly #asked = new Set<number>();
+  readonly #outstanding = new Set<number>();
   /** The secondaries found to be down in the current attempt. */
   readonly #down = new Set<number>();
   /**
    * By secondary: its response to the poll. The prepare is addressed to the incarnation that sent
    * it.
    */
-  readonly #polled = new Map<number, Heartbeat>();
+  readonly #polled = new Map<number, HeartbeatResponse>();
   #prepare: Prepare | null = null;
   /** Whether the prepare creates the log, after all members have reported that they have none. */
-  #isBirth = false;
+  #isBootstrap = false;
   /**
    * The newest ballot prepared or seen in any attempt. The node that reported it may have lost it
    * since.
    */
-  #met: Ballot = NO_BALLOT;
+  #newestSeen: Ballot = NO_BALLOT;
   #best: OfferedLog | null = null;
   /**
    * Fields for the `recovered` event: which log was adopted, by which rule, and which nodes
@@ -133,40 +140,46 @@ export class Recovery {
     this.attemptAt = Number.POSITIVE_INFINITY;
     this.#now = now;
     this.#prepare = null;
-    this.#isBirth = false;
+    this.#isBootstrap = false;
     this.#down.clear();
     this.#polled.clear();
-    this.#ask('polling', [...this.#candidate.peers.keys()]);
+    this.#startRound('polling', [...this.#candidate.peers.keys()]);
   }
 
   /**
    * Handles the outcome of a poll or prepare: the response, or the reason why there is none.
    * @param isDown whether no process can be listening at the secondary's address
    */
-  pollAnswered(secondary: number, outcome: Heartbeat | string, isDown: boolean, now: number): void {
+  pollEnded(
+    secondary: number,
+    outcome: HeartbeatResponse | string,
+    isDown: boolean,
+    now: number,
+  ): void {
     this.#now = now;
     this.#candidate.peers[secondary]?.pollEnded(outcome, now);
-    const isProblem = typeof outcome === 'string' && !isDown && outcome !== NO_ANSWER_IN_TIME;
+    const isProblem = typeof outcome === 'string' && !isDown && outcome !== REQUEST_TIMED_OUT;
     if (isProblem) this.#problems.set(secondary, outcome);
     else this.#problems.delete(secondary);
     const master = typeof outcome === 'string' ? undefined : outcome.master;
     // A takeover without an election would abandon the log of the master that this member follows.
     if (master !== undefined && !this.#voters.isElection) {
-      this.#planRetry(`${this.#nameOf(secondary)} follows a live master: ${master.id}`);
+      this.#planRetry(`${this.#peerId(secondary)} follows a live master: ${master.id}`);
       return;
     }
-    if (!this.#asked.delete(secondary)) return;
+    if (!this.#outstanding.delete(secondary)) return;
     // A member that follows a live master has promised nothing.
-    if (typeof outcome !== 'string' && master === undefined) this.#answers.set(secondary, outcome);
+    if (typeof outcome !== 'string' && master === undefined)
+      this.#responses.set(secondary, outcome);
     else if (isDown) this.#down.add(secondary);
     this.#concludeRound();
   }
 
   /** Applies a fetched frame. Returns whether to continue the fetch. */
   fetched(fetch: number, frame: Frame): boolean {
-    if (fetch !== this.#fetch || this.#stage !== 'fetching') return false;
+    if (fetch !== this.#fetch || this.#phase !== 'fetching') return false;
     const { from, messages } = frame;
-    const problem = this.#problemOfSource(frame);
+    const problem = this.#validateSource(frame);
     if (problem !== null) {
       this.#retryLater(problem);
       return false;
@@ -175,29 +188,29 @@ export class Recovery {
     const { start = 1 } = frame;
     const isFirst = epochs !== null && from === this.#from;
     // If the logs cannot be compared, the source's whole log is needed.
-    const shared = isFirst ? (this.#replica.sharedWith(epochs, start) ?? start - 1) : from;
+    const shared = isFirst ? (this.#replica.commonPrefixWith(epochs, start) ?? start - 1) : from;
     if (shared < from - 1) {
       // The logs diverge before the start of this fetch, so restart it at the point of divergence.
       this.#startFetch(shared + 1);
       return false;
     }
-    const refusal = this.#candidate.applier.take(this.#asOurs(frame));
-    if (refusal !== null) {
-      this.#retryLater(`cannot apply the log fetched from a secondary: ${refusal.problem}`);
+    const rejection = this.#candidate.applier.applyFrame(this.#toLocalFrame(frame));
+    if (rejection !== null) {
+      this.#retryLater(`cannot apply the log fetched from a secondary: ${rejection.problem}`);
       return false;
     }
     this.#isCompared = !frame.part?.hasMore;
     // Until the logs are compared, the local one may end before the fetched one begins.
-    const isThere = this.#replica.log.length >= from + messages.ends.length - 1;
-    if (!this.#isCompared || isThere) return true;
+    const isApplied = this.#replica.log.length >= from + messages.ends.length - 1;
+    if (!this.#isCompared || isApplied) return true;
     this.#retryLater('the log fetched from the secondary has a gap');
     return false;
   }
 
   /** Handles the end of a fetch. `reason` is the error, or null if the fetch finished. */
-  fetchOver(fetch: number, reason: string | null, now: number): void {
+  fetchEnded(fetch: number, reason: string | null, now: number): void {
     this.#now = now;
-    if (fetch !== this.#fetch || this.#stage !== 'fetching') return;
+    if (fetch !== this.#fetch || this.#phase !== 'fetching') return;
     const best = this.#best as OfferedLog;
     if (this.#isCompared && this.#replica.log.length >= best.length) this.#takeOver();
     else this.#retryLater(reason ?? 'the secondary sent fewer entries than it reported');
@@ -207,45 +220,45 @@ export class Recovery {
    * A fetch must be abandoned if its source has promised a newer ballot, or has restarted since its
    * promise.
    */
-  #problemOfSource(frame: Frame): string | null {
+  #validateSource(frame: Frame): string | null {
     const { secondary } = this.#best as OfferedLog & { secondary: number };
     const isSame =
       frame.bootId === undefined || frame.bootId === this.#polled.get(secondary)?.bootId;
-    if (!isSame) return `${this.#nameOf(secondary)} has restarted`;
-    return compareBallots(frame, this.#prepare as Prepare) > 0 ? ANOTHER_STARTS : null;
+    if (!isSame) return `${this.#peerId(secondary)} has restarted`;
+    return compareBallots(frame, this.#prepare as Prepare) > 0 ? COMPETING_MASTER : null;
   }
 
   /**
    * Readdresses a fetched frame to the local applier. A frame without a writer gets this
    * candidate's ballot, because its source may not support promises.
    */
-  #asOurs({ bootId: _, ...frame }: Frame): Frame {
+  #toLocalFrame({ bootId: _, ...frame }: Frame): Frame {
     const { epoch, writer } = this.#prepare as Prepare;
     return frame.writer === '' ? { ...frame, epoch, writer } : frame;
   }
 
   // --- rounds ----------------------------------------------------------------------------------
 
-  #ask(stage: Stage, secondaries: readonly number[]): void {
-    this.#stage = stage;
-    this.#answers.clear();
-    for (const secondary of secondaries) this.#asked.add(secondary);
+  #startRound(phase: Phase, secondaries: readonly number[]): void {
+    this.#phase = phase;
+    this.#responses.clear();
+    for (const secondary of secondaries) this.#outstanding.add(secondary);
     const { handover, recoveryTimeoutMs } = this.#config;
-    const question = {
+    const request = {
       prepare: this.#prepare,
       ...(handover && { handover }),
-      ...(this.#isBirth && { isBootstrap: true }),
+      ...(this.#isBootstrap && { isBootstrap: true }),
     };
     for (const secondary of secondaries) {
-      this.#candidate.peers[secondary]?.sendHeartbeat(question, recoveryTimeoutMs, this.#now);
+      this.#candidate.peers[secondary]?.sendHeartbeat(request, recoveryTimeoutMs, this.#now);
     }
     if (secondaries.length === 0) this.#concludeRound();
   }
 
   #concludeRound(): void {
-    if (this.#asked.size > 0 && !this.#isDecided()) return;
-    this.#asked.clear();
-    if (this.#stage === 'polling') this.#concludePoll();
+    if (this.#outstanding.size > 0 && !this.#isDecided()) return;
+    this.#outstanding.clear();
+    if (this.#phase === 'polling') this.#concludePoll();
     else this.#concludePrepare();
   }
 
@@ -254,12 +267,13 @@ export class Recovery {
    * not delay it.
    */
   #isDecided(): boolean {
-    if (!this.#voters.isElection || !this.#isOffered) return false;
-    const prepare = this.#stage === 'preparing' ? this.#prepare : null;
-    const valid = [...this.#answers].filter(
-      ([secondary, answer]) => prepare === null || !this.#isOld(secondary, answer, prepare),
+    if (!this.#voters.isElection || !this.#isOfferValid) return false;
+    const prepare = this.#phase === 'preparing' ? this.#prepare : null;
+    const valid = [...this.#responses].filter(
+      ([secondary, response]) =>
+        prepare === null || !this.#isStaleResponse(secondary, response, prepare),
     );
-    return this.#judge(new Map(valid)).verdict.rule !== null;
+    return this.#evaluate(new Map(valid)).verdict.rule !== null;
   }
 
   /**
@@ -267,38 +281,41 @@ export class Recovery {
    * down. An offer can arrive after the master has cancelled the transfer. The other members cannot
    * know that, and would depose it.
    */
-  get #isOffered(): boolean {
+  get #isOfferValid(): boolean {
     const { handedOverBy } = this.#config;
-    if (handedOverBy === undefined || this.#stage !== 'polling') return true;
+    if (handedOverBy === undefined || this.#phase !== 'polling') return true;
     const master = this.#candidate.peers.findIndex(({ id }) => id === handedOverBy);
-    return this.#answers.has(master) || this.#down.has(master);
+    return this.#responses.has(master) || this.#down.has(master);
   }
 
   /**
    * Selects the best log among these responses, and decides whether they are enough to continue it.
    */
-  #judge(answers: ReadonlyMap<number, Heartbeat>): { best: OfferedLog | null; verdict: Verdict } {
-    const members = this.#members(answers);
+  #evaluate(responses: ReadonlyMap<number, HeartbeatResponse>): {
+    best: OfferedLog | null;
+    verdict: Verdict;
+  } {
+    const members = this.#members(responses);
     const verdictOn = (logId: string | null) => this.#voters.verdict(members, logId);
-    const isVouchedFor = (logId: string) => verdictOn(logId).rule === 'complete-quorum';
-    const best = bestLog(this.#replica, answers, isVouchedFor);
+    const hasCompleteQuorum = (logId: string) => verdictOn(logId).rule === 'complete-quorum';
+    const best = bestLog(this.#replica, responses, hasCompleteQuorum);
     return { best, verdict: verdictOn(best?.logId ?? null) };
   }
 
   /** Sends a prepare only if it can succeed, so that a blocked recovery does not consume epochs. */
   #concludePoll(): void {
-    const { best, verdict } = this.#judge(this.#answers);
+    const { best, verdict } = this.#evaluate(this.#responses);
     const logId = best?.logId ?? null;
-    this.#isBirth = this.#voters.isElection && verdict.rule === 'new-log';
+    this.#isBootstrap = this.#voters.isElection && verdict.rule === 'new-log';
     // In an election, each bootstrap attempt can use a new logId, because only one member creates
     // the log.
-    const name = this.#isBirth ? null : this.#nameHeard();
-    if (!this.#isOffered)
+    const knownLogId = this.#isBootstrap ? null : this.#proposedLogId();
+    if (!this.#isOfferValid)
       this.#retryLater(
         `${this.#config.handedOverBy} does not respond, or has cancelled the leadership transfer`,
       );
     else if (verdict.rule === null) this.#retryLater(verdict.reason);
-    else this.#beginPrepare(logId ?? name ?? this.#config.newLogId);
+    else this.#beginPrepare(logId ?? knownLogId ?? this.#config.newLogId);
   }
 
   /**
@@ -308,19 +325,19 @@ export class Recovery {
   #beginPrepare(logId: string): void {
     // Each attempt uses a new ballot, so that late responses to an earlier attempt are not mistaken
     // for promises.
-    let seen = newerBallot(this.#replica.ballot, this.#met);
+    let seen = newerBallot(this.#replica.ballot, this.#newestSeen);
     // In a forced takeover, the member list may have a newer ballot than any responder has
     // promised.
-    seen = newerBallot(seen, this.#voters.told.list ?? NO_BALLOT);
-    for (const [secondary, answer] of this.#answers) {
-      this.#polled.set(secondary, answer);
-      const other = logOf(answer);
-      if (other === null || other === logId) seen = newerBallot(seen, ballotOf(answer));
+    seen = newerBallot(seen, this.#voters.senderInfo.list ?? NO_BALLOT);
+    for (const [secondary, response] of this.#responses) {
+      this.#polled.set(secondary, response);
+      const other = logOf(response);
+      if (other === null || other === logId) seen = newerBallot(seen, ballotOf(response));
     }
     const prepare = { logId, ...nextBallot(seen, this.#config.writer) };
     this.#prepare = prepare;
-    this.#met = prepare;
-    if (this.#promiseOwn(prepare)) this.#ask('preparing', [...this.#answers.keys()]);
+    this.#newestSeen = prepare;
+    if (this.#promiseLocally(prepare)) this.#startRound('preparing', [...this.#responses.keys()]);
     else this.#retryLater(DISK_FULL);
   }
 
@@ -328,10 +345,10 @@ export class Recovery {
    * A candidate must promise its own ballot durably before it sends a prepare. Returns false if the
    * disk is full.
    */
-  #promiseOwn(prepare: Prepare): boolean {
+  #promiseLocally(prepare: Prepare): boolean {
     const replica = this.#replica;
-    const isElsewhere = !replica.hasLog && replica.logId !== prepare.logId;
-    if (isElsewhere && !replica.begin(prepare.logId)) return false;
+    const mustBegin = !replica.hasLog && replica.logId !== prepare.logId;
+    if (mustBegin && !replica.begin(prepare.logId)) return false;
     this.#candidate.applier.lead(prepare);
     return compareBallots(replica.durableBallot, prepare) === 0;
   }
@@ -339,13 +356,13 @@ export class Recovery {
   /** Adopts the best log, if the promises are enough. */
   #concludePrepare(): void {
     const prepare = this.#prepare as Prepare;
-    const isOutbid = this.#forgetOldAnswers(prepare);
-    const { best, verdict } = this.#judge(this.#answers);
-    const isAnother = best !== null && best.logId !== prepare.logId;
-    if (isOutbid || isAnother) this.#retryLater(ANOTHER_STARTS);
+    const isSuperseded = this.#dropStaleResponses(prepare);
+    const { best, verdict } = this.#evaluate(this.#responses);
+    const isOtherLog = best !== null && best.logId !== prepare.logId;
+    if (isSuperseded || isOtherLog) this.#retryLater(COMPETING_MASTER);
     else if (verdict.rule === null) this.#retryLater(verdict.reason);
     else {
-      this.#adopted = this.#adoptedFrom(best, verdict.rule, this.#members(this.#answers));
+      this.#adopted = this.#adoptedFrom(best, verdict.rule, this.#members(this.#responses));
       this.#adopt(best);
     }
   }
@@ -354,24 +371,26 @@ export class Recovery {
    * Drops the responses that are not binding promises. Returns whether a node has promised a newer
    * ballot than this prepare.
    */
-  #forgetOldAnswers(prepare: Prepare): boolean {
-    let isOutbid = false;
-    for (const [secondary, answer] of this.#answers) {
-      if (this.#isOld(secondary, answer, prepare)) this.#answers.delete(secondary);
-      else if (!isForeign(answer, prepare) && compareBallots(ballotOf(answer), prepare) > 0) {
-        this.#met = newerBallot(this.#met, ballotOf(answer));
-        isOutbid = true;
+  #dropStaleResponses(prepare: Prepare): boolean {
+    let isSuperseded = false;
+    for (const [secondary, response] of this.#responses) {
+      if (this.#isStaleResponse(secondary, response, prepare)) this.#responses.delete(secondary);
+      else if (!isForeign(response, prepare) && compareBallots(ballotOf(response), prepare) > 0) {
+        this.#newestSeen = newerBallot(this.#newestSeen, ballotOf(response));
+        isSuperseded = true;
       }
     }
-    return isOutbid;
+    return isSuperseded;
   }
 
   /**
    * Whether the responder may still accept older masters, or is not the incarnation that was
    * polled.
    */
-  #isOld(secondary: number, answer: Heartbeat, prepare: Prepare): boolean {
-    return answer.bootId !== this.#polled.get(secondary)?.bootId || isDeaf(answer, prepare);
+  #isStaleResponse(secondary: number, response: HeartbeatResponse, prepare: Prepare): boolean {
+    return (
+      response.bootId !== this.#polled.get(secondary)?.bootId || ignoredPrepare(response, prepare)
+    );
   }
 
   #adopt(best: OfferedLog | null): void {
@@ -382,21 +401,21 @@ export class Recovery {
       this.#takeOver();
       return;
     }
-    this.#stage = 'fetching';
+    this.#phase = 'fetching';
     this.#isCompared = false;
     this.#startFetch(Math.min(this.#replica.log.length, best.length) + 1);
   }
 
   #adoptedFrom(best: OfferedLog | null, rule: string, members: readonly PolledMember[]) {
-    const from = best?.secondary == null ? this.#config.nodeId : this.#nameOf(best.secondary);
-    const answered = members.filter(({ state }) => state === 'responded');
+    const from = best?.secondary == null ? this.#config.nodeId : this.#peerId(best.secondary);
+    const responded = members.filter(({ state }) => state === 'responded');
     const logId = best?.logId ?? null;
     return {
       adoptedFrom: best === null || best.length === 0 ? null : from,
       rule,
-      answered: answered.slice(1).map(({ id }) => id),
-      incomplete: answered.filter((one) => !isCompleteFor(one, logId)).map(({ id }) => id),
-      unanswered: awayOf(members),
+      answered: responded.slice(1).map(({ id }) => id),
+      incomplete: responded.filter((member) => !isCompleteFor(member, logId)).map(({ id }) => id),
+      unanswered: nonResponders(members),
     };
   }
 
@@ -408,32 +427,35 @@ export class Recovery {
   }
 
   /** The state of every member: this node first, then the secondaries in order. */
-  #members(answers: ReadonlyMap<number, Heartbeat>): PolledMember[] {
-    const answered = (id: string, logId: string | null, claim: Claim): PolledMember => {
+  #members(responses: ReadonlyMap<number, HeartbeatResponse>): PolledMember[] {
+    const responded = (id: string, logId: string | null, claim: StorageClaim): PolledMember => {
       const isComplete = this.#voters.isComplete(id, claim);
       return { id, state: 'responded', logId, isComplete, disk: claim.disk };
     };
     const { logId, hasLog } = this.#replica;
-    const own = answered(this.#config.nodeId, hasLog ? logId : null, this.#voters.own);
+    const self = responded(this.#config.nodeId, hasLog ? logId : null, this.#voters.ownClaim);
     const others = this.#candidate.peers.map(({ id }, index): PolledMember => {
-      const answer = answers.get(index);
-      if (answer !== undefined) return answered(id, logOf(answer), claimOf(id, answer));
+      const response = responses.get(index);
+      if (response !== undefined) return responded(id, logOf(response), claimOf(id, response));
       // A node that had a log in the poll and then goes down counts as unresponsive, so that no new
       // log replaces its log.
       const polled = this.#polled.get(index);
       const isDown = this.#down.has(index) && (polled === undefined || logOf(polled) === null);
       return { id, state: isDown ? 'down' : 'unresponsive', logId: null, isComplete: false };
     });
-    return [own, ...others];
+    return [self, ...others];
   }
 
   /**
    * A logId that was proposed earlier but never used, if any node knows one. Racing masters must
    * choose the same logId.
    */
-  #nameHeard(): string | null {
-    const names = [this.#replica.logId, ...[...this.#answers.values()].map(({ logId }) => logId)];
-    return names.filter((id) => id !== null).sort()[0] ?? null;
+  #proposedLogId(): string | null {
+    const logIds = [
+      this.#replica.logId,
+      ...[...this.#responses.values()].map(({ logId }) => logId),
+    ];
+    return logIds.filter((id) => id !== null).sort()[0] ?? null;
   }
 
   #joinLog(logId: string): boolean {
@@ -453,20 +475,20 @@ export class Recovery {
     const prepare = this.#prepare as Prepare;
     const isDone =
       this.#replica.beginEpoch(prepare) &&
-      (!this.#isBirth || this.#replica.becomeComplete()) &&
-      this.#voters.takeOver(prepare, this.#members(this.#answers), this.#isBirth);
+      (!this.#isBootstrap || this.#replica.becomeComplete()) &&
+      this.#voters.takeOver(prepare, this.#members(this.#responses), this.#isBootstrap);
     if (!isDone) {
       this.#retryLater(DISK_FULL);
       return;
     }
     // Adopt the largest log start of any response, because the old master may have sent its last
     // trim to only one node.
-    const starts = [...this.#polled.values(), ...this.#answers.values()].map(
+    const starts = [...this.#polled.values(), ...this.#responses.values()].map(
       ({ start = 1 }) => start,
     );
     this.#replica.trim(Math.max(1, ...starts));
-    this.#candidate.applier.settle();
-    this.#stage = 'over';
+    this.#candidate.applier.refresh();
+    this.#phase = 'over';
     const { peers, effects } = this.#candidate;
     this.#candidate.tookOver(prepare, this.#now);
     const fields = { ...prepare, length: this.#replica.log.length, ...this.#adopted };
@@ -474,22 +496,22 @@ export class Recovery {
     const level = this.#voters.isFixed || this.#voters.isElection ? 'info' : 'error';
     effects.logEvent({ level, event: 'recovered', fields });
     for (const [index, peer] of peers.entries())
-      peer.begin(prepare, this.#answers.get(index), this.#now);
+      peer.begin(prepare, this.#responses.get(index), this.#now);
   }
 
-  #nameOf(secondary: number): string {
+  #peerId(secondary: number): string {
     return this.#candidate.peers[secondary]?.id as string;
   }
 
-  #retryLater(why: string): void {
-    this.#stage = 'waiting';
+  #retryLater(cause: string): void {
+    this.#phase = 'waiting';
     this.#fetch += 1;
-    this.#planRetry(why);
+    this.#planRetry(cause);
   }
 
-  #planRetry(why: string): void {
-    const problems = [...this.#problems].map(([index, text]) => `${this.#nameOf(index)}: ${text}`);
-    const reason = problems.length === 0 ? why : `${why} (${problems.join('; ')})`;
+  #planRetry(cause: string): void {
+    const problems = [...this.#problems].map(([index, text]) => `${this.#peerId(index)}: ${text}`);
+    const reason = problems.length === 0 ? cause : `${cause} (${problems.join('; ')})`;
     this.attemptAt = this.#now + this.#retryDelayMs;
     const level = reason === this.failure ? 'debug' : 'warn';
     this.failure = reason;

@@ -9,15 +9,15 @@ import { backoffMs } from './backoff.ts';
  * A warning is logged after this many consecutive streams time out without an ack while heartbeats
  * succeed.
  */
-export const SILENT_STREAMS_MIN = 2;
+export const UNACKED_STREAMS_WARN_AT = 2;
 
-export interface AttemptsConfig {
+export interface RetryConfig {
   readonly backoffBaseMs: number;
   readonly backoffMaxMs: number;
 }
 
-export class Attempts {
-  readonly #config: AttemptsConfig;
+export class RetryState {
+  readonly #config: RetryConfig;
   readonly #logEvent: (event: LogEvent) => void;
   /** The number of consecutive failed attempts. */
   failures = 0;
@@ -26,9 +26,9 @@ export class Attempts {
   /** Why the last attempt or heartbeat failed, human-readable; null after recovery. */
   lastError: string | null = null;
   /** Consecutive streams that timed out without any ack while heartbeats succeeded. */
-  #silentStreams = 0;
+  #unackedStreams = 0;
 
-  constructor(config: AttemptsConfig, logEvent: (event: LogEvent) => void) {
+  constructor(config: RetryConfig, logEvent: (event: LogEvent) => void) {
     this.#config = config;
     this.#logEvent = logEvent;
   }
@@ -43,7 +43,7 @@ export class Attempts {
    * Records a failed attempt, and schedules the next one after `delayMs`.
    * @param missing log fields for the entries that the secondary does not have
    */
-  failed(reason: string, now: number, delayMs: number, lacking: LogEvent['fields'] = {}): void {
+  failed(reason: string, now: number, delayMs: number, missing: LogEvent['fields'] = {}): void {
     this.failures += 1;
     this.lastError = reason;
     this.retryAt = now + delayMs;
@@ -52,7 +52,7 @@ export class Attempts {
     this.#logEvent({
       level: failures === 1 ? 'warn' : 'debug',
       event: 'replication-failed',
-      fields: { ...lacking, reason, failures, retryInMs },
+      fields: { ...missing, reason, failures, retryInMs },
     });
   }
 
@@ -60,26 +60,30 @@ export class Attempts {
    * Records a stream that got no ack although heartbeats succeeded. If that recurs, adds the likely
    * cause to the returned reason.
    */
-  silent(reason: string): string {
-    this.#silentStreams += 1;
-    if (this.#silentStreams < SILENT_STREAMS_MIN) return reason;
-    const told = `${reason}, again, although heartbeats succeed; a proxy may be buffering request bodies`;
-    if (this.#silentStreams === SILENT_STREAMS_MIN) {
-      this.#logEvent({ level: 'warn', event: 'frames-not-answered', fields: { reason: told } });
+  timedOutWithoutAck(reason: string): string {
+    this.#unackedStreams += 1;
+    if (this.#unackedStreams < UNACKED_STREAMS_WARN_AT) return reason;
+    const explained = `${reason}, again, although heartbeats succeed; a proxy may be buffering request bodies`;
+    if (this.#unackedStreams === UNACKED_STREAMS_WARN_AT) {
+      this.#logEvent({
+        level: 'warn',
+        event: 'frames-not-answered',
+        fields: { reason: explained },
+      });
     }
-    return told;
+    return explained;
   }
 
   /** Records that a stream got an ack. */
-  heard(): void {
-    this.#silentStreams = 0;
+  acked(): void {
+    this.#unackedStreams = 0;
   }
 
   /**
    * Resets the backoff, because the secondary is reachable again or has everything that was sent.
    */
   reset(): void {
-    this.#silentStreams = 0;
+    this.#unackedStreams = 0;
     this.failures = 0;
     this.retryAt = 0;
     this.lastError = null;

@@ -6,11 +6,11 @@
 
 import type { Replica } from '../log/replica.ts';
 import type { Member } from '../member-list.ts';
-import type { Ack, Heartbeat, Prepare } from '../protocol.ts';
+import type { Ack, HeartbeatResponse, Prepare } from '../protocol.ts';
 import { majorityOf } from '../quorum.ts';
-import type { Refusal } from '../refusal.ts';
+import type { Rejection } from '../refusal.ts';
 import type { Voters } from '../voters.ts';
-import { type Confirmed, NEVER_CONFIRMED } from './heartbeat.ts';
+import { type Confirmation, NEVER_CONFIRMED } from './heartbeat.ts';
 import { Peer } from './peer.ts';
 import type { PeerConfig, PeerContext, PeerEffects } from './peer-ports.ts';
 
@@ -24,7 +24,7 @@ export interface ClusterConfig extends PeerConfig {
  * How long a node must be unreachable before another address may claim its id without an explicit
  * join, in ms.
  */
-const AWAY_MS = 10_000;
+const ADDRESS_TAKEOVER_MS = 10_000;
 
 /**
  * Which nodes have acknowledged an entry and which have not, in configuration order with the master
@@ -73,7 +73,7 @@ export class Cluster {
   /** The result of `countedLengths`, reused to avoid an allocation per append. */
   readonly #countedLengths: number[] = [];
   /** The id of the last heartbeat sent to any peer. */
-  readonly questions = { last: 0 };
+  readonly heartbeatIds = { last: 0 };
 
   /** @param lastAwaited returns the largest seq that a client waits for; 0 if none does */
   constructor(
@@ -85,21 +85,21 @@ export class Cluster {
   ) {
     this.#nodeId = config.nodeId;
     this.#replica = replica;
-    const { questions } = this;
+    const { heartbeatIds } = this;
     const readers = () => this.#readers.length;
-    this.#context = { config, replica, voters, questions, effects, lastAwaited, readers };
+    this.#context = { config, replica, voters, heartbeatIds, effects, lastAwaited, readers };
     this.setMembers(config.secondaries);
   }
 
   /** Sets the members other than this node. Removed members become read replicas. */
   setMembers(listed: readonly Member[]): void {
     const before = this.peers;
-    this.#members = listed.map((one) => this.#peerOf(one));
+    this.#members = listed.map((member) => this.#peerOf(member));
     this.#readers = before.filter((peer) => !this.#members.includes(peer));
     for (const peer of this.#members) peer.isMember = true;
     for (const peer of this.#readers) {
       peer.isMember = false;
-      peer.offered = undefined;
+      peer.handoverOffer = undefined;
     }
   }
 
@@ -154,13 +154,15 @@ export class Cluster {
    * the id is in use.
    * @param isExplicit whether an operator configured the node to join
    */
-  join(address: Member, leadership: Prepare, now: number, isTold: boolean): Refusal | null {
+  join(address: Member, leadership: Prepare, now: number, isExplicit: boolean): Rejection | null {
     const { id, url } = address;
     const before = this.peerOf(id);
     const isMoved = before !== null && before.url !== url;
-    const isThere =
-      isMoved && (before.status === 'Healthy' || (!isTold && before.awayMs(now) < AWAY_MS));
-    const isTaken = id === this.#nodeId || isThere;
+    const isStillLive =
+      isMoved &&
+      (before.status === 'Healthy' ||
+        (!isExplicit && before.msSinceLastSeen(now) < ADDRESS_TAKEOVER_MS));
+    const isTaken = id === this.#nodeId || isStillLive;
     if (isTaken) return { kind: 'rejected', problem: 'name-taken' };
     const peer = this.#peerOf(address);
     if (peer === before) return null;
@@ -175,11 +177,11 @@ export class Cluster {
   }
 
   /** Removes the read replicas that have been unreachable for longer than `expiryMs`. */
-  forgetGone(now: number, goneMs: number): void {
-    const gone = this.#readers.filter((peer) => peer.awayMs(now) > goneMs);
-    if (gone.length === 0) return;
-    this.#readers = this.#readers.filter((peer) => !gone.includes(peer));
-    for (const peer of gone) {
+  expireReaders(now: number, expiryMs: number): void {
+    const expired = this.#readers.filter((peer) => peer.msSinceLastSeen(now) > expiryMs);
+    if (expired.length === 0) return;
+    this.#readers = this.#readers.filter((peer) => !expired.includes(peer));
+    for (const peer of expired) {
       peer.end();
       delete this.#byNumber[peer.number];
       this.#context.effects.logEvent({
@@ -204,18 +206,18 @@ export class Cluster {
   countedLengths(): readonly number[] {
     // The master's own disk is always required: no copy of an entry counts before it is durable
     // there.
-    const own = this.#replica.countedLength;
-    this.#countedLengths[0] = own;
+    const ownLength = this.#replica.countedLength;
+    this.#countedLengths[0] = ownLength;
     this.#countedLengths.length = this.nodes;
     for (let i = 0; i < this.#members.length; i += 1) {
-      this.#countedLengths[i + 1] = Math.min(own, (this.#members[i] as Peer).countedLength);
+      this.#countedLengths[i + 1] = Math.min(ownLength, (this.#members[i] as Peer).countedLength);
     }
     return this.#countedLengths;
   }
 
   /** The length that covers all committed entries and the whole log that this master took over. */
   get neededLength(): number {
-    return Math.max(this.#replica.committed, this.#replica.newest.firstSeq - 1);
+    return Math.max(this.#replica.committed, this.#replica.newestEpochStart.firstSeq - 1);
   }
 
   /** The master's own durable length, as it counts towards write concerns. */
@@ -243,8 +245,8 @@ export class Cluster {
    * The latest heartbeat confirmed by a majority, counting only this node and complete members. An
    * incomplete member may have lost its promise to a newer ballot, so it cannot confirm a read.
    */
-  confirmed(): Confirmed {
-    return this.#answeredByMajority(this.#members.filter((peer) => peer.isComplete));
+  confirmedByComplete(): Confirmation {
+    return this.#confirmedByMajority(this.#members.filter((peer) => peer.isComplete));
   }
 
   /**
@@ -252,23 +254,23 @@ export class Cluster {
    * members are too few to elect another master. This master must stay while members that lost
    * their disks catch up, because no master could be elected without it.
    */
-  answered(): Confirmed {
-    return this.#answeredByMajority(this.#members);
+  confirmedByAny(): Confirmation {
+    return this.#confirmedByMajority(this.#members);
   }
 
-  #answeredByMajority(peers: readonly Peer[]): Confirmed {
+  #confirmedByMajority(peers: readonly Peer[]): Confirmation {
     const others = majorityOf(this.nodes) - 1;
     if (others === 0)
-      return { question: this.questions.last + 1, askedAt: Number.POSITIVE_INFINITY };
-    const answered = peers
+      return { heartbeatId: this.heartbeatIds.last + 1, sentAt: Number.POSITIVE_INFINITY };
+    const confirmations = peers
       .map(({ heartbeats }) => heartbeats.confirmed)
-      .toSorted((a, b) => b.question - a.question);
-    return answered[others - 1] ?? NEVER_CONFIRMED;
+      .toSorted((a, b) => b.heartbeatId - a.heartbeatId);
+    return confirmations[others - 1] ?? NEVER_CONFIRMED;
   }
 
   /** Schedules an immediate heartbeat to every peer. */
-  wantAnswers(now: number): void {
-    for (const peer of this.peers) peer.heartbeats.hasten(now);
+  heartbeatNow(now: number): void {
+    for (const peer of this.peers) peer.heartbeats.expedite(now);
   }
 
   quorum(): Quorum {
@@ -277,7 +279,7 @@ export class Cluster {
   }
 
   /** The rejection for an append that needs a quorum while there is none. */
-  refusalWithoutQuorum(): Refusal {
+  noQuorumRejection(): Rejection {
     const { required, available } = this.quorum();
     const missing = this.#members.filter((peer) => !peer.isAvailable).map(({ id }) => id);
     return { kind: 'rejected', problem: 'read-only', required, available, missing };
@@ -296,7 +298,7 @@ export class Cluster {
   }
 
   /** Whether `nodeId` belongs to a known node other than this peer. */
-  isNameOfAnother(peer: Peer, nodeId: string): boolean {
+  isIdOfOtherNode(peer: Peer, nodeId: string): boolean {
     if (nodeId === peer.id) return false;
     return nodeId === this.#nodeId || this.peers.some(({ id }) => id === nodeId);
   }
@@ -304,8 +306,8 @@ export class Cluster {
   /**
    * Returns why a heartbeat response must be ignored, or null if it comes from the expected node.
    */
-  problemOfAnswer(peer: Peer, answer: Heartbeat): string | null {
-    const { bootId, nodeId } = answer;
+  validateIdentity(peer: Peer, response: HeartbeatResponse): string | null {
+    const { bootId, nodeId } = response;
     const duplicate = this.#findDuplicate(peer, bootId, nodeId);
     if (duplicate === null && nodeId === peer.id && bootId !== peer.progress.bootId) {
       // The node has restarted. If its previous incarnation responded at another peer's address,
@@ -314,7 +316,7 @@ export class Cluster {
         if (other !== peer && other.progress.nodeId === nodeId) other.forgetIdentity();
       }
     }
-    return duplicate ?? this.#context.voters.problemOf(peer.id, answer);
+    return duplicate ?? this.#context.voters.validate(peer.id, response);
   }
 
   /**

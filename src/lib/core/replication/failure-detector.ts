@@ -20,26 +20,27 @@ export interface FailureDetectorConfig {
 export class FailureDetector {
   readonly #config: FailureDetectorConfig;
   #misses = 0;
-  #hasAnswered = false;
+  #hasResponded = false;
 
   constructor(config: FailureDetectorConfig) {
     this.#config = config;
   }
 
   get status(): Status {
-    if (!this.#hasAnswered || this.#misses >= this.#config.unhealthyAfterMisses) return 'Unhealthy';
+    if (!this.#hasResponded || this.#misses >= this.#config.unhealthyAfterMisses)
+      return 'Unhealthy';
     return this.#misses >= this.#config.suspectedAfterMisses ? 'Suspected' : 'Healthy';
   }
 
   /** Records a heartbeat response. */
-  answered(): void {
-    this.#hasAnswered = true;
+  responded(): void {
+    this.#hasResponded = true;
     this.#misses = 0;
   }
 
   /** Discards earlier responses, because they came from the wrong node. */
   forgetIdentity(): void {
-    this.#hasAnswered = false;
+    this.#hasResponded = false;
   }
 
   /** Records a missed heartbeat. */

@@ -5,8 +5,8 @@
  * Heartbeat ids increase across all peers of a master. A response confirms leadership only for
  * requests that arrived before its heartbeat was sent.
  */
-import { PauseExcuse } from './pause.ts';
-import type { Asked } from './progress.ts';
+import { PauseDetector } from './pause.ts';
+import type { ProgressAtSend } from './progress.ts';
 
 export interface HeartbeatConfig {
   /** The interval between heartbeats, in ms. */
@@ -16,21 +16,21 @@ export interface HeartbeatConfig {
 }
 
 /** A heartbeat whose response reported no newer ballot: its id, and when it was sent, in ms. */
-export interface Confirmed {
-  readonly question: number;
-  readonly askedAt: number;
+export interface Confirmation {
+  readonly heartbeatId: number;
+  readonly sentAt: number;
 }
 
-export const NEVER_CONFIRMED: Confirmed = { question: 0, askedAt: Number.NEGATIVE_INFINITY };
+export const NEVER_CONFIRMED: Confirmation = { heartbeatId: 0, sentAt: Number.NEGATIVE_INFINITY };
 
-export class Heartbeats {
+export class HeartbeatScheduler {
   /** The latest heartbeat that this peer has confirmed. */
   confirmed = NEVER_CONFIRMED;
   readonly #config: HeartbeatConfig;
-  readonly #excuse = new PauseExcuse();
+  readonly #pauseDetector = new PauseDetector();
   #nextAt = 0;
-  #question: Asked | null = null;
-  #number = 0;
+  #inFlight: ProgressAtSend | null = null;
+  #heartbeatId = 0;
 
   constructor(config: HeartbeatConfig) {
     this.#config = config;
@@ -38,23 +38,23 @@ export class Heartbeats {
 
   /** When the next heartbeat is due, in ms; Infinity while one is in flight. */
   get nextAt(): number {
-    return this.#question === null ? this.#nextAt : Number.POSITIVE_INFINITY;
+    return this.#inFlight === null ? this.#nextAt : Number.POSITIVE_INFINITY;
   }
 
   /** Whether a heartbeat is in flight. */
-  get isAsking(): boolean {
-    return this.#question !== null;
+  get isInFlight(): boolean {
+    return this.#inFlight !== null;
   }
 
   /** Records that a heartbeat was sent, with the peer's progress at that moment. */
-  ask(number: number, asked: Asked): void {
-    this.#number = number;
-    this.#question = asked;
-    this.#nextAt = asked.at + this.#config.intervalMs;
+  sent(heartbeatId: number, atSend: ProgressAtSend): void {
+    this.#heartbeatId = heartbeatId;
+    this.#inFlight = atSend;
+    this.#nextAt = atSend.at + this.#config.intervalMs;
   }
 
   /** Makes the next heartbeat due now, or as soon as the one in flight has ended. */
-  hasten(now: number): void {
+  expedite(now: number): void {
     this.#nextAt = Math.min(this.#nextAt, now);
   }
 
@@ -62,16 +62,16 @@ export class Heartbeats {
    * Records a response. Returns the peer's progress at send time; null if no heartbeat was in
    * flight.
    */
-  answered(): Asked | null {
-    const asked = this.#question;
-    this.#question = null;
-    this.#excuse.renew();
-    return asked;
+  responded(): ProgressAtSend | null {
+    const atSend = this.#inFlight;
+    this.#inFlight = null;
+    this.#pauseDetector.reset();
+    return atSend;
   }
 
   /** Records that the response to the last heartbeat reported no newer ballot. */
-  confirm({ at }: Asked): void {
-    this.confirmed = { question: this.#number, askedAt: at };
+  confirm({ at }: ProgressAtSend): void {
+    this.confirmed = { heartbeatId: this.#heartbeatId, sentAt: at };
   }
 
   /**
@@ -79,10 +79,10 @@ export class Heartbeats {
    * it does not, and the heartbeat is resent at once.
    */
   missed(now: number): boolean {
-    const asked = this.#question;
-    this.#question = null;
-    if (asked === null) return false;
-    const isExcused = this.#excuse.excuses(now - asked.at - this.#config.timeoutMs);
+    const atSend = this.#inFlight;
+    this.#inFlight = null;
+    if (atSend === null) return false;
+    const isExcused = this.#pauseDetector.excuses(now - atSend.at - this.#config.timeoutMs);
     if (isExcused) this.#nextAt = now;
     return !isExcused;
   }

@@ -9,15 +9,15 @@ import {
   type EpochStart,
   type EpochsPart,
   indexOfEpoch,
-  WHOLE,
+  WHOLE_LIST,
 } from '../log/epochs.ts';
 import type { OutgoingFrame, Prepare } from '../protocol.ts';
 import type { Status } from './failure-detector.ts';
 import { frameEnd } from './frame-end.ts';
 import { LINGER, lingerMs } from './linger.ts';
-import { PauseExcuse } from './pause.ts';
+import { PauseDetector } from './pause.ts';
 import type { PeerContext } from './peer-ports.ts';
-import type { Asked, Progress } from './progress.ts';
+import type { Progress, ProgressAtSend } from './progress.ts';
 
 /**
  * The maximum number of epochs in a frame. A longer list is split across frames, and only the last
@@ -35,7 +35,7 @@ export const STREAM_IDLE_MS = 60_000;
 export interface SentFrame {
   readonly from: number;
   readonly to: number;
-  readonly asked: Asked;
+  readonly atSend: ProgressAtSend;
   /**
    * Whether it carries a non-final part of the epoch list, so that the logs are not compared yet.
    */
@@ -64,7 +64,7 @@ export class OutgoingStream {
   /** The unacknowledged frames, oldest first. */
   readonly inFlight: SentFrame[] = [];
   readonly #context: StreamContext;
-  readonly #excuse = new PauseExcuse();
+  readonly #pauseDetector = new PauseDetector();
   isProbing = true;
   /** The seq after the last entry sent. */
   #next: number;
@@ -76,31 +76,31 @@ export class OutgoingStream {
    */
   readonly #epochs: readonly EpochStart[];
   /** The log start at that time, sent with each part of the list. */
-  readonly #listed: Pick<EpochsPart, 'start'>;
+  readonly #listStart: Pick<EpochsPart, 'start'>;
   /** How many items of the epoch list were sent or can be skipped. */
-  #epochsTold: number;
+  #epochsSent: number;
   /** The committed length and log start that were sent last. */
-  #committedTold = 0;
-  #startTold = 1;
+  #committedSent = 0;
+  #startSent = 1;
   #sentAt = Number.NEGATIVE_INFINITY;
   /**
    * When the oldest frame in flight last made progress, or when an idle stream got its last ack.
    */
-  #quietSince: number;
+  #lastActivityAt: number;
   /** When the frames in flight last made progress without an ack. */
   #advancedAt = Number.NEGATIVE_INFINITY;
 
   /** @param sendsAllEpochs whether to include the epochs that the secondary is known to have */
-  constructor(number: number, context: StreamContext, tellsAllEpochs: boolean, now: number) {
+  constructor(number: number, context: StreamContext, sendsAllEpochs: boolean, now: number) {
     this.number = number;
     this.#context = context;
     const { epochs, start } = context.replica.log;
     this.#epochs = epochs;
-    this.#listed = start === 1 ? {} : { start };
-    this.#epochsTold = tellsAllEpochs ? 0 : this.#sharedEpochs();
+    this.#listStart = start === 1 ? {} : { start };
+    this.#epochsSent = sendsAllEpochs ? 0 : this.#sharedEpochs();
     this.#next = context.progress.acked + 1;
     this.#retryFrom = context.retryFrom;
-    this.#quietSince = now;
+    this.#lastActivityAt = now;
   }
 
   /**
@@ -123,7 +123,7 @@ export class OutgoingStream {
    * Whether the next entry was trimmed. A new stream must then send the secondary the new log
    * start.
    */
-  get isOvertaken(): boolean {
+  get isBehindLogStart(): boolean {
     return this.next < this.#context.replica.log.start;
   }
 
@@ -143,8 +143,8 @@ export class OutgoingStream {
   /** Records the ack of the oldest frame in flight. */
   acked(now: number): void {
     this.inFlight.shift();
-    this.#quietSince = now;
-    this.#excuse.renew();
+    this.#lastActivityAt = now;
+    this.#pauseDetector.reset();
   }
 
   /** Switches from `Probe` to `Replicate`, continuing from the acked length. */
@@ -157,9 +157,9 @@ export class OutgoingStream {
   /** Records that the oldest frame in flight is making progress, although it has no ack yet. */
   advanced(now: number): void {
     if (this.inFlight.length === 0) return;
-    this.#quietSince = now;
+    this.#lastActivityAt = now;
     this.#advancedAt = now;
-    this.#excuse.renew();
+    this.#pauseDetector.reset();
   }
 
   /**
@@ -180,9 +180,9 @@ export class OutgoingStream {
   }
 
   /** When the stream times out, idle or waiting for an ack, in ms. */
-  get quietUntil(): number {
-    if (this.inFlight.length === 0) return this.#quietSince + STREAM_IDLE_MS;
-    return this.#quietSince + this.patienceMs;
+  get timeoutAt(): number {
+    if (this.inFlight.length === 0) return this.#lastActivityAt + STREAM_IDLE_MS;
+    return this.#lastActivityAt + this.ackTimeoutMs;
   }
 
   /**
@@ -190,15 +190,15 @@ export class OutgoingStream {
    * the time for which it has been making progress if that is longer. Megabytes that the socket has
    * accepted may still be in network buffers, and drain no faster than they were written.
    */
-  get patienceMs(): number {
-    const { asked } = this.inFlight[0] as SentFrame;
-    return Math.max(this.#context.config.replicationTimeoutMs, this.#advancedAt - asked.at);
+  get ackTimeoutMs(): number {
+    const { atSend } = this.inFlight[0] as SentFrame;
+    return Math.max(this.#context.config.replicationTimeoutMs, this.#advancedAt - atSend.at);
   }
 
   /** Whether the timeout was caused by a pause of this process. If so, restarts it. */
   isExcused(now: number): boolean {
-    const isExcused = this.#excuse.excuses(now - this.quietUntil);
-    if (isExcused) this.#quietSince = now;
+    const isExcused = this.#pauseDetector.excuses(now - this.timeoutAt);
+    if (isExcused) this.#lastActivityAt = now;
     return isExcused;
   }
 
@@ -207,11 +207,11 @@ export class OutgoingStream {
    * them.
    */
   #sharedEpochs(): number {
-    const { acked, isLogMatched, newest } = this.#context.progress;
+    const { acked, isLogMatched, lastBallot } = this.#context.progress;
     const epochs = this.#epochs;
     if (epochs.length <= this.#epochsMax) return 0;
     if (isLogMatched) return Math.max(0, countStarts(epochs, acked) - 1);
-    return newest === null ? 0 : Math.max(0, indexOfEpoch(epochs, newest));
+    return lastBallot === null ? 0 : Math.max(0, indexOfEpoch(epochs, lastBallot));
   }
 
   get #epochsMax(): number {
@@ -240,9 +240,9 @@ export class OutgoingStream {
   get #commitNoticeAt(): number {
     const { config, progress, replica } = this.#context;
     const isIdle = !this.isProbing && this.inFlight.length === 0 && this.next > replica.log.length;
-    const isAhead = replica.committed > this.#committedTold || replica.log.start > this.#startTold;
-    const isNews = isAhead && progress.isComplete !== null;
-    if (!isIdle || !isNews) return Number.POSITIVE_INFINITY;
+    const isAhead = replica.committed > this.#committedSent || replica.log.start > this.#startSent;
+    const needsNotice = isAhead && progress.isComplete !== null;
+    if (!isIdle || !needsNotice) return Number.POSITIVE_INFINITY;
     return this.#sentAt + (config.commitNoticeMs ?? COMMIT_NOTICE_MS);
   }
 
@@ -254,13 +254,13 @@ export class OutgoingStream {
     const { replica, progress } = this.#context;
     const epochs = this.#epochs;
     while (
-      epochs.length - this.#epochsTold > this.#epochsMax &&
+      epochs.length - this.#epochsSent > this.#epochsMax &&
       this.inFlight.length < WINDOW_FRAMES_MAX
     ) {
-      const offset = this.#epochsTold;
-      this.#epochsTold += this.#epochsMax;
-      const starts = epochs.slice(offset, this.#epochsTold);
-      this.#sendFrame(this.next - 1, starts, { offset, hasMore: true, ...this.#listed }, now);
+      const offset = this.#epochsSent;
+      this.#epochsSent += this.#epochsMax;
+      const starts = epochs.slice(offset, this.#epochsSent);
+      this.#sendFrame(this.next - 1, starts, { offset, hasMore: true, ...this.#listStart }, now);
     }
     // If every entry that the secondary is missing was trimmed, send only the new log start.
     const { start, length } = replica.log;
@@ -272,12 +272,12 @@ export class OutgoingStream {
 
   #send(to: number, now: number): void {
     if (!this.isProbing || this.inFlight.length > 0) {
-      this.#sendFrame(to, null, WHOLE, now);
+      this.#sendFrame(to, null, WHOLE_LIST, now);
       return;
     }
-    const offset = this.#epochsTold;
-    const part = { offset, hasMore: false, ...this.#listed };
-    if (offset === 0) this.#sendFrame(to, this.#epochs, WHOLE, now);
+    const offset = this.#epochsSent;
+    const part = { offset, hasMore: false, ...this.#listStart };
+    if (offset === 0) this.#sendFrame(to, this.#epochs, WHOLE_LIST, now);
     else this.#sendFrame(to, this.#epochs.slice(offset), part, now);
   }
 
@@ -295,16 +295,16 @@ export class OutgoingStream {
     const { logId, epoch, writer } = leadership;
     const { log, keys, committed } = replica;
     const from = this.next;
-    if (this.inFlight.length === 0) this.#quietSince = now;
+    if (this.inFlight.length === 0) this.#lastActivityAt = now;
     this.#sentAt = now;
     this.#next = to + 1;
     const isPartial = part.hasMore;
-    this.inFlight.push({ from, to, asked: progress.asking(now), isPartial });
+    this.inFlight.push({ from, to, atSend: progress.snapshot(now), isPartial });
     if (!isPartial) this.#retryFrom = null;
-    if (!isPartial) [this.#committedTold, this.#startTold] = [committed, log.start];
+    if (!isPartial) [this.#committedSent, this.#startSent] = [committed, log.start];
     const frame = { logId, epoch, writer, committed, log, keys, from, to, epochs, part };
     const bootId = progress.bootId as string;
-    const told = completeFrom === null ? {} : { completeFrom };
-    sendFrame(epochs === null ? frame : { ...frame, bootId, ...told });
+    const completeness = completeFrom === null ? {} : { completeFrom };
+    sendFrame(epochs === null ? frame : { ...frame, bootId, ...completeness });
   }
 }

@@ -6,20 +6,20 @@
 /** A deadline that fires more than this late indicates a pause of this process, in ms. */
 export const PAUSE_MS = 500;
 
-export class PauseExcuse {
-  #isUsed = false;
+export class PauseDetector {
+  #wasExcused = false;
 
   /**
    * Whether to ignore a deadline that fired `lateMs` late. Never true twice in a row, so an
    * overloaded master still detects failures.
    */
   excuses(lateMs: number): boolean {
-    this.#isUsed = lateMs > PAUSE_MS && !this.#isUsed;
-    return this.#isUsed;
+    this.#wasExcused = lateMs > PAUSE_MS && !this.#wasExcused;
+    return this.#wasExcused;
   }
 
   /** Call when the peer responds, so that the next late deadline can be ignored again. */
-  renew(): void {
-    this.#isUsed = false;
+  reset(): void {
+    this.#wasExcused = false;
   }
 }

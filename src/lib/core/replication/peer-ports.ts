@@ -4,13 +4,13 @@ import type { Replica } from '../log/replica.ts';
 import type { HeartbeatRequest, OutgoingFrame } from '../protocol.ts';
 import type { LogEvent } from '../refusal.ts';
 import type { Voters } from '../voters.ts';
-import type { AttemptsConfig } from './attempts.ts';
+import type { RetryConfig } from './attempts.ts';
 import type { FailureDetectorConfig } from './failure-detector.ts';
 import type { HeartbeatConfig } from './heartbeat.ts';
 import type { Linger } from './linger.ts';
 
 /** The failure reason for a request to a peer that timed out. */
-export const NO_ANSWER_IN_TIME = 'request timed out';
+export const REQUEST_TIMED_OUT = 'request timed out';
 
 interface StreamConfig {
   /** A stream fails if its oldest frame in flight makes no progress for this long, in ms. */
@@ -25,7 +25,7 @@ interface StreamConfig {
   readonly commitNoticeMs?: number;
 }
 
-export interface PeerConfig extends StreamConfig, AttemptsConfig {
+export interface PeerConfig extends StreamConfig, RetryConfig {
   readonly heartbeat: HeartbeatConfig;
   readonly failureDetector: FailureDetectorConfig;
   /** Whether to log every ack; default false. */
@@ -38,7 +38,7 @@ export interface PeerContext {
   readonly replica: Replica;
   readonly voters: Voters;
   /** The id of the last heartbeat that the master sent to any peer. */
-  readonly questions: { last: number };
+  readonly heartbeatIds: { last: number };
   readonly effects: PeerEffects;
   /** The largest seq that a client waits for; 0 if none does. */
   lastAwaited(): number;
@@ -62,6 +62,6 @@ export interface PeerEffects {
   /** Aborts the stream. None of its outcomes is delivered afterwards. */
   abortStream(secondary: number): void;
   /** Sends a heartbeat. Exactly one `heartbeatReceived` or `heartbeatMissed` follows. */
-  askHeartbeat(secondary: number, request: HeartbeatRequest, timeoutMs: number): void;
+  sendHeartbeat(secondary: number, request: HeartbeatRequest, timeoutMs: number): void;
   logEvent(event: LogEvent): void;
 }

@@ -11,50 +11,56 @@
 
 import { type Ballot, isSameBallot } from '../ballot.ts';
 import type { Replica } from '../log/replica.ts';
-import type { Ack, Heartbeat, HeartbeatRequest, OutgoingFrame, Prepare } from '../protocol.ts';
+import type {
+  Ack,
+  HeartbeatRequest,
+  HeartbeatResponse,
+  OutgoingFrame,
+  Prepare,
+} from '../protocol.ts';
 import { ballotOf } from '../recovery/best-log.ts';
-import { type LogEvent, placeOf } from '../refusal.ts';
+import { type LogEvent, seqFields } from '../refusal.ts';
 import { claimOf } from '../voters.ts';
-import { Attempts } from './attempts.ts';
+import { RetryState } from './attempts.ts';
 import { FailureDetector, type Status } from './failure-detector.ts';
-import { Heartbeats, NEVER_CONFIRMED } from './heartbeat.ts';
+import { HeartbeatScheduler, NEVER_CONFIRMED } from './heartbeat.ts';
 import { OutgoingStream } from './outgoing-stream.ts';
 import type { PeerContext } from './peer-ports.ts';
-import { type Asked, type Learned, Progress } from './progress.ts';
+import { Progress, type ProgressAtSend, type ProgressChange } from './progress.ts';
 import type { SecondaryHealth } from './secondary-health.ts';
-import { isLogMatched, problemOfAck, problemOfHeartbeat } from './statements.ts';
+import { isLogMatched, validateAck, validateHeartbeat } from './statements.ts';
 
 /**
  * The variable part of a heartbeat request. `handover` is the ballot of the master that transfers
  * leadership to this candidate.
  */
-type Question = Pick<HeartbeatRequest, 'prepare' | 'handover' | 'isBootstrap'>;
+type HeartbeatParams = Pick<HeartbeatRequest, 'prepare' | 'handover' | 'isBootstrap'>;
 
 export class Peer {
   readonly id: string;
   readonly progress: Progress;
-  readonly heartbeats: Heartbeats;
+  readonly heartbeats: HeartbeatScheduler;
   /** Identifies the peer in effects and events. */
   readonly number: number;
   url: string;
   /** Whether it is a member; false for a read replica. */
   isMember = false;
   /** The ballot whose leadership is offered to this peer in the next heartbeat. */
-  offered: Ballot | undefined;
+  handoverOffer: Ballot | undefined;
   readonly #context: PeerContext;
   readonly #replica: Replica;
   readonly #detector: FailureDetector;
-  readonly #attempts: Attempts;
+  readonly #retry: RetryState;
   /** The logId and ballot that the master writes under; null until recovery has finished. */
   #leadership: Prepare | null = null;
   #stream: OutgoingStream | null = null;
   /** The number of streams opened so far. */
   #streams = 0;
   /** The backoff to apply if the handshake in flight fails, in ms; null if none is in flight. */
-  #meetingDelayMs: number | null = null;
+  #handshakeBackoffMs: number | null = null;
   /** When the secondary last sent a well-formed ack or response; null if it never has. */
   #lastSeenAt: number | null = null;
-  #held: number | null = null;
+  #bufferedCount: number | null = null;
   /** The first seq of a frame that failed with a server error and has not been retried yet; null if there is none. */
   #failedFrom: number | null = null;
 
@@ -67,8 +73,8 @@ export class Peer {
     this.#replica = replica;
     this.progress = new Progress(() => replica.log.length);
     this.#detector = new FailureDetector(config.failureDetector);
-    this.heartbeats = new Heartbeats(config.heartbeat);
-    this.#attempts = new Attempts(config, (event) => this.#log(event));
+    this.heartbeats = new HeartbeatScheduler(config.heartbeat);
+    this.#retry = new RetryState(config, (event) => this.#log(event));
   }
 
   /**
@@ -77,10 +83,10 @@ export class Peer {
    * replaced by one of an intermediate epoch (Raft, figure 8).
    */
   get countedLength(): number {
-    const start = this.#replica.newest;
+    const start = this.#replica.newestEpochStart;
     const { acked } = this.progress;
-    const isVoter = this.#context.voters.isFixed ? this.isMember : this.isComplete;
-    return acked >= start.firstSeq - 1 && isVoter ? acked : 0;
+    const counts = this.#context.voters.isFixed ? this.isMember : this.isComplete;
+    return acked >= start.firstSeq - 1 && counts ? acked : 0;
   }
 
   /** Whether the secondary is complete, as of its last heartbeat; false before the first. */
@@ -106,7 +112,7 @@ export class Peer {
    * The time since the secondary's last response, or since the first call if it has never
    * responded, in ms.
    */
-  awayMs(now: number): number {
+  msSinceLastSeen(now: number): number {
     this.#lastSeenAt ??= now;
     return now - this.#lastSeenAt;
   }
@@ -141,35 +147,35 @@ export class Peer {
    * Handles the outcome of a candidate's poll or prepare: the response, or the reason why there is
    * none.
    */
-  pollAnswered(outcome: Heartbeat | string, now: number): void {
+  pollEnded(outcome: HeartbeatResponse | string, now: number): void {
     if (typeof outcome === 'string') {
       this.heartbeats.missed(now);
       this.#detector.missed();
-      this.#attempts.lastError = outcome;
+      this.#retry.lastError = outcome;
       return;
     }
-    const asked = this.heartbeats.answered();
-    if (asked === null) return;
-    this.#detector.answered();
+    const atSend = this.heartbeats.responded();
+    if (atSend === null) return;
+    this.#detector.responded();
     this.#lastSeenAt = now;
-    this.#attempts.lastError = null;
-    this.#learn(outcome, false, asked);
+    this.#retry.lastError = null;
+    this.#recordResponse(outcome, false, atSend);
   }
 
   /**
    * Starts replication after recovery. `response` is the secondary's response to the prepare, if
    * any.
    */
-  begin(leadership: Prepare, answer: Heartbeat | undefined, now: number): void {
+  begin(leadership: Prepare, response: HeartbeatResponse | undefined, now: number): void {
     this.#leadership = leadership;
     // An incarnation that is already known becomes complete once it has the log that was taken
     // over.
     this.progress.completeFrom = this.#replica.log.length;
-    const problem = problemOfHeartbeat(answer, leadership, this.#replica.log.length);
+    const problem = validateHeartbeat(response, leadership, this.#replica.log.length);
     if (problem !== null) {
       this.#detector.forgetIdentity();
-      this.#attempts.lastError = problem;
-    } else if (answer?.length === 0 && answer.prepareReply === null) {
+      this.#retry.lastError = problem;
+    } else if (response?.length === 0 && response.prepareReply === null) {
       // It sends no prepare reply, but has no entries that could differ.
       this.progress.isLogMatched = true;
     }
@@ -188,7 +194,7 @@ export class Peer {
   /** Opens a stream if there is work and no backoff is pending, and fills its window. */
   pump(now: number): void {
     if (this.#leadership === null) return;
-    if (this.#stream?.isOvertaken) this.#abort();
+    if (this.#stream?.isBehindLogStart) this.#abort();
     // A stream is addressed to one incarnation, so the handshake must come first.
     if (now >= this.#attemptAt() && this.progress.bootId !== null) {
       this.#open(this.#leadership, now);
@@ -200,7 +206,7 @@ export class Peer {
     this.#streams += 1;
     // The master's view of the secondary's epochs may be stale, so every second retry sends the
     // whole list.
-    const tellsAllEpochs = this.#attempts.failures % 2 === 1;
+    const sendsAllEpochs = this.#retry.failures % 2 === 1;
     const context = {
       ...this.#context,
       readers: () => (this.isMember ? 0 : this.#context.readers()),
@@ -211,7 +217,7 @@ export class Peer {
       sendFrame: (frame: OutgoingFrame) => this.#context.effects.sendFrame(this.number, frame),
     };
     this.#failedFrom = null;
-    this.#stream = new OutgoingStream(this.#streams, context, tellsAllEpochs, now);
+    this.#stream = new OutgoingStream(this.#streams, context, sendsAllEpochs, now);
     this.#context.effects.openStream(this.number, this.#streams);
   }
 
@@ -220,34 +226,34 @@ export class Peer {
     const { progress } = this;
     const stream = this.#stream as OutgoingStream;
     const frame = stream.inFlight[0];
-    const problem = problemOfAck(ack, this.#leadership as Prepare, this.#replica.log.length);
+    const problem = validateAck(ack, this.#leadership as Prepare, this.#replica.log.length);
     const { isLogMatched = true } = ack;
     if (problem !== null || frame === undefined || frame.isPartial === isLogMatched) {
       this.fail(problem ?? 'unexpected ack: no matching frame is in flight', now, random);
       return;
     }
     if (this.#context.config.isVerbose && frame.from <= frame.to) {
-      const fields = { ...placeOf(frame.from, frame.to), length: ack.length };
+      const fields = { ...seqFields(frame.from, frame.to), length: ack.length };
       this.#log({ level: 'debug', event: 'acked', fields });
     }
     const { acked, completeFrom } = progress;
-    const learned = this.#learnLength(ack, isLogMatched, frame.asked);
+    const change = this.#recordLength(ack, isLogMatched, frame.atSend);
     // This ack has probably made the secondary complete. Confirm that with one immediate heartbeat.
     const mayBeComplete = isLogMatched && ack.length >= completeFrom;
-    const isNews = mayBeComplete && (stream.isProbing || acked < completeFrom);
-    if (isNews && progress.isComplete === false) this.heartbeats.hasten(now);
+    const justCaughtUp = mayBeComplete && (stream.isProbing || acked < completeFrom);
+    if (justCaughtUp && progress.isComplete === false) this.heartbeats.expedite(now);
     stream.acked(now);
     this.#lastSeenAt = now;
-    if (learned === 'new-incarnation') this.#logRestart();
+    if (change === 'new-incarnation') this.#logRestart();
     // The first ack of a stream may report any length, and the next frame starts there. Later
     // frames are consecutive, so an ack that does not cover its frame fails the stream.
-    const isLanded = ack.length >= frame.to && learned !== 'new-incarnation';
+    const coversFrame = ack.length >= frame.to && change !== 'new-incarnation';
     if (frame.isPartial) {
-      this.#attempts.heard();
-    } else if (isLanded || stream.isProbing) {
-      this.#attempts.heard();
+      this.#retry.acked();
+    } else if (coversFrame || stream.isProbing) {
+      this.#retry.acked();
       stream.replicate();
-      if (isLanded) this.#attempts.reset();
+      if (coversFrame) this.#retry.reset();
     } else {
       this.fail(`ack of length ${ack.length} for a frame up to ${frame.to}`, now, random);
     }
@@ -266,9 +272,9 @@ export class Peer {
    */
   fail(reason: string, now: number, random: number, isRestarted = false): void {
     this.#abort();
-    this.#failed(reason, now, this.#attempts.delayMs(random));
+    this.#failed(reason, now, this.#retry.delayMs(random));
     // A handshake with the new incarnation must come first.
-    if (isRestarted) this.heartbeats.hasten(now);
+    if (isRestarted) this.heartbeats.expedite(now);
   }
 
   /**
@@ -282,11 +288,11 @@ export class Peer {
     if (frame !== undefined && stream.isRetrying && frame.to <= this.progress.acked) {
       // The secondary has stored the whole retry. Another attempt, or a backoff, would only delay later appends.
       this.#abort();
-      this.#attempts.reset();
+      this.#retry.reset();
       return;
     }
     // Entries that were acknowledged before this frame was sent have had their retry.
-    if (frame !== undefined) this.#failedFrom = Math.max(frame.from, frame.asked.acked + 1);
+    if (frame !== undefined) this.#failedFrom = Math.max(frame.from, frame.atSend.acked + 1);
     this.fail(reason, now, random);
   }
 
@@ -298,83 +304,83 @@ export class Peer {
   }
 
   #failed(reason: string, now: number, delayMs: number): void {
-    this.#attempts.failed(reason, now, delayMs, this.#lacking);
+    this.#retry.failed(reason, now, delayMs, this.#missingFields);
     // A heartbeat shows whether the node is down or only the ack was lost, and replaces a lost ack.
     // Send one only after the first failure, so that a struggling node does not get ever more
     // requests.
-    const isFirst = this.#attempts.failures === 1;
-    if (isFirst && this.status === 'Healthy') this.heartbeats.hasten(now);
+    const isFirst = this.#retry.failures === 1;
+    if (isFirst && this.status === 'Healthy') this.heartbeats.expedite(now);
   }
 
   /** Handles a well-formed heartbeat response. */
-  heartbeatAnswered(answer: Heartbeat, now: number): void {
+  heartbeatReceived(response: HeartbeatResponse, now: number): void {
     const leadership = this.#leadership as Prepare;
-    const problem = problemOfHeartbeat(answer, leadership, this.#replica.log.length);
+    const problem = validateHeartbeat(response, leadership, this.#replica.log.length);
     if (problem !== null) {
       // An earlier incarnation may have had entries of this log, but this one does not.
-      if (answer.logId !== leadership.logId) this.forgetIdentity();
+      if (response.logId !== leadership.logId) this.forgetIdentity();
       this.heartbeatMissed(problem, now);
       return;
     }
-    const asked = this.heartbeats.answered();
-    if (asked === null) return;
-    this.#meetingDelayMs = null;
+    const atSend = this.heartbeats.responded();
+    if (atSend === null) return;
+    this.#handshakeBackoffMs = null;
     const statusBefore = this.status;
-    this.#detector.answered();
+    this.#detector.responded();
     this.#lastSeenAt = now;
-    this.#held = answer.held ?? null;
-    const learned = this.#learn(answer, isLogMatched(answer, leadership), asked);
-    if (learned === 'new-incarnation') this.#logRestart();
-    const isNew = learned === 'first-contact' || learned === 'new-incarnation';
+    this.#bufferedCount = response.held ?? null;
+    const change = this.#recordResponse(response, isLogMatched(response, leadership), atSend);
+    if (change === 'new-incarnation') this.#logRestart();
+    const isNew = change === 'first-contact' || change === 'new-incarnation';
     // The handshake was only a poll. Send a prepare now, so that the member learns which node is
     // the master.
-    if (isNew && !this.#context.voters.isFixed) this.heartbeats.hasten(now);
-    const isArriving = this.progress.received(answer.receivedBytes ?? 0);
+    if (isNew && !this.#context.voters.isFixed) this.heartbeats.expedite(now);
+    const isArriving = this.progress.received(response.receivedBytes ?? 0);
     if (isArriving) this.advanced(now);
     // A new incarnation or a shorter log cannot continue the old stream, and a stream to a node
     // that was unreachable may hang until it times out. Open a new one instead.
-    const isStale = learned === 'lowered' || learned === 'new-incarnation';
+    const isStale = change === 'lowered' || change === 'new-incarnation';
     if (isStale || (!isArriving && this.#stream?.mayHang(statusBefore))) this.#abort();
     // Reset the backoff if the node is reachable again, or has entries that seemed lost. A new
     // incarnation of a node that stayed Healthy gets one immediate attempt, but keeps its backoff.
-    if (statusBefore !== 'Healthy' || learned === 'raised') this.#attempts.reset();
-    else if (learned === 'new-incarnation') this.#attempts.retryAt = now;
-    if (this.#attempts.failures === 0) this.#attempts.lastError = null;
+    if (statusBefore !== 'Healthy' || change === 'raised') this.#retry.reset();
+    else if (change === 'new-incarnation') this.#retry.retryAt = now;
+    if (this.#retry.failures === 0) this.#retry.lastError = null;
     const isBack = statusBefore !== 'Healthy' || isNew;
     if (isBack && this.#isBehind) {
-      this.#log({ level: 'info', event: 'catching-up', fields: this.#lacking });
+      this.#log({ level: 'info', event: 'catching-up', fields: this.#missingFields });
     }
-    this.heartbeats.confirm(asked);
+    this.heartbeats.confirm(atSend);
     this.pump(now);
   }
 
   /** Handles a missing or invalid heartbeat response. */
   heartbeatMissed(reason: string, now: number): void {
-    const meetingDelayMs = this.#meetingDelayMs;
-    this.#meetingDelayMs = null;
-    if (meetingDelayMs !== null) this.#failed(reason, now, meetingDelayMs);
+    const handshakeBackoffMs = this.#handshakeBackoffMs;
+    this.#handshakeBackoffMs = null;
+    if (handshakeBackoffMs !== null) this.#failed(reason, now, handshakeBackoffMs);
     if (!this.heartbeats.missed(now)) return;
     this.#detector.missed();
-    this.#held = null;
-    this.#attempts.lastError = reason;
+    this.#bufferedCount = null;
+    this.#retry.lastError = reason;
   }
 
   /**
    * Sends a heartbeat, poll or prepare. A prepare is addressed to one incarnation, so an unknown
    * peer gets a poll instead.
    */
-  ask(question: Question, timeoutMs: number, now: number): void {
-    const { voters, questions, effects } = this.#context;
-    const { prepare, handover = this.offered } = question;
-    this.offered = undefined;
-    questions.last += 1;
-    this.heartbeats.ask(questions.last, this.progress.asking(now));
+  sendHeartbeat(params: HeartbeatParams, timeoutMs: number, now: number): void {
+    const { voters, heartbeatIds, effects } = this.#context;
+    const { prepare, handover = this.handoverOffer } = params;
+    this.handoverOffer = undefined;
+    heartbeatIds.last += 1;
+    this.heartbeats.sent(heartbeatIds.last, this.progress.snapshot(now));
     const { bootId } = this.progress;
     const written = bootId === null || this.#leadership === null ? null : this.#replica;
     const start = written?.log.start ?? 1;
     const request = {
-      ...question,
-      ...voters.told,
+      ...params,
+      ...voters.senderInfo,
       prepare: bootId === null ? null : prepare,
       bootId,
       completeFrom: written && this.#completeFrom,
@@ -383,31 +389,39 @@ export class Peer {
       ...(handover && { handover }),
       ...(!voters.isFixed && this.#leadership === null && { isCandidate: true }),
     };
-    effects.askHeartbeat(this.number, request, timeoutMs);
+    effects.sendHeartbeat(this.number, request, timeoutMs);
   }
 
-  #learnLength({ bootId, length }: Ack | Heartbeat, isLogMatched: boolean, asked: Asked): Learned {
-    const learned = this.progress.learn(bootId, length, isLogMatched, asked);
+  #recordLength(
+    { bootId, length }: Ack | HeartbeatResponse,
+    isLogMatched: boolean,
+    atSend: ProgressAtSend,
+  ): ProgressChange {
+    const change = this.progress.updateLength(bootId, length, isLogMatched, atSend);
     // Any offer of leadership was meant for the previous incarnation.
-    if (learned === 'first-contact' || learned === 'new-incarnation') this.offered = undefined;
-    return learned;
+    if (change === 'first-contact' || change === 'new-incarnation') this.handoverOffer = undefined;
+    return change;
   }
 
   /** Updates the progress from a heartbeat response. */
-  #learn(answer: Heartbeat, isLogMatched: boolean, asked: Asked): Learned {
-    const { bootId, length } = answer;
+  #recordResponse(
+    response: HeartbeatResponse,
+    isLogMatched: boolean,
+    atSend: ProgressAtSend,
+  ): ProgressChange {
+    const { bootId, length } = response;
     const { acked } = this.progress;
-    const learned = this.#learnLength(answer, isLogMatched, asked);
-    if (learned === 'raised' && this.#context.config.isVerbose) {
-      const fields = { ...placeOf(acked + 1, length), length };
+    const change = this.#recordLength(response, isLogMatched, atSend);
+    if (change === 'raised' && this.#context.config.isVerbose) {
+      const fields = { ...seqFields(acked + 1, length), length };
       this.#log({ level: 'debug', event: 'acked-by-heartbeat', fields });
     }
     if (this.progress.bootId === bootId) {
       const isFollowing =
-        this.#leadership !== null && isSameBallot(ballotOf(answer), this.#leadership);
-      this.progress.describe(answer, claimOf(this.id, answer), isFollowing);
+        this.#leadership !== null && isSameBallot(ballotOf(response), this.#leadership);
+      this.progress.updateMetadata(response, claimOf(this.id, response), isFollowing);
     }
-    return learned;
+    return change;
   }
 
   /**
@@ -422,24 +436,28 @@ export class Peer {
 
   /** Runs the timers that are due. */
   tick(now: number, random: () => number): void {
-    const mustMeet = this.progress.bootId === null && now >= this.#attemptAt();
-    if (mustMeet) {
-      this.heartbeats.hasten(now);
-      this.#meetingDelayMs = this.#attempts.delayMs(random());
+    const needsHandshake = this.progress.bootId === null && now >= this.#attemptAt();
+    if (needsHandshake) {
+      this.heartbeats.expedite(now);
+      this.#handshakeBackoffMs = this.#retry.delayMs(random());
     }
     if (now >= this.heartbeats.nextAt) {
-      this.ask({ prepare: this.#leadership }, this.#context.config.heartbeat.timeoutMs, now);
+      this.sendHeartbeat(
+        { prepare: this.#leadership },
+        this.#context.config.heartbeat.timeoutMs,
+        now,
+      );
     }
     const stream = this.#stream;
-    if (stream !== null && now >= stream.quietUntil) this.#endQuiet(stream, now, random());
+    if (stream !== null && now >= stream.timeoutAt) this.#timeOutStream(stream, now, random());
     this.pump(now);
   }
 
   /** When `tick` is next due, in ms; Infinity for never. */
   nextWakeAt(): number {
-    const { quietUntil = Number.POSITIVE_INFINITY, frameAt = Number.POSITIVE_INFINITY } =
+    const { timeoutAt = Number.POSITIVE_INFINITY, frameAt = Number.POSITIVE_INFINITY } =
       this.#stream ?? {};
-    return Math.min(this.heartbeats.nextAt, this.#attemptAt(), quietUntil, frameAt);
+    return Math.min(this.heartbeats.nextAt, this.#attemptAt(), timeoutAt, frameAt);
   }
 
   health(now: number): SecondaryHealth {
@@ -452,12 +470,12 @@ export class Peer {
       length: acked,
       complete: this.isComplete,
       sent: this.#stream === null ? acked : Math.max(acked, this.#stream.next - 1),
-      held: this.#held,
+      held: this.#bufferedCount,
       lag: this.#replica.log.length - acked,
       lastSeenMsAgo: this.#lastSeenAt === null ? null : Math.round(now - this.#lastSeenAt),
-      failures: this.#attempts.failures,
+      failures: this.#retry.failures,
       nextAttemptInMs: Number.isFinite(attemptInMs) ? attemptInMs : null,
-      lastError: this.#attempts.lastError,
+      lastError: this.#retry.lastError,
     };
   }
 
@@ -467,23 +485,23 @@ export class Peer {
    */
   #attemptAt(): number {
     const { progress } = this;
-    const isAsking = progress.bootId === null && this.heartbeats.isAsking;
+    const isHandshaking = progress.bootId === null && this.heartbeats.isInFlight;
     const hasWork = this.#isBehind || progress.mustCompare || this.#retryFrom !== null;
-    if (this.#stream !== null || !hasWork || isAsking) return Number.POSITIVE_INFINITY;
-    return this.#attempts.retryAt;
+    if (this.#stream !== null || !hasWork || isHandshaking) return Number.POSITIVE_INFINITY;
+    return this.#retry.retryAt;
   }
 
   /** Closes an idle stream, or fails one whose ack is overdue unless this process was paused. */
-  #endQuiet(stream: OutgoingStream, now: number, random: number): void {
+  #timeOutStream(stream: OutgoingStream, now: number, random: number): void {
     const [oldest] = stream.inFlight;
     if (oldest === undefined) {
       this.#stream = null;
       this.#context.effects.closeStream(this.number);
     } else if (!stream.isExcused(now)) {
-      const reason = `no ack within ${Math.round(stream.patienceMs)} ms`;
-      const isHeard = this.#lastSeenAt !== null && this.#lastSeenAt > oldest.asked.at;
-      const isSilent = stream.isProbing && isHeard;
-      this.fail(isSilent ? this.#attempts.silent(reason) : reason, now, random);
+      const reason = `no ack within ${Math.round(stream.ackTimeoutMs)} ms`;
+      const hasResponded = this.#lastSeenAt !== null && this.#lastSeenAt > oldest.atSend.at;
+      const isOnlyStreamStuck = stream.isProbing && hasResponded;
+      this.fail(isOnlyStreamStuck ? this.#retry.timedOutWithoutAck(reason) : reason, now, random);
     }
   }
 
@@ -499,8 +517,8 @@ export class Peer {
   }
 
   /** Log fields for the entries that the secondary does not have. */
-  get #lacking(): LogEvent['fields'] {
-    return placeOf(this.progress.acked + 1, this.#replica.log.length);
+  get #missingFields(): LogEvent['fields'] {
+    return seqFields(this.progress.acked + 1, this.#replica.log.length);
   }
 
   #logRestart(): void {

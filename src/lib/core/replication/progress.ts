@@ -13,18 +13,18 @@
 
 import type { Ballot } from '../ballot.ts';
 import { compareLists, type MemberList } from '../member-list.ts';
-import type { Heartbeat } from '../protocol.ts';
-import type { Claim } from '../voters.ts';
+import type { HeartbeatResponse } from '../protocol.ts';
+import type { StorageClaim } from '../voters.ts';
 
 /** A secondary's progress at the moment a frame or heartbeat was sent to it. */
-export interface Asked {
+export interface ProgressAtSend {
   readonly at: number;
   readonly acked: number;
   readonly incarnations: number;
 }
 
 /** The last state that a disk reported. It remains valid after the disk is lost. */
-export interface Said {
+export interface LastReport {
   /** Its acked length; -1 until its log has been compared with this master's. */
   readonly length: number;
   /**
@@ -37,7 +37,7 @@ export interface Said {
  * The effect of a report. `first-contact` and `new-incarnation` mean that the incarnation changed
  * too.
  */
-export type Learned =
+export type ProgressChange =
   | 'nothing'
   | 'raised'
   | 'lowered'
@@ -69,19 +69,19 @@ export class Progress {
   /** The member list that it last reported while following this master; null if there was none. */
   list: MemberList | null = null;
   /** Whether it runs a version without member lists; null until it responds. */
-  isOld: boolean | null = null;
+  isLegacy: boolean | null = null;
   /** The last reports of the disks that responded here earlier, by disk id. */
-  readonly #said = new Map<string, Said>();
+  readonly #reportsByDisk = new Map<string, LastReport>();
   /**
    * The ballot of the newest epoch start marker that this incarnation reported; null if it reports
    * none.
    */
-  newest: Ballot | null = null;
+  lastBallot: Ballot | null = null;
   /**
    * The unlisted address at which this incarnation reaches the master, or why it cannot; see
    * `HeartbeatResponse`.
    */
-  calling: Pick<Heartbeat, 'calledAt' | 'cannotCall'> = {};
+  reachability: Pick<HeartbeatResponse, 'calledAt' | 'cannotCall'> = {};
   /** The total bytes of partial frames that this incarnation reports having received. */
   #receivedBytes = 0;
   /** Incremented whenever the identity is reset, to detect outdated reports. */
@@ -94,8 +94,8 @@ export class Progress {
   }
 
   /** The last report of this disk, whether it is the current one or has been replaced. */
-  saidBy(disk: string): Said {
-    const before = this.#said.get(disk) ?? { length: -1, list: null };
+  lastReportOf(disk: string): LastReport {
+    const before = this.#reportsByDisk.get(disk) ?? { length: -1, list: null };
     if (disk !== this.disk) return before;
     const length = this.isLogMatched ? Math.max(this.acked, before.length) : before.length;
     const isNewer = before.list === null || (this.list && compareLists(this.list, before.list) > 0);
@@ -108,7 +108,7 @@ export class Progress {
   }
 
   /** Captures the current progress, to be stored with an outgoing frame or heartbeat. */
-  asking(now: number): Asked {
+  snapshot(now: number): ProgressAtSend {
     return { at: now, acked: this.acked, incarnations: this.#incarnations };
   }
 
@@ -117,8 +117,13 @@ export class Progress {
    * been compared with the master's (`isLogMatched`), because it may contain entries that this
    * master never wrote.
    */
-  learn(bootId: string, length: number, isLogMatched: boolean, asked: Asked): Learned {
-    const isOutdated = asked.incarnations !== this.#incarnations;
+  updateLength(
+    bootId: string,
+    length: number,
+    isLogMatched: boolean,
+    atSend: ProgressAtSend,
+  ): ProgressChange {
+    const isOutdated = atSend.incarnations !== this.#incarnations;
     if (bootId !== this.bootId) {
       if (isOutdated) return 'outdated';
       const isFirst = this.bootId === null;
@@ -138,7 +143,7 @@ export class Progress {
       this.acked = length;
       return 'raised';
     }
-    if (length >= asked.acked || length === before || isOutdated) return 'nothing';
+    if (length >= atSend.acked || length === before || isOutdated) return 'nothing';
     this.acked = length;
     return 'lowered';
   }
@@ -147,16 +152,16 @@ export class Progress {
    * Records the other fields of a heartbeat response.
    * @param isFollowing whether the secondary has promised this master's ballot
    */
-  describe(answer: Heartbeat, claim: Claim, isListening: boolean) {
-    const { nodeId, prepareReply, list } = answer;
-    this.calling = answer;
+  updateMetadata(response: HeartbeatResponse, claim: StorageClaim, isFollowing: boolean) {
+    const { nodeId, prepareReply, list } = response;
+    this.reachability = response;
     this.nodeId = nodeId;
     this.disk = claim.disk;
-    this.isOld = list === undefined;
-    if (list !== undefined && isListening) this.list = list;
+    this.isLegacy = list === undefined;
+    if (list !== undefined && isFollowing) this.list = list;
     this.isComplete = claim.isComplete;
     if (prepareReply === null) return;
-    this.newest = { epoch: prepareReply.lastEpoch, writer: prepareReply.lastWriter };
+    this.lastBallot = { epoch: prepareReply.lastEpoch, writer: prepareReply.lastWriter };
   }
 
   /** Records the secondary's total bytes of partial frames. Returns whether the total has grown. */
@@ -168,18 +173,18 @@ export class Progress {
 
   /** Resets the state, because another node or incarnation may respond next. */
   forgetIdentity(): void {
-    if (this.disk !== null) this.#said.set(this.disk, this.saidBy(this.disk));
+    if (this.disk !== null) this.#reportsByDisk.set(this.disk, this.lastReportOf(this.disk));
     this.disk = null;
     this.list = null;
-    this.calling = {};
-    this.isOld = null;
+    this.reachability = {};
+    this.isLegacy = null;
     this.#incarnations += 1;
     this.acked = 0;
     this.bootId = null;
     this.isLogMatched = false;
     this.nodeId = null;
     this.isComplete = null;
-    this.newest = null;
+    this.lastBallot = null;
     this.#receivedBytes = 0;
   }
 }

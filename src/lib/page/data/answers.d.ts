@@ -10,7 +10,7 @@ export interface Member {
 }
 
 /** The fields of `GET /health` that every role reports. */
-export type Told = Omit<
+export type CommonHealth = Omit<
   MasterHealth,
   'role' | 'master' | 'members' | 'quorum' | 'waiting' | 'secondaries' | 'readers'
 > & {
@@ -18,7 +18,7 @@ export type Told = Omit<
 };
 
 /** The fields that only a master, a read replica, or a node of a cluster with elections reports. */
-export interface Extras {
+export interface RoleHealth {
   role: 'master' | 'secondary' | 'candidate' | 'reader';
   /** The master known to this node; null if there is none, or if the cluster has no elections. */
   master: (Member & { epoch: number }) | null;
@@ -35,9 +35,9 @@ export interface Extras {
 }
 
 /** The body of `GET /health` as received. */
-export type HealthBody = Told & Partial<Extras>;
+export type HealthBody = CommonHealth & Partial<RoleHealth>;
 /** `HealthBody` with defaults for the missing fields. */
-export type Health = Told & Extras;
+export type Health = CommonHealth & RoleHealth;
 
 /** The master's response to an append, or to a request for one entry. */
 export interface Receipt {

@@ -1,10 +1,10 @@
 /** HTTP requests of the web UI. All go to the current endpoint (`endpoint.js`). */
 
-import { placeUrl } from './place.js';
+import { endpointUrl } from './place.js';
 import { needsToken } from './setup.js';
 
 /** An error response from a node. The message is the problem's title and detail. */
-export class Refused extends Error {
+export class ResponseError extends Error {
   /**
    * @param {number} status
    * @param {string} text
@@ -27,7 +27,7 @@ export const tokenListeners = [];
 const WRONG_TOKEN = 'Invalid token.';
 
 /** Whether the web UI can call protected routes: it has a token, or none is required. */
-export function mayAsk() {
+export function isAuthorized() {
   return !needsToken || apiToken !== null;
 }
 
@@ -45,7 +45,7 @@ function setToken(token, problem) {
  *   {{method?: string, body?: object, wait?: number, key?: string, accept?: string, signal?: AbortSignal, keepalive?: boolean, token?: string}}
  *   [options]
  */
-export async function call(path, options = {}) {
+export async function callApi(path, options = {}) {
   const {
     method = 'GET',
     body,
@@ -56,7 +56,7 @@ export async function call(path, options = {}) {
     ...rest
   } = options;
   if (needsToken && token === null) {
-    throw new Refused(401, 'The node requires a token; enter it above');
+    throw new ResponseError(401, 'The node requires a token; enter it above');
   }
   /** @type {Record<string, string>} */
   const headers = { accept };
@@ -67,7 +67,7 @@ export async function call(path, options = {}) {
   const text = body === undefined ? null : JSON.stringify(body);
   /** @type {RequestInit} */
   const request = { method, headers, body: text, cache: 'no-store', ...rest };
-  const response = await fetch(placeUrl + path, request).catch((cause) => {
+  const response = await fetch(endpointUrl + path, request).catch((cause) => {
     throw new Error('no response', { cause });
   });
   if (response.ok) return response;
@@ -75,8 +75,8 @@ export async function call(path, options = {}) {
   // A late 401 for an older token must not invalidate the token entered since.
   if (response.status === 401 && token === apiToken) setToken(null, WRONG_TOKEN);
   const { title = `HTTP ${response.status}`, detail = '', appended = false } = problem;
-  const words = detail === '' ? title : `${title}: ${detail}`;
-  throw new Refused(response.status, words, appended);
+  const message = detail === '' ? title : `${title}: ${detail}`;
+  throw new ResponseError(response.status, message, appended);
 }
 
 /** Yields the lines of a response body, one array per chunk. @param {Response} response */
@@ -84,8 +84,8 @@ export async function* linesOf({ body }) {
   // Safari cannot iterate over a stream.
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
-  for (let piece = await reader?.read(); piece?.done === false; piece = await reader?.read()) {
-    const lines = (rest + piece.value).split('\n');
+  for (let chunk = await reader?.read(); chunk?.done === false; chunk = await reader?.read()) {
+    const lines = (rest + chunk.value).split('\n');
     rest = lines.pop() ?? '';
     yield lines;
   }
@@ -97,7 +97,7 @@ export async function useToken(token) {
   if (!/^[\x21-\x7e]+$/.test(token)) {
     return setToken(null, 'A token may contain only printable ASCII characters, without spaces.');
   }
-  const { status } = await call('/messages?limit=1', { token }).catch((error) => error);
+  const { status } = await callApi('/messages?limit=1', { token }).catch((error) => error);
   if (status === 401) setToken(null, WRONG_TOKEN);
   else setToken(token, null);
 }

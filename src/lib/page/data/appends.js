@@ -6,25 +6,25 @@
  */
 
 /** @import { Receipt, WriteConcern } from './answers.d.ts' */
-import { call, Refused } from './api.js';
-import { health, holdersOf, isMaster, mayAppend, nodesFor } from './cluster.js';
-import { noteAnswer } from './samples.js';
+import { callApi, ResponseError } from './api.js';
+import { acksFor, health, isMaster, mayAppend, nodesFor } from './cluster.js';
+import { recordLatency } from './samples.js';
 
 /** How long an append request waits on the master, in seconds. */
 const FIRST_WAIT_S = 1;
 const FINISHED_MAX = 20;
 
 /** How often a waiting append is rechecked when the endpoint is not the master, in ms. */
-const ASK_AGAIN_MS = 1000;
+const RECHECK_MS = 1000;
 
 /**
  * The time allowed for a response beyond that wait, in ms. A partitioned master may never respond.
  */
-const ANSWER_MS = 15_000;
+const RESPONSE_TIMEOUT_MS = 15_000;
 
 /**
  * An append made from this tab.
- * @typedef {object} OwnAppend
+ * @typedef {object} TrackedAppend
  * @property {string} key the idempotency key of all its requests, so that the log stores it once
  * @property {string[]} messages
  * @property {WriteConcern} w
@@ -42,13 +42,13 @@ const ANSWER_MS = 15_000;
  *   was no response, so it may or may not be in the log; `failed`: it was in the log and has been
  *   lost
  * @property {number} tookMs
- * @property {boolean} isAsked whether a status request is in flight
+ * @property {boolean} isChecking whether a status request is in flight
  * @property {string} problem
- * @property {string} lesson the result of a retry, for display
+ * @property {string} retryOutcome the result of a retry, for display
  */
 
-/** Newest first. @type {OwnAppend[]} */
-export let ownAppends = [];
+/** Newest first. @type {TrackedAppend[]} */
+export let trackedAppends = [];
 /** @type {(() => void)[]} */
 export const appendListeners = [];
 
@@ -69,15 +69,15 @@ export function appendBody(messages, w, expectedLength) {
 
 /**
  * Appends messages and starts tracking them. Throws if the node rejects the append.
- * @param {Pick<OwnAppend, 'messages' | 'w' | 'expectedLength'>} what @param {number | null} waitS
+ * @param {Pick<TrackedAppend, 'messages' | 'w' | 'expectedLength'>} input @param {number | null} waitS
  */
-export async function append(what, waitS) {
+export async function append(input, waitS) {
   const startedAt = performance.now();
-  /** @type {OwnAppend} */
-  const own = {
-    ...what,
+  /** @type {TrackedAppend} */
+  const tracked = {
+    ...input,
     key: newKey(),
-    needed: nodesFor(what.w),
+    needed: nodesFor(input.w),
     logId: health?.logId ?? null,
     seq: 0,
     epoch: 0,
@@ -88,161 +88,166 @@ export async function append(what, waitS) {
     pending: [],
     state: 'unknown',
     tookMs: 0,
-    isAsked: false,
+    isChecking: false,
     problem: '',
-    lesson: '',
+    retryOutcome: '',
   };
-  ownAppends.unshift(own);
+  trackedAppends.unshift(tracked);
   try {
-    await send(own, waitS ?? FIRST_WAIT_S);
+    await send(tracked, waitS ?? FIRST_WAIT_S);
   } catch (error) {
-    forget(own);
+    dismissAppend(tracked);
     throw error;
   } finally {
-    followAppends();
+    refreshAppends();
   }
-  return own;
+  return tracked;
 }
 
 /**
  * Sends an append request and returns whether it was a duplicate. Without a response the state
  * becomes `unknown`. Throws if the node reports that nothing was appended.
- * @param {OwnAppend} own @param {number} waitS the longest wait for the write concern
+ * @param {TrackedAppend} tracked @param {number} waitS the longest wait for the write concern
  */
-async function send(own, waitS) {
-  const { key, messages, w, expectedLength, startedAt } = own;
-  const wait = ownAppends.some(({ state }) => state === 'sent') ? 0 : Math.min(FIRST_WAIT_S, waitS);
-  Object.assign(own, { state: 'sent', needed: nodesFor(w) });
-  tellAppends();
+async function send(tracked, waitS) {
+  const { key, messages, w, expectedLength, startedAt } = tracked;
+  const wait = trackedAppends.some(({ state }) => state === 'sent')
+    ? 0
+    : Math.min(FIRST_WAIT_S, waitS);
+  Object.assign(tracked, { state: 'sent', needed: nodesFor(w) });
+  notifyAppendListeners();
   try {
     const body = appendBody(messages, w, expectedLength);
-    const signal = AbortSignal.timeout(wait * 1000 + ANSWER_MS);
-    const response = await call('/messages', { method: 'POST', body, wait, key, signal });
+    const signal = AbortSignal.timeout(wait * 1000 + RESPONSE_TIMEOUT_MS);
+    const response = await callApi('/messages', { method: 'POST', body, wait, key, signal });
     /** @type {Receipt} */
     const { seq, epoch, acked, pending, duplicate = false } = await response.json();
     const state = response.status === 202 ? 'waiting' : 'acked';
-    const place = { seq: seq + messages.length - 1, epoch, seenEpoch: epoch };
+    const position = { seq: seq + messages.length - 1, epoch, seenEpoch: epoch };
     const tookMs = performance.now() - startedAt;
-    const logId = health?.logId ?? own.logId;
-    Object.assign(own, { ...place, logId, acked, pending, state, tookMs, problem: '' });
-    if (state === 'acked') noteAnswer(tookMs);
+    const logId = health?.logId ?? tracked.logId;
+    Object.assign(tracked, { ...position, logId, acked, pending, state, tookMs, problem: '' });
+    if (state === 'acked') recordLatency(tookMs);
     return duplicate;
   } catch (error) {
-    if (error instanceof Refused && !error.wasAppended) throw error;
-    const problem = error instanceof Refused ? error.message : 'no response';
-    Object.assign(own, { state: 'unknown', problem });
+    if (error instanceof ResponseError && !error.wasAppended) throw error;
+    const problem = error instanceof ResponseError ? error.message : 'no response';
+    Object.assign(tracked, { state: 'unknown', problem });
     return false;
   }
 }
 
 /**
- * Retries an append with the same idempotency key, so it is stored only once. @param {OwnAppend}
- * own
+ * Retries an append with the same idempotency key, so it is stored only once. @param {TrackedAppend}
+ * tracked
  */
-export async function sendAgain(own) {
-  const { state } = own;
-  Object.assign(own, { startedAt: performance.now(), giveUpAt: Number.POSITIVE_INFINITY });
+export async function retryAppend(tracked) {
+  const { state } = tracked;
+  Object.assign(tracked, { startedAt: performance.now(), giveUpAt: Number.POSITIVE_INFINITY });
   try {
-    const isDuplicate = await send(own, FIRST_WAIT_S);
-    if (own.seq > 0) {
-      own.lesson = isDuplicate
+    const isDuplicate = await send(tracked, FIRST_WAIT_S);
+    if (tracked.seq > 0) {
+      tracked.retryOutcome = isDuplicate
         ? 'was already in the log; not appended twice'
         : 'was not in the log; appended now';
     }
   } catch (error) {
-    Object.assign(own, { state, problem: /** @type {Error} */ (error).message });
+    Object.assign(tracked, { state, problem: /** @type {Error} */ (error).message });
   }
-  followAppends();
+  refreshAppends();
 }
 
-/** Stops showing an append. @param {OwnAppend} own */
-export function forget(own) {
-  ownAppends = ownAppends.filter((one) => one !== own);
-  tellAppends();
+/** Stops showing an append. @param {TrackedAppend} tracked */
+export function dismissAppend(tracked) {
+  trackedAppends = trackedAppends.filter((other) => other !== tracked);
+  notifyAppendListeners();
 }
 
 /**
  * The number of appends that wait without an open request. The web UI counts them as waiting
  * clients.
  */
-export function waitingHere() {
-  return ownAppends.filter(({ state }) => state === 'waiting').length;
+export function waitingAppendCount() {
+  return trackedAppends.filter(({ state }) => state === 'waiting').length;
 }
 
 /** Updates all appends, and sends the requests that are due. */
-export function followAppends() {
+export function refreshAppends() {
   // A recovering master does not know its log yet.
-  const canTell = mayAppend() && (health?.logId ?? null) !== null;
+  const isLogKnown = mayAppend() && (health?.logId ?? null) !== null;
   // Appends in the other states have no seq in the log.
-  const placed = ownAppends.filter(({ state }) => ['waiting', 'acked', 'given-up'].includes(state));
-  if (canTell) for (const own of placed) judge(own);
-  forgetOld();
-  tellAppends();
+  const withSeq = trackedAppends.filter(({ state }) =>
+    ['waiting', 'acked', 'given-up'].includes(state),
+  );
+  if (isLogKnown) for (const tracked of withSeq) updateFromHealth(tracked);
+  pruneFinished();
+  notifyAppendListeners();
 }
 
 /**
- * Records that the append is no longer in the log. @param {OwnAppend} own @param {string} problem
+ * Records that the append is no longer in the log. @param {TrackedAppend} tracked @param {string} problem
  */
-function lose(own, problem) {
-  Object.assign(own, { state: 'failed', problem, acked: [], pending: [] });
+function markLost(tracked, problem) {
+  Object.assign(tracked, { state: 'failed', problem, acked: [], pending: [] });
 }
 
 /**
  * Updates an append from `/health`, and queries the master if that is not enough. @param
- * {OwnAppend} own
+ * {TrackedAppend} tracked
  */
-function judge(own) {
-  if (own.logId !== health?.logId) {
-    return lose(own, 'its log no longer exists: no node retained it');
+function updateFromHealth(tracked) {
+  if (tracked.logId !== health?.logId) {
+    return markLost(tracked, 'its log no longer exists: no node retained it');
   }
-  if (isMaster() && own.seq <= health.length) Object.assign(own, holdersOf(own.seq));
+  if (isMaster() && tracked.seq <= health.length) Object.assign(tracked, acksFor(tracked.seq));
   // `majority` and `all` refer to the current membership.
-  if (own.state !== 'acked') own.needed = nodesFor(own.w);
-  const isOver = performance.now() >= own.giveUpAt || own.needed > nodesFor('all');
-  if (own.state === 'waiting' && isOver) own.state = 'given-up';
-  if (own.isAsked || health.status === 'recovering') return;
+  if (tracked.state !== 'acked') tracked.needed = nodesFor(tracked.w);
+  const shouldGiveUp = performance.now() >= tracked.giveUpAt || tracked.needed > nodesFor('all');
+  if (tracked.state === 'waiting' && shouldGiveUp) tracked.state = 'given-up';
+  if (tracked.isChecking || health.status === 'recovering') return;
   // Only the master knows which nodes have an entry. Other members forward the request to it.
-  const isAnswered = own.state === 'waiting' && (!isMaster() || own.acked.length >= own.needed);
+  const mayBeAcked =
+    tracked.state === 'waiting' && (!isMaster() || tracked.acked.length >= tracked.needed);
   // A new master may have truncated the entry and written another message at its seq.
-  if (isAnswered || own.seenEpoch !== health.epoch) question(own);
+  if (mayBeAcked || tracked.seenEpoch !== health.epoch) checkWithMaster(tracked);
 }
 
-/** Queries the master whether `w` nodes have acknowledged the append. @param {OwnAppend} own */
-async function question(own) {
-  own.isAsked = true;
+/** Queries the master whether `w` nodes have acknowledged the append. @param {TrackedAppend} tracked */
+async function checkWithMaster(tracked) {
+  tracked.isChecking = true;
   try {
     // The master rejects a `w` above the number of members.
-    const w = nodesFor(own.w) > nodesFor('all') ? 1 : own.w;
-    const response = await call(`/messages/${own.seq}?w=${w}`, { wait: 0 });
+    const w = nodesFor(tracked.w) > nodesFor('all') ? 1 : tracked.w;
+    const response = await callApi(`/messages/${tracked.seq}?w=${w}`, { wait: 0 });
     const { epoch, acked, pending } = await response.json();
-    own.seenEpoch = health?.epoch ?? own.seenEpoch;
-    if (epoch !== own.epoch) {
-      lose(own, `truncated by a new master: seq ${own.seq} is now a different message`);
-    } else if (response.status === 200 && own.state === 'waiting') {
-      const tookMs = performance.now() - own.startedAt;
-      Object.assign(own, { state: 'acked', tookMs, acked, pending });
-      noteAnswer(tookMs);
-    } else if (own.state === 'waiting') {
-      Object.assign(own, { acked, pending });
-      if (!isMaster()) setTimeout(followAppends, ASK_AGAIN_MS);
+    tracked.seenEpoch = health?.epoch ?? tracked.seenEpoch;
+    if (epoch !== tracked.epoch) {
+      markLost(tracked, `truncated by a new master: seq ${tracked.seq} is now a different message`);
+    } else if (response.status === 200 && tracked.state === 'waiting') {
+      const tookMs = performance.now() - tracked.startedAt;
+      Object.assign(tracked, { state: 'acked', tookMs, acked, pending });
+      recordLatency(tookMs);
+    } else if (tracked.state === 'waiting') {
+      Object.assign(tracked, { acked, pending });
+      if (!isMaster()) setTimeout(refreshAppends, RECHECK_MS);
     }
   } catch (error) {
     // Other errors change nothing; the next health event triggers another request.
-    if (error instanceof Refused && error.status === 404) lose(own, error.message);
+    if (error instanceof ResponseError && error.status === 404) markLost(tracked, error.message);
   }
-  own.isAsked = false;
-  tellAppends();
+  tracked.isChecking = false;
+  notifyAppendListeners();
 }
 
-function forgetOld() {
+function pruneFinished() {
   let finished = 0;
-  ownAppends = ownAppends.filter(({ state }) => {
+  trackedAppends = trackedAppends.filter(({ state }) => {
     if (state === 'waiting' || state === 'sent' || state === 'unknown') return true;
     finished += 1;
     return finished <= FINISHED_MAX;
   });
 }
 
-function tellAppends() {
+function notifyAppendListeners() {
   for (const listener of appendListeners) listener();
 }

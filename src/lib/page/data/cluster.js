@@ -1,18 +1,18 @@
 /** The last known health of the cluster, and the per-node message states derived from it. */
 
 /** @import { Health, HealthBody, SecondaryHealth, WriteConcern } from './answers.d.ts' */
-import { addressHere, isMember } from './setup.js';
+import { browserUrlOf, isMember } from './setup.js';
 
 /**
  * The state of a message on one node. `uncommitted`: visible but not yet committed. `stale`: visible
  * when the node, now unreachable, was last seen.
- * @typedef {'visible' | 'uncommitted' | 'buffered' | 'sent' | 'absent' | 'stale'} ShownState
+ * @typedef {'visible' | 'uncommitted' | 'buffered' | 'sent' | 'absent' | 'stale'} MessageState
  */
 
 /**
  * Replication progress of one node: the last seq in each state. Each field is at least the previous
  * one.
- * @typedef {object} Ends
+ * @typedef {object} Progress
  * @property {number} visible
  * @property {number} overtaken messages up to here are in flight, while later ones are already
  *   buffered
@@ -27,7 +27,7 @@ let healthAt = 0;
 /** When the endpoint last sent anything, by `performance.now()`. */
 export let aliveAt = 0;
 /** Whether the health stream, or polling, is working. */
-export let hasContact = false;
+export let isConnected = false;
 /** @type {(() => void)[]} */
 const clusterListeners = [];
 /**
@@ -37,14 +37,14 @@ const clusterListeners = [];
  */
 const bufferedEnds = new Map();
 /** The secondaries with the `reorder` fault enabled. @type {Set<string>} */
-export const disordered = new Set();
+export const reorderingNodes = new Set();
 
 /**
  * The last known state of a node, shown while the endpoint reports nothing about it.
- * @typedef {{url: string, ends: Ends, at: number | null, isGone: boolean}} Known
+ * @typedef {{url: string, progress: Progress, lastSeenAt: number | null, isDown: boolean}} NodeSnapshot
  */
 
-/** @type {Map<string, Known>} */
+/** @type {Map<string, NodeSnapshot>} */
 const knownNodes = new Map();
 
 /**
@@ -52,11 +52,11 @@ const knownNodes = new Map();
  * the old master and under the new one.
  * @typedef
  *   {{from: string, to: string, at: number, gapMs: number, lengthBefore: number, length: number}}
- *   Takeover
+ *   Failover
  */
 
-/** @type {Takeover | null} */
-export let takeover = null;
+/** @type {Failover | null} */
+export let failover = null;
 /** The last known master, and the log length at that time. */
 let lastMaster = { id: '', length: 0 };
 /** The master of each epoch that this tab has observed. @type {Map<number, string>} */
@@ -77,7 +77,7 @@ export function onCluster(listener) {
  * reports `secondaries`.
  * @param {HealthBody} body @returns {Health}
  */
-export function filledIn(body) {
+export function withDefaults(body) {
   const { master = null, members = [], waiting = 0, secondaries = [], readers = [] } = body;
   const { role = body.secondaries === undefined ? 'secondary' : 'master' } = body;
   const nodes = Math.max(1, members.length);
@@ -94,8 +94,8 @@ export function peersOf({ secondaries, readers }) {
  * Applies a health report and notifies the listeners.
  * @param {HealthBody} body @param {string} [from] the URL of the reporting node
  */
-export function heard(body, from = '') {
-  const next = filledIn(body);
+export function applyHealth(body, from = '') {
+  const next = withDefaults(body);
   const known = health === null ? [] : peersOf(health);
   // A different master has different secondaries, and the recorded buffer positions no longer
   // apply.
@@ -109,45 +109,50 @@ export function heard(body, from = '') {
   health = next;
   healthAt = performance.now();
   aliveAt = healthAt;
-  hasContact = true;
-  remember(next, from);
-  noteMaster(next);
+  isConnected = true;
+  updateKnownNodes(next, from);
+  trackMaster(next);
   for (const listener of clusterListeners) listener();
 }
 
-/** @param {Health} now @param {string} from */
-function remember(now, from) {
-  const { nodeId, members, role } = now;
-  const peers = peersOf(now);
-  const told = new Set([nodeId, ...members.map(({ id }) => id), ...peers.map(({ id }) => id)]);
+/** @param {Health} current @param {string} from */
+function updateKnownNodes(current, from) {
+  const { nodeId, members, role } = current;
+  const peers = peersOf(current);
+  const reported = new Set([nodeId, ...members.map(({ id }) => id), ...peers.map(({ id }) => id)]);
   // Only the master reports every node.
   if (role === 'master')
-    for (const id of knownNodes.keys()) if (!told.has(id)) knownNodes.delete(id);
+    for (const id of knownNodes.keys()) if (!reported.has(id)) knownNodes.delete(id);
   const none = { visible: 0, overtaken: 0, buffered: 0, sent: 0 };
   for (const { id, url } of members) {
     knownNodes.set(id, {
-      ends: none,
-      at: null,
-      isGone: false,
+      progress: none,
+      lastSeenAt: null,
+      isDown: false,
       ...knownNodes.get(id),
-      url: addressHere(url),
+      url: browserUrlOf(url),
     });
   }
   const url = knownNodes.get(nodeId)?.url || from;
-  knownNodes.set(nodeId, { url, ends: ownEnds(now), at: healthAt, isGone: false });
+  knownNodes.set(nodeId, {
+    url,
+    progress: localProgress(current),
+    lastSeenAt: healthAt,
+    isDown: false,
+  });
   for (const peer of peers) {
-    const isGone = peer.status === 'Unhealthy';
-    const address = /^https?:/.test(peer.url) ? addressHere(peer.url) : '';
+    const isDown = peer.status === 'Unhealthy';
+    const address = /^https?:/.test(peer.url) ? browserUrlOf(peer.url) : '';
     const before = knownNodes.get(peer.id);
     // A new master has no data on a node that was already down, so keep the last snapshot.
-    const isKnown = !isGone || peer.lastSeenMsAgo !== null || !before;
-    const last = isKnown ? { progress: endsOf(peer), lastSeenAt: lastHeardAt(peer) } : before;
-    knownNodes.set(peer.id, { ...last, url: address, isGone });
+    const isKnown = !isDown || peer.lastSeenMsAgo !== null || !before;
+    const last = isKnown ? { progress: progressOf(peer), lastSeenAt: lastSeenTime(peer) } : before;
+    knownNodes.set(peer.id, { ...last, url: address, isDown });
   }
 }
 
 /** @param {Health} now */
-function noteMaster({ role, nodeId, master, length, epoch }) {
+function trackMaster({ role, nodeId, master, length, epoch }) {
   const id = role === 'master' ? nodeId : (master?.id ?? '');
   const at = performance.now();
   if (id === '') {
@@ -156,7 +161,7 @@ function noteMaster({ role, nodeId, master, length, epoch }) {
   }
   if (lastMaster.id !== '' && lastMaster.id !== id) {
     const gapMs = masterlessSince === null ? 0 : at - masterlessSince;
-    takeover = { from: lastMaster.id, to: id, at, gapMs, lengthBefore: lastMaster.length, length };
+    failover = { from: lastMaster.id, to: id, at, gapMs, lengthBefore: lastMaster.length, length };
   }
   mastersByEpoch.set(master?.epoch ?? epoch, id);
   lastMaster = { id, length: Math.max(length, lastMaster.id === id ? lastMaster.length : 0) };
@@ -171,44 +176,49 @@ export function knownUrls() {
 /**
  * A node as displayed. `peer` is the master's report on it, if any. The status is `unknown` if
  * there is no current report.
- * @typedef {object} ShownNode
+ * @typedef {object} NodeView
  * @property {string} id
  * @property {string} url
  * @property {Health['role']} role
  * @property {SecondaryHealth['status'] | 'unknown'} status
- * @property {Ends} ends
- * @property {boolean} isSilent if true, the last known state of its log is shown
- * @property {number | null} at when it was last seen
+ * @property {Progress} progress
+ * @property {boolean} isUnreachable if true, the last known state of its log is shown
+ * @property {number | null} lastSeenAt when it was last seen
  * @property {SecondaryHealth | null} peer
  */
 
 /**
  * All known nodes. Members come first, in membership order, so that columns stay in place when the
  * master changes.
- * @returns {ShownNode[]}
+ * @returns {NodeView[]}
  */
-export function shownNodes() {
+export function nodeViews() {
   if (health === null) return [];
   const { nodeId, role, members, master, readers } = health;
   const peers = new Map(peersOf(health).map((peer) => [peer.id, peer]));
   const ids = new Set([...members.map(({ id }) => id), ...knownNodes.keys()]);
   return [...ids].map((id) => {
-    const { url, ends, at, isGone } = /** @type {Known} */ (knownNodes.get(id));
+    const {
+      url,
+      progress,
+      lastSeenAt: at,
+      isDown,
+    } = /** @type {NodeSnapshot} */ (knownNodes.get(id));
     const peer = peers.get(id) ?? null;
-    const isOwn = id === nodeId;
-    const roleOfPeer = readers.some((one) => one.id === id) ? 'reader' : 'secondary';
+    const isEndpoint = id === nodeId;
+    const roleOfPeer = readers.some((reader) => reader.id === id) ? 'reader' : 'secondary';
     const roleNow = id === master?.id ? 'master' : roleOfPeer;
-    const unheard = isGone ? 'Unhealthy' : 'unknown';
-    const heardStatus = isOwn ? 'Healthy' : (peer?.status ?? unheard);
-    const status = hasContact ? heardStatus : unheard;
-    const isSilent = status === 'Unhealthy' || status === 'unknown';
+    const fallbackStatus = isDown ? 'Unhealthy' : 'unknown';
+    const reportedStatus = isEndpoint ? 'Healthy' : (peer?.status ?? fallbackStatus);
+    const status = isConnected ? reportedStatus : fallbackStatus;
+    const isUnreachable = status === 'Unhealthy' || status === 'unknown';
     return {
       id,
       url,
-      role: isOwn ? role : roleNow,
+      role: isEndpoint ? role : roleNow,
       status,
-      progress: ends,
-      isUnreachable: isSilent,
+      progress,
+      isUnreachable,
       lastSeenAt: at,
       peer,
     };
@@ -216,14 +226,14 @@ export function shownNodes() {
 }
 
 /** Records a keep-alive from the endpoint. */
-export function heardSomething() {
+export function markAlive() {
   aliveAt = performance.now();
 }
 
-export function lostContact() {
-  hasContact = false;
-  const own = knownNodes.get(health?.nodeId ?? '');
-  if (own !== undefined) Object.assign(own, { lastSeenAt: aliveAt, isDown: true });
+export function markDisconnected() {
+  isConnected = false;
+  const endpoint = knownNodes.get(health?.nodeId ?? '');
+  if (endpoint !== undefined) Object.assign(endpoint, { lastSeenAt: aliveAt, isDown: true });
   if (isMaster()) masterlessSince ??= performance.now();
   for (const listener of clusterListeners) listener();
 }
@@ -234,7 +244,7 @@ export function healthAgeMs() {
 }
 
 /** Whether the cluster elects its master. */
-export function isElected() {
+export function hasElections() {
   return isMember || (health !== null && health.members.length > 0);
 }
 
@@ -246,12 +256,12 @@ export function isMaster() {
 /** Whether the endpoint is a master that accepts appends, according to its last report. */
 export function isWritable() {
   const isReady = health?.status === 'ok' || health?.status === 'degraded';
-  return hasContact && isMaster() && isReady && health?.fenced === undefined;
+  return isConnected && isMaster() && isReady && health?.fenced === undefined;
 }
 
 /** Whether the endpoint handles appends, as the master or by forwarding them. */
 export function mayAppend() {
-  return hasContact && (isMaster() || isElected());
+  return isConnected && (isMaster() || hasElections());
 }
 
 /** The seq of the first retained message. */
@@ -259,17 +269,17 @@ export function logStart() {
   return health?.start ?? 1;
 }
 
-/** The progress of the endpoint itself. @param {Health} now @returns {Ends} */
-export function ownEnds({ length, held = 0 }) {
+/** The progress of the endpoint itself. @param {Health} now @returns {Progress} */
+export function localProgress({ length, held = 0 }) {
   return { visible: length, overtaken: length, buffered: length + held, sent: length + held };
 }
 
-/** @param {SecondaryHealth} secondary @returns {Ends} */
-export function endsOf(secondary) {
+/** @param {SecondaryHealth} secondary @returns {Progress} */
+export function progressOf(secondary) {
   const { id, length, sent } = secondary;
-  const isDisordered = disordered.has(id) && sent > length;
+  const isReordering = reorderingNodes.has(id) && sent > length;
   // All later messages wait for the first missing one.
-  const overtaken = isDisordered ? length + 1 : length;
+  const overtaken = isReordering ? length + 1 : length;
   const buffered = secondary.held ? Math.min(bufferedEnds.get(id) ?? length, sent) : length;
   return {
     visible: length,
@@ -284,15 +294,15 @@ export function endsOf(secondary) {
  * disconnected.
  * @param {SecondaryHealth} secondary
  */
-export function isSilent({ status }) {
-  return !hasContact || status === 'Unhealthy';
+export function isUnreachable({ status }) {
+  return !isConnected || status === 'Unhealthy';
 }
 
 /**
  * When the secondary was last seen, by `performance.now()`; null if never.
  * @param {SecondaryHealth} secondary
  */
-function lastHeardAt({ status, lastSeenMsAgo }) {
+function lastSeenTime({ status, lastSeenMsAgo }) {
   if (lastSeenMsAgo === null) return null;
   // The master sends no event for a heartbeat that succeeds in time.
   return status === 'Healthy' ? aliveAt : healthAt - lastSeenMsAgo;
@@ -300,19 +310,19 @@ function lastHeardAt({ status, lastSeenMsAgo }) {
 
 /**
  * The state of a message on a node.
- * @param {Ends} ends @param {number} seq @param {boolean} isSilent @returns {ShownState}
+ * @param {Progress} progress @param {number} seq @param {boolean} isUnreachable @returns {MessageState}
  */
-export function stateAt(ends, seq, isSilent) {
-  if (isSilent) return seq <= ends.visible ? 'stale' : 'absent';
-  if (seq <= ends.visible)
-    return isElected() && seq > (health?.committed ?? seq) ? 'uncommitted' : 'visible';
-  if (seq <= ends.overtaken) return 'sent';
-  if (seq <= ends.buffered) return 'buffered';
-  return seq <= ends.sent ? 'sent' : 'absent';
+export function stateAt(progress, seq, isUnreachable) {
+  if (isUnreachable) return seq <= progress.visible ? 'stale' : 'absent';
+  if (seq <= progress.visible)
+    return hasElections() && seq > (health?.committed ?? seq) ? 'uncommitted' : 'visible';
+  if (seq <= progress.overtaken) return 'sent';
+  if (seq <= progress.buffered) return 'buffered';
+  return seq <= progress.sent ? 'sent' : 'absent';
 }
 
-/** @type {Record<ShownState, string>} */
-export const STATE_WORDS = {
+/** @type {Record<MessageState, string>} */
+export const STATE_LABELS = {
   visible: 'visible',
   uncommitted: 'visible, not committed',
   buffered: 'buffered',
@@ -332,12 +342,12 @@ export function nodesFor(w) {
  * Splits the nodes that count toward `w` by whether they have acknowledged `seq`. @param {number}
  * seq
  */
-export function holdersOf(seq) {
+export function acksFor(seq) {
   if (health === null) return { acked: [], pending: [] };
-  const has = health.secondaries.filter(({ length }) => length >= seq);
-  const lacks = health.secondaries.filter(({ length }) => length < seq);
+  const acked = health.secondaries.filter(({ length }) => length >= seq);
+  const behind = health.secondaries.filter(({ length }) => length < seq);
   return {
-    acked: [health.nodeId, ...has.map(({ id }) => id)],
-    pending: lacks.map(({ id }) => id),
+    acked: [health.nodeId, ...acked.map(({ id }) => id)],
+    pending: behind.map(({ id }) => id),
   };
 }

@@ -6,15 +6,15 @@
  */
 
 import { linesOf } from './api.js';
-import { heard, heardSomething, lostContact } from './cluster.js';
-import { findPlace, goTo, placeUrl } from './place.js';
-import { ownUrl } from './setup.js';
+import { applyHealth, markAlive, markDisconnected } from './cluster.js';
+import { endpointUrl, findEndpoint, setEndpoint } from './place.js';
+import { servingUrl } from './setup.js';
 
 /**
  * A node writes to its stream at least every 2 s, so after this long without data it counts as
  * down.
  */
-const SILENCE_MS = 4500;
+const IDLE_TIMEOUT_MS = 4500;
 /** The delay between two requests, in ms. */
 const POLL_MS = 1000;
 
@@ -26,37 +26,37 @@ let otherTabs = null;
 let hasStream = false;
 /** Aborts the request in flight. This does not count as a disconnect. */
 let healthRequest = new AbortController();
-let endPause = () => {};
+let wakePoller = () => {};
 
 /** Monitors the cluster for as long as the tab is open. */
-export async function followHealth() {
-  meetOtherTabs();
+export async function monitorHealth() {
+  coordinateTabs();
   for (;;) {
     healthRequest = new AbortController();
     const { signal } = healthRequest;
-    const isAnswered = await readHealth(signal).catch(() => false);
-    if (!isAnswered && !signal.aborted) {
-      lostContact();
-      goOnAt((await findPlace())?.url ?? placeUrl);
+    const succeeded = await readHealth(signal).catch(() => false);
+    if (!succeeded && !signal.aborted) {
+      markDisconnected();
+      switchEndpoint((await findEndpoint())?.url ?? endpointUrl);
     }
     if (signal.aborted) continue;
     await new Promise((resolve) => {
-      endPause = () => resolve(null);
-      setTimeout(endPause, POLL_MS);
+      wakePoller = () => resolve(null);
+      setTimeout(wakePoller, POLL_MS);
     });
   }
 }
 
 /** Sends all further requests to this node. @param {string} url */
-export function goOnAt(url) {
-  if (url === placeUrl) return;
-  goTo(url);
-  askAnew();
+export function switchEndpoint(url) {
+  if (url === endpointUrl) return;
+  setEndpoint(url);
+  restartHealthRequest();
 }
 
-function askAnew() {
+function restartHealthRequest() {
   healthRequest.abort();
-  endPause();
+  wakePoller();
 }
 
 /** @param {boolean} isWanted */
@@ -64,16 +64,16 @@ function useStream(isWanted) {
   if (isWanted === hasStream) return;
   hasStream = isWanted;
   if (isWanted) otherTabs?.postMessage('takes the stream');
-  askAnew();
+  restartHealthRequest();
 }
 
-function meetOtherTabs() {
+function coordinateTabs() {
   try {
-    otherTabs = new BroadcastChannel(`stream of ${ownUrl}`);
+    otherTabs = new BroadcastChannel(`stream of ${servingUrl}`);
   } catch {
     return;
   }
-  otherTabs.onmessage = ({ data }) => (data === 'news' ? endPause() : useStream(false));
+  otherTabs.onmessage = ({ data }) => (data === 'news' ? wakePoller() : useStream(false));
   document.addEventListener('visibilitychange', () => document.hidden || useStream(true));
   addEventListener('focus', () => useStream(true));
   // A frozen tab could not release its connection.
@@ -85,31 +85,31 @@ function meetOtherTabs() {
 /**
  * Polls once, or reads the stream. Resolves with true after a poll, and with false on an error
  * status or at the end of the stream. Rejects on a network error or timeout.
- * @param {AbortSignal} ended
+ * @param {AbortSignal} cancelled
  */
-async function readHealth(ended) {
+async function readHealth(cancelled) {
   const request = new AbortController();
   const abort = () => request.abort();
-  ended.addEventListener('abort', abort);
-  let timer = setTimeout(abort, SILENCE_MS);
-  const [url, isStream] = [placeUrl, hasStream];
+  cancelled.addEventListener('abort', abort);
+  let timer = setTimeout(abort, IDLE_TIMEOUT_MS);
+  const [url, isStream] = [endpointUrl, hasStream];
   try {
     const headers = { accept: isStream ? 'text/event-stream' : 'application/json' };
     const { signal } = request;
     const response = await fetch(`${url}/health`, { cache: 'no-store', headers, signal });
     if (!response.ok) return false;
     if (!isStream) {
-      heard(await response.json(), url);
+      applyHealth(await response.json(), url);
       return true;
     }
     for await (const lines of linesOf(response)) {
       clearTimeout(timer);
-      timer = setTimeout(abort, SILENCE_MS);
+      timer = setTimeout(abort, IDLE_TIMEOUT_MS);
       // Only the last event of a chunk is current.
       const last = lines.findLast((line) => line.startsWith('data:'));
-      if (last === undefined) heardSomething();
+      if (last === undefined) markAlive();
       else {
-        heard(JSON.parse(last.slice('data:'.length)), url);
+        applyHealth(JSON.parse(last.slice('data:'.length)), url);
         otherTabs?.postMessage('news');
       }
     }

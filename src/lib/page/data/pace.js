@@ -1,7 +1,7 @@
 /** Timing helpers: sleep and throttle. */
 
 /** @param {number} ms @returns {Promise<void>} */
-export function pause(ms) {
+export function sleep(ms) {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
@@ -10,14 +10,14 @@ export function pause(ms) {
  * @param {number} intervalMs @param {() => void} work
  */
 export function throttled(intervalMs, work) {
-  let isDue = false;
+  let isScheduled = false;
   let lastAt = Number.NEGATIVE_INFINITY;
   return () => {
-    if (isDue) return;
-    isDue = true;
+    if (isScheduled) return;
+    isScheduled = true;
     const waitMs = Math.max(0, lastAt + intervalMs - performance.now());
     setTimeout(() => {
-      isDue = false;
+      isScheduled = false;
       lastAt = performance.now();
       work();
     }, waitMs);

@@ -3,26 +3,26 @@
  * the document, moves to the master, and falls back to any live node if the master is unreachable.
  */
 
-import { filledIn, knownUrls } from './cluster.js';
-import { masterUrl, ownUrl } from './setup.js';
+import { knownUrls, withDefaults } from './cluster.js';
+import { masterUrl, servingUrl } from './setup.js';
 
 /** The timeout of a `/health` probe, in ms. */
-const ANSWER_WITHIN_MS = 1000;
+const PROBE_TIMEOUT_MS = 1000;
 
 /** The URL at which this browser reaches the endpoint, without a trailing slash. */
-export let placeUrl = ownUrl;
+export let endpointUrl = servingUrl;
 
 /** @param {string} url */
-export function goTo(url) {
-  placeUrl = url;
+export function setEndpoint(url) {
+  endpointUrl = url;
 }
 
 /** @param {string} url */
-async function look(url) {
+async function probeNode(url) {
   try {
-    const signal = AbortSignal.timeout(ANSWER_WITHIN_MS);
+    const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
     const response = await fetch(`${url}/health`, { cache: 'no-store', signal });
-    return { ...filledIn(await response.json()), url };
+    return { ...withDefaults(await response.json()), url };
   } catch {
     return null;
   }
@@ -32,10 +32,12 @@ async function look(url) {
  * Returns the master if it responds, otherwise any live node, or null if no node responds.
  * @returns {Promise<{url: string, isMaster: boolean} | null>}
  */
-export async function findPlace() {
-  const urls = new Set([placeUrl, ownUrl, masterUrl, ...knownUrls()].filter((url) => url !== ''));
-  const looks = await Promise.all([...urls].map(look));
-  const alive = looks.filter((one) => one !== null);
+export async function findEndpoint() {
+  const urls = new Set(
+    [endpointUrl, servingUrl, masterUrl, ...knownUrls()].filter((url) => url !== ''),
+  );
+  const results = await Promise.all([...urls].map(probeNode));
+  const alive = results.filter((result) => result !== null);
   const masters = alive.filter(({ role, fenced }) => role === 'master' && fenced === undefined);
   // A partitioned master may not know yet that it has been replaced.
   masters.sort((a, b) => b.epoch - a.epoch);

@@ -4,7 +4,7 @@
  */
 
 const setup = document.documentElement.dataset;
-const THIS_MACHINE = /^(localhost|127\.[\d.]+|\[::1\])$/;
+const LOOPBACK = /^(localhost|127\.[\d.]+|\[::1\])$/;
 
 /** Whether the serving node is a member of a cluster with elections. */
 export const isMember = setup.cluster === 'elected';
@@ -17,16 +17,16 @@ export const heartbeatOnTimeMs = Number(setup.onTimeMs);
  * The serving node's URL in this browser, without a trailing slash. A proxy may have added a path
  * prefix.
  */
-export const ownUrl = location.origin + location.pathname.replace(/\/[^/]*$/, '');
+export const servingUrl = location.origin + location.pathname.replace(/\/[^/]*$/, '');
 /** The port that the serving node listens on; 0 if the OS chose it. */
-export const ownPort = Number(setup.port);
+export const servingPort = Number(setup.port);
 /** `defaultW` is the write concern of an append that specifies none. */
 export const { defaultW = 'all', startedBy = 'other' } = setup;
 /**
  * The master's URL in this browser; empty if it is not configured, or if the serving node is the
  * master.
  */
-export const masterUrl = setup.masterUrl ? addressHere(setup.masterUrl).replace(/\/$/, '') : '';
+export const masterUrl = setup.masterUrl ? browserUrlOf(setup.masterUrl).replace(/\/$/, '') : '';
 
 /**
  * Maps a node's cluster-internal URL to one that this browser can reach. If the web UI is open on
@@ -34,10 +34,10 @@ export const masterUrl = setup.masterUrl ? addressHere(setup.masterUrl).replace(
  * assumed to be published with the same offset as the serving node's port.
  * @param {string} url
  */
-export function addressHere(url) {
+export function browserUrlOf(url) {
   const other = new URL(url);
-  const isContainer = THIS_MACHINE.test(location.hostname) && !THIS_MACHINE.test(other.hostname);
-  const distance = Number(other.port || 80) - ownPort;
-  if (!isContainer || ownPort === 0 || distance === 0) return url;
-  return `${location.protocol}//${location.hostname}:${Number(location.port || 80) + distance}`;
+  const isContainer = LOOPBACK.test(location.hostname) && !LOOPBACK.test(other.hostname);
+  const portOffset = Number(other.port || 80) - servingPort;
+  if (!isContainer || servingPort === 0 || portOffset === 0) return url;
+  return `${location.protocol}//${location.hostname}:${Number(location.port || 80) + portOffset}`;
 }

@@ -1,13 +1,13 @@
 /** Loads and caches the messages in view, and searches the log. */
 
-import { call, linesOf } from './api.js';
-import { hasContact, health, logStart } from './cluster.js';
+import { callApi, linesOf } from './api.js';
+import { health, isConnected, logStart } from './cluster.js';
 
 /** The number of characters cached per message. The full text is fetched on demand. */
-const KEPT_LENGTH = 1000;
-const KEPT_MAX = 5000;
+const EXCERPT_LENGTH = 1000;
+const CACHE_SIZE_MAX = 5000;
 /** The timeout for loading the messages in view, in ms. */
-const EVENTS_MS = 10_000;
+const LOAD_TIMEOUT_MS = 10_000;
 /** The number of messages that a search reads per request. */
 const SEARCH_STEP = 5000;
 /** A search stops after this many matches. */
@@ -17,12 +17,12 @@ export const MATCHES_MAX = 1000;
  * A loaded message: its text or an excerpt, its full length, its append time, and the
  * `cacheVersion` at which it was read.
  * @typedef
- *   {{seq: number, text: string, length: number, at: Date | null, of: string, epoch: EpochOf | null}}
- *   LoadedText
+ *   {{seq: number, text: string, length: number, at: Date | null, version: string, epoch: EpochInfo | null}}
+ *   CachedMessage
  */
 /**
  * The epoch in which a message was written, and the first seq of that epoch.
- * @typedef {{epoch: number, firstSeq: number}} EpochOf
+ * @typedef {{epoch: number, firstSeq: number}} EpochInfo
  */
 
 /**
@@ -31,61 +31,68 @@ export const MATCHES_MAX = 1000;
  */
 const EVENT_ID = /^id: \d+-[\w-]{8}\.(\d+)\.[^.]*\.(\d+)\./;
 
-/** @type {Map<number, LoadedText>} */
-export const texts = new Map();
-let logOfTexts = '';
+/** @type {Map<number, CachedMessage>} */
+export const messageCache = new Map();
+let cachedLogId = '';
 /**
  * Changes whenever cached messages may have been truncated. Messages of an older version are loaded
  * again.
  */
-let textsOf = '';
+let cacheVersion = '';
 
 /** Updates the cache version, and clears the cache if the log id has changed. */
-export function forgetOtherLog() {
-  if (health === null || !hasContact) return;
+export function invalidateCache() {
+  if (health === null || !isConnected) return;
   const { logId, epoch, discarded, role } = health;
-  textsOf = JSON.stringify([logId, epoch, discarded, role]);
-  if (logOfTexts !== String(logId)) texts.clear();
-  logOfTexts = String(logId);
+  cacheVersion = JSON.stringify([logId, epoch, discarded, role]);
+  if (cachedLogId !== String(logId)) messageCache.clear();
+  cachedLogId = String(logId);
 }
 
 /**
  * Loads the uncached messages from `from` to `to`. Returns false if all were cached.
  * @param {number} from @param {number} to
  */
-export async function readTexts(from, to) {
-  const isRead = (/** @type {number} */ seq) => texts.get(seq)?.of === textsOf;
+export async function loadMessages(from, to) {
+  const isCached = (/** @type {number} */ seq) => messageCache.get(seq)?.version === cacheVersion;
   let [first, last] = [from, to];
-  while (first <= last && isRead(first)) first += 1;
-  while (last >= first && isRead(last)) last -= 1;
+  while (first <= last && isCached(first)) first += 1;
+  while (last >= first && isCached(last)) last -= 1;
   if (first > last) return false;
   // Without a timeout, the stream would wait forever for messages that were truncated meanwhile.
-  const options = { accept: 'text/event-stream', signal: AbortSignal.timeout(EVENTS_MS) };
-  const keep = (/** @type {LoadedText} */ one) => texts.set(one.seq, partOf(one, 0));
+  const options = { accept: 'text/event-stream', signal: AbortSignal.timeout(LOAD_TIMEOUT_MS) };
+  const keep = (/** @type {CachedMessage} */ message) =>
+    messageCache.set(message.seq, excerptOf(message, 0));
   await eachMessage(`from=${first}&limit=${last - first + 1}`, keep, options);
-  if (texts.size > KEPT_MAX) {
-    for (const seq of texts.keys()) if (seq < from || seq > to) texts.delete(seq);
+  if (messageCache.size > CACHE_SIZE_MAX) {
+    for (const seq of messageCache.keys()) if (seq < from || seq > to) messageCache.delete(seq);
   }
   return true;
 }
 
 /**
- * The part of a message that is cached. @param {LoadedText} whole @param {number} first its offset
+ * The part of a message that is cached. @param {CachedMessage} message @param {number} first its offset
  */
-function partOf(whole, first) {
-  return { ...whole, text: (first > 0 ? '…' : '') + whole.text.slice(first, first + KEPT_LENGTH) };
+function excerptOf(message, first) {
+  return {
+    ...message,
+    text: (first > 0 ? '…' : '') + message.text.slice(first, first + EXCERPT_LENGTH),
+  };
 }
 
 /**
  * Streams messages line by line, so that only one long message is in memory at a time. Epochs are
  * available only with `text/event-stream`.
- * @param {string} which @param {(whole: LoadedText) => void} use
+ * @param {string} query @param {(message: CachedMessage) => void} onMessage
  * @param {{accept?: string, signal?: AbortSignal}} [options]
  */
-async function eachMessage(which, use, options = {}) {
-  const of = textsOf;
-  const response = await call(`/messages?${which}`, { accept: 'application/x-ndjson', ...options });
-  /** @type {EpochOf | null} */
+async function eachMessage(query, onMessage, options = {}) {
+  const version = cacheVersion;
+  const response = await callApi(`/messages?${query}`, {
+    accept: 'application/x-ndjson',
+    ...options,
+  });
+  /** @type {EpochInfo | null} */
   let last = null;
   for await (const lines of linesOf(response)) {
     for (const line of lines) {
@@ -94,7 +101,8 @@ async function eachMessage(which, use, options = {}) {
       const json = /^(data: )?\{/.test(line) ? line.replace(/^data: /, '') : '{}';
       const { seq, message: text, time } = JSON.parse(json);
       const at = time === undefined ? null : new Date(time);
-      if (text !== undefined) use({ seq, text, length: text.length, at, of, epoch: last });
+      if (text !== undefined)
+        onMessage({ seq, text, length: text.length, at, version, epoch: last });
     }
   }
 }
@@ -102,25 +110,26 @@ async function eachMessage(which, use, options = {}) {
 /**
  * Searches the whole log backwards, ignoring case. After each range it reports the matches in that
  * range and the fraction of the log searched (0 to 1).
- * @param {string} wanted @param {AbortSignal} signal
- * @param {(found: LoadedText[], share: number) => void} tell
+ * @param {string} term @param {AbortSignal} signal
+ * @param {(found: CachedMessage[], share: number) => void} onProgress
  */
-export async function searchLog(wanted, signal, tell) {
-  const low = wanted.toLowerCase();
+export async function searchLog(term, signal, onProgress) {
+  const lowerTerm = term.toLowerCase();
   const [start, end] = [logStart(), health?.length ?? 0];
   let count = 0;
   for (let to = end; to >= start && count < MATCHES_MAX; to -= SEARCH_STEP) {
     const from = Math.max(start, to - SEARCH_STEP + 1);
-    /** @type {LoadedText[]} */
+    /** @type {CachedMessage[]} */
     const found = [];
-    const look = (/** @type {LoadedText} */ one) => {
-      const at = one.text.toLowerCase().indexOf(low);
+    const collectMatch = (/** @type {CachedMessage} */ message) => {
+      const at = message.text.toLowerCase().indexOf(lowerTerm);
       // Keep as much text before the match as fits in a row.
-      if (at >= 0) found.push(partOf(one, at + wanted.length > KEPT_LENGTH / 10 ? at - 20 : 0));
+      if (at >= 0)
+        found.push(excerptOf(message, at + term.length > EXCERPT_LENGTH / 10 ? at - 20 : 0));
     };
-    await eachMessage(`from=${from}&limit=${to - from + 1}`, look, { signal });
+    await eachMessage(`from=${from}&limit=${to - from + 1}`, collectMatch, { signal });
     count += found.length;
-    tell(found, (end - from + 1) / (end - start + 1));
+    onProgress(found, (end - from + 1) / (end - start + 1));
   }
 }
 

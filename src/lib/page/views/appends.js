@@ -3,8 +3,8 @@
  * no row.
  */
 
-/** @import { OwnAppend } from '../data/appends.js' */
-import { appendListeners, forget, ownAppends, sendAgain } from '../data/appends.js';
+/** @import { TrackedAppend } from '../data/appends.js' */
+import { appendListeners, dismissAppend, retryAppend, trackedAppends } from '../data/appends.js';
 import { mayAppend, nodesFor } from '../data/cluster.js';
 import { byId, element, setChildren, smallButton } from './dom.js';
 import { counted, duration, shortened } from './format.js';
@@ -12,22 +12,31 @@ import { counted, duration, shortened } from './format.js';
 /** An append that gets a response within this time, in ms, is shown only in its row. */
 const QUICK_MS = 2000;
 
-/** Describes the nodes that an append is waiting for, or its outcome. @param {OwnAppend} tracked */
-export function appendWords({ needed, acked, pending, state, tookMs, problem, lesson, messages }) {
+/** Describes the nodes that an append is waiting for, or its outcome. @param {TrackedAppend} tracked */
+export function appendStatusText({
+  needed,
+  acked,
+  pending,
+  state,
+  tookMs,
+  problem,
+  retryOutcome,
+  messages,
+}) {
   const all = messages.length === 1 ? '' : `${counted(messages.length, 'message')}, `;
-  const asked = `${all}w=${needed}`;
+  const prefix = `${all}w=${needed}`;
   switch (state) {
     case 'waiting': {
       const missing = needed - acked.length;
       const isChoice = missing < pending.length;
-      const whom = pending.join(isChoice ? ' or ' : ' and ');
-      return `${asked} waiting for ${missing > 1 && isChoice ? `${missing} of ` : ''}${whom}`;
+      const nodes = pending.join(isChoice ? ' or ' : ' and ');
+      return `${prefix} waiting for ${missing > 1 && isChoice ? `${missing} of ` : ''}${nodes}`;
     }
     case 'acked':
-      return `${asked} ${lesson === '' ? `acknowledged in ${duration(tookMs)}` : lesson}`;
+      return `${prefix} ${retryOutcome === '' ? `acknowledged in ${duration(tookMs)}` : retryOutcome}`;
     case 'given-up': {
-      const why = needed > nodesFor('all') ? 'exceeds the number of members' : 'stopped waiting';
-      return `${asked} ${why}; ${acked.length >= needed ? 'acknowledged since' : 'still replicating'}`;
+      const reason = needed > nodesFor('all') ? 'exceeds the number of members' : 'stopped waiting';
+      return `${prefix} ${reason}; ${acked.length >= needed ? 'acknowledged since' : 'still replicating'}`;
     }
     case 'failed':
       return problem;
@@ -36,7 +45,7 @@ export function appendWords({ needed, acked, pending, state, tookMs, problem, le
   }
 }
 
-/** @param {OwnAppend} own */
+/** @param {TrackedAppend} own */
 function hasNoRow({ state, startedAt }) {
   const isLate = state === 'sent' && performance.now() - startedAt > QUICK_MS;
   return isLate || state === 'unknown' || state === 'failed';
@@ -44,38 +53,38 @@ function hasNoRow({ state, startedAt }) {
 
 /**
  * The list item of each append without a row, and the key it was rendered for.
- * @type {WeakMap<OwnAppend, {item: Element, said: string}>}
+ * @type {WeakMap<TrackedAppend, {item: Element, key: string}>}
  */
 const outboxItems = new WeakMap();
 
-/** @param {OwnAppend} own */
-function outboxItem(own) {
-  const { state, messages, problem } = own;
-  const said = JSON.stringify([state, problem, mayAppend()]);
-  const known = outboxItems.get(own);
-  if (known?.said === said) return known.item;
+/** @param {TrackedAppend} tracked */
+function outboxItem(tracked) {
+  const { state, messages, problem } = tracked;
+  const key = JSON.stringify([state, problem, mayAppend()]);
+  const cached = outboxItems.get(tracked);
+  if (cached?.key === key) return cached.item;
   const times = messages.length === 1 ? '' : ` × ${messages.length}`;
   const text = element('bdi', '', `${shortened(messages[0], 60) || 'empty'}${times}`);
-  const doubt = state === 'unknown' ? ': it may or may not be in the log.' : '';
-  const words = element(
+  const caveat = state === 'unknown' ? ': it may or may not be in the log.' : '';
+  const statusLabel = element(
     'span',
     'muted',
-    state === 'sent' ? 'sent, no response yet' : problem + doubt,
+    state === 'sent' ? 'sent, no response yet' : problem + caveat,
   );
-  const item = element('li', { 'data-state': state }, text, ' ', words);
+  const item = element('li', { 'data-state': state }, text, ' ', statusLabel);
   if (state !== 'sent') {
-    const again = smallButton('Retry safely', () => sendAgain(own));
-    again.title = 'The append has an idempotency key, so the log stores it only once.';
-    again.disabled = !mayAppend();
-    const drop = smallButton('Dismiss', () => forget(own));
-    item.append(' ', again, ' ', drop);
+    const retry = smallButton('Retry safely', () => retryAppend(tracked));
+    retry.title = 'The append has an idempotency key, so the log stores it only once.';
+    retry.disabled = !mayAppend();
+    const dismiss = smallButton('Dismiss', () => dismissAppend(tracked));
+    item.append(' ', retry, ' ', dismiss);
   }
-  outboxItems.set(own, { item, said });
+  outboxItems.set(tracked, { item, key });
   return item;
 }
 
 export function startOutbox() {
   appendListeners.push(() => {
-    setChildren(byId('outbox'), ownAppends.filter(hasNoRow).toReversed().map(outboxItem));
+    setChildren(byId('outbox'), trackedAppends.filter(hasNoRow).toReversed().map(outboxItem));
   });
 }

@@ -4,7 +4,7 @@
  */
 
 import { health, peersOf } from '../data/cluster.js';
-import { answerTimes, samples } from '../data/samples.js';
+import { appendLatencies, samples } from '../data/samples.js';
 import { element, setAttributes, setText } from './dom.js';
 import { duration, number } from './format.js';
 import { openPanel } from './panel.js';
@@ -16,7 +16,7 @@ const GAP_MS = 5000;
 
 /**
  * A line or scatter series and its label.
- * @typedef {{points: {atMs: number, value: number | undefined}[], words: string, isDots?: boolean}}
+ * @typedef {{points: {atMs: number, value: number | undefined}[], label: string, isDots?: boolean}}
  *   Line
  */
 
@@ -27,13 +27,13 @@ function svg(name, attributes) {
 
 /** @param {Line} line @param {number} highest @returns {string} */
 function pathOf({ points, isDots }, highest) {
-  const now = performance.now();
+  const nowMs = performance.now();
   // The time axis starts at one minute, so that the first samples are not squeezed into dots.
-  const spanMs = Math.max(60_000, now - (samples[0]?.atMs ?? now));
+  const spanMs = Math.max(60_000, nowMs - (samples[0]?.atMs ?? nowMs));
   let lastMs = Number.NEGATIVE_INFINITY;
   const parts = points.map(({ atMs, value }) => {
     if (value === undefined) return '';
-    const x = WIDTH * (1 - (now - atMs) / spanMs);
+    const x = WIDTH * (1 - (nowMs - atMs) / spanMs);
     const y = HEIGHT - 3 - (HEIGHT - 6) * (value / highest);
     const isJoined = !isDots && atMs - lastMs < GAP_MS;
     lastMs = atMs;
@@ -44,33 +44,33 @@ function pathOf({ points, isDots }, highest) {
 
 /**
  * Creates a chart and the function that redraws it.
- * @param {string} title @param {(value: number) => string} scale @param {() => Line[]} linesNow
+ * @param {string} title @param {(value: number) => string} scale @param {() => Line[]} getLines
  */
-function chart(title, scale, linesNow) {
-  const picture = svg('svg', { role: 'img', viewBox: `0 0 ${WIDTH} ${HEIGHT}` });
+function chart(title, scale, getLines) {
+  const plot = svg('svg', { role: 'img', viewBox: `0 0 ${WIDTH} ${HEIGHT}` });
   const top = element('span', 'muted');
-  const figures = element('ul', 'figures');
+  const legend = element('ul', 'figures');
   const refresh = () => {
-    const lines = linesNow();
+    const lines = getLines();
     const values = lines.flatMap(({ points }) => points.map(({ value }) => value ?? 0));
     const highest = Math.max(1, ...values);
     const paths = lines.map((line, i) => {
       // Gives sixteen distinct combinations of colour and dash pattern.
-      const look = line.isDots ? 'dots' : `hue-${i % 4} dash-${(i + Math.floor(i / 4)) % 4}`;
-      return svg('path', { class: `line ${look}`, d: pathOf(line, highest) });
+      const style = line.isDots ? 'dots' : `hue-${i % 4} dash-${(i + Math.floor(i / 4)) % 4}`;
+      return svg('path', { class: `line ${style}`, d: pathOf(line, highest) });
     });
-    picture.replaceChildren(...paths);
-    picture.setAttribute('aria-label', `${title}: ${lines.map(({ words }) => words).join(', ')}`);
+    plot.replaceChildren(...paths);
+    plot.setAttribute('aria-label', `${title}: ${lines.map(({ label }) => label).join(', ')}`);
     setText(top, `max ${scale(highest)}`);
-    const items = lines.map(({ words }, i) => {
+    const items = lines.map(({ label }, i) => {
       const key = svg('svg', { viewBox: '0 0 22 6', 'aria-hidden': 'true' });
       key.append(svg('path', { class: paths[i]?.getAttribute('class') ?? '', d: 'M0 3H22' }));
-      return element('li', '', ...(lines.length > 1 ? [key] : []), words);
+      return element('li', '', ...(lines.length > 1 ? [key] : []), label);
     });
-    figures.replaceChildren(...items);
+    legend.replaceChildren(...items);
   };
   return {
-    root: element('div', 'chart', element('h3', '', title), top, picture, figures),
+    root: element('div', 'chart', element('h3', '', title), top, plot, legend),
     refresh,
   };
 }
@@ -78,24 +78,24 @@ function chart(title, scale, linesNow) {
 /** @returns {Line[]} */
 function rateLines() {
   const points = samples.map(({ atMs, appendsPerSecond: value }) => ({ atMs, value }));
-  return [{ points, words: `${number(Math.round(points.at(-1)?.value ?? 0))} by all clients` }];
+  return [{ points, label: `${number(Math.round(points.at(-1)?.value ?? 0))} by all clients` }];
 }
 
 /** @returns {Line[]} */
-function answerLines() {
-  const times = answerTimes.map(({ value }) => value);
-  if (times.length === 0) return [{ points: [], words: 'no appends from this tab yet' }];
+function latencyLines() {
+  const times = appendLatencies.map(({ value }) => value);
+  if (times.length === 0) return [{ points: [], label: 'no appends from this tab yet' }];
   const median = times.toSorted((a, b) => a - b)[Math.floor((times.length - 1) / 2)];
-  const words = `last ${duration(times[times.length - 1])}, median ${duration(median)}`;
-  return [{ points: answerTimes, words, isDots: true }];
+  const label = `last ${duration(times[times.length - 1])}, median ${duration(median)}`;
+  return [{ points: appendLatencies, label, isDots: true }];
 }
 
 /** @returns {Line[]} */
 function lagLines() {
   return (health === null ? [] : peersOf(health)).map(({ id }) => {
     const points = samples.map(({ atMs, lags }) => ({ atMs, value: lags[id] }));
-    const now = points.at(-1)?.value;
-    return { points, label: `${id} ${now === undefined ? 'unreachable' : number(now)}` };
+    const latest = points.at(-1)?.value;
+    return { points, label: `${id} ${latest === undefined ? 'unreachable' : number(latest)}` };
   });
 }
 
@@ -103,7 +103,7 @@ function lagLines() {
 export function openCharts() {
   const charts = [
     chart('Messages per second', (rate) => number(Math.ceil(rate)), rateLines),
-    chart('Append latency (this tab)', duration, answerLines),
+    chart('Append latency (this tab)', duration, latencyLines),
     chart('Replication lag (messages)', number, lagLines),
   ];
   const roots = charts.map(({ root }) => root);

@@ -12,7 +12,7 @@ const COPIED_MS = 1500;
  */
 export function copyButton(text, what) {
   const copy = async () => {
-    setText(button, (await copied(text())) ? 'Copied' : 'Copy failed');
+    setText(button, (await copyToClipboard(text())) ? 'Copied' : 'Copy failed');
     setTimeout(() => setText(button, 'Copy'), COPIED_MS);
   };
   const button = smallButton('Copy', copy, `Copy ${what}`);
@@ -20,12 +20,12 @@ export function copyButton(text, what) {
 }
 
 /** Renders a command with a copy button. @param {string} command */
-export function commandWords(command) {
+export function copyableCommand(command) {
   return [element('code', '', command), ' ', copyButton(() => command, 'the command')];
 }
 
 /** Returns false if the browser denies clipboard access. @param {string} text */
-async function copied(text) {
+async function copyToClipboard(text) {
   try {
     await navigator.clipboard.writeText(text);
     return true;
@@ -58,12 +58,12 @@ function runCommand(verb, id) {
 /**
  * Instructions to stop or start a node, to follow a colon: a copyable command, or plain text.
  * @param {'stop' | 'start'} verb @param {string} id
- * @param {boolean} [isListed] false for a read replica, which make and Compose do not manage
+ * @param {boolean} [isManaged] false for a read replica, which make and Compose do not manage
  * @returns {(Node | string)[]}
  */
-export function runWords(verb, id, isListed = true) {
-  const command = isListed ? runCommand(verb, id) : null;
-  if (command !== null) return commandWords(command);
+export function runInstructions(verb, id, isManaged = true) {
+  const command = isManaged ? runCommand(verb, id) : null;
+  if (command !== null) return copyableCommand(command);
   return [
     verb === 'stop'
       ? 'press Ctrl-C in its terminal, if it has its own, or stop its container.'

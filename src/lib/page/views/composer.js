@@ -1,16 +1,23 @@
 /** The append form and its curl equivalent. */
 
-/** @import { Refused } from '../data/api.js' */
+/** @import { ResponseError } from '../data/api.js' */
 /** @import { WriteConcern } from '../data/answers.d.ts' */
-import { append, followAppends } from '../data/appends.js';
-import { hasContact, health, isWritable, mayAppend, nodesFor, onCluster } from '../data/cluster.js';
-import { placeUrl } from '../data/place.js';
+import { append, refreshAppends } from '../data/appends.js';
+import {
+  health,
+  isConnected,
+  isWritable,
+  mayAppend,
+  nodesFor,
+  onCluster,
+} from '../data/cluster.js';
+import { endpointUrl } from '../data/place.js';
 import { defaultW } from '../data/setup.js';
 import { copyButton } from './commands.js';
 import { curlOf } from './curl.js';
 import { byId, inputById, onSubmit, setData, setText } from './dom.js';
 import { counted, number, shortened } from './format.js';
-import { modeOf } from './mode.js';
+import { clusterStatus } from './mode.js';
 import { followEnd } from './table.js';
 
 /** Nodes accept bodies up to 16 MiB by default. A browser could not even build much larger ones. */
@@ -24,20 +31,20 @@ const hasNoShift = matchMedia('(pointer: coarse)');
  * The cluster mode in which the last append was rejected. The error is cleared once writes are
  * available again.
  */
-let refusedIn = '';
+let rejectedInMode = '';
 /** The log length required by the next append; null for any. @type {number | null} */
 let expectedLength = null;
 
 export function startComposer() {
   const text = inputById('text');
-  onSubmit('composer', compose);
+  onSubmit('composer', submitForm);
   text.addEventListener('keydown', (event) => {
     const isNewLine = event.shiftKey || event.isComposing || hasNoShift.matches;
     if (event.key !== 'Enter' || (isNewLine && !event.ctrlKey && !event.metaKey)) return;
     event.preventDefault();
     // A second Enter must not append an empty message after the first.
-    if (text.value === '') note('good', 'To append an empty message, press the button.');
-    else if (!event.repeat) compose();
+    if (text.value === '') showFormNote('good', 'To append an empty message, press the button.');
+    else if (!event.repeat) submitForm();
   });
   inputById('expected').addEventListener('change', expectLength);
   byId('append').addEventListener('click', (event) => {
@@ -45,7 +52,7 @@ export function startComposer() {
     if (event.detail > 1 && text.value === '') event.preventDefault();
   });
   // The note refers to the previous message, so clear it when the user types.
-  text.addEventListener('input', () => note('good', ''));
+  text.addEventListener('input', () => showFormNote('good', ''));
   byId('composer').addEventListener('input', showForm);
   byId('w').addEventListener('change', () => setData(byId('w'), 'chosen', inputById('w').value));
   byId('curl-copy').append(' ', copyButton(curlOfForm, 'the command'));
@@ -55,20 +62,21 @@ export function startComposer() {
     byId('more-open').setAttribute('aria-expanded', String(isOpen));
   });
   onCluster(() => {
-    offerWriteConcerns();
+    updateWriteConcernOptions();
     showForm();
     // A secondary of a fixed master does not forward appends.
-    inputById('append').disabled = hasContact && !mayAppend();
-    if (refusedIn !== '' && refusedIn !== modeOf().mode && isWritable()) note('good', '');
-    followAppends();
+    inputById('append').disabled = isConnected && !mayAppend();
+    if (rejectedInMode !== '' && rejectedInMode !== clusterStatus().mode && isWritable())
+      showFormNote('good', '');
+    refreshAppends();
   });
 }
 
-function composed() {
+function formValues() {
   return {
     text: inputById('text').value,
     count: Number(inputById('count').value),
-    w: writeConcern(inputById('w').value),
+    w: parseWriteConcern(inputById('w').value),
     wait: inputById('wait').value,
   };
 }
@@ -97,28 +105,28 @@ function showForm() {
   setText(byId('expected-length'), counted(expectedLength ?? health?.length ?? 0, 'message'));
 }
 
-async function compose() {
-  const { text, count, w, wait } = composed();
+async function submitForm() {
+  const { text, count, w, wait } = formValues();
   if (text.length * count > SENT_LENGTH_MAX) {
-    note('bad', 'Nothing was appended. The request is too large for a node.');
+    showFormNote('bad', 'Nothing was appended. The request is too large for a node.');
     return;
   }
   const input = inputById('text');
   input.value = '';
   input.focus();
   followEnd();
-  note('good', '');
+  showFormNote('good', '');
   showForm();
   try {
-    const what = { messages: copiesOf(text, count), w, expectedLength };
-    const own = await append(what, wait === '' ? null : Number(wait));
-    if (own.seq === 0) return;
-    if (expectedLength !== null) expectedLength = own.seq;
-    if (count > 1) note('good', `Appended ${number(count)} messages.`);
+    const content = { messages: copiesOf(text, count), w, expectedLength };
+    const tracked = await append(content, wait === '' ? null : Number(wait));
+    if (tracked.seq === 0) return;
+    if (expectedLength !== null) expectedLength = tracked.seq;
+    if (count > 1) showFormNote('good', `Appended ${number(count)} messages.`);
   } catch (error) {
-    const { message, status } = /** @type {Refused} */ (error);
-    note('bad', `Nothing was appended. ${message}`);
-    if (status === 503) refusedIn = modeOf().mode;
+    const { message, status } = /** @type {ResponseError} */ (error);
+    showFormNote('bad', `Nothing was appended. ${message}`);
+    if (status === 503) rejectedInMode = clusterStatus().mode;
     if (input.value === '') input.value = text;
     // The user can now see the conflicting messages, so expect the new length.
     if (status === 412) expectLength();
@@ -127,11 +135,11 @@ async function compose() {
   }
 }
 
-/** @param {'good' | 'bad'} kind @param {string} words */
-function note(kind, words) {
-  refusedIn = '';
+/** @param {'good' | 'bad'} kind @param {string} text */
+function showFormNote(kind, text) {
+  rejectedInMode = '';
   setData(byId('composer-note'), 'kind', kind);
-  setText(byId('composer-note'), words);
+  setText(byId('composer-note'), text);
 }
 
 /**
@@ -139,26 +147,26 @@ function note(kind, words) {
  * limit
  */
 function curlOfForm(lengthMax = Number.POSITIVE_INFINITY) {
-  const { text, count, w, wait } = composed();
+  const { text, count, w, wait } = formValues();
   const fitting = Math.max(2, Math.ceil(lengthMax / (text.length + 1)));
   const messages = copiesOf(text.slice(0, lengthMax), Math.min(count, fitting));
-  return curlOf(placeUrl, messages, w, wait, expectedLength);
+  return curlOf(endpointUrl, messages, w, wait, expectedLength);
 }
 
 /** Lists one option per node count. Two of them are sent as `majority` and `all`. */
-function offerWriteConcerns() {
+function updateWriteConcernOptions() {
   const select = inputById('w');
   const nodes = health?.quorum.nodes ?? 1;
   // A node that does not handle appends does not know the cluster size.
-  if (select.dataset.nodes === String(nodes) || (hasContact && !mayAppend())) return;
+  if (select.dataset.nodes === String(nodes) || (isConnected && !mayAppend())) return;
   select.dataset.nodes = String(nodes);
-  const byDefault = nodesFor(writeConcern(defaultW));
+  const byDefault = nodesFor(parseWriteConcern(defaultW));
   // Keep the user's choice across membership changes where possible.
   const { chosen } = select.dataset;
-  const selected = chosen === undefined ? byDefault : nodesFor(writeConcern(chosen));
+  const selected = chosen === undefined ? byDefault : nodesFor(parseWriteConcern(chosen));
   const options = Array.from({ length: nodes }, (_, index) => {
     const w = index + 1;
-    const [value, name] = concernOf(w, nodes);
+    const [value, name] = writeConcernOption(w, nodes);
     return new Option(`w=${w}${name}`, value, false, w === Math.min(selected, nodes));
   });
   select.replaceChildren(...options.reverse());
@@ -168,13 +176,13 @@ function offerWriteConcerns() {
  * The option value and label for a write concern of `w` nodes. @param {number} w @param {number}
  * nodes
  */
-function concernOf(w, nodes) {
+function writeConcernOption(w, nodes) {
   if (w === nodes) return ['all', nodes === 1 ? '' : ' all nodes'];
   if (w === nodesFor('majority')) return ['majority', ' majority'];
   return [String(w), w === 1 ? ' master only' : ''];
 }
 
 /** @param {string} text @returns {WriteConcern} */
-function writeConcern(text) {
+function parseWriteConcern(text) {
   return text === 'all' || text === 'majority' ? text : Number(text);
 }

@@ -22,24 +22,24 @@ export function inputById(id) {
  * @param {...(Node | string)} children
  */
 export function element(name, attributes, ...children) {
-  const made = document.createElement(name);
-  if (typeof attributes === 'object') setAttributes(made, attributes);
-  else if (attributes !== '') made.className = attributes;
-  made.append(...children);
-  return made;
+  const created = document.createElement(name);
+  if (typeof attributes === 'object') setAttributes(created, attributes);
+  else if (attributes !== '') created.className = attributes;
+  created.append(...children);
+  return created;
 }
 
-/** @template {Element} Made @param {Made} node @param {Record<string, string | number>} attributes */
+/** @template {Element} Target @param {Target} node @param {Record<string, string | number>} attributes */
 export function setAttributes(node, attributes) {
   for (const [name, value] of Object.entries(attributes)) node.setAttribute(name, String(value));
   return node;
 }
 
-/** Replaces the default submit action of a form. @param {string} id @param {() => void} act */
-export function onSubmit(id, act) {
+/** Replaces the default submit action of a form. @param {string} id @param {() => void} handler */
+export function onSubmit(id, handler) {
   byId(id).addEventListener('submit', (event) => {
     event.preventDefault();
-    act();
+    handler();
   });
 }
 
@@ -62,10 +62,10 @@ export function setData(node, name, value) {
  * @param {Element} node @param {Element[]} children
  */
 export function setChildren(node, children) {
-  for (const one of [...node.children]) if (!children.includes(one)) one.remove();
-  for (const [index, one] of children.entries()) {
-    const there = node.children[index] ?? null;
-    if (there !== one) node.insertBefore(one, there);
+  for (const child of [...node.children]) if (!children.includes(child)) child.remove();
+  for (const [index, child] of children.entries()) {
+    const current = node.children[index] ?? null;
+    if (current !== child) node.insertBefore(child, current);
   }
 }
 
@@ -83,11 +83,11 @@ export function announce(text) {
 
 /**
  * Creates a small button.
- * @param {string} words @param {() => void} onClick
+ * @param {string} text @param {() => void} onClick
  * @param {string} [label] the accessible name, if the text alone is ambiguous
  */
-export function smallButton(words, onClick, label = '') {
-  const button = element('button', { class: 'quiet small', type: 'button' }, words);
+export function smallButton(text, onClick, label = '') {
+  const button = element('button', { class: 'quiet small', type: 'button' }, text);
   if (label !== '') button.setAttribute('aria-label', label);
   button.addEventListener('click', onClick);
   return button;

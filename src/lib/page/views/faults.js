@@ -1,8 +1,8 @@
 /** Fault injection controls for a secondary. The master forwards the settings to it. */
 
 /** @import { Faults } from '../data/answers.d.ts' */
-import { call, Refused } from '../data/api.js';
-import { disordered } from '../data/cluster.js';
+import { callApi, ResponseError } from '../data/api.js';
+import { reorderingNodes } from '../data/cluster.js';
 import { throttled } from '../data/pace.js';
 import { element, setText, smallButton } from './dom.js';
 
@@ -16,7 +16,7 @@ const RATE = {
 /**
  * `presets` are common values that get a button.
  * @type
- *   {{name: Exclude<keyof Faults, 'reorder'>, label: string, max: number, step: number, presets: number[], words: (value: number) => string}[]}
+ *   {{name: Exclude<keyof Faults, 'reorder'>, label: string, max: number, step: number, presets: number[], format: (value: number) => string}[]}
  */
 const FAULT_SLIDERS = [
   {
@@ -25,7 +25,7 @@ const FAULT_SLIDERS = [
     max: 10_000,
     step: 100,
     presets: [1000, 5000],
-    words: (ms) => (ms === 0 ? 'none' : `${ms / 1000} s`),
+    format: (ms) => (ms === 0 ? 'none' : `${ms / 1000} s`),
   },
   { name: 'errorRate', label: 'Error before applying', ...RATE },
   { name: 'errorAfterApplyRate', label: 'Ack lost after applying', ...RATE },
@@ -33,10 +33,10 @@ const FAULT_SLIDERS = [
 
 const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 /** How long the gap stays visible when messages are reordered, in ms. */
-const ORDER_GAP_MS = 5000;
+const REORDER_DELAY_MS = 5000;
 
 /** How often the faults are polled, in ms. Other clients may change them too. */
-const FAULTS_MS = 2000;
+const FAULTS_POLL_MS = 2000;
 
 /** @param {string} id */
 function faultsPath(id) {
@@ -45,16 +45,16 @@ function faultsPath(id) {
 
 /** @param {string} id @returns {Promise<Faults>} */
 export async function getFaults(id) {
-  return (await call(faultsPath(id))).json();
+  return (await callApi(faultsPath(id))).json();
 }
 
 /**
  * @param {string} id @param {Partial<Faults>} faults
- * @param {boolean} [isFarewell] whether the tab is closing @returns {Promise<Faults>}
+ * @param {boolean} [isUnloading] whether the tab is closing @returns {Promise<Faults>}
  */
-export async function putFaults(id, faults, isFarewell = false) {
-  const request = { method: 'PUT', body: faults, keepalive: isFarewell };
-  return (await call(faultsPath(id), request)).json();
+export async function putFaults(id, faults, isUnloading = false) {
+  const request = { method: 'PUT', body: faults, keepalive: isUnloading };
+  return (await callApi(faultsPath(id), request)).json();
 }
 
 export class FaultPanel {
@@ -71,8 +71,8 @@ export class FaultPanel {
   /** Counts the user's changes, to detect stale responses. */
   #changes = 0;
   /** Changes not yet sent. @type {Partial<Faults>} */
-  #due = {};
-  #send = throttled(200, () => this.#sendDue());
+  #unsent = {};
+  #send = throttled(200, () => this.#flush());
   /**
    * The time of the next poll. Infinity while a change is in flight, or if the secondary has no
    * fault injection.
@@ -87,7 +87,7 @@ export class FaultPanel {
     const reset = smallButton('Clear faults', none, `Clear faults on ${id}`);
     const head = element('div', 'fault-head', element('h3', '', 'Inject faults'), reset);
     const sliders = FAULT_SLIDERS.map((slider) => this.#slider(slider));
-    this.root.append(head, ...sliders, this.#orderSwitch(), this.#note);
+    this.root.append(head, ...sliders, this.#reorderCheckbox(), this.#note);
     for (const show of this.#controls) show();
   }
 
@@ -95,10 +95,10 @@ export class FaultPanel {
   async refresh(status) {
     if (status === 'Unhealthy') {
       this.#readAt = 0;
-      return this.#close('The node is down, so its faults cannot be set.');
+      return this.#disable('The node is down, so its faults cannot be set.');
     }
     if (performance.now() < this.#readAt) return;
-    this.#readAt = performance.now() + FAULTS_MS;
+    this.#readAt = performance.now() + FAULTS_POLL_MS;
     const changes = this.#changes;
     try {
       const faults = await getFaults(this.#id);
@@ -108,8 +108,9 @@ export class FaultPanel {
       this.root.disabled = false;
       this.#show(faults);
     } catch (error) {
-      if (error instanceof Refused && error.status === 404) this.#readAt = Number.POSITIVE_INFINITY;
-      this.#close(/** @type {Error} */ (error).message);
+      if (error instanceof ResponseError && error.status === 404)
+        this.#readAt = Number.POSITIVE_INFINITY;
+      this.#disable(/** @type {Error} */ (error).message);
     }
   }
 
@@ -117,18 +118,18 @@ export class FaultPanel {
   #show(faults) {
     this.#faults = faults;
     for (const show of this.#controls) show();
-    if (faults.reorder) disordered.add(this.#id);
-    else disordered.delete(this.#id);
+    if (faults.reorder) reorderingNodes.add(this.#id);
+    else reorderingNodes.delete(this.#id);
   }
 
-  /** @param {string} why */
-  #close(why) {
+  /** @param {string} reason */
+  #disable(reason) {
     this.root.disabled = true;
-    setText(this.#note, why);
+    setText(this.#note, reason);
   }
 
   /** @param {typeof FAULT_SLIDERS[number]} slider */
-  #slider({ name, label, max, step, presets, words }) {
+  #slider({ name, label, max, step, presets, format }) {
     const [id, full] = [`${name}-${this.#id}`, `${label}, ${this.#id}`];
     const input = element('input', { type: 'range', min: 0, max, step, id, 'aria-label': full });
     const output = element('span', { 'aria-hidden': 'true' });
@@ -136,11 +137,15 @@ export class FaultPanel {
     this.#controls.push(() => {
       const value = this.#faults[name];
       input.value = String(value);
-      input.setAttribute('aria-valuetext', words(value));
-      setText(output, words(value));
+      input.setAttribute('aria-valuetext', format(value));
+      setText(output, format(value));
     });
     const buttons = presets.map((value) =>
-      smallButton(words(value), () => this.#change({ [name]: value }), `${full}: ${words(value)}`),
+      smallButton(
+        format(value),
+        () => this.#change({ [name]: value }),
+        `${full}: ${format(value)}`,
+      ),
     );
     return element(
       'div',
@@ -156,13 +161,13 @@ export class FaultPanel {
    * The checkbox that makes every second message arrive first. The delay sets how long the gap
    * lasts.
    */
-  #orderSwitch() {
+  #reorderCheckbox() {
     const label = 'Deliver messages out of order';
     const input = element('input', { type: 'checkbox', 'aria-label': `${label}, ${this.#id}` });
     input.addEventListener('change', () => {
       const reorder = input.checked;
       const advice = 'Append two messages: the second is buffered until the first arrives.';
-      this.#change({ reorder, delayMs: reorder ? ORDER_GAP_MS : 0 }, reorder ? advice : '');
+      this.#change({ reorder, delayMs: reorder ? REORDER_DELAY_MS : 0 }, reorder ? advice : '');
     });
     this.#controls.push(() => {
       input.checked = this.#faults.reorder === true;
@@ -176,7 +181,7 @@ export class FaultPanel {
     this.#readAt = Number.POSITIVE_INFINITY;
     setText(this.#note, advice);
     this.#show({ ...this.#faults, ...faults });
-    Object.assign(this.#due, faults);
+    Object.assign(this.#unsent, faults);
     this.#send();
   }
 
@@ -184,10 +189,10 @@ export class FaultPanel {
    * Sends the unsent changes. After the last one the faults are polled again, which reverts any
    * change that the node rejected.
    */
-  async #sendDue() {
-    const [due, changes] = [this.#due, this.#changes];
-    this.#due = {};
-    await putFaults(this.#id, due).catch(({ message }) =>
+  async #flush() {
+    const [unsent, changes] = [this.#unsent, this.#changes];
+    this.#unsent = {};
+    await putFaults(this.#id, unsent).catch(({ message }) =>
       setText(this.#note, `Not applied: ${message}`),
     );
     if (changes === this.#changes) this.#readAt = 0;

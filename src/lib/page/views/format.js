@@ -12,11 +12,11 @@ const minute = new Intl.DateTimeFormat('en-GB', { timeStyle: 'short' });
  * older versions have no time.
  * @param {Date | null} at
  */
-export function whenOf(at) {
+export function formatTime(at) {
   if (at === null) return '–';
-  const now = new Date();
-  if (at.toDateString() === now.toDateString()) return clock.format(at);
-  const isThisYear = at.getFullYear() === now.getFullYear();
+  const today = new Date();
+  if (at.toDateString() === today.toDateString()) return clock.format(at);
+  const isThisYear = at.getFullYear() === today.getFullYear();
   return `${day.format(at)} ${isThisYear ? minute.format(at) : at.getFullYear()}`;
 }
 
@@ -62,7 +62,7 @@ export function shortened(text, lengthMax) {
 }
 
 /** Error texts reported by nodes, and their explanations for display. @type {[RegExp, string][]} */
-const PLAIN_WORDS = [
+const ERROR_EXPLANATIONS = [
   [/(?:fetch failed: )?(ECONNREFUSED)/g, 'connection refused ($1)'],
   [/(?:fetch failed: )(ENOTFOUND)/g, 'host name not found ($1)'],
   [/(?:fetch failed: )(EAI_AGAIN)/g, 'DNS lookup failed ($1)'],
@@ -72,6 +72,9 @@ const PLAIN_WORDS = [
 ];
 
 /** @param {string} text */
-export function plainly(text) {
-  return PLAIN_WORDS.reduce((now, [said, meant]) => now.replace(said, meant), text);
+export function explainError(text) {
+  return ERROR_EXPLANATIONS.reduce(
+    (result, [pattern, explanation]) => result.replace(pattern, explanation),
+    text,
+  );
 }

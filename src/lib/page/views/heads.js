@@ -1,17 +1,17 @@
 /** The header of each node's column: its status and lag. A click opens the node's panel. */
 
-/** @import { ShownNode } from '../data/cluster.js' */
+/** @import { NodeView } from '../data/cluster.js' */
 import { health, isWritable } from '../data/cluster.js';
 import { byId, element, setChildren, setData, setText } from './dom.js';
 import { number } from './format.js';
 import { openNode } from './node.js';
 
 /** With more columns than this, an icon replaces the status text. */
-const WORDS_MAX = 5;
-const STATUS_SIGNS = { Healthy: '✓', Suspected: '!', Unhealthy: '✕', unknown: '?' };
+const LABELLED_COLUMNS_MAX = 5;
+const STATUS_ICONS = { Healthy: '✓', Suspected: '!', Unhealthy: '✕', unknown: '?' };
 
 /** @param {string} id */
-function newHead(id) {
+function createHeader(id) {
   const parts = ['badge', 'lag', 'bar'].map((name) => element('span', name));
   const title = `Node ${id}: status, faults, how to stop or start it`;
   const button = element('button', { type: 'button', title }, element('b', '', id), ...parts);
@@ -19,40 +19,43 @@ function newHead(id) {
   return element('th', { class: 'node', scope: 'col', 'data-node': id }, button);
 }
 
-/** @param {HTMLElement} head @param {ShownNode} node */
-function showHead(head, node) {
-  const [badge, far, bar] = head.querySelectorAll('span');
-  const { role, ends, isSilent } = node;
+/** @param {HTMLElement} header @param {NodeView} node */
+function updateHeader(header, node) {
+  const [badge, lag, bar] = header.querySelectorAll('span');
+  const { role, progress, isUnreachable } = node;
   const length = health?.length ?? 0;
-  const isStuck = role === 'master' && !isSilent && !isWritable();
-  const status = isStuck ? 'Suspected' : node.status;
-  setData(head, 'role', isSilent && role === 'master' ? 'gone' : role);
-  setData(head, 'status', status);
+  const isBlocked = role === 'master' && !isUnreachable && !isWritable();
+  const status = isBlocked ? 'Suspected' : node.status;
+  setData(header, 'role', isUnreachable && role === 'master' ? 'gone' : role);
+  setData(header, 'status', status);
   setText(badge, badgeOf(node));
   // The icon for narrow columns.
-  setData(badge, 'sign', role === 'master' && status === 'Healthy' ? '★' : STATUS_SIGNS[status]);
-  const whole = `${isSilent ? 'was ' : ''}${length === 0 ? 'empty' : 'in sync'}`;
-  setText(far, ends.visible >= length ? whole : `lag ${number(length - ends.visible)}`);
-  bar.style.setProperty('--share', String(length === 0 ? 1 : ends.visible / length));
+  setData(badge, 'sign', role === 'master' && status === 'Healthy' ? '★' : STATUS_ICONS[status]);
+  const inSyncLabel = `${isUnreachable ? 'was ' : ''}${length === 0 ? 'empty' : 'in sync'}`;
+  setText(
+    lag,
+    progress.visible >= length ? inSyncLabel : `lag ${number(length - progress.visible)}`,
+  );
+  bar.style.setProperty('--share', String(length === 0 ? 1 : progress.visible / length));
 }
 
-/** @param {ShownNode} node */
+/** @param {NodeView} node */
 function badgeOf({ role, status }) {
   if (status === 'unknown') return 'unknown';
   if (role === 'master' && status === 'Healthy') return isWritable() ? 'writable' : 'not writable';
   return role === 'secondary' || status !== 'Healthy' ? status : role;
 }
 
-/** @param {ShownNode[]} nodes */
-export function showHeads(nodes) {
+/** @param {NodeView[]} nodes */
+export function showHeaders(nodes) {
   const row = /** @type {HTMLTableRowElement} */ (byId('heads'));
   const cells = [...row.cells];
-  const heads = nodes.map((node) => {
-    const head = cells.find(({ dataset }) => dataset.node === node.id) ?? newHead(node.id);
-    showHead(head, node);
-    return head;
+  const headers = nodes.map((node) => {
+    const header = cells.find(({ dataset }) => dataset.node === node.id) ?? createHeader(node.id);
+    updateHeader(header, node);
+    return header;
   });
-  setChildren(row, [...cells.slice(0, 3), ...heads]);
-  setData(byId('log'), 'columns', nodes.length > WORDS_MAX ? 'many' : 'few');
+  setChildren(row, [...cells.slice(0, 3), ...headers]);
+  setData(byId('log'), 'columns', nodes.length > LABELLED_COLUMNS_MAX ? 'many' : 'few');
   byId('log').style.setProperty('--nodes', String(nodes.length));
 }

@@ -4,39 +4,46 @@
  */
 
 /** @import { Health, SecondaryHealth } from '../data/answers.d.ts' */
-import { hasContact, health, isElected, isMaster, isWritable, takeover } from '../data/cluster.js';
+import {
+  failover,
+  hasElections,
+  health,
+  isConnected,
+  isMaster,
+  isWritable,
+} from '../data/cluster.js';
 import { announce, byId, element } from './dom.js';
 import { clock } from './format.js';
-import { modeOf, takeoverWords } from './mode.js';
+import { clusterStatus, failoverText } from './mode.js';
 
-const HAPPENED_MAX = 50;
+const EVENTS_MAX = 50;
 
-/** Adds an event and announces it to screen readers. @param {string} words */
-function happened(words) {
+/** Adds an event and announces it to screen readers. @param {string} text */
+function addEvent(text) {
   const time = element('time', '', clock.format(new Date()));
   const list = byId('history');
-  list.prepend(element('li', '', time, ' ', words));
-  while (list.children.length > HAPPENED_MAX) list.lastChild?.remove();
-  announce(words);
+  list.prepend(element('li', '', time, ' ', text));
+  while (list.children.length > EVENTS_MAX) list.lastChild?.remove();
+  announce(text);
 }
 
 /**
  * The state last reported. `statuses` and `readers` come from the master; `readers` is null if the
  * endpoint is not the master.
- * @typedef {ReturnType<typeof toldOf>} Told
+ * @typedef {ReturnType<typeof takeSnapshot>} ClusterSnapshot
  */
 
-/** @type {Told | null} */
-let told = null;
+/** @type {ClusterSnapshot | null} */
+let lastSnapshot = null;
 
 /** @param {Health} now @param {Map<string, string>} statuses */
-function toldOf({ nodeId, master, members, readers }, statuses) {
+function takeSnapshot({ nodeId, master, members, readers }, statuses) {
   return {
     nodeId,
-    isConnected: hasContact,
+    isConnected,
     statuses,
-    failover: takeover,
-    mode: modeOf().mode,
+    failover,
+    mode: clusterStatus().mode,
     isWritable: isWritable(),
     isMasterless: !isMaster() && master === null,
     members: members.map(({ id }) => id),
@@ -45,12 +52,12 @@ function toldOf({ nodeId, master, members, readers }, statuses) {
 }
 
 /** Adds an event for each change since the last call. */
-export function tellChanges() {
+export function reportChanges() {
   if (health === null) return;
-  const before = told;
-  if (before !== null && !hasContact) {
+  const before = lastSnapshot;
+  if (before !== null && !isConnected) {
     // Keep the rest of the snapshot, to compare it with the first report after reconnecting.
-    if (before.isConnected) happened(goneWords(health));
+    if (before.isConnected) addEvent(disconnectText(health));
     before.isConnected = false;
     return;
   }
@@ -63,39 +70,39 @@ export function tellChanges() {
   // Only the master reports the status of other nodes.
   const statuses = new Map(isMaster() ? [] : before?.statuses);
   for (const { id, status } of peers) statuses.set(id, status);
-  told = toldOf(health, statuses);
-  if (before === null) return happened('Monitoring started.');
-  const isElsewhere = before.nodeId !== nodeId;
-  if (isElsewhere && !isElected() && !isMaster()) {
-    happened(`Switched to node ${nodeId}, which has a replica of the log.`);
-  } else if (isElsewhere ? !isElected() : !before.isConnected)
-    happened(`Reconnected to node ${nodeId}.`);
-  tellWhoBelongs(before, told, health);
-  for (const one of peers) {
-    const last = before.statuses.get(one.id);
-    if (last !== undefined && last !== one.status) happened(statusWords(one));
+  lastSnapshot = takeSnapshot(health, statuses);
+  if (before === null) return addEvent('Monitoring started.');
+  const hasSwitched = before.nodeId !== nodeId;
+  if (hasSwitched && !hasElections() && !isMaster()) {
+    addEvent(`Switched to node ${nodeId}, which has a replica of the log.`);
+  } else if (hasSwitched ? !hasElections() : !before.isConnected)
+    addEvent(`Reconnected to node ${nodeId}.`);
+  reportMembership(before, lastSnapshot, health);
+  for (const peer of peers) {
+    const last = before.statuses.get(peer.id);
+    if (last !== undefined && last !== peer.status) addEvent(statusChangeText(peer));
   }
-  if (isElected()) tellMaster(before, told);
-  else tellWhetherWritable(before, told, health);
+  if (hasElections()) reportMasterChange(before, lastSnapshot);
+  else reportWritability(before, lastSnapshot, health);
 }
 
 /**
  * Reports members and read replicas that were added or removed.
- * @param {Told} before @param {Told} now @param {Health} health
+ * @param {ClusterSnapshot} before @param {ClusterSnapshot} now @param {Health} health
  */
-function tellWhoBelongs(before, { members, readers }, { quorum }) {
+function reportMembership(before, { members, readers }, { quorum }) {
   const majority = `The quorum is ${quorum.required} of ${quorum.nodes}.`;
   for (const id of without(members, before.members))
-    happened(`Node ${id} is now a member. ${majority}`);
+    addEvent(`Node ${id} is now a member. ${majority}`);
   for (const id of without(before.members, members)) {
-    happened(`Node ${id} is no longer a member and can be stopped. ${majority}`);
+    addEvent(`Node ${id} is no longer a member and can be stopped. ${majority}`);
   }
   if (readers === null || before.readers === null) return;
   for (const id of without(readers, [...before.readers, ...before.members])) {
-    happened(`Node ${id} joined as a read replica. It does not count toward w or the quorum.`);
+    addEvent(`Node ${id} joined as a read replica. It does not count toward w or the quorum.`);
   }
   for (const id of without(before.readers, [...readers, ...members])) {
-    happened(`Read replica ${id} was down for too long and has been removed.`);
+    addEvent(`Read replica ${id} was down for too long and has been removed.`);
   }
 }
 
@@ -105,16 +112,16 @@ function without(ids, others) {
 }
 
 /** @param {Health} last */
-function goneWords({ nodeId, role, members }) {
-  const isReplaced = isElected() && members.length > 1;
-  const follows = isReplaced
+function disconnectText({ nodeId, role, members }) {
+  const isReplaced = hasElections() && members.length > 1;
+  const consequence = isReplaced
     ? 'The other members will elect a new master.'
     : 'Writes are unavailable until it is back.';
-  return `Lost the connection to node ${nodeId}.${role === 'master' ? ` ${follows}` : ''}`;
+  return `Lost the connection to node ${nodeId}.${role === 'master' ? ` ${consequence}` : ''}`;
 }
 
 /** @param {SecondaryHealth} secondary */
-function statusWords({ id, status, lag }) {
+function statusChangeText({ id, status, lag }) {
   if (status === 'Suspected') return `Node ${id} missed a heartbeat. It is slow or down.`;
   if (status === 'Unhealthy') {
     return `Node ${id} is down. It will catch up when it is back.`;
@@ -122,24 +129,24 @@ function statusWords({ id, status, lag }) {
   return `Node ${id} is up and ${lag === 0 ? 'in sync' : 'catching up'}.`;
 }
 
-/** Reports a failover, or the loss of the master. @param {Told} before @param {Told} now */
-function tellMaster(before, { failover: takeover, isMasterless }) {
-  if (takeover !== null && takeover !== before.failover) happened(takeoverWords(takeover));
-  if (isMasterless && !before.isMasterless) happened('No master: an election is in progress.');
+/** Reports a failover, or the loss of the master. @param {ClusterSnapshot} before @param {ClusterSnapshot} now */
+function reportMasterChange(before, { failover, isMasterless }) {
+  if (failover !== null && failover !== before.failover) addEvent(failoverText(failover));
+  if (isMasterless && !before.isMasterless) addEvent('No master: an election is in progress.');
 }
 
 /**
  * Reports when writes become available or unavailable, with the cause.
- * @param {Told} before @param {Told} now @param {Health} health
+ * @param {ClusterSnapshot} before @param {ClusterSnapshot} now @param {Health} health
  */
-function tellWhetherWritable(before, { isWritable, mode, nodeId }, { quorum }) {
-  if (isWritable && !before.isWritable) happened('Writes are available again.');
+function reportWritability(before, { isWritable, mode, nodeId }, { quorum }) {
+  if (isWritable && !before.isWritable) addEvent('Writes are available again.');
   if (mode === before.mode) return;
-  const there = `${quorum.available} ${quorum.available === 1 ? 'is' : 'are'}`;
-  const why = {
-    'read-only': `Writes are unavailable: the quorum is ${quorum.required} of ${quorum.nodes} nodes, and ${there} up. Reads still work.`,
+  const up = `${quorum.available} ${quorum.available === 1 ? 'is' : 'are'}`;
+  const reason = {
+    'read-only': `Writes are unavailable: the quorum is ${quorum.required} of ${quorum.nodes} nodes, and ${up} up. Reads still work.`,
     recovering: `Node ${nodeId} has started and is recovering the log from the other nodes. Writes are unavailable until it finishes.`,
     fenced: `Node ${nodeId} was replaced by a newer master. Send appends there.`,
   }[String(mode)];
-  if (why !== undefined) happened(why);
+  if (reason !== undefined) addEvent(reason);
 }

@@ -1,23 +1,23 @@
 /** The cluster status line: what the cluster can do now, and why. */
 
 /** @import { Health } from '../data/answers.d.ts' */
-/** @import { Takeover } from '../data/cluster.js' */
-import { waitingHere } from '../data/appends.js';
+/** @import { Failover } from '../data/cluster.js' */
+import { waitingAppendCount } from '../data/appends.js';
 import {
-  hasContact,
+  failover,
+  hasElections,
   health,
-  isElected,
+  isConnected,
   isMaster,
   isWritable,
+  nodeViews,
   peersOf,
-  shownNodes,
-  takeover,
 } from '../data/cluster.js';
 import { masterUrl } from '../data/setup.js';
 import { byId, setData, setText } from './dom.js';
-import { counted, duration, listed, number, plainly } from './format.js';
+import { counted, duration, explainError, listed, number } from './format.js';
 
-const SIGNS = {
+const MODE_ICONS = {
   ok: '✓',
   degraded: '!',
   'read-only': '✕',
@@ -28,10 +28,10 @@ const SIGNS = {
   'no-master': '↻',
 };
 /** How long a failover is shown beside the status, in ms. */
-const TOLD_MS = 60_000;
+const FAILOVER_NOTICE_MS = 60_000;
 
-/** @typedef {keyof typeof SIGNS} Mode */
-/** @typedef {{mode: Mode, word: string, why: string}} ModeInWords */
+/** @typedef {keyof typeof MODE_ICONS} Mode */
+/** @typedef {{mode: Mode, summary: string, detail: string}} ClusterStatus */
 
 /** `1 message was`, `2 messages were` @param {number} count */
 function messagesWere(count) {
@@ -39,8 +39,8 @@ function messagesWere(count) {
   return `${counted(count, 'message')} ${count === 1 ? 'was' : 'were'}`;
 }
 
-/** Describes a failover. @param {Takeover} how */
-export function takeoverWords({ from, to, gapMs, length, lengthBefore }) {
+/** Describes a failover. @param {Failover} how */
+export function failoverText({ from, to, gapMs, length, lengthBefore }) {
   const after = gapMs === 0 ? '' : ` after ${duration(gapMs)} without a master`;
   return `Failover from ${from} to ${to}${after}. Meanwhile ${messagesWere(length - lengthBefore)} appended.`;
 }
@@ -49,119 +49,120 @@ export function takeoverWords({ from, to, gapMs, length, lengthBefore }) {
  * Describes the nodes with this status, such as `Nodes s1 and s2 are down`; empty if there are
  * none.
  * @param {readonly {id: string, status: string}[]} nodes @param {string} status
- * @param {string} one @param {string} several
+ * @param {string} singular @param {string} plural
  */
-function whoIs(nodes, status, one, several) {
+function describeNodes(nodes, status, singular, plural) {
   const ids = nodes.filter((node) => node.status === status).map(({ id }) => id);
   if (ids.length === 0) return '';
-  return ids.length === 1 ? `Node ${ids[0]} ${one}` : `Nodes ${listed(ids)} ${several}`;
+  return ids.length === 1 ? `Node ${ids[0]} ${singular}` : `Nodes ${listed(ids)} ${plural}`;
 }
 
-/** @returns {ModeInWords} */
-function withoutContact() {
+/** @returns {ClusterStatus} */
+function disconnectedStatus() {
   const mode = 'no-contact';
   if (health === null)
-    return { mode, word: 'Not connected', why: 'The node has not responded yet.' };
+    return { mode, summary: 'Not connected', detail: 'The node has not responded yet.' };
   const { nodeId } = health;
-  const others = shownNodes().filter(({ id, url }) => id !== nodeId && url !== '');
-  const asked = others.length === 0 ? '' : ` Trying ${listed(others.map(({ id }) => id))}.`;
-  const why = `${isMaster() ? 'It was the master.' : ''}${asked} Showing the last known state.`;
-  return { mode, word: `Node ${nodeId} is unreachable`, why: why.trim() };
+  const others = nodeViews().filter(({ id, url }) => id !== nodeId && url !== '');
+  const trying = others.length === 0 ? '' : ` Trying ${listed(others.map(({ id }) => id))}.`;
+  const detail = `${isMaster() ? 'It was the master.' : ''}${trying} Showing the last known state.`;
+  return { mode, summary: `Node ${nodeId} is unreachable`, detail: detail.trim() };
 }
 
-/** The status while the endpoint is not the master. @param {Health} now @returns {ModeInWords} */
-function modeOfOther({ role, master, reason, nodeId, logId }) {
+/** The status while the endpoint is not the master. @param {Health} now @returns {ClusterStatus} */
+function nonMasterStatus({ role, master, reason, nodeId, logId }) {
   const isReader = role === 'reader';
-  const gone = whoIs(shownNodes(), 'Unhealthy', 'is unreachable', 'are unreachable');
-  const word = `Node ${nodeId} is a ${isReader ? 'read replica' : 'secondary'}`;
-  if (!isElected()) {
+  const down = describeNodes(nodeViews(), 'Unhealthy', 'is unreachable', 'are unreachable');
+  const summary = `Node ${nodeId} is a ${isReader ? 'read replica' : 'secondary'}`;
+  if (!hasElections()) {
     if (logId === null) {
-      const who = isReader
+      const hint = isReader
         ? 'It keeps trying to join until a master responds'
         : 'List it in the SECONDARIES of a master';
-      const why = `No master has replicated to it yet. ${who}.`;
-      return { mode: 'no-master', word: `Node ${nodeId} is waiting for a master`, why };
+      const detail = `No master has replicated to it yet. ${hint}.`;
+      return { mode: 'no-master', summary: `Node ${nodeId} is waiting for a master`, detail };
     }
-    if (gone !== '') {
-      const why = `Switched to node ${nodeId}, which has a replica of the log.`;
-      return { mode: 'read-only', word: `${gone} · writes unavailable`, why };
+    if (down !== '') {
+      const detail = `Switched to node ${nodeId}, which has a replica of the log.`;
+      return { mode: 'read-only', summary: `${down} · writes unavailable`, detail };
     }
     const where =
       masterUrl === '' ? ' (set MASTER_URL to show its address here)' : ` at ${masterUrl}`;
-    const why = `It replicates the master's log. Send appends to the master${where}.`;
-    return { mode: 'secondary', word, why };
+    const detail = `It replicates the master's log. Send appends to the master${where}.`;
+    return { mode: 'secondary', summary, detail };
   }
   if (master === null) {
-    const who = gone === '' ? '' : `${gone}. `;
-    const last = reason === undefined || isReader ? '' : ` ${nodeId}: ${plainly(reason)}.`;
-    const why = `${who}An election is in progress. Appends wait for the new master.${last}`;
-    return { mode: 'no-master', word: 'No master', why };
+    const hint = down === '' ? '' : `${down}. `;
+    const last = reason === undefined || isReader ? '' : ` ${nodeId}: ${explainError(reason)}.`;
+    const detail = `${hint}An election is in progress. Appends wait for the new master.${last}`;
+    return { mode: 'no-master', summary: 'No master', detail };
   }
-  const why = `Node ${master.id} is the master. Node ${nodeId} forwards appends to it.`;
-  return { mode: 'secondary', word, why };
+  const detail = `Node ${master.id} is the master. Node ${nodeId} forwards appends to it.`;
+  return { mode: 'secondary', summary, detail };
 }
 
-/** @returns {ModeInWords} */
-export function modeOf() {
-  if (health === null || !hasContact) return withoutContact();
-  if (!isMaster()) return modeOfOther(health);
+/** @returns {ClusterStatus} */
+export function clusterStatus() {
+  if (health === null || !isConnected) return disconnectedStatus();
+  if (!isMaster()) return nonMasterStatus(health);
   const { quorum, secondaries, fenced, nodeId } = health;
   const are = `${number(quorum.available)} ${quorum.available === 1 ? 'is' : 'are'}`;
-  const away = whoIs(secondaries, 'Unhealthy', 'is down', 'are down');
+  const down = describeNodes(secondaries, 'Unhealthy', 'is down', 'are down');
   if (fenced !== undefined) {
     const by = fenced.byEpoch === null ? '' : ` in epoch ${fenced.byEpoch}`;
-    const why = `A newer master was started${by}. Node ${nodeId} rejects all writes.`;
-    return { mode: 'fenced', word: `Node ${nodeId} is no longer the master`, why };
+    const detail = `A newer master was started${by}. Node ${nodeId} rejects all writes.`;
+    return { mode: 'fenced', summary: `Node ${nodeId} is no longer the master`, detail };
   }
   switch (health.status) {
     case 'ok': {
       const peers = peersOf(health).map(({ id }) => id);
       const name = nodeId === 'master' ? 'the master' : `the master, ${nodeId}`;
-      const why =
+      const detail =
         peers.length === 0
           ? `Node ${nodeId} is a standalone master: it has no secondaries.`
           : `Appends go to ${name}, which replicates them to ${listed(peers)}.`;
-      const word =
+      const summary =
         quorum.nodes === 1 ? 'The node is up' : `All ${number(quorum.nodes)} nodes are up`;
-      return { mode: 'ok', word, why };
+      return { mode: 'ok', summary, detail };
     }
     case 'degraded': {
-      const late = whoIs(secondaries, 'Suspected', 'is slow', 'are slow');
-      const word = `${away}${away && late && ' · '}${late} · writes available`;
-      const why = `The quorum is ${number(quorum.required)} of ${counted(quorum.nodes, 'node')}, and ${are} up. Nodes catch up when they return.`;
-      return { mode: 'degraded', word, why };
+      const late = describeNodes(secondaries, 'Suspected', 'is slow', 'are slow');
+      const summary = `${down}${down && late && ' · '}${late} · writes available`;
+      const detail = `The quorum is ${number(quorum.required)} of ${counted(quorum.nodes, 'node')}, and ${are} up. Nodes catch up when they return.`;
+      return { mode: 'degraded', summary, detail };
     }
     case 'recovering': {
-      const waits = health.reason === undefined ? '' : ` Blocked: ${plainly(health.reason)}.`;
-      const why = `It recovers the log from the other nodes before it accepts appends.${waits}`;
-      return { mode: 'recovering', word: `Node ${nodeId} is recovering`, why };
+      const waits = health.reason === undefined ? '' : ` Blocked: ${explainError(health.reason)}.`;
+      const detail = `It recovers the log from the other nodes before it accepts appends.${waits}`;
+      return { mode: 'recovering', summary: `Node ${nodeId} is recovering`, detail };
     }
     case 'read-only': {
-      const why = `The quorum is ${number(quorum.required)} of ${counted(quorum.nodes, 'node')}, and ${are} up. Reads still work.`;
-      return { mode: 'read-only', word: `${away} · writes unavailable`, why };
+      const detail = `The quorum is ${number(quorum.required)} of ${counted(quorum.nodes, 'node')}, and ${are} up. Reads still work.`;
+      return { mode: 'read-only', summary: `${down} · writes unavailable`, detail };
     }
   }
 }
 
-export function showMode() {
-  const { mode, word, why } = modeOf();
+export function showClusterStatus() {
+  const { mode, summary, detail } = clusterStatus();
   setData(byId('mode'), 'mode', mode);
-  setText(byId('mode-sign'), SIGNS[mode]);
-  setText(byId('mode-word'), word);
-  const isNews = performance.now() - (takeover?.at ?? Number.NEGATIVE_INFINITY) < TOLD_MS;
-  const news = takeover !== null && isNews && isWritable() ? takeoverWords(takeover) : '';
-  setText(byId('mode-why'), news || why);
-  setData(byId('mode-why'), 'news', String(news !== ''));
-  setData(document.body, 'contact', hasContact ? 'live' : 'none');
-  document.title = `${word} – replicated log`;
+  setText(byId('mode-sign'), MODE_ICONS[mode]);
+  setText(byId('mode-word'), summary);
+  const isRecent =
+    performance.now() - (failover?.at ?? Number.NEGATIVE_INFINITY) < FAILOVER_NOTICE_MS;
+  const notice = failover !== null && isRecent && isWritable() ? failoverText(failover) : '';
+  setText(byId('mode-why'), notice || detail);
+  setData(byId('mode-why'), 'news', String(notice !== ''));
+  setData(document.body, 'contact', isConnected ? 'live' : 'none');
+  document.title = `${summary} – replicated log`;
   if (health === null) return;
   const { quorum, length, epoch, waiting, committed } = health;
   const facts = [counted(length, 'message')];
-  if (isElected() && committed < length) facts.push(`${number(committed)} committed`);
+  if (hasElections() && committed < length) facts.push(`${number(committed)} committed`);
   if (isMaster()) facts.push(`quorum ${quorum.required} of ${quorum.nodes}`);
   if (epoch > 0) facts.push(`epoch ${number(epoch)}`);
-  const waits = isMaster() ? waiting + waitingHere() : 0;
+  const waits = isMaster() ? waiting + waitingAppendCount() : 0;
   if (waits > 0) facts.push(`${counted(waits, 'client')} waiting`);
-  facts.push(hasContact ? `live from ${health.nodeId}` : 'disconnected');
+  facts.push(isConnected ? `live from ${health.nodeId}` : 'disconnected');
   setText(byId('facts'), facts.join(' · '));
 }

@@ -1,22 +1,22 @@
 /** The panel with a node's state and admin actions, opened from its column header. */
 
-/** @import { ShownNode } from '../data/cluster.js' */
-import { call, mayAsk } from '../data/api.js';
+/** @import { NodeView } from '../data/cluster.js' */
+import { callApi, isAuthorized } from '../data/api.js';
 import {
-  hasContact,
+  hasElections,
   health,
   healthAgeMs,
-  isElected,
+  isConnected,
   isMaster,
   isWritable,
-  shownNodes,
+  nodeViews,
 } from '../data/cluster.js';
-import { placeUrl } from '../data/place.js';
+import { endpointUrl } from '../data/place.js';
 import { hasFaultInjection, heartbeatOnTimeMs, needsClusterToken } from '../data/setup.js';
-import { commandWords, runWords } from './commands.js';
+import { copyableCommand, runInstructions } from './commands.js';
 import { element, setData, setText, smallButton } from './dom.js';
 import { FaultPanel } from './faults.js';
-import { ago, counted, number, plainly, shortened, within } from './format.js';
+import { ago, counted, explainError, number, shortened, within } from './format.js';
 import { openPanel } from './panel.js';
 
 /** @param {string} id */
@@ -26,57 +26,60 @@ const memberPath = (id) => `/members/${encodeURIComponent(id)}`;
  * Admin operations on another node. Each applies to one role; `isApplicable` checks the node's
  * current state.
  * @type
- *   {{words: string, of: 'secondary' | 'reader', suits: (node: ShownNode) => boolean, request: (id: string) => {method: string, path: string, body?: object}}[]}
+ *   {{label: string, role: 'secondary' | 'reader', isApplicable: (node: NodeView) => boolean, request: (id: string) => {method: string, path: string, body?: object}}[]}
  */
 const OPERATIONS = [
   {
-    words: 'Transfer leadership',
-    of: 'secondary',
-    suits: ({ status, peer }) => status === 'Healthy' && peer?.complete === true,
+    label: 'Transfer leadership',
+    role: 'secondary',
+    isApplicable: ({ status, peer }) => status === 'Healthy' && peer?.complete === true,
     request: (id) => ({ method: 'POST', path: '/handover', body: { to: id } }),
   },
   {
-    words: 'Remove member',
-    of: 'secondary',
-    suits: () => true,
+    label: 'Remove member',
+    role: 'secondary',
+    isApplicable: () => true,
     request: (id) => ({ method: 'DELETE', path: memberPath(id) }),
   },
   {
-    words: 'Promote to member',
-    of: 'reader',
-    suits: ({ status }) => status === 'Healthy',
+    label: 'Promote to member',
+    role: 'reader',
+    isApplicable: ({ status }) => status === 'Healthy',
     request: (id) => ({ method: 'PUT', path: memberPath(id) }),
   },
 ];
 
-/** Describes the state of a node. @param {ShownNode} node */
-function stateWords({ role, status, ends, isSilent, at, peer, id }) {
+/** Describes the state of a node. @param {NodeView} node */
+function nodeStateText({ role, status, progress, isUnreachable, lastSeenAt, peer, id }) {
   const length = health?.length ?? 0;
-  const said = [];
-  const { visible, overtaken, buffered, sent } = ends;
-  if (isSilent) {
-    const when = at === null ? 'Never seen' : `Last seen ${ago(performance.now() - at)}`;
-    said.push(status === 'Unhealthy' ? 'The node is down.' : 'Its current status is unknown.');
-    said.push(`${when}${at === null ? '' : `, with ${counted(visible, 'message')}`}.`);
+  const sentences = [];
+  const { visible, overtaken, buffered, sent } = progress;
+  if (isUnreachable) {
+    const when =
+      lastSeenAt === null ? 'Never seen' : `Last seen ${ago(performance.now() - lastSeenAt)}`;
+    sentences.push(status === 'Unhealthy' ? 'The node is down.' : 'Its current status is unknown.');
+    sentences.push(`${when}${lastSeenAt === null ? '' : `, with ${counted(visible, 'message')}`}.`);
   } else {
-    said.push(roleWords(role, status));
-    said.push(`${number(visible)} of ${number(length)} messages visible.`);
+    sentences.push(roleText(role, status));
+    sentences.push(`${number(visible)} of ${number(length)} messages visible.`);
     if (buffered > overtaken) {
       const until = overtaken > visible ? ` until seq ${number(overtaken)} arrives` : '';
-      said.push(`${number(buffered - overtaken)} buffered${until}.`);
+      sentences.push(`${number(buffered - overtaken)} buffered${until}.`);
     }
-    const onTheirWay = sent - buffered + overtaken - visible;
-    if (onTheirWay > 0) said.push(`${number(onTheirWay)} in flight.`);
+    const inFlight = sent - buffered + overtaken - visible;
+    if (inFlight > 0) sentences.push(`${number(inFlight)} in flight.`);
     if (peer?.complete === false && role !== 'reader')
-      said.push('It may have lost entries that it had before its restart.');
+      sentences.push('It may have lost entries that it had before its restart.');
   }
   if (id === health?.nodeId && (health.start ?? 1) > 1)
-    said.push(`${number(health.start - 1)} trimmed.`);
-  return [...said, ...(peer === null || !hasContact ? [] : timeWords(peer))].join(' ');
+    sentences.push(`${number(health.start - 1)} trimmed.`);
+  return [...sentences, ...(peer === null || !isConnected ? [] : heartbeatSentences(peer))].join(
+    ' ',
+  );
 }
 
-/** @param {ShownNode['role']} role @param {ShownNode['status']} status */
-function roleWords(role, status) {
+/** @param {NodeView['role']} role @param {NodeView['status']} status */
+function roleText(role, status) {
   if (role === 'master') return `Master: writes are ${isWritable() ? 'available' : 'unavailable'}.`;
   if (role === 'reader')
     return 'Read replica: it receives the log, but does not count toward w or the quorum.';
@@ -85,22 +88,24 @@ function roleWords(role, status) {
     : 'Secondary: it replicates the log from the master.';
 }
 
-/** @param {NonNullable<ShownNode['peer']>} peer */
-function timeWords({ status, lastSeenMsAgo, nextAttemptInMs, lastError }) {
-  const said = [];
+/** @param {NonNullable<NodeView['peer']>} peer */
+function heartbeatSentences({ status, lastSeenMsAgo, nextAttemptInMs, lastError }) {
+  const sentences = [];
   if (status === 'Healthy' && lastSeenMsAgo !== null) {
     // The master sends no event for a heartbeat that succeeds in time.
     const isOnTime = lastSeenMsAgo <= heartbeatOnTimeMs;
-    said.push(
+    sentences.push(
       `Last heartbeat ${isOnTime ? within(heartbeatOnTimeMs) : ago(lastSeenMsAgo + healthAgeMs())}.`,
     );
   }
   if (nextAttemptInMs !== null) {
     const leftMs = Math.max(0, nextAttemptInMs - healthAgeMs());
-    said.push(leftMs === 0 ? 'Retrying now.' : `Next attempt in ${(leftMs / 1000).toFixed(1)} s.`);
+    sentences.push(
+      leftMs === 0 ? 'Retrying now.' : `Next attempt in ${(leftMs / 1000).toFixed(1)} s.`,
+    );
   }
-  if (lastError !== null) said.push(`Last error: ${plainly(shortened(lastError, 200))}.`);
-  return said;
+  if (lastError !== null) sentences.push(`Last error: ${explainError(shortened(lastError, 200))}.`);
+  return sentences;
 }
 
 /**
@@ -110,13 +115,13 @@ function operations(id) {
   const note = element('p', { class: 'note', role: 'status' });
   let isBusy = false;
   /** @param {typeof OPERATIONS[number]} operation */
-  const operate = async ({ words, request }) => {
+  const operate = async ({ label, request }) => {
     isBusy = true;
     setData(note, 'kind', 'good');
-    setText(note, `${words}: in progress.`);
+    setText(note, `${label}: in progress.`);
     try {
       const { path, ...options } = request(id);
-      const { status } = await call(path, options);
+      const { status } = await callApi(path, options);
       setText(note, status === 202 ? 'Written, but not yet committed by a majority.' : 'Done.');
     } catch (error) {
       setData(note, 'kind', 'bad');
@@ -124,12 +129,15 @@ function operations(id) {
     }
     isBusy = false;
   };
-  const buttons = OPERATIONS.map((one) => smallButton(one.words, () => operate(one)));
-  const refresh = (/** @type {ShownNode | undefined} */ node) => {
-    const isOpen = isElected() && hasFaultInjection && !needsClusterToken && isMaster() && mayAsk();
-    for (const [i, { of, suits }] of OPERATIONS.entries()) {
-      buttons[i].hidden = !isOpen || node?.peer === null || node?.role !== of;
-      buttons[i].disabled = isBusy || node === undefined || !suits(node);
+  const buttons = OPERATIONS.map((operation) =>
+    smallButton(operation.label, () => operate(operation)),
+  );
+  const refresh = (/** @type {NodeView | undefined} */ node) => {
+    const isAllowed =
+      hasElections() && hasFaultInjection && !needsClusterToken && isMaster() && isAuthorized();
+    for (const [i, { role, isApplicable }] of OPERATIONS.entries()) {
+      buttons[i].hidden = !isAllowed || node?.peer === null || node?.role !== role;
+      buttons[i].disabled = isBusy || node === undefined || !isApplicable(node);
     }
   };
   return { root: element('div', 'operations', ...buttons, note), refresh };
@@ -141,41 +149,47 @@ function operations(id) {
  * @param {string} id @param {boolean} isReader
  */
 function operationCommands(id, isReader) {
-  if (!needsClusterToken || !isElected() || !hasFaultInjection || id === health?.nodeId) return [];
-  const shown = OPERATIONS.filter(({ of }) => (of === 'reader') === isReader).map(({ request }) => {
-    const { method, path, body } = request(id);
-    const json = body ? ` -H 'content-type: application/json' -d '${JSON.stringify(body)}'` : '';
-    const command = `curl -H "authorization: Bearer $CLUSTER_TOKEN" -X ${method} ${placeUrl}${path}`;
-    return element('p', '', ...commandWords(command + json));
-  });
+  if (!needsClusterToken || !hasElections() || !hasFaultInjection || id === health?.nodeId)
+    return [];
+  const shown = OPERATIONS.filter(({ role }) => (role === 'reader') === isReader).map(
+    ({ request }) => {
+      const { method, path, body } = request(id);
+      const json = body ? ` -H 'content-type: application/json' -d '${JSON.stringify(body)}'` : '';
+      const command = `curl -H "authorization: Bearer $CLUSTER_TOKEN" -X ${method} ${endpointUrl}${path}`;
+      return element('p', '', ...copyableCommand(command + json));
+    },
+  );
   const what = isReader ? 'Promotion requires' : 'Leadership transfer and removal require';
   return [element('p', 'muted', `${what} the CLUSTER_TOKEN. Run in a terminal:`), ...shown];
 }
 
 /** @param {string} id */
 export function openNode(id) {
-  const now = () => shownNodes().find((one) => one.id === id);
+  const currentNode = () => nodeViews().find((node) => node.id === id);
   const state = element('p', '');
   const run = element('div', '');
-  const { url = '', role } = now() ?? {};
+  const { url = '', role } = currentNode() ?? {};
   const link = element('a', { href: `${url}/` }, `Open the web UI of ${id}`);
   link.hidden = url === '';
   const commands = operationCommands(id, role === 'reader');
   const { root, refresh } = operations(id);
   const panel = hasFaultInjection ? new FaultPanel(id) : null;
-  const how =
+  const hint =
     'Start the nodes with FAULT_INJECTION=true, including the master, to inject delays and errors here.';
-  const faults = element('div', '', panel?.root ?? how);
+  const faults = element('div', '', panel?.root ?? hint);
   openPanel(id, [state, run, root, faults, ...commands, link], () => {
-    const node = now();
+    const node = currentNode();
     refresh(node);
     // Only the master forwards fault settings.
-    faults.hidden = !node?.peer || !mayAsk();
+    faults.hidden = !node?.peer || !isAuthorized();
     if (node === undefined) return setText(state, `Node ${id} is no longer in the cluster.`);
-    setText(state, stateWords(node));
+    setText(state, nodeStateText(node));
     const verb = node.status === 'Unhealthy' ? 'start' : 'stop';
     if (run.dataset.verb !== verb) {
-      run.replaceChildren(`To ${verb} this node: `, ...runWords(verb, id, node.role !== 'reader'));
+      run.replaceChildren(
+        `To ${verb} this node: `,
+        ...runInstructions(verb, id, node.role !== 'reader'),
+      );
     }
     run.dataset.verb = verb;
     if (!faults.hidden) panel?.refresh(node.status);

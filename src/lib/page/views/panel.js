@@ -10,13 +10,13 @@ const REFRESH_MS = 500;
  * The open view; `refresh` updates its content.
  * @type {{refresh: () => void, opener: HTMLElement | null} | null}
  */
-let shown = null;
+let activePanel = null;
 
 /** @param {string} title @param {(Node | string)[]} content @param {() => void} [refresh] */
 export function openPanel(title, content, refresh = () => {}) {
   const opener = /** @type {HTMLElement | null} */ (document.activeElement);
   const isInside = byId('panel').contains(opener);
-  shown = { refresh, opener: isInside ? (shown?.opener ?? null) : opener };
+  activePanel = { refresh, opener: isInside ? (activePanel?.opener ?? null) : opener };
   setText(byId('panel-title'), title);
   byId('panel-body').replaceChildren(...content);
   byId('panel').hidden = false;
@@ -27,9 +27,9 @@ export function openPanel(title, content, refresh = () => {}) {
 }
 
 export function closePanel() {
-  if (shown === null) return;
-  const { opener } = shown;
-  shown = null;
+  if (activePanel === null) return;
+  const { opener } = activePanel;
+  activePanel = null;
   byId('panel').hidden = true;
   byId('panel-body').replaceChildren();
   if (opener?.isConnected) opener.focus();
@@ -42,7 +42,7 @@ export function startPanel() {
     event.stopPropagation();
     closePanel();
   });
-  const refresh = () => shown?.refresh();
+  const refresh = () => activePanel?.refresh();
   onCluster(refresh);
   setInterval(refresh, REFRESH_MS);
 }

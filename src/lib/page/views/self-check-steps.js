@@ -5,93 +5,97 @@
  */
 
 /** @import { Faults, Health } from '../data/answers.d.ts' */
-/** @import { OwnAppend } from '../data/appends.js' */
-import { call } from '../data/api.js';
+/** @import { TrackedAppend } from '../data/appends.js' */
+import { callApi } from '../data/api.js';
 import { append } from '../data/appends.js';
-import { hasContact, health } from '../data/cluster.js';
-import { pause } from '../data/pace.js';
+import { health, isConnected } from '../data/cluster.js';
+import { sleep } from '../data/pace.js';
 import { hasFaultInjection } from '../data/setup.js';
 import { getFaults, putFaults } from './faults.js';
 import { counted, duration, listed, number } from './format.js';
 
 /** The injected delay that simulates an outage of the secondary. The check removes it again. */
-const AWAY_MS = 600_000;
-const CONDITION_MS = 20_000;
+const OUTAGE_DELAY_MS = 600_000;
+const CONDITION_TIMEOUT_MS = 20_000;
 /**
  * The timeout for a node to go down or come up. Without fault injection the user stops and starts
  * it, so there is none.
  */
-const HAND_MS = hasFaultInjection ? CONDITION_MS : Number.POSITIVE_INFINITY;
+const STOP_START_TIMEOUT_MS = hasFaultInjection ? CONDITION_TIMEOUT_MS : Number.POSITIVE_INFINITY;
 
 /**
  * `run` resolves with a description of the result, or throws on failure. `manualAction` is what the
  * user must do to the node if faults cannot be injected.
- * @typedef {{title: string, run: () => Promise<string>, hand?: 'stop' | 'start'}} Step
+ * @typedef {{title: string, run: () => Promise<string>, manualAction?: 'stop' | 'start'}} Step
  */
 
-/** @param {unknown} holds @param {string} otherwise */
-function expect(holds, otherwise) {
-  if (!holds) throw new Error(otherwise);
+/** @param {unknown} condition @param {string} message */
+function expect(condition, message) {
+  if (!condition) throw new Error(message);
 }
 
 export class SelfCheck {
   /** Stops the check. */
   abort = new AbortController();
-  away;
+  victim;
   #nodes;
   #master;
   /** The victim's faults before the check. @type {Faults | null} */
-  #before = null;
-  /** @type {OwnAppend[]} */
+  #originalFaults = null;
+  /** @type {TrackedAppend[]} */
   #appends = [];
 
   /** @param {Health} start */
   constructor(start) {
-    this.away = start.secondaries.at(-1)?.id ?? '';
+    this.victim = start.secondaries.at(-1)?.id ?? '';
     this.#nodes = start.quorum.nodes;
     this.#master = start.nodeId;
   }
 
   /** @returns {Step[]} */
   steps() {
-    const [away, all] = [this.away, this.#nodes];
-    const leave = hasFaultInjection ? `${away} goes down (simulated)` : `Stop ${away}`;
-    const comeBack = hasFaultInjection ? `${away} comes back` : `Restart ${away}`;
+    const [victim, all] = [this.victim, this.#nodes];
+    const downTitle = hasFaultInjection ? `${victim} goes down (simulated)` : `Stop ${victim}`;
+    const upTitle = hasFaultInjection ? `${victim} comes back` : `Restart ${victim}`;
     return [
-      { title: 'All nodes are up', run: () => this.#allThere() },
-      { title: leave, run: () => this.#leave(), hand: 'stop' },
+      { title: 'All nodes are up', run: () => this.#allHealthy() },
+      { title: downTitle, run: () => this.#takeDown(), manualAction: 'stop' },
       { title: 'Msg1, w=1: acknowledged', run: () => this.#append(1) },
       { title: `Msg2, w=${all - 1}: acknowledged`, run: () => this.#append(all - 1) },
       { title: `Msg3, w=${all}: blocks`, run: () => this.#append(all) },
       { title: 'Msg4, w=1: acknowledged; Msg3 still blocks', run: () => this.#append(1) },
-      { title: comeBack, run: () => this.#comeBack(), hand: 'start' },
-      { title: 'Msg3 is acknowledged', run: () => this.#answered(this.#appends[2]) },
-      { title: `${away} has all four, in order`, run: () => this.#inOrder() },
+      { title: upTitle, run: () => this.#bringBack(), manualAction: 'start' },
+      { title: 'Msg3 is acknowledged', run: () => this.#untilAcked(this.#appends[2]) },
+      { title: `${victim} has all four, in order`, run: () => this.#inOrder() },
     ];
   }
 
-  /** Restores the faults of the secondary, if they were changed. @param {boolean} [isFarewell] */
-  async restore(isFarewell = false) {
-    const before = this.#before;
-    this.#before = null;
-    if (before !== null) await putFaults(this.away, before, isFarewell);
+  /** Restores the faults of the secondary, if they were changed. @param {boolean} [isUnloading] */
+  async restore(isUnloading = false) {
+    const before = this.#originalFaults;
+    this.#originalFaults = null;
+    if (before !== null) await putFaults(this.victim, before, isUnloading);
   }
 
-  async #allThere() {
+  async #allHealthy() {
     await this.#until('every node to be Healthy and in sync', ({ status, secondaries }) => {
       return status === 'ok' && secondaries.every(({ lag }) => lag === 0);
     });
     return `${counted(this.#nodes, 'node')}, all Healthy and in sync.`;
   }
 
-  async #leave() {
+  async #takeDown() {
     if (hasFaultInjection) {
-      this.#before = await getFaults(this.away);
-      await putFaults(this.away, { ...this.#before, delayMs: AWAY_MS });
+      this.#originalFaults = await getFaults(this.victim);
+      await putFaults(this.victim, { ...this.#originalFaults, delayMs: OUTAGE_DELAY_MS });
       return 'It receives messages but acknowledges none.';
     }
-    await this.#until(`${this.away} to go down`, (_, away) => away?.status !== 'Healthy', HAND_MS);
-    return `${this.away} is unreachable.`;
+    await this.#until(
+      `${this.victim} to go down`,
+      (_, victim) => victim?.status !== 'Healthy',
+      STOP_START_TIMEOUT_MS,
+    );
+    return `${this.victim} is unreachable.`;
   }
 
   /**
@@ -100,50 +104,60 @@ export class SelfCheck {
    */
   async #append(w) {
     const messages = [`Msg${this.#appends.length + 1}`];
-    const own = await append({ messages, w, expectedLength: null }, null);
-    expect(own.state !== 'unknown', own.problem);
-    this.#appends.push(own);
-    let words = `In the log. Waiting for the ack of ${this.away}.`;
+    const tracked = await append({ messages, w, expectedLength: null }, null);
+    expect(tracked.state !== 'unknown', tracked.problem);
+    this.#appends.push(tracked);
+    let result = `In the log. Waiting for the ack of ${this.victim}.`;
     if (w < this.#nodes) {
-      words = await this.#answered(own);
+      result = await this.#untilAcked(tracked);
       expect(
-        !own.acked.includes(this.away),
-        `${this.away} acknowledged the append although it should be down`,
+        !tracked.acked.includes(this.victim),
+        `${this.victim} acknowledged the append although it should be down`,
       );
     }
     const third = this.#appends[2];
-    if (third === undefined || third.state === 'waiting') return words;
+    if (third === undefined || third.state === 'waiting') return result;
     // The response may arrive before the health event for the membership change that explains it.
-    this.#expectSameMembers(await (await call('/health')).json());
-    throw new Error(`Msg3 was acknowledged although ${this.away} is down`);
+    this.#expectSameMembers(await (await callApi('/health')).json());
+    throw new Error(`Msg3 was acknowledged although ${this.victim} is down`);
   }
 
-  /** Waits until the append is acknowledged. @param {OwnAppend} own */
-  async #answered(own) {
-    await this.#until(`${own.messages[0]} to be acknowledged`, () => own.state !== 'waiting');
-    expect(own.state === 'acked', own.problem);
-    const { seq, acked } = own;
+  /** Waits until the append is acknowledged. @param {TrackedAppend} tracked */
+  async #untilAcked(tracked) {
+    await this.#until(
+      `${tracked.messages[0]} to be acknowledged`,
+      () => tracked.state !== 'waiting',
+    );
+    expect(tracked.state === 'acked', tracked.problem);
+    const { seq, acked } = tracked;
     return `Seq ${number(seq)}: stored on ${listed(acked)}.`;
   }
 
-  async #comeBack() {
+  async #bringBack() {
     await this.restore();
-    await this.#until(`${this.away} to be back`, (_, away) => away?.status === 'Healthy', HAND_MS);
-    return `${this.away} is Healthy and catching up.`;
+    await this.#until(
+      `${this.victim} to be back`,
+      (_, victim) => victim?.status === 'Healthy',
+      STOP_START_TIMEOUT_MS,
+    );
+    return `${this.victim} is Healthy and catching up.`;
   }
 
   async #inOrder() {
     const seqs = this.#appends.map(({ seq }) => seq);
     const last = seqs[3];
     await this.#until(
-      `${this.away} to reach seq ${last}`,
-      (_, away) => (away?.length ?? 0) >= last,
+      `${this.victim} to reach seq ${last}`,
+      (_, victim) => (victim?.length ?? 0) >= last,
     );
     const isAscending = seqs.every((seq, i) => i === 0 || seq > seqs[i - 1]);
     expect(isAscending, `the seqs are out of order: ${seqs.join(', ')}`);
     const texts = [];
     for (const seq of seqs) {
-      const response = await call(`/messages/${seq}?w=all`, { wait: 5, signal: this.abort.signal });
+      const response = await callApi(`/messages/${seq}?w=all`, {
+        wait: 5,
+        signal: this.abort.signal,
+      });
       expect(response.status === 200, `seq ${seq} is not on all nodes`);
       texts.push((await response.json()).message);
     }
@@ -161,19 +175,19 @@ export class SelfCheck {
 
   /**
    * Waits until `condition` is true of the cluster health and the victim's entry in it.
-   * @param {string} what @param {(now: Health, away?: Health['secondaries'][0]) => boolean} holds
+   * @param {string} what @param {(now: Health, victim?: Health['secondaries'][0]) => boolean} condition
    */
-  async #until(what, holds, limitMs = CONDITION_MS) {
+  async #until(what, condition, limitMs = CONDITION_TIMEOUT_MS) {
     const end = performance.now() + limitMs;
     for (;;) {
       const now = /** @type {Health} */ (health);
-      const away = now.secondaries.find(({ id }) => id === this.away);
-      if (hasContact && holds(now, away)) return;
+      const victim = now.secondaries.find(({ id }) => id === this.victim);
+      if (isConnected && condition(now, victim)) return;
       this.abort.signal.throwIfAborted();
       expect(now.nodeId === this.#master, 'the master changed during the check');
       this.#expectSameMembers(now);
       expect(performance.now() < end, `timed out after ${duration(limitMs)} waiting for ${what}`);
-      await pause(50);
+      await sleep(50);
     }
   }
 }

@@ -1,9 +1,9 @@
 /** Runs the self-check, slowly enough to watch, and shows for each step whether it passed. */
 
 import { health, isMaster } from '../data/cluster.js';
-import { pause } from '../data/pace.js';
+import { sleep } from '../data/pace.js';
 import { hasFaultInjection } from '../data/setup.js';
-import { runWords } from './commands.js';
+import { runInstructions } from './commands.js';
 import { announce, byId, element, setData, setText } from './dom.js';
 import { closePanel } from './panel.js';
 import { SelfCheck } from './self-check-steps.js';
@@ -11,7 +11,7 @@ import { followEnd } from './table.js';
 
 /** The minimum duration of a step, so that the user can follow it in the table. */
 const STEP_MS = 900;
-const STEP_SIGNS = { due: '○', running: '▸', passed: '✓', failed: '✕' };
+const STEP_ICONS = { due: '○', running: '▸', passed: '✓', failed: '✕' };
 
 /** @type {SelfCheck | null} */
 let running = null;
@@ -19,7 +19,7 @@ let running = null;
 export function startSelfCheck() {
   if (!hasFaultInjection)
     byId('self-check-how').append(' You stop and start the node yourself when prompted.');
-  byId('self-check-start').addEventListener('click', play);
+  byId('self-check-start').addEventListener('click', runSelfCheck);
   byId('self-check-stop').addEventListener('click', () => running?.abort.abort());
   addEventListener('keydown', ({ key }) => {
     if (key === 'Escape') running?.abort.abort();
@@ -28,50 +28,51 @@ export function startSelfCheck() {
   addEventListener('pagehide', () => running?.restore(true).catch(() => {}));
 }
 
-async function play() {
+async function runSelfCheck() {
   if (health === null || !isMaster() || health.secondaries.length === 0) {
-    return verdict(false, 'Not run: it needs a reachable master and a secondary.');
+    return showVerdict(false, 'Not run: it needs a reachable master and a secondary.');
   }
   if (!hasFaultInjection && health.secondaries.length === 1) {
-    const why = 'without fault injection it needs two secondaries, so that one stays up';
-    return verdict(false, `Not run: ${why}.`);
+    const reason = 'without fault injection it needs two secondaries, so that one stays up';
+    return showVerdict(false, `Not run: ${reason}.`);
   }
   const check = new SelfCheck(health);
   setRunning(check);
   closePanel();
   followEnd();
-  await playSteps(check);
+  await runSteps(check);
   await check.restore().catch(() => {});
   setRunning(null);
 }
 
 /** Runs the steps until one fails. @param {SelfCheck} check */
-async function playSteps(check) {
-  const { away, abort } = check;
+async function runSteps(check) {
+  const { victim, abort } = check;
   const steps = check.steps();
   byId('steps').replaceChildren(...steps.map(({ title }) => stepItem(title, 'due')));
-  for (const [index, { title, run, hand }] of steps.entries()) {
-    /** @param {keyof typeof STEP_SIGNS} state @param {...(Node | string)} words */
-    const show = (state, ...words) =>
-      byId('steps').children[index].replaceWith(stepItem(title, state, words));
-    if (hasFaultInjection || hand === undefined) show('running');
-    else show('running', `Now ${hand} ${away}: `, ...runWords(hand, away));
+  for (const [index, { title, run, manualAction }] of steps.entries()) {
+    /** @param {keyof typeof STEP_ICONS} state @param {...(Node | string)} details */
+    const show = (state, ...details) =>
+      byId('steps').children[index].replaceWith(stepItem(title, state, details));
+    if (hasFaultInjection || manualAction === undefined) show('running');
+    else
+      show('running', `Now ${manualAction} ${victim}: `, ...runInstructions(manualAction, victim));
     announce(`Self-check: ${title}`);
     try {
-      const [said] = await Promise.all([run(), pause(STEP_MS)]);
+      const [result] = await Promise.all([run(), sleep(STEP_MS)]);
       abort.signal.throwIfAborted();
-      show('passed', said);
+      show('passed', result);
     } catch (error) {
-      const why = abort.signal.aborted ? 'stopped' : /** @type {Error} */ (error).message;
-      show('failed', why);
-      return verdict(false, abort.signal.aborted ? 'Cancelled.' : `Failed: ${why}`);
+      const reason = abort.signal.aborted ? 'stopped' : /** @type {Error} */ (error).message;
+      show('failed', reason);
+      return showVerdict(false, abort.signal.aborted ? 'Cancelled.' : `Failed: ${reason}`);
     }
   }
-  verdict(true, `Passed: all ${steps.length} steps. ${away} is restored.`);
+  showVerdict(true, `Passed: all ${steps.length} steps. ${victim} is restored.`);
 }
 
-/** @param {string} title @param {keyof typeof STEP_SIGNS} state @param {(Node | string)[]} words */
-function stepItem(title, state, words = []) {
+/** @param {string} title @param {keyof typeof STEP_ICONS} state @param {(Node | string)[]} details */
+function stepItem(title, state, details = []) {
   const sign = {
     class: 'step-state',
     role: 'img',
@@ -80,9 +81,9 @@ function stepItem(title, state, words = []) {
   return element(
     'li',
     { class: 'step', 'data-state': state },
-    element('span', sign, STEP_SIGNS[state]),
+    element('span', sign, STEP_ICONS[state]),
     element('span', '', title),
-    element('span', 'detail muted', ...words),
+    element('span', 'detail muted', ...details),
   );
 }
 
@@ -90,18 +91,18 @@ function stepItem(title, state, words = []) {
 function setRunning(check) {
   running = check;
   const [start, stop] = [byId('self-check-start'), byId('self-check-stop')];
-  const [gone, there] = check ? [start, stop] : [stop, start];
-  const hadFocus = document.activeElement === gone;
-  gone.hidden = true;
-  there.hidden = false;
+  const [toHide, toShow] = check ? [start, stop] : [stop, start];
+  const hadFocus = document.activeElement === toHide;
+  toHide.hidden = true;
+  toShow.hidden = false;
   byId('stop-how').hidden = check !== null;
   // A hidden button loses the focus, which would send keyboard users back to the top.
-  if (hadFocus) there.focus();
-  if (check) verdict(null, '');
+  if (hadFocus) toShow.focus();
+  if (check) showVerdict(null, '');
 }
 
 /** @param {boolean | null} hasPassed @param {string} text */
-function verdict(hasPassed, text) {
+function showVerdict(hasPassed, text) {
   setData(byId('verdict'), 'passed', String(hasPassed));
   setText(byId('verdict'), text);
 }

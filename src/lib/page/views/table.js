@@ -4,17 +4,17 @@
  * table follows the tail while it is scrolled to the end. A search filters the rows to its matches.
  */
 
-import { mayAsk, tokenListeners } from '../data/api.js';
-/** @import { LoadedText } from '../data/texts.js' */
+import { isAuthorized, tokenListeners } from '../data/api.js';
+/** @import { CachedMessage } from '../data/texts.js' */
 import { appendListeners } from '../data/appends.js';
-import { hasContact, health, logStart, onCluster, shownNodes } from '../data/cluster.js';
+import { health, isConnected, logStart, nodeViews, onCluster } from '../data/cluster.js';
 import {
-  forgetOtherLog,
+  invalidateCache,
+  loadMessages,
   MATCHES_MAX,
-  readTexts,
+  messageCache,
   searchLog,
   seqSince,
-  texts,
 } from '../data/texts.js';
 import {
   announce,
@@ -27,7 +27,7 @@ import {
   smallButton,
 } from './dom.js';
 import { counted, number } from './format.js';
-import { showHeads } from './heads.js';
+import { showHeaders } from './heads.js';
 import { Row, showMessage } from './row.js';
 
 /** Must match the row height in `styles/log.css`. */
@@ -35,7 +35,7 @@ const ROW_PX = 34;
 /** Browsers limit the height of an element to about this. A longer log scrolls in larger steps. */
 const HEIGHT_MAX_PX = 15_000_000;
 /** Extra rows rendered above and below the viewport. */
-const MORE_ROWS = 4;
+const OVERSCAN_ROWS = 4;
 
 /** @type {Map<number, Row>} */
 let rows = new Map();
@@ -46,10 +46,10 @@ const [spaceAbove, spaceBelow] = [0, 1].map(() =>
 /** Whether the table follows the tail of the log. */
 let isFollowing = true;
 let lastTopPx = 0;
-/** The search results in log order; null if no search is active. @type {LoadedText[] | null} */
+/** The search results in log order; null if no search is active. @type {CachedMessage[] | null} */
 let matches = null;
-let wanted = '';
-let searching = new AbortController();
+let searchTerm = '';
+let searchAbort = new AbortController();
 let isReading = false;
 let nextFrame = 0;
 
@@ -64,11 +64,11 @@ function seqAt(index) {
 
 /** @param {number} seq */
 function indexOf(seq) {
-  return matches?.findIndex((one) => one.seq === seq) ?? seq - logStart();
+  return matches?.findIndex((match) => match.seq === seq) ?? seq - logStart();
 }
 
 /** The index range of the rows to render, and their position. */
-function viewOf() {
+function visibleRange() {
   const box = byId('scroll');
   const count = rowCount();
   const viewPx = box.clientHeight - byId('heads').offsetHeight;
@@ -77,8 +77,8 @@ function viewOf() {
   // The number of rows may have shrunk.
   const scrolledPx = Math.min(box.scrollTop, Math.max(0, heightPx - viewPx));
   const topPx = scrolledPx * scale;
-  const first = Math.max(0, Math.floor(topPx / ROW_PX) - MORE_ROWS);
-  const end = Math.min(count, Math.ceil((topPx + viewPx) / ROW_PX) + MORE_ROWS);
+  const first = Math.max(0, Math.floor(topPx / ROW_PX) - OVERSCAN_ROWS);
+  const end = Math.min(count, Math.ceil((topPx + viewPx) / ROW_PX) + OVERSCAN_ROWS);
   const abovePx = scrolledPx - (topPx - first * ROW_PX);
   return { first, end, abovePx, heightPx, scale, viewPx };
 }
@@ -90,22 +90,22 @@ function requestTable() {
 
 function showTable() {
   if (health === null) return;
-  const nodes = shownNodes();
-  showHeads(nodes);
+  const nodes = nodeViews();
+  showHeaders(nodes);
   const box = byId('scroll');
   // Set the height first, so that scrolling reaches the new end.
-  const { heightPx, viewPx } = viewOf();
+  const { heightPx, viewPx } = visibleRange();
   if (isFollowing && heightPx > viewPx) {
     spaceBelow.style.height = `${heightPx}px`;
     box.scrollTop = heightPx;
   }
-  const { first, end, abovePx } = viewOf();
+  const { first, end, abovePx } = visibleRange();
   /** @type {Map<number, Row>} */
   const next = new Map();
   for (let i = first; i < end; i += 1) {
     const seq = seqAt(i);
     const row = rows.get(seq) ?? new Row(seq);
-    row.show(nodes, matches?.[i] ?? texts.get(seq), wanted);
+    row.show(nodes, matches?.[i] ?? messageCache.get(seq), searchTerm);
     row.button.tabIndex = i === end - 1 ? 0 : -1;
     row.root.ariaRowIndex = String(i + 2);
     next.set(seq, row);
@@ -118,16 +118,16 @@ function showTable() {
   if (isFollowing) box.scrollTop = heightPx;
   byId('table').ariaRowCount = String(rowCount() + 1);
   const length = health.length;
-  setText(byId('no-rows'), rowCount() > 0 ? '' : emptyWords());
+  setText(byId('no-rows'), rowCount() > 0 ? '' : emptyTableText());
   setText(byId('next'), number(length + 1));
   byId('latest').hidden = isFollowing || matches !== null;
   setText(byId('latest'), `↓ Jump to latest, ${number(length)}`);
   readRows(first, end).catch(() => {});
 }
 
-function emptyWords() {
-  if (!mayAsk()) return 'Enter the token to see the messages.';
-  if (matches !== null) return wanted === '' ? '' : 'No matching messages.';
+function emptyTableText() {
+  if (!isAuthorized()) return 'Enter the token to see the messages.';
+  if (matches !== null) return searchTerm === '' ? '' : 'No matching messages.';
   if (health?.logId === null) return 'The log is not available yet.';
   return 'No messages yet. Type one below: it gets a row here, with a square for each node that stores it.';
 }
@@ -138,10 +138,10 @@ function emptyWords() {
  * @param {number} first @param {number} end
  */
 async function readRows(first, end) {
-  if (isReading || matches !== null || end <= first || !hasContact || !mayAsk()) return;
+  if (isReading || matches !== null || end <= first || !isConnected || !isAuthorized()) return;
   isReading = true;
   try {
-    if (await readTexts(seqAt(first), seqAt(end - 1))) requestTable();
+    if (await loadMessages(seqAt(first), seqAt(end - 1))) requestTable();
   } finally {
     isReading = false;
   }
@@ -151,7 +151,7 @@ async function readRows(first, end) {
 function goToSeq(seq) {
   const index = Math.min(Math.max(0, indexOf(seq)), rowCount() - 1);
   isFollowing = false;
-  const { scale, viewPx, heightPx } = viewOf();
+  const { scale, viewPx, heightPx } = visibleRange();
   // The table may have had fewer rows until now.
   spaceBelow.style.height = `${heightPx}px`;
   byId('scroll').scrollTop = (index * ROW_PX - viewPx / 2) / scale;
@@ -161,11 +161,11 @@ function goToSeq(seq) {
 }
 
 /** @param {string} text a seq or a time */
-async function goToPlace(text) {
+async function goToSeqOrTime(text) {
   endSearch();
   if (/^[\d,]{1,9}$/.test(text)) {
     goToSeq(Number(text.replaceAll(',', '')));
-    return say('');
+    return showResult('');
   }
   // A time without a zone is in the browser's time zone, which may differ from the node's.
   const minutes = -new Date().getTimezoneOffset();
@@ -174,23 +174,23 @@ async function goToPlace(text) {
   const isLocal = /:|-\d\d|day$/.test(text) && !/z$|[+-]\d\d:?\d\d$/i.test(text);
   try {
     const seq = await seqSince(isLocal ? `${text} ${zone}` : text);
-    if (seq === null) return say(`No messages since ${text}.`);
+    if (seq === null) return showResult(`No messages since ${text}.`);
     goToSeq(seq);
-    say(`Seq ${number(seq)} is the first message since ${text}.`);
+    showResult(`Seq ${number(seq)} is the first message since ${text}.`);
   } catch (error) {
-    say(/** @type {Error} */ (error).message);
+    showResult(/** @type {Error} */ (error).message);
   }
 }
 
 /**
- * @param {string} words @param {string} [button] the label of the button that ends the search, if
+ * @param {string} text @param {string} [button] the label of the button that ends the search, if
  *   any
  */
-function say(words, button = '') {
-  byId('result').hidden = words === '';
+function showResult(text, button = '') {
+  byId('result').hidden = text === '';
   // Do not announce every progress update of a search.
-  if (words !== '' && button !== 'Stop') announce(words);
-  setText(byId('found'), words);
+  if (text !== '' && button !== 'Stop') announce(text);
+  setText(byId('found'), text);
   setText(byId('found-stop'), button);
   byId('found-stop').hidden = button === '';
 }
@@ -200,27 +200,27 @@ async function findText() {
   endSearch();
   if (text === '') return;
   const search = new AbortController();
-  /** @type {LoadedText[]} */
+  /** @type {CachedMessage[]} */
   const found = [];
-  [wanted, searching, matches, isFollowing] = [text, search, found, true];
+  [searchTerm, searchAbort, matches, isFollowing] = [text, search, found, true];
   const bar = /** @type {HTMLProgressElement} */ (byId('progress'));
   [bar.value, bar.hidden] = [0, false];
   const total = number(health?.length ?? 0);
-  const words = () => `${counted(found.length, 'message')} found`;
-  say(`Searching ${total} messages`, 'Stop');
+  const matchCount = () => `${counted(found.length, 'message')} found`;
+  showResult(`Searching ${total} messages`, 'Stop');
   try {
-    await searchLog(text, search.signal, (news, share) => {
-      found.unshift(...news);
+    await searchLog(text, search.signal, (batch, share) => {
+      found.unshift(...batch);
       bar.value = share;
-      say(`${words()}, ${Math.floor(share * 100)} % of ${total} searched`, 'Stop');
+      showResult(`${matchCount()}, ${Math.floor(share * 100)} % of ${total} searched`, 'Stop');
       requestTable();
     });
-    const isCut = found.length >= MATCHES_MAX ? ' (limit reached; showing the newest)' : '';
-    say(`${words()}${isCut}.`, 'Show all messages');
+    const limitNote = found.length >= MATCHES_MAX ? ' (limit reached; showing the newest)' : '';
+    showResult(`${matchCount()}${limitNote}.`, 'Show all messages');
   } catch (error) {
     if (matches !== found) return;
-    const why = search.signal.aborted ? 'Stopped' : /** @type {Error} */ (error).message;
-    say(`${why}: ${words()} so far.`, 'Show all messages');
+    const reason = search.signal.aborted ? 'Stopped' : /** @type {Error} */ (error).message;
+    showResult(`${reason}: ${matchCount()} so far.`, 'Show all messages');
   } finally {
     if (matches === found) bar.hidden = true;
   }
@@ -228,10 +228,10 @@ async function findText() {
 
 /** Ends the search and shows all messages again. */
 function endSearch() {
-  searching.abort();
-  [matches, wanted] = [null, ''];
+  searchAbort.abort();
+  [matches, searchTerm] = [null, ''];
   byId('progress').hidden = true;
-  say('');
+  showResult('');
   requestTable();
 }
 
@@ -293,12 +293,12 @@ export function startTable() {
     if (inputById('search').value === '') endSearch();
   });
   byId('found-stop').addEventListener('click', () => {
-    if (!byId('progress').hidden) return searching.abort();
+    if (!byId('progress').hidden) return searchAbort.abort();
     inputById('search').value = '';
     endSearch();
   });
-  onSubmit('go', () => goToPlace(inputById('place').value.trim()));
-  onCluster(forgetOtherLog);
+  onSubmit('go', () => goToSeqOrTime(inputById('place').value.trim()));
+  onCluster(invalidateCache);
   onCluster(requestTable);
   appendListeners.push(requestTable);
   tokenListeners.push(requestTable);

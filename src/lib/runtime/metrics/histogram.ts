@@ -24,10 +24,10 @@ export class Histogram {
 
   /** Returns Prometheus samples with cumulative buckets. */
   samples(labels: Readonly<Record<string, number>>): Sample[] {
-    let below = 0;
+    let cumulative = 0;
     const buckets = BOUNDS.map((le, i): Sample => {
-      below += this.#counts[i] as number;
-      return [below, { ...labels, le }, '_bucket'];
+      cumulative += this.#counts[i] as number;
+      return [cumulative, { ...labels, le }, '_bucket'];
     });
     return [
       ...buckets,

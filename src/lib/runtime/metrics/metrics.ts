@@ -6,7 +6,7 @@ import type { Node } from '../../core/node.ts';
 import { ROLES } from '../../core/node-ports.ts';
 import { STATUSES } from '../../core/replication/failure-detector.ts';
 import type { SecondaryHealth } from '../../core/replication/secondary-health.ts';
-import { exposed, type Sample } from '../../wire/exposition.ts';
+import { formatMetric, type Sample } from '../../wire/exposition.ts';
 import { type LoopDelay, RESOLUTION_MS } from './loop-delay.ts';
 import type { MasterCounts } from './master-counts.ts';
 
@@ -45,7 +45,7 @@ type Metrics<View> = Readonly<
   >
 >;
 
-const OF_EVERY_NODE: Metrics<NodeView> = {
+const NODE_METRICS: Metrics<NodeView> = {
   replicated_log_info: [
     'Node id, role and version.',
     ({ nodeId, node }) => [[1, { node_id: nodeId, role: node.role, version }]],
@@ -90,7 +90,7 @@ const OF_EVERY_NODE: Metrics<NodeView> = {
   ],
 };
 
-const OF_MASTERS: Metrics<MasterView> = {
+const MASTER_METRICS: Metrics<MasterView> = {
   replicated_log_appended_messages_total: [
     'Messages appended since the process started.',
     ({ counts }) => counts.messages,
@@ -101,7 +101,7 @@ const OF_MASTERS: Metrics<MasterView> = {
   ],
   replicated_log_append_duration_seconds: [
     'Time from the arrival of an append to its acknowledgement, by write concern.',
-    ({ counts }) => counts.durations.flatMap((one, i) => one.samples({ w: i + 1 })),
+    ({ counts }) => counts.durations.flatMap((histogram, i) => histogram.samples({ w: i + 1 })),
     'histogram',
   ],
   replicated_log_waiting_clients: [
@@ -118,7 +118,7 @@ const OF_MASTERS: Metrics<MasterView> = {
   ],
   replicated_log_status: [
     'Status reported by GET /health: 1 for the current status, 0 for the others.',
-    ({ master }) => oneOf('status', CLUSTER_STATUSES, master.status()),
+    ({ master }) => stateSet('status', CLUSTER_STATUSES, master.status()),
   ],
   replicated_log_quorum_required: [
     'Number of available nodes required to accept appends.',
@@ -131,19 +131,21 @@ const OF_MASTERS: Metrics<MasterView> = {
   replicated_log_secondary_status: [
     'Failure detector status of a secondary: 1 for the current status, 0 for the others.',
     ({ secondaries }) =>
-      secondaries.flatMap(({ id, status }) => oneOf('status', STATUSES, status, { secondary: id })),
+      secondaries.flatMap(({ id, status }) =>
+        stateSet('status', STATUSES, status, { secondary: id }),
+      ),
   ],
   replicated_log_secondary_acked_length: [
     'Log length acknowledged by a secondary.',
-    each(({ length }) => length),
+    perSecondary(({ length }) => length),
   ],
   replicated_log_secondary_lag_entries: [
     'Messages by which a secondary lags the master; absent if it is Unhealthy with a last known lag of 0.',
-    each(({ lag, status }) => (lag === 0 && status === 'Unhealthy' ? null : lag)),
+    perSecondary(({ lag, status }) => (lag === 0 && status === 'Unhealthy' ? null : lag)),
   ],
   replicated_log_secondary_lag_seconds: [
     'Age of the oldest message missing on a secondary; keeps growing while it is Unhealthy.',
-    each(lagSeconds),
+    perSecondary(lagSeconds),
   ],
   replicated_log_replication_attempts_total: [
     'Replication streams opened and replication attempts failed.',
@@ -154,12 +156,15 @@ const OF_MASTERS: Metrics<MasterView> = {
   ],
   replicated_log_replication_sent_bytes_total: [
     'Bytes of replication frames sent.',
-    each(({ id }, { counts }) => counts.of(id).sentBytes),
+    perSecondary(({ id }, { counts }) => counts.of(id).sentBytes),
   ],
 };
 
-const OF_SECONDARIES: Metrics<NodeView> = {
-  replicated_log_held_messages: ['Messages received but not yet visible.', ({ node }) => node.held],
+const SECONDARY_METRICS: Metrics<NodeView> = {
+  replicated_log_held_messages: [
+    'Messages received but not yet visible.',
+    ({ node }) => node.bufferedCount,
+  ],
   replicated_log_duplicate_entries_total: [
     'Received messages that were already in the log.',
     ({ node }) => node.secondary.counts.duplicates,
@@ -170,10 +175,10 @@ const OF_SECONDARIES: Metrics<NodeView> = {
   ],
 };
 
-const OF_MEMBERS: Metrics<NodeView> = {
+const MEMBER_METRICS: Metrics<NodeView> = {
   replicated_log_role: [
     'Role of this member: 1 for the current role, 0 for the others.',
-    ({ node }) => oneOf('role', ROLES, node.role),
+    ({ node }) => stateSet('role', ROLES, node.role),
   ],
   replicated_log_master_known: [
     '1 if this member knows of a master.',
@@ -181,11 +186,11 @@ const OF_MEMBERS: Metrics<NodeView> = {
   ],
   replicated_log_elections_total: [
     'Elections started by this member, by result.',
-    ({ node }) => results(node.tally.elections, ['won', 'lost']),
+    ({ node }) => results(node.stats.elections, ['won', 'lost']),
   ],
   replicated_log_handovers_total: [
     'Leadership transfers started by this master, by result.',
-    ({ node }) => results(node.tally.handovers, ['done', 'failed']),
+    ({ node }) => results(node.stats.handovers, ['done', 'failed']),
   ],
   replicated_log_without_master_seconds_total: [
     'Time without a known master since the process started.',
@@ -212,7 +217,7 @@ function lagSeconds(
 }
 
 /** One sample per state: 1 for the current state, 0 for the others. */
-function oneOf(label: string, words: readonly string[], now: string, labels = {}): Sample[] {
+function stateSet(label: string, words: readonly string[], now: string, labels = {}): Sample[] {
   return words.map((word) => [Number(word === now), { ...labels, [label]: word }]);
 }
 
@@ -226,7 +231,7 @@ function results<Result extends string>(
 }
 
 /** One sample per secondary; null values are omitted. */
-function each(value: (health: SecondaryHealth, view: MasterView) => number | null) {
+function perSecondary(value: (health: SecondaryHealth, view: MasterView) => number | null) {
   return (view: MasterView): Sample[] =>
     view.secondaries.flatMap((health) => {
       const known = value(health, view);
@@ -236,27 +241,27 @@ function each(value: (health: SecondaryHealth, view: MasterView) => number | nul
 
 /** All metric names: those of any master or secondary, and those that only members export. */
 export const METRIC_NAMES = {
-  all: [OF_EVERY_NODE, OF_MASTERS, OF_SECONDARIES].flatMap(Object.keys),
-  ofMembers: Object.keys(OF_MEMBERS),
+  all: [NODE_METRICS, MASTER_METRICS, SECONDARY_METRICS].flatMap(Object.keys),
+  ofMembers: Object.keys(MEMBER_METRICS),
 };
 
 /** The body of `GET /metrics`. */
-export function metricsPage(view: NodeView): string {
+export function renderMetrics(view: NodeView): string {
   const { activeMaster: master, members } = view.node;
   const secondaries = master?.secondaries(view.now) ?? [];
   return [
-    page(OF_EVERY_NODE, view),
-    master === null ? '' : page(OF_MASTERS, { ...view, master, secondaries }),
-    master === null || members !== null ? page(OF_SECONDARIES, view) : '',
-    members === null ? '' : page(OF_MEMBERS, view),
+    render(NODE_METRICS, view),
+    master === null ? '' : render(MASTER_METRICS, { ...view, master, secondaries }),
+    master === null || members !== null ? render(SECONDARY_METRICS, view) : '',
+    members === null ? '' : render(MEMBER_METRICS, view),
   ].join('');
 }
 
-function page<View>(metrics: Metrics<View>, view: View): string {
+function render<View>(metrics: Metrics<View>, view: View): string {
   const texts = Object.entries(metrics).map(([name, [help, samplesOf, given]]) => {
     const samples = samplesOf(view);
     const type = given ?? (name.endsWith('_total') ? 'counter' : 'gauge');
-    return exposed(name, type, help, typeof samples === 'number' ? [[samples]] : samples);
+    return formatMetric(name, type, help, typeof samples === 'number' ? [[samples]] : samples);
   });
   return texts.join('');
 }

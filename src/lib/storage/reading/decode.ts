@@ -11,22 +11,22 @@ import { isCount } from '../../wire/fields.ts';
 import { crc32 } from '../crc32.ts';
 import {
   CRC_DIGITS,
+  CRC_HEAD,
+  CRC_SUFFIX_LENGTH,
+  CRC_TAIL,
   EMPTY_WRITER,
   type EntryRecord,
+  type MetaRecord,
   NO_WRITER,
-  type RareRecord,
-  SEAL_HEAD,
-  SEAL_LENGTH,
-  SEAL_TAIL,
 } from '../record.ts';
 
 export type Decoded =
   | { readonly kind: 'entry'; readonly entry: EntryRecord }
-  | { readonly kind: 'meta'; readonly record: RareRecord }
+  | { readonly kind: 'meta'; readonly record: MetaRecord }
   | { readonly kind: 'corrupt' | 'invalid'; readonly problem: string };
 
 const ascii = new TextEncoder();
-const [SEAL_HEAD_BYTES, SEAL_TAIL_BYTES] = [ascii.encode(SEAL_HEAD), ascii.encode(SEAL_TAIL)];
+const [SEAL_HEAD_BYTES, SEAL_TAIL_BYTES] = [ascii.encode(CRC_HEAD), ascii.encode(CRC_TAIL)];
 const SEQ = ascii.encode('{"seq":');
 const EPOCH = ascii.encode(',"epoch":');
 const KEY = ascii.encode(',"key":');
@@ -45,7 +45,7 @@ export function decodeRecord(
   end: number,
   scanner = new TextScanner(bytes),
 ): Decoded {
-  const bodyEnd = end - SEAL_LENGTH;
+  const bodyEnd = end - CRC_SUFFIX_LENGTH;
   const digits = bodyEnd + SEAL_HEAD_BYTES.length;
   if (
     bodyEnd <= start ||
@@ -61,7 +61,7 @@ export function decodeRecord(
   }
   const entry = decodeEntry(bytes, start, bodyEnd, scanner);
   if (entry !== null) return { kind: 'entry', entry };
-  const record = decodeRare(bytes, start, bodyEnd);
+  const record = decodeMeta(bytes, start, bodyEnd);
   if (record !== null) return { kind: 'meta', record };
   return {
     kind: 'invalid',
@@ -96,8 +96,8 @@ function decodeEntry(
   const keyedEnd = more ? keyEnd + MORE.length : keyEnd;
   if (!hasAt(bytes, keyedEnd, MESSAGE)) return null;
   const textStart = keyedEnd + MESSAGE.length;
-  const seq = numberIn(bytes, start + SEQ.length, seqEnd);
-  const epoch = numberIn(bytes, seqEnd + EPOCH.length, epochEnd);
+  const seq = parseInteger(bytes, start + SEQ.length, seqEnd);
+  const epoch = parseInteger(bytes, seqEnd + EPOCH.length, epochEnd);
   if (seq < 1 || epoch < 0 || scanner.endOf(textStart) !== end) return null;
   if (!scanner.isAscii && !isUtf8(bytes.subarray(start, end))) return null;
   const key = keyStart === null ? null : JSON.parse(bytes.toString('utf8', keyStart, keyEnd));
@@ -108,43 +108,44 @@ function decodeEntry(
 /** A predicate, an object with these fields in this order, or an array of one shape. */
 type Shape = ((value: unknown) => boolean) | { readonly [member: string]: Shape } | [Shape];
 
-const isText = (value: unknown) => typeof value === 'string';
-const isFlag = (value: unknown) => typeof value === 'boolean';
-const isRun = (value: unknown) => value === null || isText(value);
+const isString = (value: unknown) => typeof value === 'string';
+const isBoolean = (value: unknown) => typeof value === 'boolean';
+const isStringOrNull = (value: unknown) => value === null || isString(value);
 /** An empty writer id is stored as null. */
-const isWriter = (value: unknown) => isRun(value) && value !== '';
+const isWriter = (value: unknown) => isStringOrNull(value) && value !== '';
 const BALLOT = { epoch: isCount, writer: isWriter };
 
 /** The shape of each `MetaRecord` variant, most frequent first. */
-const RARE_RECORDS: readonly Shape[] = [
+const META_RECORD_SHAPES: readonly Shape[] = [
   { time: isTime },
   { openMs: isCount },
   { start: isCount },
   { cut: isCount },
   { ballot: BALLOT },
   { ...BALLOT, from: isCount },
-  { complete: (value: unknown) => value === true, machineRun: isRun },
-  { format: isText, logId: isText },
+  { complete: (value: unknown) => value === true, machineRun: isStringOrNull },
+  { format: isString, logId: isString },
   {
-    format: isText,
-    logId: isText,
+    format: isString,
+    logId: isString,
     firstSeq: isCount,
     start: isCount,
     epochs: [{ epoch: isCount, firstSeq: isCount, writer: isWriter }],
     ballot: BALLOT,
-    complete: isFlag,
-    machineRun: isRun,
-    isCut: isFlag,
+    complete: isBoolean,
+    machineRun: isStringOrNull,
+    isCut: isBoolean,
   },
 ];
 
-function decodeRare(bytes: Buffer, start: number, end: number): RareRecord | null {
+function decodeMeta(bytes: Buffer, start: number, end: number): MetaRecord | null {
   if (!isUtf8(bytes.subarray(start, end))) return null;
   const text = `${bytes.toString('utf8', start, end)}}`;
   try {
     const value = JSON.parse(text);
     const isOurs =
-      RARE_RECORDS.some((shape) => fits(value, shape)) && JSON.stringify(value) === text;
+      META_RECORD_SHAPES.some((shape) => matchesShape(value, shape)) &&
+      JSON.stringify(value) === text;
     if (!isOurs) return null;
     return text.includes(NO_WRITER) ? JSON.parse(text.replaceAll(NO_WRITER, EMPTY_WRITER)) : value;
   } catch {
@@ -152,14 +153,14 @@ function decodeRare(bytes: Buffer, start: number, end: number): RareRecord | nul
   }
 }
 
-function fits(value: unknown, shape: Shape): boolean {
+function matchesShape(value: unknown, shape: Shape): boolean {
   if (typeof shape === 'function') return shape(value);
   if (Array.isArray(shape))
-    return Array.isArray(value) && value.every((one) => fits(one, shape[0]));
-  const [names, members] = [Object.keys(shape), Object.entries(value ?? {})];
+    return Array.isArray(value) && value.every((item) => matchesShape(item, shape[0]));
+  const [names, fields] = [Object.keys(shape), Object.entries(value ?? {})];
   return (
-    names.length === members.length &&
-    members.every(([name, one], i) => name === names[i] && fits(one, shape[name] as Shape))
+    names.length === fields.length &&
+    fields.every(([name, item], i) => name === names[i] && matchesShape(item, shape[name] as Shape))
   );
 }
 
@@ -190,7 +191,7 @@ function digitsEnd(bytes: Uint8Array, start: number): number {
 }
 
 /** Parses decimal digits. Returns -1 unless they are the canonical JSON form of a safe integer. */
-function numberIn(bytes: Uint8Array, start: number, end: number): number {
+function parseInteger(bytes: Uint8Array, start: number, end: number): number {
   if (start === end || (bytes[start] === ZERO && end > start + 1)) return -1;
   let value = 0;
   for (let i = start; i < end; i += 1) value = value * 10 + digitOf(bytes[i] as number);

@@ -26,25 +26,25 @@ export function* linesOf(
   buffer: Buffer,
   lineBytesMax = LINE_BYTES_MAX,
 ): Generator<Line> {
-  let room = buffer;
+  let chunk = buffer;
   /** The length of the partial line at the start of `chunk`. */
-  let kept = 0;
+  let carried = 0;
   for (let position = 0; ; ) {
-    const count = disk.readSync(fd, room, kept, room.length - kept, position);
+    const count = disk.readSync(fd, chunk, carried, chunk.length - carried, position);
     position += count;
-    const bytes = room.subarray(0, kept + count);
+    const bytes = chunk.subarray(0, carried + count);
     let start = 0;
-    for (let end = bytes.indexOf(NEWLINE, kept); end >= 0; end = bytes.indexOf(NEWLINE, start)) {
+    for (let end = bytes.indexOf(NEWLINE, carried); end >= 0; end = bytes.indexOf(NEWLINE, start)) {
       yield { bytes, start, end, hasNewline: true };
       start = end + 1;
     }
-    kept = bytes.length - start;
+    carried = bytes.length - start;
     if (count === 0) {
-      if (kept > 0) yield { bytes, start, end: bytes.length, hasNewline: false };
+      if (carried > 0) yield { bytes, start, end: bytes.length, hasNewline: false };
       return;
     }
-    if (kept > lineBytesMax) throw new LineTooLongError();
-    if (kept * 2 > room.length) room = Buffer.allocUnsafeSlow(room.length * 2);
-    room.set(bytes.subarray(start));
+    if (carried > lineBytesMax) throw new LineTooLongError();
+    if (carried * 2 > chunk.length) chunk = Buffer.allocUnsafeSlow(chunk.length * 2);
+    chunk.set(bytes.subarray(start));
   }
 }

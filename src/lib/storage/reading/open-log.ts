@@ -3,12 +3,12 @@
  * cleans up after a crash. A trimmed log can start at any segment, because each header contains the
  * state needed from earlier segments.
  */
-import { type Directory, NEXT_NAME, type SegmentName, segmentFile } from '../directory.ts';
+import { type Directory, type SegmentName, segmentFile, TEMP_NAME } from '../directory.ts';
 import { cannotUse, codeOf, EXIT_IO, isFull, StorageError, writeAll } from '../disk.ts';
 import { LogFile } from '../log-file.ts';
 import { type Segment, Segments } from '../segments.ts';
 import { linesOf } from './line-reader.ts';
-import { damageOf, type FileEnd, readFile } from './reader.ts';
+import { corruptionError, type FileEnd, readSegment } from './reader.ts';
 import { RestoredLog } from './restored-log.ts';
 
 /**
@@ -42,7 +42,7 @@ const CHUNK_BYTES = 4 * 1024 * 1024;
  * writes.
  */
 export function openLog(directory: Directory): OpenedLog {
-  directory.remove(NEXT_NAME);
+  directory.remove(TEMP_NAME);
   const opener = new LogOpener(directory);
   try {
     return opener.open();
@@ -71,30 +71,30 @@ class LogOpener {
   }
 
   open(): OpenedLog {
-    const names = this.#begunFiles();
+    const names = this.#segmentsWithHeader();
     const last = names.at(-1);
-    const needed = last === undefined ? [] : neededOf(names, this.#header(last).start);
-    const firstUnsure = this.#firstUnsureOf(needed);
+    const needed = last === undefined ? [] : neededSegments(names, this.#header(last).start);
+    const firstUnverified = this.#firstUnverifiedIndex(needed);
     for (const [index, name] of needed.entries()) {
-      if (this.#read(name, needed[index + 1], index >= firstUnsure)) continue;
+      if (this.#read(name, needed[index + 1], index >= firstUnverified)) continue;
       // With the later segments dropped, the log may need earlier ones again, so start over.
       this.#drop(needed.slice(index + (this.#restored.hasHeader ? 1 : 0)));
       this.close();
       this.#restored = new RestoredLog();
       return this.open();
     }
-    this.#refuseGap();
+    this.#assertNoGap();
     const restored = this.#restored;
     const segments = new Segments(this.#directory, this.#opened);
     this.#sync(segments);
-    this.#leave(names.slice(0, names.length - needed.length));
+    this.#removeObsolete(names.slice(0, names.length - needed.length));
     const bytes = this.#droppedBytes;
     const dropped = bytes === 0 ? null : { bytes, fromSeq: restored.nextSeq };
     return { segments, restored, dropped, hasLostFiles: this.#hasLostFiles };
   }
 
   /** Lists the segments in order, dropping trailing segments whose header was torn by a crash. */
-  #begunFiles(): SegmentName[] {
+  #segmentsWithHeader(): SegmentName[] {
     const names = this.#directory.segments();
     for (let last = names.at(-1); last !== undefined; last = names.at(-1)) {
       if (this.#header(last).hasHeader) break;
@@ -111,12 +111,12 @@ class LogOpener {
     const path = this.#directory.pathOf(segmentFile(name));
     const fd = this.#openFile(path);
     try {
-      readFile(linesOf(disk, fd, this.#buffer.subarray(0, HEADER_BYTES)), path, header, 1);
+      readSegment(linesOf(disk, fd, this.#buffer.subarray(0, HEADER_BYTES)), path, header, 1);
     } finally {
       disk.closeSync(fd);
     }
     if (!header.hasHeader && name.isSynced && name.number > 0) {
-      throw damageOf(path, 'damaged: the file does not start with a header');
+      throw corruptionError(path, 'damaged: the file does not start with a header');
     }
     return header;
   }
@@ -125,7 +125,7 @@ class LogOpener {
    * The index of the first segment that may not be fully on disk. With `FSYNC=never` only the last
    * segment matters.
    */
-  #firstUnsureOf(names: readonly SegmentName[]): number {
+  #firstUnverifiedIndex(names: readonly SegmentName[]): number {
     if (!this.#directory.isSynced) return names.length - 1;
     return names.findLastIndex(({ isSynced }) => isSynced);
   }
@@ -134,14 +134,16 @@ class LogOpener {
    * Replays a segment and truncates its torn tail. Returns false if that leaves a gap before the
    * next segment.
    */
-  #read(name: SegmentName, next: SegmentName | undefined, isUnsure: boolean): boolean {
+  #read(name: SegmentName, next: SegmentName | undefined, isUnverified: boolean): boolean {
     const { disk } = this.#directory;
     const path = this.#directory.pathOf(segmentFile(name));
     const fd = this.#openFile(path);
     let end: FileEnd;
     try {
-      end = readFile(linesOf(disk, fd, this.#buffer), path, this.#restored);
-      const file = isUnsure ? this.#renewed(name, fd, end.end) : new LogFile(disk, fd, end.end);
+      end = readSegment(linesOf(disk, fd, this.#buffer), path, this.#restored);
+      const file = isUnverified
+        ? this.#replaceWithCopy(name, fd, end.end)
+        : new LogFile(disk, fd, end.end);
       this.#opened.push({ ...name, file });
     } catch (error) {
       disk.closeSync(fd);
@@ -153,7 +155,7 @@ class LogOpener {
     if (!isTorn || next === undefined) return true;
     // A segment loses its `.unsynced` suffix only after all earlier segments are fully synced.
     if (!next.isSynced) return false;
-    throw damageOf(
+    throw corruptionError(
       path,
       `damaged: the file ends before seq ${nextSeq}, but the next file starts at seq ${next.firstSeq}`,
     );
@@ -164,20 +166,20 @@ class LogOpener {
    * can serve data that is not on disk, and later syncs report no error. The copy also makes it
    * harmless if another machine still writes to the old file.
    */
-  #renewed(name: SegmentName, fd: number, end: number): LogFile {
+  #replaceWithCopy(name: SegmentName, fd: number, end: number): LogFile {
     const { disk } = this.#directory;
-    const renewed = this.#directory.replace(segmentFile(name), this.#chunksOf(fd, end));
-    if (renewed !== null) {
+    const copy = this.#directory.replace(segmentFile(name), this.#chunksOf(fd, end));
+    if (copy !== null) {
       disk.closeSync(fd);
-      return renewed;
+      return copy;
     }
-    this.#rewrite(fd, end);
+    this.#rewriteInPlace(fd, end);
     disk.ftruncateSync(fd, end);
     return new LogFile(disk, fd, end);
   }
 
   /** The fallback when there is no space for a copy: writes every byte back to its own offset. */
-  #rewrite(fd: number, end: number): void {
+  #rewriteInPlace(fd: number, end: number): void {
     const { disk } = this.#directory;
     let at = 0;
     try {
@@ -227,12 +229,15 @@ class LogOpener {
    * Throws if the log starts before its first segment, which means that a needed segment was
    * deleted.
    */
-  #refuseGap(): void {
+  #assertNoGap(): void {
     const [first] = this.#opened;
     const { start, firstSeq } = this.#restored;
     if (first === undefined || start >= firstSeq) return;
     const path = this.#directory.pathOf(segmentFile(first));
-    throw damageOf(path, `the preceding file, with the entries from seq ${start}, is missing`);
+    throw corruptionError(
+      path,
+      `the preceding file, with the entries from seq ${start}, is missing`,
+    );
   }
 
   #sync(segments: Segments): void {
@@ -248,12 +253,12 @@ class LogOpener {
    * Removes segments that the log no longer needs. Segments of a different log are archived
    * instead.
    */
-  #leave(names: readonly SegmentName[]): void {
+  #removeObsolete(names: readonly SegmentName[]): void {
     for (const name of names) {
       const { logId } = this.#header(name);
       if (logId === null || logId === this.#restored.logId)
         this.#directory.remove(segmentFile(name));
-      else this.#directory.setAside([name], logId);
+      else this.#directory.archiveSegments([name], logId);
     }
   }
 }
@@ -262,7 +267,7 @@ class LogOpener {
  * Returns the last segment, and the consecutive segments before it that contain entries from
  * `start` onward.
  */
-function neededOf(names: readonly SegmentName[], start: number): readonly SegmentName[] {
+function neededSegments(names: readonly SegmentName[], start: number): readonly SegmentName[] {
   let first = names.length - 1;
   for (; first > 0; first -= 1) {
     const name = names[first] as SegmentName;

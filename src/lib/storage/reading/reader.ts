@@ -17,7 +17,7 @@ export interface FileEnd {
   readonly droppedBytes: number;
 }
 
-const WHAT_TO_DO =
+const RECOVERY_ADVICE =
   'The node will not serve this log. Move the log* files out of this directory and restart the node: a secondary gets ' +
   'everything from its master, and a master recovers from its secondaries. ' +
   'Do not restore an older copy of the directory: it lacks the entries that this node has acknowledged since.';
@@ -30,7 +30,7 @@ const HEADER_START = Buffer.from('{"format":"replicated-log/');
  *
  * @param lineCount the maximum number of records to read; the first is the header
  */
-export function readFile(
+export function readSegment(
   lines: Iterable<Line>,
   path: string,
   restored: RestoredLog,
@@ -52,7 +52,7 @@ export function readFile(
   let scanner: TextScanner | undefined;
   const damage = (problem: string) => {
     const where = `line ${number}, byte ${offset}, where seq ${restored.nextSeq} should follow`;
-    return damageOf(path, `damaged at ${where}: ${problem}`);
+    return corruptionError(path, `damaged at ${where}: ${problem}`);
   };
   restored.hasHeader = false;
   try {
@@ -83,7 +83,7 @@ export function readFile(
   } catch (error) {
     const where = `${path}: byte ${offset}`;
     if (error instanceof LineTooLongError) {
-      throw damageOf(where, 'the line starting here is longer than any record');
+      throw corruptionError(where, 'the line starting here is longer than any record');
     }
     if (!isSystemError(error)) throw error;
     throw new StorageError(EXIT_IO, `${where}: cannot be read: ${codeOf(error)}`);
@@ -104,11 +104,11 @@ function add(decoded: Decoded, bytes: Buffer, restored: RestoredLog): string | n
  * truncated as a torn tail.
  */
 function isTornHeader({ bytes, start, end, hasNewline }: Line): boolean {
-  const begun = bytes.subarray(start, Math.min(end, start + HEADER_START.length));
-  return !hasNewline && begun.equals(HEADER_START.subarray(0, begun.length));
+  const prefix = bytes.subarray(start, Math.min(end, start + HEADER_START.length));
+  return !hasNewline && prefix.equals(HEADER_START.subarray(0, prefix.length));
 }
 
 /** The error for a corrupt segment, with recovery advice. */
-export function damageOf(path: string, problem: string): StorageError {
-  return new StorageError(EXIT_DAMAGED, `${path}: ${problem}. ${WHAT_TO_DO}`);
+export function corruptionError(path: string, problem: string): StorageError {
+  return new StorageError(EXIT_DAMAGED, `${path}: ${problem}. ${RECOVERY_ADVICE}`);
 }

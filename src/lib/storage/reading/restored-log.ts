@@ -5,8 +5,8 @@
  */
 import { randomInt } from 'node:crypto';
 import { type Ballot, EPOCH_MAX, NO_BALLOT, newerBallot } from '../../core/ballot.ts';
-import type { LengthAt } from '../../core/log/ages.ts';
-import { startsKept } from '../../core/log/epochs.ts';
+import type { LengthSample } from '../../core/log/ages.ts';
+import { startsAfterTrim } from '../../core/log/epochs.ts';
 import { KeyIndex } from '../../core/log/idempotency.ts';
 import { Log } from '../../core/log/log.ts';
 import type { TimeRun } from '../../core/log/messages.ts';
@@ -14,10 +14,10 @@ import {
   type CompleteRecord,
   type EntryRecord,
   FORMAT,
+  HEADER_DEFAULTS,
   type HeaderRecord,
-  NOTHING_PROMISED,
-  OLD_FORMAT,
-  type RareRecord,
+  LEGACY_FORMAT,
+  type MetaRecord,
 } from '../record.ts';
 
 /** The maximum size of a batch. A larger entry gets a batch of its own. */
@@ -47,7 +47,7 @@ export class RestoredLog {
   /** The writer of the next entry; null if a writer record must come first. */
   writer: Ballot | null = null;
   /** Samples of the log's length against its total open time in ms, for time-based retention. */
-  readonly times: LengthAt[] = [];
+  readonly times: LengthSample[] = [];
   /** The key of an append that is only partly read. */
   #unfinishedKey: string | null = null;
   #batch = new Uint8Array(0);
@@ -81,28 +81,34 @@ export class RestoredLog {
   }
 
   /** Applies a metadata record. Returns the problem, or null. */
-  add(record: RareRecord): string | null {
+  add(record: MetaRecord): string | null {
     if ('format' in record) {
       if (this.hasHeader) return 'the file has a second header';
-      if (record.format !== ('firstSeq' in record ? FORMAT : OLD_FORMAT)) {
+      if (record.format !== ('firstSeq' in record ? FORMAT : LEGACY_FORMAT)) {
         return `the format is ${JSON.stringify(record.format)}, not "${FORMAT}"`;
       }
       // A format 1 header contains only the log id.
-      return this.#begin({ firstSeq: 1, start: 1, epochs: [], ...NOTHING_PROMISED, ...record });
+      return this.#applyHeader({
+        firstSeq: 1,
+        start: 1,
+        epochs: [],
+        ...HEADER_DEFAULTS,
+        ...record,
+      });
     }
     if (!this.hasHeader) return NO_HEADER;
     if (this.#unfinishedKey !== null) return unfinished(this.#unfinishedKey);
     const epoch = 'ballot' in record ? record.ballot.epoch : 'epoch' in record ? record.epoch : 0;
-    if (epoch > EPOCH_MAX) return tooLate(epoch);
+    if (epoch > EPOCH_MAX) return epochTooHigh(epoch);
     if ('ballot' in record) this.ballot = newerBallot(this.ballot, record.ballot);
     else if ('complete' in record) this.complete = record;
-    else if ('start' in record) return this.#trim(record.start);
+    else if ('start' in record) return this.#applyTrim(record.start);
     else if ('time' in record) this.#setTime(record.time);
     else if ('openMs' in record) this.times.push({ length: this.nextSeq - 1, at: record.openMs });
-    else if ('from' in record) return this.#write(record, record.from);
+    else if ('from' in record) return this.#applyWriter(record, record.from);
     else {
       this.wasCut = true;
-      return this.#cut(record.cut);
+      return this.#applyTruncation(record.cut);
     }
     return null;
   }
@@ -122,14 +128,14 @@ export class RestoredLog {
     this.flush();
     this.log.truncate(length);
     this.keys.truncate(length);
-    const lasting = this.times.findLastIndex((one) => one.length <= length) + 1;
+    const lasting = this.times.findLastIndex((sample) => sample.length <= length) + 1;
     for (const { at } of this.times.splice(lasting)) this.times.push({ length, at });
     this.#unfinishedKey = null;
   }
 
-  #begin(header: HeaderRecord): string | null {
+  #applyHeader(header: HeaderRecord): string | null {
     const { logId, firstSeq, start, epochs, ballot, complete, machineRun, isCut } = header;
-    if (ballot.epoch > EPOCH_MAX) return tooLate(ballot.epoch);
+    if (ballot.epoch > EPOCH_MAX) return epochTooHigh(ballot.epoch);
     this.flush();
     if (this.logId === null && firstSeq < 1)
       return `the header has the invalid first seq ${firstSeq}`;
@@ -143,12 +149,12 @@ export class RestoredLog {
       this.log.restart({ start: firstSeq, epochs });
       this.keys.restart(firstSeq);
     } else {
-      const problem = this.#cut(firstSeq - 1);
+      const problem = this.#applyTruncation(firstSeq - 1);
       if (problem !== null) return problem;
-      const known = JSON.stringify(startsKept(this.log.epochs, firstSeq));
-      const told = JSON.stringify(epochs);
-      if (told !== known)
-        return `the header continues after seq ${firstSeq - 1} with epochs ${told}, but the log has ${known}`;
+      const replayed = JSON.stringify(startsAfterTrim(this.log.epochs, firstSeq));
+      const inHeader = JSON.stringify(epochs);
+      if (inHeader !== replayed)
+        return `the header continues after seq ${firstSeq - 1} with epochs ${inHeader}, but the log has ${replayed}`;
     }
     this.ballot = newerBallot(this.ballot, ballot);
     this.complete = complete ? { complete, machineRun } : null;
@@ -156,7 +162,7 @@ export class RestoredLog {
     this.hasHeader = true;
     this.writer = null;
     this.#time = 0;
-    return this.#trim(start);
+    return this.#applyTrim(start);
   }
 
   #setTime(time: number): void {
@@ -170,7 +176,7 @@ export class RestoredLog {
   /**
    * Truncates the log to `length`. Returns the problem if `length` is out of range, otherwise null.
    */
-  #cut(length: number): string | null {
+  #applyTruncation(length: number): string | null {
     if (length >= this.nextSeq || length < this.log.start - 1) {
       return `the log spans seq ${this.log.start} to ${this.nextSeq - 1}, but the record requires it to end at ${length}`;
     }
@@ -179,7 +185,7 @@ export class RestoredLog {
     return null;
   }
 
-  #trim(start: number): string | null {
+  #applyTrim(start: number): string | null {
     if (start > this.nextSeq) return `the record trims the log to seq ${start}, beyond its end`;
     this.start = Math.max(this.start, start);
     this.flush();
@@ -188,7 +194,7 @@ export class RestoredLog {
     return null;
   }
 
-  #write({ epoch, writer }: Ballot, from: number): string | null {
+  #applyWriter({ epoch, writer }: Ballot, from: number): string | null {
     if (from !== this.nextSeq) return `the writer record starts at seq ${from}`;
     this.flush();
     this.writer = { epoch, writer };
@@ -218,6 +224,6 @@ function unfinished(key: string): string {
   return `the preceding append with key ${JSON.stringify(key)} is incomplete`;
 }
 
-function tooLate(epoch: number): string {
+function epochTooHigh(epoch: number): string {
   return `epoch ${epoch} exceeds the maximum of ${EPOCH_MAX}`;
 }

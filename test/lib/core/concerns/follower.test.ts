@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Follower } from '../../../../src/lib/core/concerns/follower.ts';
+import { TailCursor } from '../../../../src/lib/core/concerns/follower.ts';
 import type { ReadConcern } from '../../../../src/lib/core/concerns/read-concern.ts';
 import { Log } from '../../../../src/lib/core/log/log.ts';
 import type { LogPosition } from '../../../../src/lib/core/log/log-position.ts';
@@ -36,43 +36,43 @@ class Node {
   }
 
   follow(start: number | LogPosition, shown = () => this.log.length, concern?: ReadConcern) {
-    return new Follower(this, shown, start, DIGESTS, concern);
+    return new TailCursor(this, shown, start, DIGESTS, concern);
   }
 }
 
 describe('a tail cursor', () => {
   it('waits on an emptied log and resets only once the new log has an epoch', () => {
     const node = new Node('a', 'b');
-    const follower = node.follow(1);
-    follower.look();
-    follower.told(2);
+    const cursor = node.follow(1);
+    cursor.checkReset();
+    cursor.advanceTo(2);
     node.log.truncate(0);
     node.logId = 'M';
-    assert.deepEqual([follower.look(), follower.next, follower.last], [null, 3, 0]);
+    assert.deepEqual([cursor.checkReset(), cursor.next, cursor.last], [null, 3, 0]);
     node.write('N');
-    assert.deepEqual(follower.look(), { from: 1, reason: 'other-log' });
+    assert.deepEqual(cursor.checkReset(), { from: 1, reason: 'other-log' });
     node.write('N', 'x');
-    assert.deepEqual([follower.look(), follower.next, follower.last], [null, 1, 1]);
+    assert.deepEqual([cursor.checkReset(), cursor.next, cursor.last], [null, 1, 1]);
   });
 
   it('detects a truncation from a bare seq only within the entries that were visible', () => {
     const node = new Node('a', 'b', 'c', 'd');
-    const follower = node.follow(7);
-    assert.deepEqual([follower.look(), follower.awaited, follower.last], [null, 7, 4]);
+    const cursor = node.follow(7);
+    assert.deepEqual([cursor.checkReset(), cursor.awaitedSeq, cursor.last], [null, 7, 4]);
     node.log.truncate(3);
-    assert.deepEqual(follower.look(), { from: 4, reason: 'cut' });
+    assert.deepEqual(cursor.checkReset(), { from: 4, reason: 'cut' });
     const longer = node.follow(7, () => 2);
-    assert.equal(longer.look(), null, 'only 2 entries are visible');
+    assert.equal(longer.checkReset(), null, 'only 2 entries are visible');
     node.log.truncate(2);
-    assert.equal(longer.look(), null);
+    assert.equal(longer.checkReset(), null);
     node.log.truncate(1);
-    assert.deepEqual(longer.look(), { from: 2, reason: 'cut' });
+    assert.deepEqual(longer.checkReset(), { from: 2, reason: 'cut' });
   });
 
   it('resets to the start of a trimmed log', () => {
     const node = new Node('a', 'b', 'c');
     node.log.trim(3);
-    assert.deepEqual(node.follow(1).look(), { from: 3, reason: 'trimmed' });
+    assert.deepEqual(node.follow(1).checkReset(), { from: 3, reason: 'trimmed' });
   });
 
   it('at majority does not reset for entries that only a deposed master wrote', () => {
@@ -80,17 +80,17 @@ describe('a tail cursor', () => {
     node.write('L', 'y', 'z');
     const tail = (concern: ReadConcern) =>
       node.follow(new Node('x', 'y').position(), () => 1, concern);
-    assert.equal(tail('majority').look(), null);
-    assert.deepEqual(tail('local').look(), { from: 2, reason: 'cut' });
-    assert.deepEqual([tail('majority').awaited, tail('local').awaited], [2, 2]);
+    assert.equal(tail('majority').checkReset(), null);
+    assert.deepEqual(tail('local').checkReset(), { from: 2, reason: 'cut' });
+    assert.deepEqual([tail('majority').awaitedSeq, tail('local').awaitedSeq], [2, 2]);
   });
 
   it('at majority detects a different log at the next committed entry', () => {
     const node = new Node();
-    const told = new Node('a', 'b', 'c').position();
-    const tail = node.follow(told, () => node.log.length, 'majority');
-    assert.deepEqual([tail.look(), tail.awaited], [null, 1]);
+    const position = new Node('a', 'b', 'c').position();
+    const tail = node.follow(position, () => node.log.length, 'majority');
+    assert.deepEqual([tail.checkReset(), tail.awaitedSeq], [null, 1]);
     node.write('M', 'x');
-    assert.deepEqual(tail.look(), { from: 1, reason: 'other-log' });
+    assert.deepEqual(tail.checkReset(), { from: 1, reason: 'other-log' });
   });
 });

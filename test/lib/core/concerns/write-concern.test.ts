@@ -9,9 +9,9 @@ import { Dice, seeds } from '../../support.ts';
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** A tracker with named waiters, and a record of how their waits end. */
-class Desk {
+class TrackerHarness {
   readonly tracker: WriteConcernTracker;
-  readonly told: string[] = [];
+  readonly ended: string[] = [];
 
   constructor(nodes: number) {
     this.tracker = new WriteConcernTracker(nodes);
@@ -25,7 +25,7 @@ class Desk {
     since = 0,
     concern: WriteConcern = w,
   ) {
-    const onEnd = (end: string) => this.told.push(`${name} ${end}`);
+    const onEnd = (end: string) => this.ended.push(`${name} ${end}`);
     const waiter = { seq, w, concern, deadline, since, onEnd };
     this.tracker.add(waiter);
     return waiter;
@@ -34,29 +34,29 @@ class Desk {
 
 describe('WriteConcernTracker', () => {
   it('releases waiters with the same w in seq order', () => {
-    const desk = new Desk(2);
-    desk.wait('c', 3, 2);
-    desk.wait('a', 1, 2);
-    desk.wait('b', 2, 2);
-    desk.tracker.update([3, 2]);
-    assert.deepEqual(desk.told, ['a acked', 'b acked']);
-    desk.tracker.update([3, 3]);
-    assert.deepEqual(desk.told, ['a acked', 'b acked', 'c acked']);
+    const harness = new TrackerHarness(2);
+    harness.wait('c', 3, 2);
+    harness.wait('a', 1, 2);
+    harness.wait('b', 2, 2);
+    harness.tracker.update([3, 2]);
+    assert.deepEqual(harness.ended, ['a acked', 'b acked']);
+    harness.tracker.update([3, 3]);
+    assert.deepEqual(harness.ended, ['a acked', 'b acked', 'c acked']);
   });
 
   it('adjusts majority and all when the cluster is resized', () => {
-    const desk = new Desk(3);
-    desk.wait('majority', 1, 2, NEVER, 0, 'majority');
-    desk.wait('all', 1, 3, NEVER, 0, 'all');
-    desk.wait('three', 1, 3, 90);
-    desk.tracker.resize(4);
-    desk.tracker.update([1, 1, 0, 0]);
-    assert.deepEqual(desk.told, [], 'a majority of four is three');
-    desk.tracker.resize(2);
-    assert.deepEqual(desk.told.splice(0), ['three time-is-up'], 'w=3 cannot be met by 2 nodes');
-    assert.deepEqual([desk.tracker.nodes, desk.tracker.nextDeadline], [2, NEVER]);
-    desk.tracker.update([1, 1]);
-    assert.deepEqual(desk.told, ['majority acked', 'all acked']);
+    const harness = new TrackerHarness(3);
+    harness.wait('majority', 1, 2, NEVER, 0, 'majority');
+    harness.wait('all', 1, 3, NEVER, 0, 'all');
+    harness.wait('three', 1, 3, 90);
+    harness.tracker.resize(4);
+    harness.tracker.update([1, 1, 0, 0]);
+    assert.deepEqual(harness.ended, [], 'a majority of four is three');
+    harness.tracker.resize(2);
+    assert.deepEqual(harness.ended.splice(0), ['three time-is-up'], 'w=3 cannot be met by 2 nodes');
+    assert.deepEqual([harness.tracker.nodes, harness.tracker.nextDeadline], [2, NEVER]);
+    harness.tracker.update([1, 1]);
+    assert.deepEqual(harness.ended, ['majority acked', 'all acked']);
   });
 
   it('matches a model that counts the acks of every entry, in 300 random histories', () => {
@@ -69,42 +69,45 @@ describe('WriteConcernTracker', () => {
  */
 function countNaively(dice: Dice): void {
   const nodes = dice.integer(1, 5);
-  const desk = new Desk(nodes);
+  const harness = new TrackerHarness(nodes);
   const lengths = new Array<number>(nodes).fill(0);
-  let waiters: { name: string; waiter: ReturnType<Desk['wait']> }[] = [];
+  let waiters: { name: string; waiter: ReturnType<TrackerHarness['wait']> }[] = [];
   const holders = (seq: number) => lengths.filter((length) => length >= seq).length;
-  const end = (why: string, isOver: (waiter: ReturnType<Desk['wait']>) => boolean) => {
+  const end = (why: string, isOver: (waiter: ReturnType<TrackerHarness['wait']>) => boolean) => {
     const over = waiters.filter(({ waiter }) => isOver(waiter));
     waiters = waiters.filter(({ waiter }) => !isOver(waiter));
-    assert.deepEqual(desk.told.splice(0).sort(), over.map(({ name }) => `${name} ${why}`).sort());
+    assert.deepEqual(
+      harness.ended.splice(0).sort(),
+      over.map(({ name }) => `${name} ${why}`).sort(),
+    );
   };
   for (let step = 0; step < 80; step += 1) {
     const act = dice.pick(['wait', 'wait', 'update', 'update', 'expire', 'remove'] as const);
     if (act === 'wait') {
       const deadline = dice.chance(0.5) ? step + dice.integer(1, 20) : NEVER;
       const [seq, w] = [dice.integer(1, 20), dice.integer(1, nodes)];
-      waiters.push({ name: `${step}`, waiter: desk.wait(`${step}`, seq, w, deadline, step) });
+      waiters.push({ name: `${step}`, waiter: harness.wait(`${step}`, seq, w, deadline, step) });
     } else if (act === 'update') {
       lengths[dice.integer(0, nodes - 1)] = dice.integer(0, 20);
-      desk.tracker.update(lengths);
+      harness.tracker.update(lengths);
       end('acked', ({ seq, w }) => holders(seq) >= w);
     } else if (act === 'expire') {
-      desk.tracker.expire(step);
+      harness.tracker.expire(step);
       end('time-is-up', ({ deadline }) => deadline <= step);
     } else if (waiters.length > 0) {
-      const [leaver] = waiters.splice(dice.integer(0, waiters.length - 1), 1);
+      const [removed] = waiters.splice(dice.integer(0, waiters.length - 1), 1);
       // Removal is idempotent.
-      for (const _ of [1, 2]) desk.tracker.remove((leaver as (typeof waiters)[0]).waiter);
+      for (const _ of [1, 2]) harness.tracker.remove((removed as (typeof waiters)[0]).waiter);
     }
     const [seq, w] = [dice.integer(1, 20), dice.integer(1, nodes + 1)];
-    assert.equal(desk.tracker.isAckedBy(seq, w), holders(seq) >= w);
-    const { waiting, nextDeadline, oldestSince, firstAwaited, lastAwaited } = desk.tracker;
+    assert.equal(harness.tracker.isAckedBy(seq, w), holders(seq) >= w);
+    const { waiting, nextDeadline, oldestSince, firstAwaited, lastAwaited } = harness.tracker;
     const first = (of: 'deadline' | 'since' | 'seq') =>
       Math.min(NEVER, ...waiters.map(({ waiter }) => waiter[of]));
     const last = Math.max(0, ...waiters.map(({ waiter }) => waiter.seq));
     const expected = [waiters.length, first('deadline'), first('since'), first('seq'), last];
     assert.deepEqual([waiting, nextDeadline, oldestSince, firstAwaited, lastAwaited], expected);
   }
-  desk.tracker.endAll('stopping');
+  harness.tracker.endAll('stopping');
   end('stopping', () => true);
 }

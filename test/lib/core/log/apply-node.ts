@@ -5,18 +5,18 @@ import { Replica } from '../../../../src/lib/core/log/replica.ts';
 import type { Frame } from '../../../../src/lib/core/protocol.ts';
 import type { LogEvent } from '../../../../src/lib/core/refusal.ts';
 import { messagesOf } from '../../support.ts';
-import { type Told as FrameTold, frameOf, requestOf } from '../frames.ts';
-import { SlowDisk } from './slow-disk.ts';
+import { type FrameOptions as FrameTold, frameOf, requestOf } from '../frames.ts';
+import { ManualDisk } from './slow-disk.ts';
 
 /**
  * Optional fields of a frame, such as the master's log start or which part of the epoch list
  * `epochs` is.
  */
-export type Told = FrameTold & Partial<Pick<Frame, 'keys' | 'part' | 'start'>>;
+export type ApplyOptions = FrameTold & Partial<Pick<Frame, 'keys' | 'part' | 'start'>>;
 
 /** A node in incarnation `B`. */
-export class Node {
-  readonly disk = new SlowDisk();
+export class ApplierHarness {
+  readonly disk = new ManualDisk();
   readonly replica = new Replica(this.disk);
   readonly logEvents: LogEvent[] = [];
   readonly applier = new Applier(this.replica, 'B', (event) => this.logEvents.push(event));
@@ -25,39 +25,44 @@ export class Node {
    * Applies a frame with ballot `by`: `2B`, or `2` for a manual frame, which has no writer. Each
    * letter is one message. Returns `ok` or the rejection.
    */
-  take(by: string, from: number, texts: string | readonly string[], told: Told = {}): string {
-    const refusal = this.applier.take(frameOf(by, from, [...texts], told));
-    if (refusal === null) return 'ok';
-    const { kind: _, problem, ...facts } = refusal;
+  tryApply(
+    by: string,
+    from: number,
+    texts: string | readonly string[],
+    options: ApplyOptions = {},
+  ): string {
+    const rejection = this.applier.applyFrame(frameOf(by, from, [...texts], options));
+    if (rejection === null) return 'ok';
+    const { kind: _, problem, ...facts } = rejection;
     return `${problem} ${JSON.stringify(facts)}`;
   }
 
   /** Applies a frame and asserts that it is accepted. */
-  takes(...frame: Parameters<Node['take']>): this {
-    assert.equal(this.take(...frame), 'ok');
+  apply(...frame: Parameters<ApplierHarness['tryApply']>): this {
+    assert.equal(this.tryApply(...frame), 'ok');
     return this;
   }
 
   /** Asserts the log's contents and, if given, its epoch list. */
-  shows(text: string, epochs = this.epochs()): this {
-    assert.deepEqual([this.shown(), this.epochs()], [text, epochs]);
+  expectLog(text: string, epochs = this.epochs()): this {
+    assert.deepEqual([this.text(), this.epochs()], [text, epochs]);
     return this;
   }
 
   /** Handles a prepare with ballot `by`. */
-  hear(by: string, { start = 1, ...told }: Told = {}): this {
-    this.applier.hear({ ...requestOf(by, told), start });
+  prepare(by: string, { start = 1, ...options }: ApplyOptions = {}): this {
+    this.applier.applyHeartbeat({ ...requestOf(by, options), start });
     return this;
   }
 
   /** Makes the writes up to `length` durable. */
   sync(length?: number): this {
     this.disk.sync(length);
-    this.applier.settle();
+    this.applier.refresh();
     return this;
   }
 
-  shown(): string {
+  text(): string {
     return messagesOf(this.replica.log).join('');
   }
 
@@ -69,9 +74,9 @@ export class Node {
 
   state(): unknown[] {
     const { logId, ballot, durableBallot, isComplete, committed, discarded, keys } = this.replica;
-    const held = [...this.applier.heldSeqs()].sort();
-    const log = [this.shown(), this.epochs(), keys.within(1, 99), logId, discarded, held];
-    return [...log, ballot, durableBallot, isComplete, committed, this.disk.told.length];
+    const buffered = [...this.applier.bufferedSeqs()].sort();
+    const log = [this.text(), this.epochs(), keys.within(1, 99), logId, discarded, buffered];
+    return [...log, ballot, durableBallot, isComplete, committed, this.disk.writes.length];
   }
 
   events(): string[] {

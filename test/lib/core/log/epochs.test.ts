@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { goTogether } from '../../../../src/lib/core/ballot.ts';
+import { ballotsCompatible } from '../../../../src/lib/core/ballot.ts';
 import {
   type EpochStart,
   endOfStart,
@@ -19,15 +19,17 @@ describe('an epoch list', () => {
       const list = randomList(dice, 12);
       const [from, epoch] = [dice.integer(0, 15), dice.integer(0, 5)];
       const to = from + dice.integer(0, 5);
-      const behind = list.filter(({ firstSeq }) => firstSeq > from);
-      const end = (behind[0]?.firstSeq ?? Number.POSITIVE_INFINITY) - 1;
-      const covering = list.slice(0, list.length - behind.length).slice(-1);
-      const within = [...covering, ...behind.filter(({ firstSeq }) => firstSeq <= to)];
+      const later = list.filter(({ firstSeq }) => firstSeq > from);
+      const end = (later[0]?.firstSeq ?? Number.POSITIVE_INFINITY) - 1;
+      const covering = list.slice(0, list.length - later.length).slice(-1);
+      const within = [...covering, ...later.filter(({ firstSeq }) => firstSeq <= to)];
       const ballot = { epoch, writer: dice.pick(WRITERS) };
-      const index = list.findIndex((one) => one.epoch === epoch && one.writer === ballot.writer);
+      const index = list.findIndex(
+        (start) => start.epoch === epoch && start.writer === ballot.writer,
+      );
       assert.deepEqual([startAt(list, from)], [covering[0]]);
       assert.deepEqual([endOfStart(list, from), startsWithin(list, from, to)], [end, within]);
-      const ofEpoch = list.filter((one) => one.epoch === epoch);
+      const ofEpoch = list.filter((start) => start.epoch === epoch);
       assert.deepEqual([startsOfEpoch(list, epoch), indexOfEpoch(list, ballot)], [ofEpoch, index]);
     }
   });
@@ -47,7 +49,7 @@ describe('an epoch list', () => {
 
 describe('sharedLength', () => {
   it('matches an entry-by-entry comparison, on 50,000 random pairs of lists', () => {
-    let parted = 0;
+    let diverged = 0;
     const drawn = seeds(50_000);
     for (const seed of drawn) {
       const dice = new Dice(seed);
@@ -59,9 +61,9 @@ describe('sharedLength', () => {
       assert.equal(sharedLength(ours, length, theirs), expected, `seed ${seed}`);
       const known = dice.integer(0, expected);
       assert.equal(sharedLength(ours, length, theirs, known + 1), expected, `seed ${seed}`);
-      if (expected > 0 && expected < length) parted += 1;
+      if (expected > 0 && expected < length) diverged += 1;
     }
-    assert(parted > drawn.length / 10, `only ${parted} lists diverged in the middle`);
+    assert(diverged > drawn.length / 10, `only ${diverged} lists diverged in the middle`);
   });
 });
 
@@ -97,7 +99,7 @@ function modelSharedLength(
 ): number {
   for (let seq = 1; seq <= length; seq += 1) {
     const [a, b] = [ours, theirs].map((list) => list.findLast(({ firstSeq }) => firstSeq <= seq));
-    if (!a || !b || !goTogether(a, b)) return seq - 1;
+    if (!a || !b || !ballotsCompatible(a, b)) return seq - 1;
   }
   return length;
 }

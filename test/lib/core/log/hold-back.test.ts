@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
-  HELD_BYTES_MAX,
-  HELD_MESSAGES_MAX,
-  type HeldMessage,
+  BUFFERED_BYTES_MAX,
+  BUFFERED_MESSAGES_MAX,
+  type BufferedMessage,
   HoldBack,
 } from '../../../../src/lib/core/log/hold-back.ts';
 import { Dice, seeds } from '../../support.ts';
@@ -21,12 +21,12 @@ describe('HoldBack', () => {
     for (const seed of seeds(300)) {
       const dice = new Dice(seed);
       const holdBack = new HoldBack();
-      const model = new Map<number, HeldMessage>();
+      const model = new Map<number, BufferedMessage>();
       for (let step = 0; step < 60; step += 1) {
         const act = dice.pick(['put', 'put', 'put', 'take', 'take', 'clear'] as const);
         const seq = dice.integer(1, 12);
         if (act === 'put') {
-          const text = new Uint8Array(dice.integer(1, HELD_BYTES_MAX / 1000));
+          const text = new Uint8Array(dice.integer(1, BUFFERED_BYTES_MAX / 1000));
           const message = { text, key: dice.text(3), time: seq };
           holdBack.put([[seq, message]]);
           if (!model.has(seq)) model.set(seq, message);
@@ -41,11 +41,11 @@ describe('HoldBack', () => {
         assert.deepEqual(holdBack.get(seq), model.get(seq));
         const free = [...model.values()].reduce(
           (sum, { text }) => sum - text.length,
-          HELD_BYTES_MAX,
+          BUFFERED_BYTES_MAX,
         );
         const hasRoom = [
-          holdBack.hasRoom(8 + HELD_MESSAGES_MAX, free, 8),
-          holdBack.hasRoom(9 + HELD_MESSAGES_MAX, free, 8),
+          holdBack.hasRoom(8 + BUFFERED_MESSAGES_MAX, free, 8),
+          holdBack.hasRoom(9 + BUFFERED_MESSAGES_MAX, free, 8),
           holdBack.hasRoom(9, free + 1, 8),
         ];
         assert.deepEqual(hasRoom, [true, false, false]);

@@ -20,7 +20,7 @@ describe('isIdempotencyKey', () => {
 type Entry = [seq: number, key: string];
 
 /** An index together with its reference model, a plain list of entries. */
-class Pair {
+class ModelledIndex {
   readonly #index: KeyIndex;
   #entries: Entry[] = [];
   readonly #used = new Set(['never used', 'x'.repeat(KEY_LENGTH_MAX + 1)]);
@@ -98,7 +98,7 @@ describe('KeyIndex: against a reference model', () => {
     it(`matches the model after every step, ${name}`, () => {
       for (const seed of seeds(600)) {
         const dice = new Dice(seed);
-        const pair = new Pair(newIndex(), dice.pick([0, 2 ** 32 - 20, 2 ** 52]));
+        const pair = new ModelledIndex(newIndex(), dice.pick([0, 2 ** 32 - 20, 2 ** 52]));
         for (let step = dice.integer(1, 80); step > 0; step -= 1) {
           const key = dice.chance(0.8)
             ? `key-${dice.integer(0, 20)}`
@@ -130,7 +130,7 @@ describe('KeyIndex: against a reference model', () => {
 
   it('matches the model while 20,000 keys are added and truncated', () => {
     const dice = new Dice(1);
-    const pair = new Pair(new KeyIndex());
+    const pair = new ModelledIndex(new KeyIndex());
     for (const keep of [0.9, 0.5, 0.3, 0]) {
       for (let i = 0; i < 5000; i += 1) {
         // Long keys arrive in bursts, and some keys repeat.

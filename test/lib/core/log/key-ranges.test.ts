@@ -174,7 +174,7 @@ describe('KeyIndex: UUID ranges', () => {
     const key = uuid(0xab, 1);
     const others = [key.toUpperCase(), key.replace('-4', '-7'), key.replace('-8', '+8'), `${key}0`];
     const index = new KeyIndex();
-    for (const [seq, one] of entriesFrom(1, [key, ...others])) index.record(one, seq);
+    for (const [seq, name] of entriesFrom(1, [key, ...others])) index.record(name, seq);
     assert.deepEqual([key, ...others].map(bytesOfKey), [44, 64, 64, 64, 65]);
     assert.equal(index.bytes, 44 + 3 * 64 + 65);
   });

@@ -24,7 +24,7 @@ function logOf(starts: string, length: number, logId: string | null = 'L'): Comp
 }
 
 /** The position that a node reports for the entry at `seq`. */
-function toldOf(starts: readonly EpochStart[], seq: number): LogPosition {
+function positionOf(starts: readonly EpochStart[], seq: number): LogPosition {
   const at = (seq: number) => starts.findLast(({ firstSeq }) => firstSeq <= seq);
   const { epoch, writer, firstSeq } = at(seq) as EpochStart;
   const before = at(firstSeq - 1) ?? { epoch: 0, writer: '' };
@@ -32,7 +32,7 @@ function toldOf(starts: readonly EpochStart[], seq: number): LogPosition {
   return { seq, log: '#L', epoch, writer: DIGESTS.writer(writer), firstSeq, previous };
 }
 
-const cutFrom = (from: number) => ({ from, reason: 'cut' });
+const truncatedFrom = (from: number) => ({ from, reason: 'cut' });
 const OTHER = { from: 1, reason: 'other-log' };
 
 describe('comparePosition: a position', () => {
@@ -47,29 +47,29 @@ describe('comparePosition: a position', () => {
       ['whose writer is named only in the position', logOf('1@1', 5), '1a@1', 4, 'same'],
       ['beyond the end of a shorter log', logOf('1a@1', 3), '1a@1', 5, 'behind'],
       ['two ballots ahead of the log', logOf('1a@1', 3), '1a@1 2b@4 3c@5', 5, 'behind'],
-      ['truncated by another ballot', logOf('1a@1 2b@3', 5), '1a@1', 5, cutFrom(3)],
-      ['truncated, with nothing written since', logOf('1a@1 2b@3', 2), '1a@1', 5, cutFrom(3)],
+      ['truncated by another ballot', logOf('1a@1 2b@3', 5), '1a@1', 5, truncatedFrom(3)],
+      ['truncated, with nothing written since', logOf('1a@1 2b@3', 2), '1a@1', 5, truncatedFrom(3)],
       [
         'whose ballot started after the divergence',
         logOf('1a@1 3c@3', 5),
         '1a@1 2b@5',
         6,
-        cutFrom(3),
+        truncatedFrom(3),
       ],
       [
         'whose ballot started before the divergence',
         logOf('1a@1 3c@9', 9),
         '1a@1 2b@5',
         6,
-        cutFrom(5),
+        truncatedFrom(5),
       ],
-      ['after two unknown ballots', logOf('1a@1 4d@3', 5), '1a@1 2b@4 3c@5', 5, cutFrom(1)],
+      ['after two unknown ballots', logOf('1a@1 4d@3', 5), '1a@1 2b@4 3c@5', 5, truncatedFrom(1)],
       [
         'on another branch, where this branch is shorter',
         logOf('1a@1 2c@3', 3),
         '1a@1 2b@3',
         4,
-        cutFrom(3),
+        truncatedFrom(3),
       ],
       [
         'on another branch, where this branch is empty',
@@ -78,9 +78,21 @@ describe('comparePosition: a position', () => {
         4,
         'behind',
       ],
-      ['where an older ballot starts earlier', logOf('1a@1 4b@3', 5), '1a@1 5c@4', 9, cutFrom(3)],
-      ['where an older ballot starts later', logOf('1a@1 4b@6', 7), '1a@1 5c@4', 9, cutFrom(4)],
-      ['whose first ballot differs', logOf('1a@1', 2), '2b@1', 3, cutFrom(1)],
+      [
+        'where an older ballot starts earlier',
+        logOf('1a@1 4b@3', 5),
+        '1a@1 5c@4',
+        9,
+        truncatedFrom(3),
+      ],
+      [
+        'where an older ballot starts later',
+        logOf('1a@1 4b@6', 7),
+        '1a@1 5c@4',
+        9,
+        truncatedFrom(4),
+      ],
+      ['whose first ballot differs', logOf('1a@1', 2), '2b@1', 3, truncatedFrom(1)],
       [
         'that this log has trimmed',
         { ...logOf('1a@1', 9), start: 6 },
@@ -98,7 +110,7 @@ describe('comparePosition: a position', () => {
     ];
   for (const [what, log, theirs, seq, expected] of table) {
     it(`${what}: ${JSON.stringify(expected)}`, () => {
-      assert.deepEqual(comparePosition(log, toldOf(epochsOf(theirs), seq), DIGESTS), expected);
+      assert.deepEqual(comparePosition(log, positionOf(epochsOf(theirs), seq), DIGESTS), expected);
     });
   }
 });
@@ -138,22 +150,22 @@ describe('positions of random logs', () => {
       const logs = new Logs(new Dice(seed));
       for (const theirs of [0, 1, 2]) {
         for (const ours of [0, 1, 2]) {
-          const [told, has] = [logs.lists[theirs], logs.lists[ours]] as [object[], object[]];
-          const differs = told.findIndex((entry, i) => entry !== has[i]);
-          const shared = differs === -1 ? told.length : differs;
+          const [theirLog, ourLog] = [logs.lists[theirs], logs.lists[ours]] as [object[], object[]];
+          const differs = theirLog.findIndex((entry, i) => entry !== ourLog[i]);
+          const shared = differs === -1 ? theirLog.length : differs;
           const starts = logs.starts[ours] as EpochStart[];
           const log = {
             logId: 'L',
             start: 1,
             starts,
-            length: has.length,
-            visibleLength: has.length,
+            length: ourLog.length,
+            visibleLength: ourLog.length,
           };
-          for (let seq = 1; seq <= told.length; seq += 1) {
-            const position = toldOf(logs.starts[theirs] as EpochStart[], seq);
+          for (let seq = 1; seq <= theirLog.length; seq += 1) {
+            const position = positionOf(logs.starts[theirs] as EpochStart[], seq);
             const found = comparePosition(log, position, DIGESTS);
             if (found === 'same') assert(seq <= shared);
-            else if (found === 'behind') assert(seq > has.length);
+            else if (found === 'behind') assert(seq > ourLog.length);
             else assert(shared < seq && found.from <= shared + 1 && found.reason === 'cut');
             counts[typeof found === 'string' ? found : 'cut'] += 1;
           }

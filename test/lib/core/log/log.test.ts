@@ -94,7 +94,7 @@ function grow(dice: Dice, log: Log, model: ReferenceLog, longMessages: boolean):
 function assertSame(dice: Dice, log: Log, model: ReferenceLog): void {
   const length = model.texts.length;
   const { start } = model;
-  assert.deepEqual([log.start, log.length, log.cuts], [start, length, model.cuts]);
+  assert.deepEqual([log.start, log.length, log.truncations], [start, length, model.cuts]);
   assert.equal(log.bytes, model.bytesFrom(start));
   assert.deepEqual(log.epochs, model.epochStarts);
   for (let seq = start; seq <= length; seq += 1) {
@@ -159,9 +159,9 @@ function history(dice: Dice, rounds: number, longMessages: boolean): void {
       assertSame(dice, log, model);
     }
     if (dice.chance(0.3)) continue;
-    const cutAt = dice.integer(log.start - 1, length + 1);
-    log.truncate(cutAt);
-    model.truncate(cutAt);
+    const truncateAt = dice.integer(log.start - 1, length + 1);
+    log.truncate(truncateAt);
+    model.truncate(truncateAt);
     assertSame(dice, log, model);
   }
   for (const { slices, text } of handedOut) assert.equal(slices.map(textOf).join(''), text);
@@ -191,7 +191,7 @@ describe('Log', () => {
     }
     log.append(packMessages(['c']), ONE);
     withoutMemory(() => assert.throws(() => log.truncate(2), RangeError));
-    assert.deepEqual([messagesOf(log), log.cuts], [['a', 'b', 'c'], 0]);
+    assert.deepEqual([messagesOf(log), log.truncations], [['a', 'b', 'c'], 0]);
     log.append(batch, TWO);
     assert.deepEqual(messagesOf(log), ['a', 'b', 'c', ...large]);
   });
@@ -210,12 +210,12 @@ describe('Log: trimmed', () => {
   });
 
   it('switches from SharedArrayBuffer to ArrayBuffer, which the GC accounts for, after dropping messages', () => {
-    const letGo: ((log: Log) => void)[] = [
+    const releases: ((log: Log) => void)[] = [
       (log) => log.trim(2),
       (log) => log.truncate(1),
       (log) => log.restart(),
     ];
-    for (const how of letGo) {
+    for (const release of releases) {
       const log = new Log();
       const memoryOfNext = () => {
         const seq = log.append(packMessages(['x'.repeat(CHUNK_BYTES)]), ONE);
@@ -223,8 +223,8 @@ describe('Log: trimmed', () => {
       };
       assert(memoryOfNext() instanceof SharedArrayBuffer);
       assert(memoryOfNext() instanceof SharedArrayBuffer, 'the log has only grown');
-      how(log);
-      assert(memoryOfNext() instanceof ArrayBuffer, String(how));
+      release(log);
+      assert(memoryOfNext() instanceof ArrayBuffer, String(release));
     }
   });
 
@@ -235,7 +235,7 @@ describe('Log: trimmed', () => {
     const epochs = [{ epoch: 7, writer: 'W', firstSeq: 40 }];
     log.restart({ start: 51, epochs, trimmedTime: 9 });
     assert.deepEqual([log.start, log.length, log.bytes, log.epochs], [51, 50, 0, epochs]);
-    assert.equal(log.lowestCutSince(0), 0);
+    assert.equal(log.lowestTruncationSince(0), 0);
     assert.equal(log.newestTime, 9);
     assert.equal(log.append(packMessages(['d']), { epoch: 7, writer: 'W' }), 51);
     log.restart();
@@ -273,7 +273,7 @@ describe('Log: revision', () => {
       [() => log.beginEpoch({ epoch: 3, writer: 'A' }), false],
       [() => log.truncate(1), true],
     ];
-    for (const [act, isAnother] of steps) assert.equal(changes(act), isAnother, `${act}`);
+    for (const [act, isChanged] of steps) assert.equal(changes(act), isChanged, `${act}`);
   });
 });
 

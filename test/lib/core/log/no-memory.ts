@@ -9,15 +9,15 @@ import { BLOCK_RUNS } from '../../../../src/lib/core/log/key-block.ts';
  */
 export function withoutMemory(act: () => void, left = 0): void {
   const { Float64Array: numbers, Uint32Array: words, Uint8Array: bytes } = globalThis;
-  let made = 0;
+  let allocations = 0;
   const limited = <Whole extends typeof numbers | typeof words | typeof bytes>(
-    whole: Whole,
-    least: number,
+    original: Whole,
+    minSize: number,
   ) =>
-    new Proxy(whole, {
+    new Proxy(original, {
       construct: (target, [memory, ...rest]) => {
-        if ((memory.byteLength ?? memory) >= least) made += 1;
-        if (made > left) throw new RangeError('Array buffer allocation failed');
+        if ((memory.byteLength ?? memory) >= minSize) allocations += 1;
+        if (allocations > left) throw new RangeError('Array buffer allocation failed');
         return new target(memory, ...rest);
       },
     });

@@ -5,13 +5,13 @@ import { packMessages } from '../../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../../src/lib/core/log/replica.ts';
 import { messagesOf } from '../../support.ts';
 import { withoutMemory } from './no-memory.ts';
-import { SlowDisk } from './slow-disk.ts';
+import { ManualDisk } from './slow-disk.ts';
 
 const A1 = { epoch: 1, writer: 'A' };
 const B2 = { epoch: 2, writer: 'B' };
 
 /** A replica of log L with a and b under 1/A, c under 2/B, and keys at seqs 2 and 3. */
-function usual(disk = new SlowDisk()): { replica: Replica; disk: SlowDisk } {
+function sampleReplica(disk = new ManualDisk()): { replica: Replica; disk: ManualDisk } {
   const replica = new Replica(disk);
   replica.begin('L');
   replica.promise(A1);
@@ -30,17 +30,17 @@ describe('Replica', () => {
   it('starts empty: no log, no ballot, no entries', () => {
     const replica = new Replica();
     assert.deepEqual([replica.logId, replica.ballot], [null, NO_BALLOT]);
-    assert.deepEqual(replica.newest, { ...NO_BALLOT, firstSeq: 1 });
+    assert.deepEqual(replica.newestEpochStart, { ...NO_BALLOT, firstSeq: 1 });
     assert.equal(replica.countedLength, 0);
     assert.deepEqual([replica.log.length, replica.durableLength, replica.discarded], [0, 0, 0]);
     assert.equal(replica.isDurableAtOnce, true);
   });
 
   it('writes every change to the journal before applying it in memory', () => {
-    const { replica, disk } = usual();
-    replica.cut(1);
+    const { replica, disk } = sampleReplica();
+    replica.truncate(1);
     replica.begin('M');
-    assert.deepEqual(disk.told, [
+    assert.deepEqual(disk.writes, [
       'begin L',
       'promise 1/A',
       'append 1..2 under 1/A, keys 2,k',
@@ -52,34 +52,34 @@ describe('Replica', () => {
   });
 
   it('changes nothing when memory runs out', () => {
-    const { replica, disk } = usual();
-    const [before, told] = [stateOf(replica), [...disk.told]];
+    const { replica, disk } = sampleReplica();
+    const [before, writes] = [stateOf(replica), [...disk.writes]];
     // More keys than fit in the memory that the index already has.
     const keys = Array.from({ length: 300 }, (_, i) => [4 + i, `${i}`.padEnd(255, '-')] as const);
     const messages = packMessages(keys.map(([, key]) => key.padEnd(1000)));
     withoutMemory(() => {
       assert.equal(replica.append(messages, B2, keys), false);
       assert.throws(() => replica.append(messages, B2, []), RangeError);
-      assert.throws(() => replica.cut(1), RangeError);
+      assert.throws(() => replica.truncate(1), RangeError);
     });
-    assert.deepEqual([stateOf(replica), disk.told], [before, told]);
+    assert.deepEqual([stateOf(replica), disk.writes], [before, writes]);
     assert.equal(replica.append(messages, B2, keys), true);
     assert.equal(replica.keys.find('299'.padEnd(255, '-'))?.seq, 303);
   });
 
   it('changes nothing when the disk is full', () => {
-    const { replica, disk } = usual();
+    const { replica, disk } = sampleReplica();
     const before = stateOf(replica);
     disk.isFull = true;
     assert.equal(replica.append(packMessages(['d']), B2, [[4, 'm']]), false);
-    assert.equal(replica.cut(1), false);
+    assert.equal(replica.truncate(1), false);
     assert.equal(replica.trim(2), false);
     assert.equal(replica.begin('M'), false);
     assert.deepEqual(stateOf(replica), before);
   });
 
   it('counts no entries until everything before its newest epoch is durable', () => {
-    const { replica, disk } = usual();
+    const { replica, disk } = sampleReplica();
     const counted = [0, 1, 2, 3].map((length) => {
       disk.sync(length);
       return replica.countedLength;
@@ -92,16 +92,16 @@ describe('Replica', () => {
   });
 
   it('truncates entries, keys and epochs together, and counts the discarded entries', () => {
-    const { replica } = usual();
-    replica.noteAge(7);
-    assert.equal(replica.cut(1), true);
-    assert.deepEqual(replica.ages.notes, []);
+    const { replica } = sampleReplica();
+    replica.recordAge(7);
+    assert.equal(replica.truncate(1), true);
+    assert.deepEqual(replica.ages.samples, []);
     assert.deepEqual(stateOf(replica), ['L', B2, ['a'], [{ ...A1, firstSeq: 1 }], [], 2]);
-    assert.deepEqual(replica.newest, { ...A1, firstSeq: 1 });
+    assert.deepEqual(replica.newestEpochStart, { ...A1, firstSeq: 1 });
   });
 
   it('discards and counts the old entries when it starts another log, but keeps its promise', () => {
-    const { replica } = usual();
+    const { replica } = sampleReplica();
     replica.becomeComplete();
     replica.commit(3);
     assert.equal(replica.begin('M'), true);
@@ -110,7 +110,7 @@ describe('Replica', () => {
   });
 
   it('persists with the next log a promise that a full disk had kept in memory', () => {
-    const { replica, disk } = usual();
+    const { replica, disk } = sampleReplica();
     const third = { epoch: 3, writer: 'C' };
     disk.isFull = true;
     replica.promise(third);
@@ -120,20 +120,20 @@ describe('Replica', () => {
     disk.isFull = false;
     assert.equal(replica.begin('M'), true);
     assert.deepEqual([replica.ballot, replica.durableBallot], [third, third]);
-    assert.equal(disk.told.at(-1), 'begin M, promised 3/C');
+    assert.equal(disk.writes.at(-1), 'begin M, promised 3/C');
   });
 
   it('becomes complete only once the journal has stored that, and writes it once', () => {
-    const { replica, disk } = usual();
+    const { replica, disk } = sampleReplica();
     assert.equal(replica.isComplete, false);
     disk.isFull = true;
     assert.deepEqual([replica.becomeComplete(), replica.isComplete], [false, false]);
     disk.isFull = false;
-    disk.told.length = 0;
+    disk.writes.length = 0;
     for (const _ of [1, 2])
       assert.deepEqual([replica.becomeComplete(), replica.isComplete], [true, true]);
-    assert.deepEqual(disk.told, ['complete']);
-    assert.equal(replica.cut(1), true);
+    assert.deepEqual(disk.writes, ['complete']);
+    assert.equal(replica.truncate(1), true);
     assert.equal(
       replica.isComplete,
       true,
@@ -142,7 +142,7 @@ describe('Replica', () => {
   });
 
   it('caps the commit index at its length, and lowers it only on truncation', () => {
-    const { replica } = usual();
+    const { replica } = sampleReplica();
     const steps: [act: () => unknown, committed: number][] = [
       [() => {}, 0],
       [() => replica.commit(2), 2],
@@ -150,10 +150,10 @@ describe('Replica', () => {
       [() => replica.commit(9), 3],
       [() => replica.append(packMessages(['d']), B2, []), 3],
       [() => replica.commit(4), 4],
-      [() => replica.cut(4), 4],
-      [() => replica.cut(1), 1],
+      [() => replica.truncate(4), 4],
+      [() => replica.truncate(1), 1],
       [() => replica.append(packMessages(['x', 'y']), B2, []), 1],
-      [() => replica.cut(2), 1],
+      [() => replica.truncate(2), 1],
     ];
     for (const [act, committed] of steps) {
       act();

@@ -11,19 +11,19 @@ import type { Log, LogBase } from '../../../../src/lib/core/log/log.ts';
 import type { PackedMessages } from '../../../../src/lib/core/log/messages.ts';
 import { messagesOf } from '../../support.ts';
 
-export class SlowDisk implements Journal {
+export class ManualDisk implements Journal {
   readonly isDurableAtOnce = false;
   durableLength: number;
   durableStart = 1;
   isFull = false;
   /** The number of writes that still succeed, unless `isFull` is set. */
-  stepsLeft = Number.POSITIVE_INFINITY;
+  writesLeft = Number.POSITIVE_INFINITY;
   /**
    * The recorded writes, such as `begin L`, `begin M, promised 1/W`,
    * `append 1..2 under 1/W, from 2 under 2/X`, `cut to 1 of a,b`, `promise 1/W`, `epoch 1/W` and
    * `complete`.
    */
-  readonly told: string[] = [];
+  readonly writes: string[] = [];
   #length: number;
   #start = 1;
 
@@ -36,21 +36,21 @@ export class SlowDisk implements Journal {
   begin(logId: string, ballot: Ballot, { start }: LogBase): boolean {
     const promised = ballot.epoch === 0 ? '' : `, promised ${nameOf(ballot)}`;
     const from = start === 1 ? '' : `, from ${start}`;
-    if (!this.#tell(`begin ${logId}${promised}${from}`, start - 1)) return false;
+    if (!this.#write(`begin ${logId}${promised}${from}`, start - 1)) return false;
     [this.durableStart, this.#start] = [start, start];
     return true;
   }
 
   trim(start: number): boolean {
-    if (!this.#tell(`trim to ${start}`, this.#length)) return false;
+    if (!this.#write(`trim to ${start}`, this.#length)) return false;
     this.#start = start;
     return true;
   }
 
-  noteTime(): void {}
+  recordOpenTime(): void {}
 
   beginEpoch(ballot: Ballot): boolean {
-    return this.#tell(`epoch ${nameOf(ballot)}`, this.#length);
+    return this.#write(`epoch ${nameOf(ballot)}`, this.#length);
   }
 
   append(
@@ -64,20 +64,20 @@ export class SlowDisk implements Journal {
     const last = log.length + ends.length;
     const keyed = keys.length === 0 ? '' : `, keys ${keys.flat().join()}`;
     const then = later.map((start) => `, from ${start.firstSeq} under ${nameOf(start)}`).join('');
-    return this.#tell(`append ${firstSeq}..${last} under ${nameOf(ballot)}${then}${keyed}`, last);
+    return this.#write(`append ${firstSeq}..${last} under ${nameOf(ballot)}${then}${keyed}`, last);
   }
 
-  cut(length: number, log: Log, keys: KeyIndex): boolean {
+  truncate(length: number, log: Log, keys: KeyIndex): boolean {
     const keyed = keys.within(1, log.length).length;
-    return this.#tell(`cut to ${length} of ${messagesOf(log)}, ${keyed} keys`, length);
+    return this.#write(`cut to ${length} of ${messagesOf(log)}, ${keyed} keys`, length);
   }
 
   promise(ballot: Ballot): boolean {
-    return this.#tell(`promise ${nameOf(ballot)}`, this.#length);
+    return this.#write(`promise ${nameOf(ballot)}`, this.#length);
   }
 
-  complete(): boolean {
-    return this.#tell('complete', this.#length);
+  markComplete(): boolean {
+    return this.#write('complete', this.#length);
   }
 
   /** Makes the writes up to `length` durable. */
@@ -86,10 +86,10 @@ export class SlowDisk implements Journal {
     this.durableStart = this.#start;
   }
 
-  #tell(what: string, length: number): boolean {
-    if (this.isFull || this.stepsLeft === 0) return false;
-    this.stepsLeft -= 1;
-    this.told.push(what);
+  #write(what: string, length: number): boolean {
+    if (this.isFull || this.writesLeft === 0) return false;
+    this.writesLeft -= 1;
+    this.writes.push(what);
     this.#length = length;
     this.durableLength = Math.min(this.durableLength, length);
     return true;

@@ -13,17 +13,17 @@ import {
  * complete for another log, `d` is down and `s` is unresponsive.
  */
 function membersOf(text: string): PolledMember[] {
-  return [...text].map((sign, index) => {
+  return [...text].map((code, index) => {
     const id = index === 0 ? 'master' : `s${index}`;
-    const state = sign === 'd' ? 'down' : sign === 's' ? 'unresponsive' : 'responded';
-    const logId = 'CI'.includes(sign) ? 'L' : sign === 'F' ? 'M' : null;
-    return { id, state, logId, isComplete: 'CFc'.includes(sign) };
+    const state = code === 'd' ? 'down' : code === 's' ? 'unresponsive' : 'responded';
+    const logId = 'CI'.includes(code) ? 'L' : code === 'F' ? 'M' : null;
+    return { id, state, logId, isComplete: 'CFc'.includes(code) };
   });
 }
 
 describe('mayTakeOver', () => {
   it('matches a model that enumerates every majority, for all clusters of up to 4 nodes', () => {
-    const signs = ['C', 'I', '0', 'F', 'd', 's'];
+    const codes = ['C', 'I', '0', 'F', 'd', 's'];
     let clusters = ['C', 'I', '0', 'F'];
     let count = 0;
     for (let nodes = 1; nodes <= 4; nodes += 1) {
@@ -37,7 +37,7 @@ describe('mayTakeOver', () => {
           count += 1;
         }
       }
-      clusters = clusters.flatMap((cluster) => signs.map((sign) => cluster + sign));
+      clusters = clusters.flatMap((cluster) => codes.map((code) => cluster + code));
     }
     assert.ok(count > 1000);
   });
@@ -59,18 +59,18 @@ function majoritiesOf(members: readonly PolledMember[]): PolledMember[][] {
  * (c) A majority is empty, and all other members are down.
  */
 function model(members: readonly PolledMember[], logId: string | null): Verdict['rule'] {
-  const remembers = (one: PolledMember) =>
-    one.state === 'responded' && one.isComplete && one.logId === logId;
+  const remembers = (member: PolledMember) =>
+    member.state === 'responded' && member.isComplete && member.logId === logId;
   const majorities = majoritiesOf(members);
-  const isHeard = majorities.some((set) => set.every(({ state }) => state === 'responded'));
-  const isSafe = isHeard || members.length < 3;
+  const hasMajority = majorities.some((set) => set.every(({ state }) => state === 'responded'));
+  const isSafe = hasMajority || members.length < 3;
   if (logId !== null && isSafe && majorities.every((set) => set.some(remembers))) {
     return 'complete-quorum';
   }
   if (!members.some(({ state }) => state !== 'responded')) return 'all-answered';
-  const isEmpty = (one: PolledMember) => one.state === 'responded' && one.logId === null;
+  const isEmpty = (member: PolledMember) => member.state === 'responded' && member.logId === null;
   const hasEmptyMajority = majorities.some((set) => set.every(isEmpty));
-  const others = members.filter((one) => !isEmpty(one));
+  const others = members.filter((member) => !isEmpty(member));
   return hasEmptyMajority && others.every(({ state }) => state === 'down') ? 'new-log' : null;
 }
 

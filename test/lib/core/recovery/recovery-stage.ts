@@ -10,36 +10,36 @@ import { packMessages } from '../../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../../src/lib/core/log/replica.ts';
 import type {
   Frame,
-  Heartbeat,
   HeartbeatRequest,
+  HeartbeatResponse,
   PrepareReply,
 } from '../../../../src/lib/core/protocol.ts';
 import { Recovery } from '../../../../src/lib/core/recovery/recovery.ts';
 import type { LogEvent } from '../../../../src/lib/core/refusal.ts';
-import { NO_ANSWER_IN_TIME } from '../../../../src/lib/core/replication/peer-ports.ts';
+import { REQUEST_TIMED_OUT } from '../../../../src/lib/core/replication/peer-ports.ts';
 import { FixedVoters } from '../../../../src/lib/core/voters.ts';
 import { messagesOf } from '../../support.ts';
 import { frameOf } from '../frames.ts';
-import { SlowDisk } from '../log/slow-disk.ts';
+import { ManualDisk } from '../log/slow-disk.ts';
 import { MASTER } from '../stage.ts';
 import { Transcript } from '../transcript.ts';
 
 /**
  * The reason reported when too few nodes have responded. Example arguments: `s1 and s2 do`, 1, 3.
  */
-export function tooFew(who: string, answered: number, required: number): string {
+export function tooFew(nodes: string, answered: number, required: number): string {
   const count = `${answered} of ${required} required nodes have responded`;
-  return `${who} not respond; ${count}, including the master`;
+  return `${nodes} not respond; ${count}, including the master`;
 }
 
 /**
  * The reason reported when an unresponsive node may have acknowledged entries. Example arguments:
  * `s1`, `m and s2`.
  */
-export function missing(who: string, forgetful: string): string {
-  const verb = who.includes(' and ') ? 'do' : 'does';
-  const may = `${who} ${verb} not respond and may store messages that were acknowledged`;
-  return `${may}; ${forgetful} may lack some of them`;
+export function missing(nodes: string, incomplete: string): string {
+  const verb = nodes.includes(' and ') ? 'do' : 'does';
+  const may = `${nodes} ${verb} not respond and may store messages that were acknowledged`;
+  return `${may}; ${incomplete} may lack some of them`;
 }
 
 interface Options {
@@ -53,8 +53,8 @@ interface Options {
  * The master is `m`. Its secondaries are `s0`, `s1` and so on, with bootIds `boot-0`, `boot-1` and
  * so on.
  */
-export class Start extends Transcript {
-  readonly disk = new SlowDisk();
+export class RecoveryHarness extends Transcript {
+  readonly disk = new ManualDisk();
   readonly replica = new Replica(this.disk);
   readonly logEvents: LogEvent[] = [];
   readonly recovery: Recovery;
@@ -63,16 +63,16 @@ export class Start extends Transcript {
 
   constructor(count: number, { needsQuorum = true, isElection = false }: Options = {}) {
     super();
-    const logEvent = (one: LogEvent) => {
-      if (one.event !== 'recovered') return void this.logEvents.push(one);
-      this.adopted = one.fields;
-      const { logId, epoch, writer, adoptedFrom, rule } = one.fields;
-      this.note(`recovered ${logId}/${epoch}/${writer} from ${adoptedFrom} by ${rule}`);
+    const logEvent = (event: LogEvent) => {
+      if (event.event !== 'recovered') return void this.logEvents.push(event);
+      this.adopted = event.fields;
+      const { logId, epoch, writer, adoptedFrom, rule } = event.fields;
+      this.record(`recovered ${logId}/${epoch}/${writer} from ${adoptedFrom} by ${rule}`);
     };
     const peers = Array.from({ length: count }, (_, index) => {
       const ask = ({ prepare }: Pick<HeartbeatRequest, 'prepare'>) => {
         const what = prepare && `prepare ${prepare.logId}/${prepare.epoch}/${prepare.writer}`;
-        this.note(`${what ?? 'poll'} of ${index}`);
+        this.record(`${what ?? 'poll'} of ${index}`);
       };
       return { id: `s${index}`, sendHeartbeat: ask, pollEnded() {}, begin() {} };
     });
@@ -81,7 +81,7 @@ export class Start extends Transcript {
     const { replica } = this;
     const membership = new Membership(election, { id: 'm', bootId: 'boot-m' }, replica, logEvent);
     const fetchLog = (secondary: number, fetch: number, from: number) =>
-      this.note(`fetch #${fetch} of ${secondary} from ${from}`);
+      this.record(`fetch #${fetch} of ${secondary} from ${from}`);
     const config = { ...MASTER, nodeId: 'm', newLogId: 'NEW', writer: 'W' };
     this.recovery = new Recovery(config, {
       replica,
@@ -92,19 +92,19 @@ export class Start extends Transcript {
       peers,
       effects: { fetchLog, logEvent },
       tookOver() {},
-      failed: (reason) => this.note(`retry later: ${reason}`),
+      failed: (reason) => this.record(`retry later: ${reason}`),
     });
   }
 
   /** Gives the node a complete log with these entries. */
-  has(logId: string, ...entries: [epoch: number, text: string][]): this {
-    this.hasSome(logId, ...entries);
+  withCompleteLog(logId: string, ...entries: [epoch: number, text: string][]): this {
+    this.withPartialLog(logId, ...entries);
     this.replica.becomeComplete();
     return this;
   }
 
   /** Gives the node an incomplete log with these entries. */
-  hasSome(logId: string, ...entries: [epoch: number, text: string][]): this {
+  withPartialLog(logId: string, ...entries: [epoch: number, text: string][]): this {
     this.replica.begin(logId);
     for (const [epoch, text] of entries) {
       this.replica.promise({ epoch, writer: '' });
@@ -124,17 +124,17 @@ export class Start extends Transcript {
   }
 
   empty(secondary: number): this {
-    return this.says(secondary, null, 0, 0);
+    return this.plainReply(secondary, null, 0, 0);
   }
 
   /** The secondary reports this log, epoch and length, without a prepare reply. */
-  says(secondary: number, logId: string | null, epoch: number, length: number): this {
+  plainReply(secondary: number, logId: string | null, epoch: number, length: number): this {
     const node = { nodeId: `s${secondary}`, bootId: `boot-${secondary}` };
-    return this.#answers(secondary, { ...node, logId, epoch, length, prepareReply: null });
+    return this.#respond(secondary, { ...node, logId, epoch, length, prepareReply: null });
   }
 
   /** The secondary replies to a poll. By default it is complete if it has entries. */
-  holds(
+  pollReply(
     secondary: number,
     logId: string | null,
     epoch: number,
@@ -142,7 +142,7 @@ export class Start extends Transcript {
     prepareReply: Partial<PrepareReply> = {},
   ): this {
     const lastEpoch = length === 0 ? 0 : epoch;
-    return this.stands(secondary, logId, epoch, length, {
+    return this.prepareReply(secondary, logId, epoch, length, {
       writer: '',
       lastEpoch,
       ...prepareReply,
@@ -150,7 +150,7 @@ export class Start extends Transcript {
   }
 
   /** The secondary promises writer W. By default its last entry is from the previous epoch. */
-  stands(
+  prepareReply(
     secondary: number,
     logId: string | null,
     epoch: number,
@@ -160,30 +160,30 @@ export class Start extends Transcript {
       ...prepareReply
     }: Partial<PrepareReply> & { bootId?: string } = {},
   ): this {
-    const usual = {
+    const defaults = {
       writer: 'W',
       lastEpoch: length === 0 ? 0 : epoch - 1,
       lastWriter: '',
       isLogMatched: false,
       isComplete: length > 0,
     };
-    const statement = { nodeId: `s${secondary}`, bootId, logId, epoch, length };
-    return this.#answers(secondary, { ...statement, prepareReply: { ...usual, ...prepareReply } });
+    const state = { nodeId: `s${secondary}`, bootId, logId, epoch, length };
+    return this.#respond(secondary, { ...state, prepareReply: { ...defaults, ...prepareReply } });
   }
 
   /** The requests to these secondaries time out, so they may still be running. */
-  fails(...secondaries: number[]): this {
-    for (const secondary of secondaries) this.#answers(secondary, NO_ANSWER_IN_TIME);
+  timeOut(...secondaries: number[]): this {
+    for (const secondary of secondaries) this.#respond(secondary, REQUEST_TIMED_OUT);
     return this;
   }
 
   /** The secondary is down: the connection is refused. */
   down(secondary: number): this {
-    return this.#answers(secondary, 'refused', true);
+    return this.#respond(secondary, 'refused', true);
   }
 
-  #answers(secondary: number, outcome: Heartbeat | string, isDown = false): this {
-    this.recovery.pollAnswered(secondary, outcome, isDown, 0);
+  #respond(secondary: number, outcome: HeartbeatResponse | string, isDown = false): this {
+    this.recovery.pollEnded(secondary, outcome, isDown, 0);
     return this;
   }
 
@@ -191,34 +191,34 @@ export class Start extends Transcript {
    * Delivers a fetched frame and asserts that it is accepted. Each letter is one message; the first
    * frame carries `epochs`, such as `1@1 8@3`.
    */
-  takes(...frame: Parameters<Start['sends']>): this {
-    assert.equal(this.sends(...frame), true);
+  accepts(...frame: Parameters<RecoveryHarness['deliver']>): this {
+    assert.equal(this.deliver(...frame), true);
     return this;
   }
 
   /** Delivers a fetched frame and asserts that it ends the fetch. */
-  refuses(...frame: Parameters<Start['sends']>): this {
-    assert.equal(this.sends(...frame), false);
+  rejects(...frame: Parameters<RecoveryHarness['deliver']>): this {
+    assert.equal(this.deliver(...frame), false);
     return this;
   }
 
-  sends(fetch: number, from: number, texts: string, epochs?: string, other: Partial<Frame> = {}) {
+  deliver(fetch: number, from: number, texts: string, epochs?: string, other: Partial<Frame> = {}) {
     const { epoch = 9, writer = 'W', ...rest } = other;
     const frame = frameOf(`${epoch}${writer}`, from, [...texts], epochs ? { epochs } : {});
     return this.recovery.fetched(fetch, { ...frame, logId: this.replica.logId ?? '', ...rest });
   }
 
-  over(fetch: number, reason: string | null = null): this {
-    this.recovery.fetchOver(fetch, reason, 0);
+  endFetch(fetch: number, reason: string | null = null): this {
+    this.recovery.fetchEnded(fetch, reason, 0);
     return this;
   }
 
-  shown(): string {
+  text(): string {
     return messagesOf(this.replica.log).join('');
   }
 
-  shows(text: string): this {
-    assert.equal(this.shown(), text);
+  expectLog(text: string): this {
+    assert.equal(this.text(), text);
     return this;
   }
 }

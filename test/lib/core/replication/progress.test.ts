@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type Asked, Progress } from '../../../../src/lib/core/replication/progress.ts';
+import { Progress, type ProgressAtSend } from '../../../../src/lib/core/replication/progress.ts';
 import { Dice, seeds } from '../../support.ts';
 
 /** The length of the master's log. */
 const OWN_LENGTH = 7;
 
 /** A secondary whose incarnation A is known to have `length` messages. */
-function met(length: number): Progress {
+function progressAt(length: number): Progress {
   const progress = new Progress(() => OWN_LENGTH);
-  assert.equal(progress.learn('A', length, true, progress.asking(0)), 'first-contact');
+  assert.equal(progress.updateLength('A', length, true, progress.snapshot(0)), 'first-contact');
   return progress;
 }
 
@@ -31,37 +31,43 @@ describe('Progress: a reported length', () => {
       'lowered to 3',
     ],
   ];
-  for (const [what, atQuestion, now, said, then] of lengths) {
+  for (const [what, atSend, now, reported, then] of lengths) {
     it(what, () => {
-      const progress = met(atQuestion);
-      const question = progress.asking(0);
-      progress.learn('A', now, true, progress.asking(0));
-      assert.equal(`${progress.learn('A', said, true, question)} to ${progress.acked}`, then);
+      const progress = progressAt(atSend);
+      const request = progress.snapshot(0);
+      progress.updateLength('A', now, true, progress.snapshot(0));
+      assert.equal(
+        `${progress.updateLength('A', reported, true, request)} to ${progress.acked}`,
+        then,
+      );
     });
   }
 
   it('from a new incarnation replaces the acked length, up or down', () => {
     for (const length of [0, 4, 9]) {
-      const progress = met(4);
-      assert.equal(progress.learn('B', length, true, progress.asking(0)), 'new-incarnation');
+      const progress = progressAt(4);
+      assert.equal(
+        progress.updateLength('B', length, true, progress.snapshot(0)),
+        'new-incarnation',
+      );
       assert.deepEqual([progress.acked, progress.bootId], [length, 'B']);
     }
   });
 
   it('from a new incarnation resets the state of the previous one', () => {
-    const progress = met(4);
+    const progress = progressAt(4);
     progress.isComplete = true;
-    progress.newest = { epoch: 1, writer: 'W' };
+    progress.lastBallot = { epoch: 1, writer: 'W' };
     progress.nodeId = 'n';
     assert.equal(progress.received(9), true);
-    progress.learn('B', 4, true, progress.asking(0));
-    const { isComplete, newest, nodeId } = progress;
+    progress.updateLength('B', 4, true, progress.snapshot(0));
+    const { isComplete, lastBallot: newest, nodeId } = progress;
     assert.deepEqual([isComplete, newest, nodeId], [null, null, null]);
     assert.equal(progress.received(1), true);
   });
 
   it('converges after one fresh response, however earlier responses were reordered', () => {
-    for (const seed of seeds(500)) overtake(new Dice(seed));
+    for (const seed of seeds(500)) reorderResponses(new Dice(seed));
   });
 });
 
@@ -70,12 +76,12 @@ describe('Progress: a reported length', () => {
  * the responses arrive in any order. The acked length is compared with a reference model after each
  * response.
  */
-function overtake(dice: Dice): void {
+function reorderResponses(dice: Dice): void {
   const progress = new Progress(() => OWN_LENGTH);
-  const questions: {
-    asked: Asked;
-    askedAt: number;
-    said: { incarnation: string; length: number } | null;
+  const requests: {
+    atSend: ProgressAtSend;
+    sentAt: number;
+    reported: { incarnation: string; length: number } | null;
   }[] = [];
   let incarnation = 0;
   let length = 0;
@@ -84,20 +90,21 @@ function overtake(dice: Dice): void {
     const act = dice.integer(0, 9);
     if (act <= 2) length += dice.integer(0, 3);
     else if (act === 3) [incarnation, length] = [incarnation + 1, 0];
-    else if (act <= 5) questions.push({ asked: progress.asking(step), askedAt: step, said: null });
-    else if (questions.length > 0) {
-      const question = dice.pick(questions);
-      question.said ??= { incarnation: `incarnation-${incarnation}`, length };
+    else if (act <= 5)
+      requests.push({ atSend: progress.snapshot(step), sentAt: step, reported: null });
+    else if (requests.length > 0) {
+      const request = dice.pick(requests);
+      request.reported ??= { incarnation: `incarnation-${incarnation}`, length };
       if (dice.chance(0.5)) continue;
-      questions.splice(questions.indexOf(question), 1);
-      const { said, asked, askedAt } = question;
-      progress.learn(said.incarnation, said.length, true, asked);
-      const isKnown = said.incarnation === known.incarnation;
-      if (isKnown) known.length = Math.max(known.length, said.length);
-      else if (askedAt > known.metAt) known = { ...said, metAt: step };
+      requests.splice(requests.indexOf(request), 1);
+      const { reported, atSend, sentAt } = request;
+      progress.updateLength(reported.incarnation, reported.length, true, atSend);
+      const isKnown = reported.incarnation === known.incarnation;
+      if (isKnown) known.length = Math.max(known.length, reported.length);
+      else if (sentAt > known.metAt) known = { ...reported, metAt: step };
       assert.equal(progress.acked, known.length);
     }
   }
-  progress.learn(`incarnation-${incarnation}`, length, true, progress.asking(99));
+  progress.updateLength(`incarnation-${incarnation}`, length, true, progress.snapshot(99));
   assert.deepEqual([progress.acked, progress.bootId], [length, `incarnation-${incarnation}`]);
 }

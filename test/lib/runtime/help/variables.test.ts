@@ -1,7 +1,7 @@
 /** A node's `--help` is readable on a terminal. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { inColumns } from '../../../../src/lib/runtime/help/columns.ts';
+import { formatColumns } from '../../../../src/lib/runtime/help/columns.ts';
 import { nodeHelp } from '../../../../src/lib/runtime/help/variables.ts';
 
 describe('nodeHelp', () => {
@@ -18,7 +18,7 @@ describe('two-column layout', () => {
     const long = 'n'.repeat(40);
     const indent = ' '.repeat(34);
     assert.equal(
-      inColumns([
+      formatColumns([
         ['a', 'one'],
         [long, 'two'],
       ]),

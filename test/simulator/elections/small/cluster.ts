@@ -7,7 +7,7 @@
  * is exempt: these are slow, and arrive at any later time or never. Faults can occur at any time.
  * Repairs and client requests occur only when all messages in flight are slow ones.
  */
-import type { Happened } from './judge.ts';
+import type { Transition } from './judge.ts';
 import type { View } from './member.ts';
 import { Events, MemberStates } from './member-states.ts';
 import { type Event, IDS, type Message } from './messages.ts';
@@ -47,7 +47,7 @@ export interface State {
 
 export interface Outcome {
   /** The transition of a member, or a description if only the network or the time changed. */
-  readonly happened: Happened | string;
+  readonly transition: Transition | string;
   readonly state: State;
 }
 
@@ -88,10 +88,10 @@ export class Cluster {
       ...views.flatMap((view, member) =>
         this.#choices(state, view).flatMap(([bound, event]) => {
           const after = { ...state, budget: spend(state.budget, bound) };
-          return this.#happen(after, member, this.events.numberOf(event));
+          return this.#apply(after, member, this.events.numberOf(event));
         }),
       ),
-      ...this.#cuts(state),
+      ...this.#partitions(state),
     ];
   }
 
@@ -106,16 +106,16 @@ export class Cluster {
       const outcomes = this.#deliver({ ...state, inFlight }, first);
       if (budget.slow === 0) return outcomes;
       const slow = [...state.slow, first].sort((a, b) => a - b);
-      const happened = `slow: ${JSON.stringify(this.events.at(first))}`;
-      const held = { ...state, inFlight, slow, budget: spend(budget, 'slow') };
-      return [...outcomes, { happened, state: held }];
+      const transition = `slow: ${JSON.stringify(this.events.at(first))}`;
+      const delayed = { ...state, inFlight, slow, budget: spend(budget, 'slow') };
+      return [...outcomes, { transition, state: delayed }];
     }
     const due = views.flatMap(({ isUp, wakesInMs, isSyncing }, member) => {
       const kinds = isUp
         ? ([isSyncing && 'sync', wakesInMs <= 0 && 'tick'] as const)
         : ['start' as const];
       return kinds.flatMap((kind) => {
-        return kind ? this.#happen(state, member, this.events.numberOf({ kind })) : [];
+        return kind ? this.#apply(state, member, this.events.numberOf({ kind })) : [];
       });
     });
     const ms = Math.ceil(Math.min(...views.map(({ wakesInMs }) => wakesInMs)));
@@ -126,7 +126,7 @@ export class Cluster {
       return states.step(state.members[i] as number, event).next;
     });
     const passed = { ...state, members, budget: spend(budget, 'ms', ms) };
-    return [{ happened: `${ms} ms pass`, state: passed }];
+    return [{ transition: `${ms} ms pass`, state: passed }];
   }
 
   /** The client requests and faults possible at this member, each with the bound that it uses. */
@@ -134,13 +134,13 @@ export class Cluster {
     const { isUp, role, isSyncing } = view;
     const crash = { kind: 'crash', isWiped: false, isTorn: false } as const;
     const text = this.#texts.at(-budget.appends) ?? 'another';
-    const asked = [
+    const clientActions = [
       ['appends', { kind: 'append', text }],
       ['reads', { kind: 'read', read: budget.reads }],
       ['handovers', { kind: 'handover' }],
     ] as const;
     const choices = [
-      ...(role === 'master' && inFlight.length === 0 ? asked : []),
+      ...(role === 'master' && inFlight.length === 0 ? clientActions : []),
       ['restarts', crash] as const,
       ...(isSyncing ? [['restarts', { ...crash, isTorn: true }] as const] : []),
       ['wipes', { ...crash, isWiped: true }] as const,
@@ -148,11 +148,11 @@ export class Cluster {
     return choices.filter(([bound]) => isUp && budget[bound] > 0);
   }
 
-  #cuts(state: State): Outcome[] {
+  #partitions(state: State): Outcome[] {
     const { isolated, budget, inFlight } = state;
     if (isolated >= 0) {
       const joined = { ...state, isolated: -1 };
-      return inFlight.length > 0 ? [] : [{ happened: 'the partition heals', state: joined }];
+      return inFlight.length > 0 ? [] : [{ transition: 'the partition heals', state: joined }];
     }
     if (budget.cuts === 0) return [];
     return IDS.map((id, member) => {
@@ -164,17 +164,17 @@ export class Cluster {
 
   #deliver(state: State, message: number): Outcome[] {
     const { to } = this.events.at(message) as Message;
-    return this.#happen(state, IDS.indexOf(to), message);
+    return this.#apply(state, IDS.indexOf(to), message);
   }
 
   /**
    * Applies an event to a member. There is no successor if it would exceed the bound on campaigns.
    */
-  #happen(state: State, member: number, number: number): Outcome[] {
+  #apply(state: State, member: number, number: number): Outcome[] {
     const states = this.members[member] as MemberStates;
     const before = state.members[member] as number;
-    const { next, sent, told } = states.step(before, number);
-    const candidacies = told.filter(({ kind }) => kind === 'campaigns').length;
+    const { next, sent, outputs } = states.step(before, number);
+    const candidacies = outputs.filter(({ kind }) => kind === 'campaigns').length;
     if (candidacies > state.budget.candidacies) return [];
     const after = {
       ...state,
@@ -182,15 +182,15 @@ export class Cluster {
       inFlight: [...state.inFlight, ...sent.filter((message) => this.#passes(state, message))],
       budget: spend(state.budget, 'candidacies', candidacies),
     };
-    const happened = {
+    const transition = {
       id: states.id,
       event: this.events.at(number),
       before: states.view(before),
       after: states.view(next),
-      outputs: told,
+      outputs,
       others: this.views(state).toSpliced(member, 1),
     };
-    return [{ happened, state: after }];
+    return [{ transition, state: after }];
   }
 
   /** Whether the sender and the receiver of a message are on the same side of the partition. */

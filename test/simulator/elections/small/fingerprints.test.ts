@@ -12,7 +12,7 @@ import { Member } from './member.ts';
 import type { MemberStates } from './member-states.ts';
 import { IDS } from './messages.ts';
 
-const WAYS = 40;
+const PATHS = 40;
 const STEPS_MAX = 200;
 const BOUNDS = {
   candidacies: 6,
@@ -29,10 +29,10 @@ const BOUNDS = {
 it('members whose states have the same fingerprint behave alike', (t) => {
   const cluster = new Cluster(['w', 'x', 'x', 'y'], true);
   const random = seededRandom(1);
-  const begun = new Set<string>();
+  const distinctSteps = new Set<string>();
   let compared = 0;
-  for (let way = 0; way < WAYS; way += 1) {
-    const lives = IDS.map((id) => new Member(id));
+  for (let path = 0; path < PATHS; path += 1) {
+    const replayed = IDS.map((id) => new Member(id));
     let state = cluster.begin(BOUNDS);
     for (let step = 0; step < STEPS_MAX; step += 1) {
       const outcomes = cluster.next(state);
@@ -41,27 +41,27 @@ it('members whose states have the same fingerprint behave alike', (t) => {
       const outcome = outcomes[Math.floor(random() * among)];
       if (outcome === undefined) break;
       const before = state;
-      const { happened } = outcome;
+      const { transition } = outcome;
       state = outcome.state;
       const ms = before.budget.ms - state.budget.ms;
-      if (ms > 0) for (const member of lives) member.happen({ kind: 'pass', ms });
-      if (typeof happened === 'string') continue;
-      const { id, event, after: view, told } = happened;
+      if (ms > 0) for (const member of replayed) member.apply({ kind: 'pass', ms });
+      if (typeof transition === 'string') continue;
+      const { id, event, after: view, outputs } = transition;
       const place = IDS.indexOf(id);
       const [from, number] = [before.members[place] as number, cluster.events.numberOf(event)];
       const { sent } = (cluster.members[place] as MemberStates).step(from, number);
       const messages = sent.map((message) => cluster.events.at(message));
-      const member = lives[place] as Member;
-      const lived = { ...member.happen(event), view: member.view() };
+      const member = replayed[place] as Member;
+      const replay = { ...member.apply(event), view: member.view() };
       // A JSON round trip treats absent and undefined fields alike, as the network does.
-      const [one, other] = [lived, { sent: messages, outputs: told, view }].map((seen) => {
+      const [actual, expected] = [replay, { sent: messages, outputs, view }].map((seen) => {
         return JSON.parse(JSON.stringify(seen));
       });
-      assert.deepEqual(one, other, `path ${way}, step ${step}: ${JSON.stringify(event)}`);
+      assert.deepEqual(actual, expected, `path ${path}, step ${step}: ${JSON.stringify(event)}`);
       compared += 1;
-      begun.add(`${id} ${from} ${number}`);
+      distinctSteps.add(`${id} ${from} ${number}`);
     }
   }
-  t.diagnostic(`${compared} steps, ${begun.size} of them distinct`);
-  assert(begun.size < compared, 'no step was reached by two different paths');
+  t.diagnostic(`${compared} steps, ${distinctSteps.size} of them distinct`);
+  assert(distinctSteps.size < compared, 'no step was reached by two different paths');
 });

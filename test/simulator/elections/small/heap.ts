@@ -22,39 +22,39 @@ interface Cell {
   readonly values: readonly unknown[];
 }
 
-export interface Picture {
+export interface Snapshot {
   /** A hash that is equal for equal states and, barring collisions, differs otherwise. */
-  readonly print: string;
+  readonly fingerprint: string;
   readonly cells: readonly Cell[];
 }
 
 /** Snapshots everything reachable from `root`. */
-export function pictureOf(root: object): Picture {
-  const places = new Map([[root, 0]]);
+export function snapshotOf(root: object): Snapshot {
+  const ids = new Map([[root, 0]]);
   const cells: Cell[] = [];
-  const wordOf = (value: unknown) => {
+  const tokenOf = (value: unknown) => {
     if (typeof value === 'string') return JSON.stringify(value);
     if (!isObject(value)) return String(value);
-    const place = places.get(value) ?? places.size;
-    places.set(value, place);
-    return `#${place}`;
+    const id = ids.get(value) ?? ids.size;
+    ids.set(value, id);
+    return `#${id}`;
   };
   const hash = createHash('sha1');
   // The iteration also visits the objects that are added during it.
-  for (const target of places.keys()) {
+  for (const target of ids.keys()) {
     const cell = cellOf(target);
     cells.push(cell);
     const { names, values } = cell;
-    hash.update(`${target.constructor.name} ${names.map(wordOf)}: ${values.map(wordOf)}\n`);
+    hash.update(`${target.constructor.name} ${names.map(tokenOf)}: ${values.map(tokenOf)}\n`);
   }
-  return { print: hash.digest('base64'), cells };
+  return { fingerprint: hash.digest('base64'), cells };
 }
 
 /** Restores the snapshot in place, and shifts all timestamps back by `passedMs`. */
-export function restore({ cells }: Picture, passedMs = 0): void {
+export function restore({ cells }: Snapshot, passedMs = 0): void {
   const moved = (value: unknown) => (isTime(value) ? value - passedMs : value);
   for (const { target, names, values } of cells) {
-    putBack(target, names, passedMs === 0 ? values : values.map(moved));
+    restoreCell(target, names, passedMs === 0 ? values : values.map(moved));
   }
 }
 
@@ -76,7 +76,7 @@ function cellOf(target: object): Cell {
   return { target, names: Object.keys(target), values: Object.values(target) };
 }
 
-function putBack(target: object, names: readonly unknown[], values: readonly unknown[]): void {
+function restoreCell(target: object, names: readonly unknown[], values: readonly unknown[]): void {
   if (ArrayBuffer.isView(target)) (target as Uint8Array).set(values as number[]);
   else if (Array.isArray(target)) target.splice(0, target.length, ...values);
   else if (target instanceof Set) {

@@ -6,7 +6,7 @@
 import { type Ballot, compareBallots } from '../../../../src/lib/core/ballot.ts';
 import { must, mustEqual } from '../../invariant-ids.ts';
 import type { View } from './member.ts';
-import type { Event, Told } from './messages.ts';
+import type { Event, Output } from './messages.ts';
 
 /**
  * What clients have observed so far. It is part of the search state, because it determines which
@@ -17,7 +17,7 @@ export interface History {
    * By seq: the entry that was committed or acknowledged at a majority, and the ballot under which
    * that was first seen.
    */
-  readonly promised: readonly (Ballot & { readonly entry: string })[];
+  readonly committed: readonly (Ballot & { readonly entry: string })[];
   /**
    * By linearizable read: the committed length when it arrived, which is the least that it may
    * return.
@@ -25,15 +25,15 @@ export interface History {
   readonly reads: { readonly [read: number]: number };
 }
 
-export const NOTHING_TOLD: History = { promised: [], reads: {} };
+export const EMPTY_HISTORY: History = { committed: [], reads: {} };
 
 /** One step of one member. */
-export interface Happened {
+export interface Transition {
   readonly id: string;
   readonly event: Event;
   readonly before: View;
   readonly after: View;
-  readonly told: readonly Told[];
+  readonly outputs: readonly Output[];
   readonly others: readonly View[];
 }
 
@@ -42,18 +42,18 @@ export interface Happened {
  * @returns the updated history
  * @throws {AssertionError} whose message starts with the id of the violated invariant
  */
-export function judge(history: History, happened: Happened): History {
-  const { id, event, before, after, told, others } = happened;
+export function checkInvariants(history: History, transition: Transition): History {
+  const { id, event, before, after, outputs, others } = transition;
   const isWiped = event.kind === 'crash' && event.isWiped;
   const isKept = isWiped || compareBallots(after.ballot, before.ballot) >= 0;
   must('epoch-never-falls', isKept, `${id} went back to an older ballot`);
   if (after.log !== before.log) for (const other of others) mustMatch(id, after.log, other.log);
-  let { promised, reads } = history;
-  const promise = (length: number) => {
+  let { committed, reads } = history;
+  const markCommitted = (length: number) => {
     for (let seq = 1; seq <= length; seq += 1) {
       const entry = after.log[seq - 1] as string;
-      const known = promised[seq - 1]?.entry;
-      if (known === undefined) promised = [...promised, { entry, ...after.ballot }];
+      const known = committed[seq - 1]?.entry;
+      if (known === undefined) committed = [...committed, { entry, ...after.ballot }];
       else
         must(
           'committed-is-final',
@@ -62,10 +62,10 @@ export function judge(history: History, happened: Happened): History {
         );
     }
   };
-  promise(after.committed);
-  for (const one of told) {
-    if (one.kind === 'acked') {
-      const { seq, text } = one;
+  markCommitted(after.committed);
+  for (const output of outputs) {
+    if (output.kind === 'acked') {
+      const { seq, text } = output;
       const [found] = after.log[seq - 1]?.split('@') ?? [];
       mustEqual(
         'receipt-is-exact',
@@ -73,21 +73,23 @@ export function judge(history: History, happened: Happened): History {
         text,
         `${id} acknowledged ${text} at seq ${seq}, where its log has another message`,
       );
-      promise(seq);
+      markCommitted(seq);
     }
-    if (one.kind === 'logged' && one.event === 'elected') mustHaveAll(id, after, promised);
-    if (one.kind === 'reads') reads = { ...reads, [one.read]: promised.length };
-    if (one.kind === 'read-done') {
-      const from = reads[one.read] as number;
+    if (output.kind === 'logged' && output.event === 'elected') mustHaveAll(id, after, committed);
+    if (output.kind === 'reads') reads = { ...reads, [output.read]: committed.length };
+    if (output.kind === 'read-done') {
+      const from = reads[output.read] as number;
       must(
         'linearizable',
-        one.length >= from,
-        `${id} returned ${one.length} entries, but ${from} were committed`,
+        output.length >= from,
+        `${id} returned ${output.length} entries, but ${from} were committed`,
       );
-      promise(one.length);
+      markCommitted(output.length);
     }
   }
-  return promised === history.promised && reads === history.reads ? history : { promised, reads };
+  return committed === history.committed && reads === history.reads
+    ? history
+    : { committed, reads };
 }
 
 /**
@@ -105,10 +107,10 @@ function ballotOf(entry: string): string {
 }
 
 /** A new master has every entry committed before its ballot, and no duplicates. */
-function mustHaveAll(id: string, { log, ballot }: View, promised: History['committed']): void {
+function mustHaveAll(id: string, { log, ballot }: View, committed: History['committed']): void {
   const texts = log.map((entry) => entry.split('@')[0]);
   must('once-each', new Set(texts).size === texts.length, `${id} has a duplicate in ${log}`);
-  for (const [i, { entry, ...under }] of promised.entries()) {
+  for (const [i, { entry, ...under }] of committed.entries()) {
     if (compareBallots(under, ballot) > 0) continue;
     must('majority-survives', log[i] === entry, `${id} was elected without ${entry}`);
   }

@@ -22,20 +22,25 @@ const { cluster, begin } = prepare({
 });
 const reached = new Map(Object.keys(SITUATIONS).map((name) => [name, 0]));
 const since = performance.now();
-const onStep: Parameters<typeof search>[2] = (happened) => {
-  for (const [name, is] of Object.entries(SITUATIONS)) {
-    if (is(happened)) reached.set(name, (reached.get(name) as number) + 1);
+const onStep: Parameters<typeof search>[2] = (transition) => {
+  for (const [name, matches] of Object.entries(SITUATIONS)) {
+    if (matches(transition)) reached.set(name, (reached.get(name) as number) + 1);
   }
 };
-const { states, problem, isWhole } = search(cluster, begin, onStep, integerIn('STATES', 1_000_000));
+const { states, problem, isExhaustive } = search(
+  cluster,
+  begin,
+  onStep,
+  integerIn('STATES', 1_000_000),
+);
 for (const [name, times] of reached) console.log(`${String(times).padStart(8)}  ${name}`);
 const seconds = ((performance.now() - since) / 1000).toFixed(1);
 console.log(`${states} states in ${seconds} s`);
 if (problem !== null) console.log(`FAILED: ${problem}`);
 else
   console.log(
-    isWhole
+    isExhaustive
       ? 'every state was visited, and all invariants hold'
       : 'the search stopped at the STATES limit; raise it or lower the bounds',
   );
-process.exitCode = problem === null && isWhole ? 0 : 1;
+process.exitCode = problem === null && isExhaustive ? 0 : 1;

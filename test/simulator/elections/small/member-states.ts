@@ -2,9 +2,9 @@
  * Interns the states of one member and memoizes its transitions, so that the core runs once per
  * state and event. A cluster has many states, but they are combinations of few member states.
  */
-import { type Picture, pictureOf, restore } from './heap.ts';
+import { restore, type Snapshot, snapshotOf } from './heap.ts';
 import type { View } from './member.ts';
-import type { Event, Told } from './messages.ts';
+import type { Event, Output } from './messages.ts';
 import { Member } from './open-core.ts';
 
 /** The result of an event in a state. */
@@ -12,7 +12,7 @@ export interface Step {
   readonly next: number;
   /** The ids of the messages sent. */
   readonly sent: readonly number[];
-  readonly told: readonly Told[];
+  readonly outputs: readonly Output[];
 }
 
 /** Interns events: equal events get the same id. */
@@ -41,7 +41,7 @@ export class MemberStates {
   readonly #events: Events;
   readonly #hasSlowDisk: boolean;
   readonly #member: InstanceType<typeof Member>;
-  readonly #pictures: Picture[] = [];
+  readonly #snapshots: Snapshot[] = [];
   readonly #views: View[] = [];
   readonly #numbers = new Map<string, number>();
   readonly #steps: Map<number, Step>[] = [];
@@ -51,7 +51,7 @@ export class MemberStates {
     this.#events = events;
     this.#hasSlowDisk = hasSlowDisk;
     this.#member = new Member(id);
-    this.#number();
+    this.#intern();
   }
 
   view(state: number): View {
@@ -70,23 +70,25 @@ export class MemberStates {
   }
 
   #run(state: number, event: Event): Step {
-    restore(this.#pictures[state] as Picture, event.kind === 'pass' ? event.ms : 0);
-    const done = [this.#member.happen(event)];
+    restore(this.#snapshots[state] as Snapshot, event.kind === 'pass' ? event.ms : 0);
+    const done = [this.#member.apply(event)];
     while (!this.#hasSlowDisk && this.#member.isSyncing) {
-      done.push(this.#member.happen({ kind: 'sync' }));
+      done.push(this.#member.apply({ kind: 'sync' }));
     }
-    const sent = done.flatMap((one) => one.sent.map((message) => this.#events.numberOf(message)));
-    return { next: this.#number(), sent, told: done.flatMap(({ told }) => told) };
+    const sent = done.flatMap((result) =>
+      result.sent.map((message) => this.#events.numberOf(message)),
+    );
+    return { next: this.#intern(), sent, outputs: done.flatMap(({ outputs }) => outputs) };
   }
 
   /** The id of the member's current state. */
-  #number(): number {
-    const picture = pictureOf(this.#member);
-    let number = this.#numbers.get(picture.print);
+  #intern(): number {
+    const snapshot = snapshotOf(this.#member);
+    let number = this.#numbers.get(snapshot.fingerprint);
     if (number === undefined) {
-      number = this.#pictures.length;
-      this.#numbers.set(picture.print, number);
-      this.#pictures.push(picture);
+      number = this.#snapshots.length;
+      this.#numbers.set(snapshot.fingerprint, number);
+      this.#snapshots.push(snapshot);
       this.#views.push(this.#member.view());
       this.#steps.push(new Map());
     }

@@ -13,7 +13,7 @@ import { Node } from '../../../../src/lib/core/node.ts';
 import type { NodeEffects } from '../../../../src/lib/core/node-ports.ts';
 import type { HeartbeatRequest, OutgoingFrame } from '../../../../src/lib/core/protocol.ts';
 import type { LogEvent } from '../../../../src/lib/core/refusal.ts';
-import type { FrameAnswer } from '../../../../src/lib/core/secondary.ts';
+import type { FrameResponse } from '../../../../src/lib/core/secondary.ts';
 import { encodeFrame, parseFrame } from '../../../../src/lib/wire/frame.ts';
 import {
   electionConfig,
@@ -25,7 +25,7 @@ import { exportLog } from '../../frames.ts';
 import { idAt, textAt } from '../../logs.ts';
 import { SimDisk, SimJournal } from '../../sim-disk.ts';
 import { NOW } from './heap.ts';
-import { type Event, IDS, type Message, type Outcome, type Told } from './messages.ts';
+import { type Event, IDS, type Message, type Outcome, type Output } from './messages.ts';
 
 /**
  * Round numbers, because time advances in whole milliseconds, and short, because the time bound is
@@ -65,7 +65,7 @@ export interface View {
 const EMPTY = { ballot: NO_BALLOT, log: new Log(), isComplete: false };
 
 /** A request in flight, with its sender and its deadline. */
-type Asked = { readonly until: number } & (
+type PendingRequest = { readonly until: number } & (
   | { readonly kind: 'heartbeat' | 'fetch'; readonly master: Master; readonly number: number }
   | { readonly kind: 'probe'; readonly member: string }
 );
@@ -82,22 +82,22 @@ interface Outgoing {
 /** A stream from another member, and its progress. */
 interface Incoming {
   readonly from: string;
-  taken: number;
-  answered: number;
+  received: number;
+  responded: number;
 }
 
 export class Member implements NodeEffects {
   readonly id: string;
   readonly #others: readonly string[];
   #sent: Message[] = [];
-  #told: Told[] = [];
+  #outputs: Output[] = [];
   readonly #disk = new SimDisk();
   #now = NOW;
   #node: Node | null = null;
-  #runs = 0;
+  #incarnation = 0;
   #candidacies = 0;
-  #questions = 0;
-  readonly #asked = new Map<string, Asked>();
+  #requests = 0;
+  readonly #pending = new Map<string, PendingRequest>();
   readonly #outgoing = new Map<number, Outgoing>();
   readonly #incoming = new Map<string, Incoming>();
   /** Completes the sync in progress; null if there is none. */
@@ -105,22 +105,22 @@ export class Member implements NodeEffects {
 
   constructor(id: string) {
     this.id = id;
-    this.#others = IDS.filter((one) => one !== id);
+    this.#others = IDS.filter((other) => other !== id);
   }
 
   /** Applies the event. Returns the messages sent and the outputs. */
-  happen(event: Event): { readonly sent: readonly Message[]; readonly told: readonly Told[] } {
+  apply(event: Event): { readonly sent: readonly Message[]; readonly outputs: readonly Output[] } {
     if (event.kind === 'pass') this.#now += event.ms;
     else if (event.kind === 'start') this.#start();
-    else if (this.#node === null) this.#refuse(event);
+    else if (this.#node === null) this.#refuseConnection(event);
     else {
       this.#handle(this.#node, event);
       this.#node?.activeMaster?.flush(this.#now);
     }
-    const [sent, told] = [this.#sent, this.#told];
+    const [sent, outputs] = [this.#sent, this.#outputs];
     // Clear both, so that they do not become part of the member's state.
-    [this.#sent, this.#told] = [[], []];
-    return { sent, told };
+    [this.#sent, this.#outputs] = [[], []];
+    return { sent, outputs };
   }
 
   /** Whether a disk sync is in progress. */
@@ -148,7 +148,7 @@ export class Member implements NodeEffects {
 
   get #wakeAt(): number {
     if (this.#node === null) return Number.POSITIVE_INFINITY;
-    const until = [...this.#asked.values()].map((asked) => asked.until);
+    const until = [...this.#pending.values()].map((pending) => pending.until);
     return Math.max(this.#now, Math.min(this.#node.nextWakeAt(), ...until));
   }
 
@@ -156,9 +156,9 @@ export class Member implements NodeEffects {
   // --------------------------------------------------------------------------------------
 
   #start(): void {
-    this.#runs += 1;
+    this.#incarnation += 1;
     this.#candidacies = 0;
-    this.#questions = 0;
+    this.#requests = 0;
     const restored = this.#disk.load();
     const journal = new SimJournal(
       this.#disk,
@@ -171,14 +171,14 @@ export class Member implements NodeEffects {
     );
     const config = {
       nodeId: this.id,
-      bootId: this.#run,
+      bootId: this.#bootId,
       faults: { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 },
       newWriterId: () => {
         this.#candidacies += 1;
-        this.#told.push({ kind: 'campaigns' });
-        return `${this.#run}.${this.#candidacies}`;
+        this.#outputs.push({ kind: 'campaigns' });
+        return `${this.#bootId}.${this.#candidacies}`;
       },
-      master: { ...masterConfig(this.id, this.#run, this.#others, TIMES), commitNoticeMs: 0 },
+      master: { ...masterConfig(this.id, this.#bootId, this.#others, TIMES), commitNoticeMs: 0 },
       election: electionConfig(IDS, MEMBERS_DIGEST, TIMES),
     };
     this.#node = new Node(config, this, new Replica(journal, restored));
@@ -188,20 +188,20 @@ export class Member implements NodeEffects {
   #crash({ isWiped, isTorn }: Event & { kind: 'crash' }): void {
     if (isWiped) this.#disk.wipe();
     else this.#disk.crash(() => (isTorn ? 0 : 0.999), true);
-    for (const [of, { from }] of this.#incoming) {
-      this.#sent.push({ kind: 'broken', from: this.id, to: from, of });
+    for (const [exchange, { from }] of this.#incoming) {
+      this.#sent.push({ kind: 'broken', from: this.id, to: from, exchange });
     }
     for (const index of [...this.#outgoing.keys()]) this.abortStream(index);
     this.#node = null;
     this.#endSync = null;
-    this.#asked.clear();
+    this.#pending.clear();
     this.#incoming.clear();
   }
 
   /** The member is down, so the connection is refused. */
-  #refuse(event: Event): void {
+  #refuseConnection(event: Event): void {
     if (!('from' in event)) return;
-    const back = { from: this.id, to: event.from, of: event.of };
+    const back = { from: this.id, to: event.from, exchange: event.exchange };
     const outcome = { reason: 'refused', isDown: true };
     if (event.kind === 'request') this.#sent.push({ kind: 'response', ...back, outcome });
     if (event.kind === 'fetch') this.#sent.push({ kind: 'log', ...back, frames: null });
@@ -215,21 +215,21 @@ export class Member implements NodeEffects {
     else if (event.kind === 'append') this.#append(node, event.text);
     else if (event.kind === 'read') this.#read(node, event.read);
     else if (event.kind === 'handover') node.handOver(null, this.#now, () => {});
-    else if (event.kind === 'request') this.#answer(node, event);
-    else if (event.kind === 'response') this.#answered(node, event.of, event.outcome);
+    else if (event.kind === 'request') this.#respond(node, event);
+    else if (event.kind === 'response') this.#onResponse(node, event.exchange, event.outcome);
     else if (event.kind === 'fetch') this.#export(node, event);
     else if (event.kind === 'log') this.#fetched(event);
     else if (event.kind === 'frame') this.#receive(node, event);
-    else if (event.kind === 'end') this.#ended(node, event.of);
-    else if (event.kind === 'ack') this.#acked(event.of, event.answer);
-    else if (event.kind === 'broken') this.#failed(event.of, 'reset', null, false);
+    else if (event.kind === 'end') this.#ended(node, event.exchange);
+    else if (event.kind === 'ack') this.#acked(event.exchange, event.response);
+    else if (event.kind === 'broken') this.#failed(event.exchange, 'reset', null, false);
   }
 
   #tick(node: Node): void {
-    for (const [of, asked] of [...this.#asked]) {
-      if (asked.until > this.#now) continue;
-      if (asked.kind === 'fetch') this.#fetchOver(of, 'the fetch timed out');
-      else this.#answered(node, of, { reason: 'timed out', isDown: false });
+    for (const [exchange, pending] of [...this.#pending]) {
+      if (pending.until > this.#now) continue;
+      if (pending.kind === 'fetch') this.#fetchOver(exchange, 'the fetch timed out');
+      else this.#onResponse(node, exchange, { reason: 'timed out', isDown: false });
     }
     node.tick(this.#now, random);
   }
@@ -250,21 +250,21 @@ export class Member implements NodeEffects {
       deadline: Number.POSITIVE_INFINITY,
     } as const;
     let seq = 0;
-    const acked = () => this.#told.push({ kind: 'acked', text, seq });
+    const acked = () => this.#outputs.push({ kind: 'acked', text, seq });
     const onEnd = (end: string) => {
       if (end === 'acked') acked();
     };
     const outcome = node.activeMaster?.append(request, this.#now, Object.assign(onEnd, { text }));
     if (outcome?.kind !== 'accepted') return;
     seq = outcome.seq;
-    this.#told.push({ kind: 'appended', text, seq });
+    this.#outputs.push({ kind: 'appended', text, seq });
     if (outcome.wait === 'acked') acked();
   }
 
   #read({ length, activeMaster }: Node, read: number): void {
-    this.#told.push({ kind: 'reads', read });
+    this.#outputs.push({ kind: 'reads', read });
     const onEnd = (end: string) => {
-      if (end === 'confirmed') this.#told.push({ kind: 'read-done', read, length });
+      if (end === 'confirmed') this.#outputs.push({ kind: 'read-done', read, length });
     };
     const callback = Object.assign(onEnd, { read, shows: length });
     activeMaster?.confirmRead(Number.POSITIVE_INFINITY, this.#now, callback);
@@ -273,82 +273,95 @@ export class Member implements NodeEffects {
   // --- requests
   // ------------------------------------------------------------------------------------
 
-  #ask(to: string, asked: Asked, request: HeartbeatRequest | number): void {
-    this.#questions += 1;
-    const of = `${this.#run}?${this.#questions}`;
-    this.#asked.set(of, asked);
-    const way = { from: this.id, to, exchange: of };
-    if (typeof request === 'number') this.#sent.push({ kind: 'fetch', ...way, first: request });
-    else this.#sent.push({ kind: 'request', ...way, request });
+  #sendRequest(to: string, pending: PendingRequest, request: HeartbeatRequest | number): void {
+    this.#requests += 1;
+    const exchange = `${this.#bootId}?${this.#requests}`;
+    this.#pending.set(exchange, pending);
+    const route = { from: this.id, to, exchange };
+    if (typeof request === 'number') this.#sent.push({ kind: 'fetch', ...route, first: request });
+    else this.#sent.push({ kind: 'request', ...route, request });
   }
 
-  askHeartbeat(index: number, request: HeartbeatRequest, timeoutMs: number): void {
-    const sender = { id: this.id, bootId: this.#run, members: MEMBERS_DIGEST };
+  sendHeartbeat(index: number, request: HeartbeatRequest, timeoutMs: number): void {
+    const sender = { id: this.id, bootId: this.#bootId, members: MEMBERS_DIGEST };
     const until = this.#now + timeoutMs;
-    const asked = { kind: 'heartbeat', master: this.#master, number: index, until } as const;
-    this.#ask(this.#others[index] as string, asked, { ...request, sender });
+    const pending = { kind: 'heartbeat', master: this.#master, number: index, until } as const;
+    this.#sendRequest(this.#others[index] as string, pending, { ...request, sender });
   }
 
   probe(member: string): void {
     const poll = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
-    this.#ask(member, { kind: 'probe', member, until: this.#now + TIMES.heartbeatTimeoutMs }, poll);
+    this.#sendRequest(
+      member,
+      { kind: 'probe', member, until: this.#now + TIMES.heartbeatTimeoutMs },
+      poll,
+    );
   }
 
   fetchLog(index: number, fetch: number, from: number): void {
     const until = this.#now + TIMES.recoveryTimeoutMs;
-    const asked = { kind: 'fetch', master: this.#master, number: fetch, until } as const;
-    this.#ask(this.#others[index] as string, asked, from);
+    const pending = { kind: 'fetch', master: this.#master, number: fetch, until } as const;
+    this.#sendRequest(this.#others[index] as string, pending, from);
   }
 
-  #answer(node: Node, { from, of, request }: Message & { kind: 'request' }): void {
-    const answer = node.heartbeat(request, this.#now, random);
-    const outcome = 'kind' in answer ? { reason: answer.problem, isDown: false } : answer;
-    this.#sent.push({ kind: 'response', from: this.id, to: from, of, outcome });
+  #respond(node: Node, { from, exchange, request }: Message & { kind: 'request' }): void {
+    const response = node.heartbeat(request, this.#now, random);
+    const outcome = 'kind' in response ? { reason: response.problem, isDown: false } : response;
+    this.#sent.push({ kind: 'response', from: this.id, to: from, exchange, outcome });
   }
 
-  #answered(node: Node, of: string, outcome: Outcome): void {
-    const asked = this.#asked.get(of);
-    this.#asked.delete(of);
-    if (asked?.kind === 'probe') node.probed(asked.member, outcome, this.#now, random());
-    if (asked?.kind !== 'heartbeat') return;
-    const { master, number } = asked;
+  #onResponse(node: Node, exchange: string, outcome: Outcome): void {
+    const pending = this.#pending.get(exchange);
+    this.#pending.delete(exchange);
+    if (pending?.kind === 'probe') node.probed(pending.member, outcome, this.#now, random());
+    if (pending?.kind !== 'heartbeat') return;
+    const { master, number } = pending;
     if ('reason' in outcome) {
       master.heartbeatMissed(number, outcome.reason, outcome.isDown, this.#now);
-    } else master.heartbeatAnswered(number, outcome, this.#now);
+    } else master.heartbeatReceived(number, outcome, this.#now);
   }
 
-  #export(node: Node, { from, of, first }: Message & { kind: 'fetch' }): void {
-    const frames = exportLog(node.secondary, first).map(lineOf);
-    this.#sent.push({ kind: 'log', from: this.id, to: from, of, frames });
+  #export(node: Node, { from, exchange, first }: Message & { kind: 'fetch' }): void {
+    const frames = exportLog(node.secondary, first).map(wireFormOf);
+    this.#sent.push({ kind: 'log', from: this.id, to: from, exchange, frames });
   }
 
-  #fetched({ of, frames }: Message & { kind: 'log' }): void {
-    const asked = this.#asked.get(of);
-    if (asked?.kind !== 'fetch') return;
-    const goesOn = frames?.every((frame) => asked.master.fetched(asked.number, parseFrame(frame)));
-    if (goesOn === false) this.#asked.delete(of);
-    else this.#fetchOver(of, frames === null ? 'refused' : null);
+  #fetched({ exchange, frames }: Message & { kind: 'log' }): void {
+    const pending = this.#pending.get(exchange);
+    if (pending?.kind !== 'fetch') return;
+    const wantsMore = frames?.every((frame) =>
+      pending.master.fetched(pending.number, parseFrame(frame)),
+    );
+    if (wantsMore === false) this.#pending.delete(exchange);
+    else this.#fetchOver(exchange, frames === null ? 'refused' : null);
   }
 
-  #fetchOver(of: string, reason: string | null): void {
-    const asked = this.#asked.get(of);
-    this.#asked.delete(of);
-    if (asked?.kind === 'fetch') asked.master.fetchOver(asked.number, reason, this.#now);
+  #fetchOver(exchange: string, reason: string | null): void {
+    const pending = this.#pending.get(exchange);
+    this.#pending.delete(exchange);
+    if (pending?.kind === 'fetch') pending.master.fetchEnded(pending.number, reason, this.#now);
   }
 
   // --- streams -------------------------------------------------------------------------------------
 
   openStream(index: number, stream: number): void {
     const to = this.#others[index] as string;
-    const name = `${this.#run}.${this.#candidacies}>${to}${stream}`;
+    const name = `${this.#bootId}.${this.#candidacies}>${to}${stream}`;
     this.#outgoing.set(index, { name, to, master: this.#master, stream, sent: 0 });
   }
 
   sendFrame(index: number, outgoing: OutgoingFrame): void {
     const link = this.#outgoing.get(index) as Outgoing;
     link.sent += 1;
-    const { name: of, sent: nr, to } = link;
-    this.#sent.push({ kind: 'frame', from: this.id, to, of, nr, frame: lineOf(outgoing) });
+    const { name: exchange, sent: nr, to } = link;
+    this.#sent.push({
+      kind: 'frame',
+      from: this.id,
+      to,
+      exchange,
+      nr,
+      frame: wireFormOf(outgoing),
+    });
   }
 
   closeStream(index: number): void {
@@ -359,44 +372,49 @@ export class Member implements NodeEffects {
     const link = this.#outgoing.get(index);
     if (link === undefined) return;
     this.#outgoing.delete(index);
-    const { name: of, sent, to } = link;
-    this.#sent.push({ kind: 'end', from: this.id, to, of, nr: sent + 1 });
+    const { name: exchange, sent, to } = link;
+    this.#sent.push({ kind: 'end', from: this.id, to, exchange, nr: sent + 1 });
   }
 
-  #receive(node: Node, { from, of, nr, frame }: Message & { kind: 'frame' }): void {
-    const stream = this.#incoming.get(of) ?? { from, taken: 0, answered: 0 };
+  #receive(node: Node, { from, exchange, nr, frame }: Message & { kind: 'frame' }): void {
+    const stream = this.#incoming.get(exchange) ?? { from, received: 0, responded: 0 };
     // The stream was opened to an earlier incarnation, or a previous frame was lost.
-    if (stream.taken !== nr - 1) return;
-    stream.taken = nr;
-    this.#incoming.set(of, stream);
-    const onAnswer = (answer: FrameAnswer) => {
-      if (this.#incoming.get(of) !== stream) return;
-      stream.answered += 1;
-      const back = { from: this.id, to: from, exchange: of, nr: stream.answered };
-      this.#sent.push({ kind: 'ack', ...back, answer });
-      if (answer.kind === 'rejected') this.#incoming.delete(of);
+    if (stream.received !== nr - 1) return;
+    stream.received = nr;
+    this.#incoming.set(exchange, stream);
+    const onResponse = (response: FrameResponse) => {
+      if (this.#incoming.get(exchange) !== stream) return;
+      stream.responded += 1;
+      const back = { from: this.id, to: from, exchange, nr: stream.responded };
+      this.#sent.push({ kind: 'ack', ...back, response });
+      if (response.kind === 'rejected') this.#incoming.delete(exchange);
     };
-    node.receive(parseFrame(frame), [1, 1], this.#now, Object.assign(onAnswer, { of, nr }));
+    node.receive(
+      parseFrame(frame),
+      [1, 1],
+      this.#now,
+      Object.assign(onResponse, { of: exchange, nr }),
+    );
   }
 
-  #ended(node: Node, of: string): void {
-    if (this.#incoming.delete(of)) node.streamEnded(this.#now);
+  #ended(node: Node, exchange: string): void {
+    if (this.#incoming.delete(exchange)) node.streamEnded(this.#now);
   }
 
-  #acked(of: string, answer: FrameAnswer): void {
-    if (answer.kind === 'rejected') {
-      const staleBy = answer.problem === 'stale-epoch' ? answer.epoch : null;
-      this.#failed(of, answer.problem, staleBy, answer.problem === 'boot-mismatch');
+  #acked(exchange: string, response: FrameResponse): void {
+    if (response.kind === 'rejected') {
+      const staleBy = response.problem === 'stale-epoch' ? response.epoch : null;
+      this.#failed(exchange, response.problem, staleBy, response.problem === 'boot-mismatch');
       return;
     }
     for (const [index, { name, master, stream }] of this.#outgoing) {
-      if (name === of) master.acked(index, stream, answer.ack, this.#now, random());
+      if (name === exchange) master.acked(index, stream, response.ack, this.#now, random());
     }
   }
 
-  #failed(of: string, reason: string, staleBy: number | null, isRestarted: boolean): void {
+  #failed(exchange: string, reason: string, staleBy: number | null, isRestarted: boolean): void {
     for (const [index, { name, master, stream }] of [...this.#outgoing]) {
-      if (name !== of) continue;
+      if (name !== exchange) continue;
       this.#outgoing.delete(index);
       const failure = { reason, staleBy, isRestarted, isServerError: false };
       master.streamFailed(index, stream, failure, this.#now, random());
@@ -406,8 +424,8 @@ export class Member implements NodeEffects {
   // --- state
   // ---------------------------------------------------------------------------------------
 
-  get #run(): string {
-    return `${this.id}${this.#runs}`;
+  get #bootId(): string {
+    return `${this.id}${this.#incarnation}`;
   }
 
   get #master(): Master {
@@ -415,7 +433,7 @@ export class Member implements NodeEffects {
   }
 
   logEvent({ event }: LogEvent): void {
-    this.#told.push({ kind: 'logged', event });
+    this.#outputs.push({ kind: 'logged', event });
   }
 }
 
@@ -424,6 +442,6 @@ function seenOf({ epoch, secondary, log, isComplete }: Node) {
 }
 
 /** The frame as JSON, as it is sent on the wire. */
-function lineOf(outgoing: OutgoingFrame): object {
+function wireFormOf(outgoing: OutgoingFrame): object {
   return JSON.parse(Buffer.concat(encodeFrame(outgoing)).toString());
 }

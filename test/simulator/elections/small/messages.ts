@@ -1,34 +1,34 @@
 /** The messages, events and outputs of the model checker's members. All are plain data. */
-import type { Heartbeat, HeartbeatRequest } from '../../../../src/lib/core/protocol.ts';
-import type { FrameAnswer } from '../../../../src/lib/core/secondary.ts';
+import type { HeartbeatRequest, HeartbeatResponse } from '../../../../src/lib/core/protocol.ts';
+import type { FrameResponse } from '../../../../src/lib/core/secondary.ts';
 
 /** The members. */
 export const IDS = ['a', 'b', 'c'];
 
-export type Outcome = Heartbeat | { readonly reason: string; readonly isDown: boolean };
+export type Outcome = HeartbeatResponse | { readonly reason: string; readonly isDown: boolean };
 
-interface Way {
+interface Route {
   readonly from: string;
   readonly to: string;
   /** The unique id of the request or stream that the message belongs to. */
-  readonly of: string;
+  readonly exchange: string;
 }
 
 /** The `nr`-th message of a stream in one direction. Stream messages are never reordered. */
-interface InStream extends Way {
+interface InStream extends Route {
   readonly nr: number;
 }
 
 /** Frames are in their wire format. */
 export type Message =
-  | (Way & { readonly kind: 'request'; readonly request: HeartbeatRequest })
-  | (Way & { readonly kind: 'response'; readonly outcome: Outcome })
-  | (Way & { readonly kind: 'fetch'; readonly first: number })
-  | (Way & { readonly kind: 'log'; readonly frames: readonly object[] | null })
+  | (Route & { readonly kind: 'request'; readonly request: HeartbeatRequest })
+  | (Route & { readonly kind: 'response'; readonly outcome: Outcome })
+  | (Route & { readonly kind: 'fetch'; readonly first: number })
+  | (Route & { readonly kind: 'log'; readonly frames: readonly object[] | null })
   | (InStream & { readonly kind: 'frame'; readonly frame: object })
   | (InStream & { readonly kind: 'end' })
-  | (InStream & { readonly kind: 'ack'; readonly answer: FrameAnswer })
-  | (Way & { readonly kind: 'broken' });
+  | (InStream & { readonly kind: 'ack'; readonly response: FrameResponse })
+  | (Route & { readonly kind: 'broken' });
 
 export type Event =
   | Message
@@ -47,7 +47,7 @@ export type Event =
   | { readonly kind: 'handover' };
 
 /** What clients and operators can observe during a step. */
-export type Told =
+export type Output =
   | { readonly kind: 'appended'; readonly text: string; readonly seq: number }
   | { readonly kind: 'acked'; readonly text: string; readonly seq: number }
   /** A linearizable read has arrived. */

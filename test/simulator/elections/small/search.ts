@@ -1,13 +1,13 @@
 /** Breadth-first search over all reachable states, checking the invariants at every step. */
 import type { Cluster, Outcome, State } from './cluster.ts';
-import { type Happened, type History, judge, NOTHING_TOLD } from './judge.ts';
+import { checkInvariants, EMPTY_HISTORY, type History, type Transition } from './judge.ts';
 
-export interface Found {
+export interface SearchResult {
   readonly states: number;
   /** The violated invariant and the shortest path to it; null if there is no violation. */
   readonly problem: string | null;
   /** Whether all states were visited. */
-  readonly isWhole: boolean;
+  readonly isExhaustive: boolean;
 }
 
 /** A state with its predecessor. */
@@ -25,23 +25,23 @@ interface Visited {
 export function search(
   cluster: Cluster,
   begin: State,
-  onStep: (happened: Happened) => void = () => {},
+  onStep: (transition: Transition) => void = () => {},
   statesMax = Number.POSITIVE_INFINITY,
-): Found {
+): SearchResult {
   const keys = new Set<string>();
-  let nearest: Visited[] = [{ state: begin, history: NOTHING_TOLD, from: null, by: 'begin' }];
-  while (nearest.length > 0) {
+  let frontier: Visited[] = [{ state: begin, history: EMPTY_HISTORY, from: null, by: 'begin' }];
+  while (frontier.length > 0) {
     const next: Visited[] = [];
-    for (const from of nearest) {
-      for (const { state, happened: by } of cluster.next(from.state)) {
+    for (const from of frontier) {
+      for (const { state, transition: by } of cluster.next(from.state)) {
         let { history } = from;
         if (typeof by !== 'string') {
           try {
-            history = judge(history, by);
+            history = checkInvariants(history, by);
           } catch (error) {
-            const way = wayTo({ state, history, from, by });
-            const problem = [(error as Error).message, ...way].join('\n  ');
-            return { states: keys.size, problem, isWhole: false };
+            const path = pathTo({ state, history, from, by });
+            const problem = [(error as Error).message, ...path].join('\n  ');
+            return { states: keys.size, problem, isExhaustive: false };
           }
           onStep(by);
         }
@@ -50,14 +50,14 @@ export function search(
         keys.add(key);
         next.push({ state, history, from, by });
       }
-      if (keys.size > statesMax) return { states: keys.size, problem: null, isWhole: false };
+      if (keys.size > statesMax) return { states: keys.size, problem: null, isExhaustive: false };
     }
-    nearest = next;
+    frontier = next;
   }
-  return { states: keys.size, problem: null, isWhole: true };
+  return { states: keys.size, problem: null, isExhaustive: true };
 }
 
-function wayTo({ from, by }: Visited): string[] {
+function pathTo({ from, by }: Visited): string[] {
   const step = typeof by === 'string' ? by : `${by.id}: ${JSON.stringify(by.event)}`;
-  return from === null ? [] : [...wayTo(from), step];
+  return from === null ? [] : [...pathTo(from), step];
 }

@@ -8,13 +8,13 @@ describe('exhaustive model check of elections among three members', () => {
 
   for (const [i, { name }] of WORLDS.entries()) {
     it(name, (t) => {
-      const { states, isWhole } = simulate(i + 1, (happened) => {
+      const { states, isExhaustive } = simulate(i + 1, (transition) => {
         for (const situation of missed) {
-          if (SITUATIONS[situation]?.(happened)) missed.delete(situation);
+          if (SITUATIONS[situation]?.(transition)) missed.delete(situation);
         }
       });
       t.diagnostic(`${states} states`);
-      assert(isWhole);
+      assert(isExhaustive);
     });
   }
 

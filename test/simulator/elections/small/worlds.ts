@@ -1,8 +1,8 @@
 /** The small worlds: the initial state and the bounds of each exhaustive search. */
 import { must } from '../../invariant-ids.ts';
 import { type Bounds, Cluster, NONE, type State } from './cluster.ts';
-import type { Happened } from './judge.ts';
-import { type Found, search } from './search.ts';
+import type { Transition } from './judge.ts';
+import { type SearchResult, search } from './search.ts';
 
 export interface World extends Partial<Bounds> {
   readonly name: string;
@@ -27,7 +27,7 @@ export const WORLDS: readonly World[] = [
  * Searches one world exhaustively. `number` counts from 1, and takes the place of the other
  * simulators' seed.
  */
-export function simulate(number: number, onStep?: (happened: Happened) => void): Found {
+export function simulate(number: number, onStep?: (transition: Transition) => void): SearchResult {
   const { cluster, begin } = prepare(WORLDS[number - 1] as World);
   const found = search(cluster, begin, onStep);
   if (found.problem !== null) throw new Error(found.problem);
@@ -40,8 +40,8 @@ export function prepare({ name, hasSlowDisks = false, isNew, ...bounds }: World)
   const budget = { ...NONE, ...bounds };
   if (isNew) return { cluster, begin: cluster.begin(budget) };
   const started = settle(cluster, cluster.begin({ ...NONE, candidacies: 9, appends: 3, ms: 9000 }));
-  const appended = cluster.next(started).find(({ happened }) => {
-    return typeof happened !== 'string' && happened.event.kind === 'append';
+  const appended = cluster.next(started).find(({ transition }) => {
+    return typeof transition !== 'string' && transition.event.kind === 'append';
   });
   return { cluster, begin: { ...settle(cluster, (appended as { state: State }).state), budget } };
 }
