@@ -3,8 +3,8 @@
  * If a scenario fails, the others still run and the exit code is 1.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { endAll } from './measure/cleanup.ts';
 import { LoadGenerator } from './measure/load.ts';
-import { endAll } from './measure/running.ts';
 import { installedPeers, type Peer } from './peers/peers.ts';
 import { textTable } from './report/table.ts';
 import { describeMachine, type ScenarioResult, saveResults } from './results.ts';

@@ -5,10 +5,12 @@
  * message. Reads and tails fail over to another node.
  */
 import { AppendQueue } from './lib/client/append/append-queue.ts';
-import { Transport } from './lib/client/caller.ts';
+import type { Retry } from './lib/client/backoff.ts';
+import { CancelScope } from './lib/client/cancel-scope.ts';
 import { OtherLogError } from './lib/client/errors.ts';
 import { type HandoverOptions, handOver, type Successor } from './lib/client/handover.ts';
 import type { Health } from './lib/client/health.ts';
+import { retryUntilAcked } from './lib/client/master-retry.ts';
 import {
   type ChangedMembers,
   type ChangeOptions,
@@ -16,7 +18,7 @@ import {
   type MemberList,
   readMembers,
 } from './lib/client/members.ts';
-import { NodePool, urlOfNode } from './lib/client/nodes.ts';
+import { NodePool, urlOfNode } from './lib/client/node-pool.ts';
 import {
   type AppendOptions,
   type CallOptions,
@@ -30,7 +32,13 @@ import {
   type WaitOptions,
   type Written,
 } from './lib/client/options.ts';
-import { type Page, readEntries, readFromAny, readOne, readPage } from './lib/client/reading.ts';
+import {
+  type Page,
+  readEntries,
+  readFromAny,
+  readOne,
+  readPage,
+} from './lib/client/read-failover.ts';
 import {
   ackStatusOf,
   type Entry,
@@ -40,12 +48,10 @@ import {
   readHeldEntry,
   type TailEntry,
   type WriteConcern,
-} from './lib/client/receipt.ts';
-import type { Retry } from './lib/client/retries.ts';
-import { CancelScope } from './lib/client/scope.ts';
+} from './lib/client/responses.ts';
 import { snapshotReadOptions, snapshotTailOptions } from './lib/client/snapshot.ts';
 import { followEntries } from './lib/client/tail.ts';
-import { retryUntilAcked } from './lib/client/writing.ts';
+import { Transport } from './lib/client/transport.ts';
 import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/http/limits.ts';
 
 export {

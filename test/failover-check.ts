@@ -8,7 +8,7 @@
  *   RUNTIME="bun"       the runtime for local nodes; default: node with tsx
  */
 import { check, dockerIfAvailable } from './failover/check.ts';
-import { runFailover } from './failover/story.ts';
+import { runFailover } from './failover/failover.ts';
 
 const title = 'Three nodes, a, b and c, replicate one log and elect their master';
 await check(title, dockerIfAvailable(), runFailover);

@@ -62,7 +62,7 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/guarantees.md#order-and-retries': {
     'All nodes return the same bytes':
-      'test/lib/api/same-everywhere.test.ts: gives the same bytes for any history, key, text and page',
+      'test/lib/api/identical-reads.test.ts: gives the same bytes for any history, key, text and page',
     'Message 4 is never visible before message 3':
       'test/processes/replicate.test.ts: shows 1 - 1 - 1 - 1,2,3,4 when it receives 1, 3, 4, 2',
     'A secondary stores each message once, despite lost acks and retries':
@@ -138,10 +138,10 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'The stored member list overrides `MEMBERS`':
       'test/processes/elections-disks.test.ts: only supplies addresses when it differs from the stored member list',
     'A read replica counts toward no quorum':
-      'test/lib/core/members.test.ts: receives the log but counts toward neither w nor the quorum',
+      'test/lib/core/membership-changes.test.ts: receives the log but counts toward neither w nor the quorum',
     'A read replica is promoted once it has all committed entries':
-      'test/lib/core/members.test.ts: admits a node only once it has all committed entries',
+      'test/lib/core/membership-changes.test.ts: admits a node only once it has all committed entries',
     'Members change one at a time':
-      'test/lib/core/members.test.ts: does not start until a majority has the previous list',
+      'test/lib/core/membership-changes.test.ts: does not start until a majority has the previous list',
   },
 };

@@ -9,13 +9,13 @@ export const FIRST = [
 ];
 
 /** Files that need their own process, because the web UI's timers keep running after the test. */
-export const ALONE = ['test/lib/page/'];
+export const ALONE = ['test/lib/ui/'];
 
 /**
  * Run without coverage, after the tests that measure it: other tests cover the same lines. The
  * tests of releases come last, because they use all cores.
  */
-export const UNCOUNTED = ['test/promises/', 'test/deploy/', 'test/docs/', 'test/releases/'];
+export const UNCOUNTED = ['test/compatibility/', 'test/deploy/', 'test/docs/', 'test/releases/'];
 
 /** Long runs on a virtual clock. They have no timeouts, so CI runs them beside its Docker steps. */
 export const SIMULATIONS = [
@@ -36,7 +36,7 @@ export const ONLY_IN_ALL = [
   'test/docs/three-machines.test.ts',
   'test/openapi/members.test.ts',
   'test/processes/',
-  'test/promises/',
+  'test/compatibility/',
   'test/releases/',
   'test/streams/faults.test.ts',
 ];

@@ -1,7 +1,7 @@
 /** Starts masters with their secondaries, and fills their logs. */
 import { type Health, type MasterHealth, ReplicatedLogClient } from '../../src/client.ts';
-import { sendOnce } from '../load/ask.ts';
 import { protocolOf } from '../load/protocols.ts';
+import { sendOnce } from '../load/send-once.ts';
 import { type Environment, type ServerProcess, startScript, until } from './processes.ts';
 import { appendRequest } from './requests.ts';
 

@@ -1,7 +1,7 @@
 /** Controls the load generator, a child process that runs slices. */
 import { type ChildProcess, fork } from 'node:child_process';
 import type { SliceCount, SliceSpec, WorkerCommand, WorkerReport } from '../load/worker.ts';
-import { killOnExit } from './running.ts';
+import { killOnExit } from './cleanup.ts';
 import { cpuMsOf, machineCpuMs } from './usage.ts';
 
 /** The counts of a slice, with the CPU time of the servers and the load generator. */

@@ -1,9 +1,9 @@
 /** etcd: three nodes, and a put through the HTTP gateway of the leader. */
 
 import { freePort } from '../../test/support/port.ts';
+import { temporaryDirectory } from '../measure/cleanup.ts';
 import { ServerProcess, until } from '../measure/processes.ts';
 import { post } from '../measure/requests.ts';
-import { temporaryDirectory } from '../measure/running.ts';
 import type { Target } from '../measure/targets.ts';
 import { MEMORY_DIRECTORY } from './peers.ts';
 

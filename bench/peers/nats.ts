@@ -3,10 +3,10 @@
  * stream leader.
  */
 import { freePort } from '../../test/support/port.ts';
-import { sendOnce } from '../load/ask.ts';
 import { NatsProtocol } from '../load/nats.ts';
+import { sendOnce } from '../load/send-once.ts';
+import { temporaryDirectory } from '../measure/cleanup.ts';
 import { ServerProcess, until } from '../measure/processes.ts';
-import { temporaryDirectory } from '../measure/running.ts';
 import type { Target } from '../measure/targets.ts';
 import { MEMORY_DIRECTORY } from './peers.ts';
 

@@ -1,9 +1,9 @@
 /** Redis: a primary and its replicas, a stream, and an append as `XADD` with `WAIT`. */
 import { freePort } from '../../test/support/port.ts';
-import { sendOnce } from '../load/ask.ts';
 import { RedisProtocol, redisCommand } from '../load/redis.ts';
+import { sendOnce } from '../load/send-once.ts';
+import { temporaryDirectory } from '../measure/cleanup.ts';
 import { ServerProcess, until } from '../measure/processes.ts';
-import { temporaryDirectory } from '../measure/running.ts';
 import type { Target } from '../measure/targets.ts';
 import { MEMORY_DIRECTORY } from './peers.ts';
 

@@ -1,7 +1,8 @@
 /** The cost of forwarding: clients append to any member, which forwards to the master. */
+
+import { temporaryDirectory } from '../measure/cleanup.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
 import { Members } from '../measure/members.ts';
-import { temporaryDirectory } from '../measure/running.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';

@@ -4,9 +4,9 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Latencies } from '../load/latencies.ts';
+import { temporaryDirectory } from '../measure/cleanup.ts';
 import { startCluster } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
-import { temporaryDirectory } from '../measure/running.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
 import type { Table } from '../report/table.ts';
 import { settings } from '../settings.ts';

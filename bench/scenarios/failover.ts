@@ -1,7 +1,7 @@
 /** Write downtime seen by a client when the master is killed, hangs or transfers leadership. */
 import { ReplicatedLogClient } from '../../src/client.ts';
+import { temporaryDirectory } from '../measure/cleanup.ts';
 import { type Member, Members } from '../measure/members.ts';
-import { temporaryDirectory } from '../measure/running.ts';
 import { median } from '../measure/statistics.ts';
 import type { Cell } from '../report/table.ts';
 import { settings } from '../settings.ts';

@@ -4,8 +4,8 @@
  */
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sendOnce } from '../load/ask.ts';
 import { protocolOf } from '../load/protocols.ts';
+import { sendOnce } from '../load/send-once.ts';
 import { startCluster } from '../measure/cluster.ts';
 import { LoadGenerator } from '../measure/load.ts';
 import { appendRequest, getRequest } from '../measure/requests.ts';

@@ -2,11 +2,12 @@
  * Whether throughput grows when clients spread their appends over all nodes and each node has its
  * own CPU.
  */
+
+import { temporaryDirectory } from '../measure/cleanup.ts';
 import { startSecondary } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
 import { Members } from '../measure/members.ts';
 import { limitCpu } from '../measure/quota.ts';
-import { temporaryDirectory } from '../measure/running.ts';
 import { alternate, appending } from '../measure/targets.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';

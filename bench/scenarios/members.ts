@@ -2,10 +2,10 @@
 
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { endAll, temporaryDirectory } from '../measure/cleanup.ts';
 import { startCluster } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
 import { Members } from '../measure/members.ts';
-import { endAll, temporaryDirectory } from '../measure/running.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
 import { cpuMsOf } from '../measure/usage.ts';
 import type { Table } from '../report/table.ts';

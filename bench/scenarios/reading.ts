@@ -3,7 +3,7 @@
  * on appends.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { readAll, requestAndStall } from '../load/reader.ts';
+import { readAll, requestAndStall } from '../load/large-read.ts';
 import { fill, startCluster } from '../measure/cluster.ts';
 import { loadTable } from '../measure/load-table.ts';
 import { memoryDuring } from '../measure/memory.ts';

@@ -4,12 +4,12 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { endAll, temporaryDirectory } from '../measure/cleanup.ts';
 import { fill, startCluster, startMaster } from '../measure/cluster.ts';
 import { LoadGenerator } from '../measure/load.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
 import { longestPauseOf, MEASURING_PAUSES } from '../measure/pauses.ts';
 import { getRequest } from '../measure/requests.ts';
-import { endAll, temporaryDirectory } from '../measure/running.ts';
 import { spreadOf } from '../measure/statistics.ts';
 import { alternate, appending } from '../measure/targets.ts';
 import { residentBytesOf } from '../measure/usage.ts';

@@ -54,7 +54,7 @@ async function build() {
   fs.writeFileSync(join(TYPES, 'package.json'), '{ "type": "commonjs" }\n');
   fs.cpSync('src/lib/api/openapi.json', 'dist/lib/api/openapi.json');
   const isServed = (/** @type {string} */ path) => !/\.(json|ts)$/.test(path);
-  fs.cpSync('src/lib/page', 'dist/lib/ui', { recursive: true, filter: isServed });
+  fs.cpSync('src/lib/ui', 'dist/lib/ui', { recursive: true, filter: isServed });
   await removeComments('dist/lib/ui');
   const { build: bundle } = await import('esbuild');
   await bundle({

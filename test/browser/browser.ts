@@ -13,7 +13,7 @@ import {
   type Request,
 } from 'playwright-core';
 import { atEnd } from '../support/at-end.ts';
-import { responseValidator } from '../support/described.ts';
+import { responseValidator } from '../support/response-validation.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { logPage } from './page.ts';
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { check, coverage } from './checker.ts';
+import type { Mode } from './cluster-kinds.ts';
 import {
   type Append,
   acknowledgedUpTo,
@@ -12,7 +13,6 @@ import {
   type TailEvent,
   TRIMMED,
 } from './history.ts';
-import type { Mode } from './kinds.ts';
 
 type Reset = { readonly reset: number; readonly reason?: 'cut' | 'other-log' | 'trimmed' };
 

@@ -2,10 +2,11 @@
  * The history checker: reports every violation of the log's guarantees. It is pure. Each rule is a
  * function that returns named findings, and `checker.test.ts` has a failing history for each.
  */
+
+import { Durability } from './durability.ts';
 import { type Finding, type History, TRIMMED } from './history.ts';
 import * as logRules from './log-rules.ts';
 import * as orderRules from './order-rules.ts';
-import { Durability } from './promise.ts';
 import * as readRules from './read-rules.ts';
 
 /** All violations in a run. */

@@ -2,8 +2,8 @@
 import type { Dice } from '../lib/support.ts';
 import type { LogLine } from '../support/cluster.ts';
 import { freePort } from '../support/port.ts';
+import type { ClusterKind, Mode } from './cluster-kinds.ts';
 import type { Finding } from './history.ts';
-import type { ClusterKind, Mode } from './kinds.ts';
 
 /** The connections that one node opens to another, including their responses. */
 export interface Link {

@@ -11,9 +11,9 @@ import { ROOT } from '../docs/pages.ts';
 import type { LogLine } from '../support/cluster.ts';
 import { waitFor } from '../support/wait.ts';
 import { Cluster, type Link } from './cluster.ts';
+import { TOKEN } from './cluster-kinds.ts';
 import { compose, docker, retryUntilEffective, run } from './engine.ts';
 import { call } from './http.ts';
-import { TOKEN } from './kinds.ts';
 
 const PORT = 8080;
 /** The name prefix of all containers and networks. */

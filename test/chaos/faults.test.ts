@@ -4,7 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { serve } from '../lib/replication/serve.ts';
 import { Dice } from '../lib/support.ts';
 import { FAULTS, type Fault } from './faults.ts';
-import type { NodeControl } from './hands.ts';
+import type { NodeControl } from './node-control.ts';
 
 /** A fake node that drops some requests or responses, and records the requests it receives. */
 async function flakyNode(

@@ -7,9 +7,9 @@
 import type { Dice } from '../lib/support.ts';
 import { waitFor } from '../support/wait.ts';
 import { type Cluster, linkName } from './cluster.ts';
-import type { NodeControl } from './hands.ts';
 import { adminCall, call, type Health, healthOf, sleep } from './http.ts';
 import { LocalCluster } from './local-cluster.ts';
+import type { NodeControl } from './node-control.ts';
 
 /** Deadline for an old master to be fenced while other faults continue, in ms. */
 const FENCE_MS = 20_000;

@@ -3,8 +3,9 @@
  * faults. It is plain data, so that tests can build histories and a failing one can be written to a
  * file. All times are in ms, from one clock.
  */
+
+import { type Mode, RETAIN_MESSAGES } from './cluster-kinds.ts';
 import type { JsonResponse } from './http.ts';
-import { type Mode, RETAIN_MESSAGES } from './kinds.ts';
 
 export type WriteConcern = number | 'majority' | 'all';
 export type ReadConcern = 'local' | 'majority' | 'linearizable';

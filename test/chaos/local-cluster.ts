@@ -8,7 +8,7 @@ import type { Dice } from '../lib/support.ts';
 import { type LogLine, NodeProcess } from '../support/cluster.ts';
 import { freePort } from '../support/port.ts';
 import { Cluster, type Link, linkName } from './cluster.ts';
-import { TOKEN } from './kinds.ts';
+import { TOKEN } from './cluster-kinds.ts';
 import { Machines } from './machines.ts';
 import { FaultyProxy, LINK_FAULTS, type LinkFault, randomStrength } from './proxy.ts';
 

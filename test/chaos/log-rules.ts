@@ -1,4 +1,6 @@
 /** Checker rules for the final log and for append responses. Each rule checks one guarantee. */
+
+import type { Durability } from './durability.ts';
 import {
   type Append,
   brief,
@@ -8,7 +10,6 @@ import {
   requiredNodes,
   TRIMMED,
 } from './history.ts';
-import type { Durability } from './promise.ts';
 
 /** All nodes end with the same log. */
 export function disagreements(final: History['final'], log: readonly string[]): Finding[] {

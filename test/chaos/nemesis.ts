@@ -6,11 +6,11 @@
 import { Dice } from '../lib/support.ts';
 import { stop } from '../support/settings.ts';
 import { waitFor } from '../support/wait.ts';
-import { Quiescence } from './calm.ts';
-import type { Workload } from './clients.ts';
 import { FAULTS, type Fault, type FaultParams, type Nodes } from './faults.ts';
-import { NodeControl } from './hands.ts';
 import { sleep } from './http.ts';
+import { NodeControl } from './node-control.ts';
+import { Quiescence } from './quiescence.ts';
+import type { Workload } from './workload.ts';
 
 /** How many new appends to wait for between storms, and for at most how many ms. */
 const [NEW_APPENDS, NEW_APPENDS_MS] = [30, 5000];

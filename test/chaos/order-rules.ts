@@ -7,8 +7,9 @@
  * history is seq order, and a read of length L can only fall between appends L and L + 1. So it is
  * enough that this order agrees with real time.
  */
+
+import type { Durability } from './durability.ts';
 import { brief, type Finding, type History, type Read } from './history.ts';
-import type { Durability } from './promise.ts';
 
 /** A fact or a claim. Only points with the same scope are compared. */
 interface Point {

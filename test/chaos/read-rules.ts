@@ -1,4 +1,6 @@
 /** Checker rules for the messages that list reads and tails returned during the run. */
+
+import type { Durability } from './durability.ts';
 import {
   brief,
   differsAt,
@@ -8,7 +10,6 @@ import {
   type Tail,
   TRIMMED,
 } from './history.ts';
-import type { Durability } from './promise.ts';
 
 /**
  * Within one incarnation and epoch, the text at a seq never changes. (A new epoch may truncate a

@@ -1,9 +1,9 @@
 /** Clients that poll each node's log page by page, and start over when it may have changed. */
 import type { Dice } from '../lib/support.ts';
-import type { Workload } from './clients.ts';
 import type { Cluster } from './cluster.ts';
 import { type Read, type ReadConcern, wholeLogOf } from './history.ts';
 import { call, type JsonResponse, sleep } from './http.ts';
+import type { Workload } from './workload.ts';
 
 const PAGE_MESSAGES = 1000;
 

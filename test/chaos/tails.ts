@@ -6,10 +6,10 @@ import { type LogReset, ReplicatedLogClient } from '../../src/client.ts';
 import type { Dice } from '../lib/support.ts';
 import { EventReader } from '../support/events.ts';
 import { waitFor } from '../support/wait.ts';
-import type { Workload } from './clients.ts';
 import { differsAt, type Tail, TRIMMED } from './history.ts';
 import { call, type JsonResponse, sleep } from './http.ts';
 import { logOf } from './readers.ts';
+import type { Workload } from './workload.ts';
 
 interface OpenTail extends Tail {
   readonly log: string[];

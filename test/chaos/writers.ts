@@ -4,8 +4,8 @@
  * A separate client trims the log.
  */
 import type { Dice } from '../lib/support.ts';
-import type { Workload } from './clients.ts';
-import { type AttemptResult, randomTarget } from './groups.ts';
+import { MAX_MESSAGE_BYTES } from './cluster-kinds.ts';
+import { type AttemptResult, randomTarget } from './coalescer.ts';
 import {
   type Append,
   acknowledgedUpTo,
@@ -15,7 +15,7 @@ import {
   type WriteConcern,
 } from './history.ts';
 import { call, type JsonResponse, sleep } from './http.ts';
-import { MAX_MESSAGE_BYTES } from './kinds.ts';
+import type { Workload } from './workload.ts';
 
 /** Appends in a loop, one or several at a time, until the run is closing. */
 export async function write(run: Workload, client: string, dice: Dice): Promise<void> {

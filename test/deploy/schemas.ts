@@ -1,8 +1,8 @@
 /** Whether objects are as Kubernetes wants them: values by its schemas, and no field that it does not know. */
 import assert from 'node:assert/strict';
 import { symlinkSync, writeFileSync } from 'node:fs';
+import { compile } from '../compatibility/compiler.ts';
 import { ROOT } from '../docs/pages.ts';
-import { compile } from '../promises/compiler.ts';
 import { newFolder, type Resource } from './kustomization.ts';
 
 export async function checkValues(resources: readonly Resource[]): Promise<void> {

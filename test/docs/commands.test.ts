@@ -5,9 +5,9 @@
 import { describe, it } from 'node:test';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { examplesOf } from './examples.ts';
+import type { ShellName } from './interactive-shell.ts';
+import { isRunnable, runPage } from './page-runner.ts';
 import { PAGES, textOf } from './pages.ts';
-import { isRunnable, runPage } from './typed-page.ts';
-import type { ShellName } from './typed-shell.ts';
 
 /**
  * The pages that users paste from most run in zsh, which is the strictest shell about pasted text.

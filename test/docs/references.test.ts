@@ -11,9 +11,9 @@ import { PROBLEMS } from '../../src/lib/http/problems.ts';
 import { LOG_UNREAD_BYTES_MAX } from '../../src/lib/runtime/logger.ts';
 import { DOCUMENT } from '../openapi/document.ts';
 import { examplesOf } from './examples.ts';
+import { isRunnable } from './page-runner.ts';
 import { PAGES, rowsUnder, textOf } from './pages.ts';
 import { PAGES_WITH_TABLES, pageWithTables } from './tables.ts';
-import { isRunnable } from './typed-page.ts';
 
 const PROTOCOL = textOf('docs/protocol.md');
 const IN_SOURCES: Readonly<Record<string, unknown>> = { ...limits, LOG_UNREAD_BYTES_MAX };

@@ -1,11 +1,11 @@
 /** Runs a scenario on a fresh cluster and exits, with 1 if a guarantee is violated. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { type ClusterKind, ELECTED } from '../chaos/cluster-kinds.ts';
 import { DockerCluster } from '../chaos/docker-cluster.ts';
-import { type ClusterKind, ELECTED } from '../chaos/kinds.ts';
 import { LocalCluster } from '../chaos/local-cluster.ts';
 import { choiceIn } from '../support/settings.ts';
-import { Harness } from './stage.ts';
+import { Harness } from './harness.ts';
 
 /** Deadline for a check in ms, including the image build. */
 const CHECK_MS_MAX = 600_000;

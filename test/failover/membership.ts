@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { waitFor } from '../support/wait.ts';
-import { type Harness, KILL_MS, listOf } from './stage.ts';
+import { type Harness, KILL_MS, listOf } from './harness.ts';
 
 /** Runs the scenario. Rejects with the first violation. */
 export async function runMembership(harness: Harness): Promise<void> {

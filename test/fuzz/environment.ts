@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { readMasterConfig, readSecondaryConfig } from '../../src/lib/runtime/config.ts';
-import { ConfigError } from '../../src/lib/runtime/reader.ts';
+import { ConfigError } from '../../src/lib/runtime/env-parser.ts';
 import { SETTINGS } from '../../src/lib/runtime/settings.ts';
 import { number, text, weighted } from './arbitraries.ts';
 import { type Property, pure } from './property.ts';

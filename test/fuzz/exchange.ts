@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import http from 'node:http';
-import { headersOf, responseValidator } from '../support/described.ts';
+import { headersOf, responseValidator } from '../support/response-validation.ts';
 
 export interface Sent {
   readonly method: string;

@@ -182,7 +182,7 @@ export const ON_ELECTIONS: Bugs = {
       breaks: ['committed-is-final', 'tail-is-true'],
     },
   },
-  '../replication/down.ts': {
+  '../replication/unreachable.ts': {
     'a master counts as gone whose name nobody can look up now': {
       text: "'EAI_NODATA',",
       replacement: "'EAI_NODATA', 'EAI_AGAIN',",

@@ -147,7 +147,7 @@ export const ON_RECOVERY: Bugs = {
       breaks: ['epoch-is-new'],
     },
   },
-  '../replication/down.ts': {
+  '../replication/unreachable.ts': {
     'a secondary counts as down whose name nobody can look up now': {
       text: "'EAI_NODATA',",
       replacement: "'EAI_NODATA', 'EAI_AGAIN',",

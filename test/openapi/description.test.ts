@@ -11,7 +11,7 @@ import type { NodePort } from '../../src/lib/api/ports.ts';
 import { nodeRoutes } from '../../src/lib/api/routes.ts';
 import { PROBLEMS } from '../../src/lib/http/problems.ts';
 import type { Route } from '../../src/lib/http/server.ts';
-import { readSourceFile } from '../../src/lib/http/static-answer.ts';
+import { readSourceFile } from '../../src/lib/http/static-response.ts';
 import { MASTER } from '../lib/api/served-routes.ts';
 import { request } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';

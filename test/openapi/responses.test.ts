@@ -5,9 +5,9 @@ import { describe, it, type TestContext } from 'node:test';
 import { exchange } from '../fuzz/exchange.ts';
 import { listen } from '../lib/http/listen.ts';
 import { request } from '../support/client.ts';
-import { realPorts, schemaViolations } from '../support/described.ts';
-import { validatingFetch } from '../support/described-fetch.ts';
 import { EventReader } from '../support/events.ts';
+import { realPorts, schemaViolations } from '../support/response-validation.ts';
+import { validatingFetch } from '../support/validating-fetch.ts';
 import { checkResponse } from './responses.ts';
 
 interface Answer {

@@ -5,7 +5,7 @@
  */
 import assert, { type AssertPredicate } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { Wording } from '../promises/wording.ts';
+import { Wording } from '../compatibility/wording.ts';
 
 type Fields = Record<string, unknown>;
 

@@ -10,9 +10,9 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { describe, it } from 'node:test';
+import { type Check, HANGS } from '../compatibility/differences.ts';
+import { assertNoMismatches, expectedOf, mismatches } from '../compatibility/guard.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
-import { type Check, HANGS } from '../promises/differences.ts';
-import { assertNoMismatches, expectedOf, mismatches } from '../promises/guard.ts';
 import { missingHistory, RELEASES, releasedPaths, releasedText } from '../support/old-release.ts';
 import { type FileResult, runFiles, skipTest, treeOf } from './release-tree.ts';
 

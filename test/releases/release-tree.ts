@@ -9,11 +9,11 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { promisify } from 'node:util';
+import { phraseChangesSince } from '../compatibility/release-wording.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
-import { phraseChangesSince } from '../promises/release-wording.ts';
 import { releasedFolder, releasedText } from '../support/old-release.ts';
 import { inherited } from '../support/runtime.ts';
-import { withLaterResponses } from './later-answers.ts';
+import { withLaterResponses } from './later-responses.ts';
 
 const { compileWhole } = await import(new URL('../support/whole.mjs', import.meta.url).href);
 

@@ -4,9 +4,9 @@
  */
 import type { Master } from '../../src/lib/core/master.ts';
 import type { NodeConfig } from '../../src/lib/core/node-ports.ts';
-import type { Checker, Observer } from './judge.ts';
+import type { Checker, Observer } from './checker.ts';
+import type { FaultProfile } from './fault-profile.ts';
 import type { Machine } from './machine.ts';
-import type { FaultProfile } from './weather.ts';
 import type { World } from './world.ts';
 
 export interface ClusterKind {

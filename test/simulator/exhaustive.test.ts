@@ -4,14 +4,14 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FIXED } from './fixed.ts';
-import { hasEntry } from './logs.ts';
+import { AppendClient } from './append-client.ts';
+import { FAULT_FREE, type FaultProfile } from './fault-profile.ts';
+import { FIXED } from './fixed-cluster.ts';
+import { hasEntry } from './log-checks.ts';
 import type { Machine } from './machine.ts';
 import { checkConverged, healAndSettle } from './simulate.ts';
-import { TakeoverChecks } from './takeovers.ts';
-import { FAULT_FREE, type FaultProfile } from './weather.ts';
+import { TakeoverChecks } from './takeover-checks.ts';
 import { World } from './world.ts';
-import { AppendClient } from './writer.ts';
 
 const RESTART_MS = [15, 2500];
 /** How many messages after the start of a second master may be slow. */

@@ -1,7 +1,7 @@
 /** Both kinds of cluster, under the names that `make simulate` and `make mutants` use. */
 import type { ClusterKind } from './cluster.ts';
-import { ELECTED } from './elected.ts';
-import { FIXED } from './fixed.ts';
+import { ELECTED } from './elected-cluster.ts';
+import { FIXED } from './fixed-cluster.ts';
 import { simulate } from './simulate.ts';
 import type { World } from './world.ts';
 

@@ -11,13 +11,13 @@ import { Replica } from '../../src/lib/core/log/replica.ts';
 import { Node } from '../../src/lib/core/node.ts';
 import type { NodeConfig } from '../../src/lib/core/node-ports.ts';
 import type { Frame, HeartbeatRequest, HeartbeatResponse } from '../../src/lib/core/protocol.ts';
-import type { Rejection } from '../../src/lib/core/refusal.ts';
+import type { Rejection } from '../../src/lib/core/rejection.ts';
 import { LINGER } from '../../src/lib/core/replication/linger.ts';
 import type { FrameResponse } from '../../src/lib/core/secondary.ts';
 import { MEMBERS_DIGEST, masterConfig } from './config.ts';
 import { FRAME_EPOCHS_MAX } from './frames.ts';
+import { Network } from './network.ts';
 import { SimDisk, SimJournal } from './sim-disk.ts';
-import { Network } from './wires.ts';
 import type { World } from './world.ts';
 
 const FRAME_BYTES_MAX = 64;

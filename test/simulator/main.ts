@@ -12,8 +12,8 @@ import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { integerIn, isOn } from '../support/settings.ts';
-import { REGRESSION_SEEDS } from './kept-seeds.ts';
 import { KINDS, play as playSeed } from './kinds.ts';
+import { REGRESSION_SEEDS } from './regression-seeds.ts';
 import type { World } from './world.ts';
 
 interface Outcome {

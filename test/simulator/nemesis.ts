@@ -1,10 +1,10 @@
 /** The nemesis: injects random faults into machines, clocks, disks and the network. */
 
 import { MEMBERS_DIGEST } from './config.ts';
+import type { Rate } from './fault-profile.ts';
+import { forge } from './forged-frames.ts';
 import type { Machine } from './machine.ts';
 import { readLinearizably } from './reads.ts';
-import { forge } from './strangers.ts';
-import type { Rate } from './weather.ts';
 import type { World } from './world.ts';
 
 type Fault = (world: World, machine: Machine, untilMs: number) => void;

@@ -3,15 +3,15 @@
  * partition of one member, and a rolling restart.
  */
 import { seededRandom } from '../../src/lib/runtime/random.ts';
-import { scheduleCorrelatedFaults } from './bad-days.ts';
 import type { ClusterKind } from './cluster.ts';
+import { scheduleCorrelatedFaults } from './correlated-faults.ts';
 import { must, mustEqual } from './invariant-ids.ts';
-import { messagesOf } from './logs.ts';
+import { messagesOf } from './log-checks.ts';
 import type { Machine } from './machine.ts';
 import { injectFaults } from './nemesis.ts';
 import { readLinearizably } from './reads.ts';
 import { trimAll, trimSometimes } from './retention.ts';
-import { rollingRestart } from './roll-outs.ts';
+import { rollingRestart } from './rolling-restart.ts';
 import { World } from './world.ts';
 
 const FAULTS_MS = 20_000;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { REGRESSION_SEEDS } from './kept-seeds.ts';
 import { KINDS, play } from './kinds.ts';
+import { REGRESSION_SEEDS } from './regression-seeds.ts';
 
 const SEEDS = Number(process.env.SEEDS ?? 150);
 

@@ -5,15 +5,15 @@
  * committed entries is never reset by a truncation while the durability guarantee holds.
  */
 
-import { TailCursor } from '../../src/lib/core/concerns/follower.ts';
 import { type ReadConcern, visibleLengthFor } from '../../src/lib/core/concerns/read-concern.ts';
+import { TailCursor } from '../../src/lib/core/concerns/tail-cursor.ts';
 import type { Log } from '../../src/lib/core/log/log.ts';
 import type { LogPosition } from '../../src/lib/core/log/log-position.ts';
 import type { Node } from '../../src/lib/core/node.ts';
 import { seededRandom } from '../../src/lib/runtime/random.ts';
+import type { Observer } from './checker.ts';
 import { must, mustEqual } from './invariant-ids.ts';
-import type { Observer } from './judge.ts';
-import { hasEntry, idAt } from './logs.ts';
+import { hasEntry, idAt } from './log-checks.ts';
 import type { Machine } from './machine.ts';
 import { startOf } from './oracle.ts';
 import type { World } from './world.ts';

@@ -6,15 +6,15 @@
 import type { Faults } from '../../src/lib/core/faults.ts';
 import type { RetentionLimits } from '../../src/lib/core/retention.ts';
 import { seededRandom } from '../../src/lib/runtime/random.ts';
+import { AppendClient } from './append-client.ts';
+import { Checker } from './checker.ts';
 import { Clock } from './clock.ts';
 import type { Cluster, ClusterKind } from './cluster.ts';
-import { Checker } from './judge.ts';
+import { FAULT_FREE, type FaultProfile, type Rate, SCENARIOS_ONLY } from './fault-profile.ts';
 import { Linearizer } from './linearizer.ts';
 import { Machine } from './machine.ts';
 import { generateRetention } from './retention.ts';
 import { Tail } from './tail.ts';
-import { FAULT_FREE, type FaultProfile, type Rate, SCENARIOS_ONLY } from './weather.ts';
-import { AppendClient } from './writer.ts';
 
 const LATE_MS = 8000;
 

@@ -8,7 +8,7 @@ import { it } from 'node:test';
 import { clientOf } from '../client/support.ts';
 import { CommandRun } from '../support/command.ts';
 import { startMembers } from '../support/members.ts';
-import { startGateway } from './front-end.ts';
+import { startGateway } from './gateway.ts';
 
 /** The suite's version is pinned. Its six subscription tests are skipped. */
 const TESTS = 332;

@@ -10,7 +10,7 @@ import { freePort } from '../support/port.ts';
 import { range } from '../support/range.ts';
 import { openRaw } from '../support/raw.ts';
 import { waitFor } from '../support/wait.ts';
-import { runStreams, startGateway } from './front-end.ts';
+import { runStreams, startGateway } from './gateway.ts';
 
 const TEXT = { 'content-type': 'text/plain' };
 const put = (url: string, body = '', headers = {}) =>

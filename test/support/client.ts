@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { responseValidator } from './described.ts';
+import { responseValidator } from './response-validation.ts';
 import { DEADLINE_MS, waitFor } from './wait.ts';
 
 /** A node, a member or a fake. */

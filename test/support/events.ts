@@ -6,7 +6,7 @@ import http from 'node:http';
 import https from 'node:https';
 import type { TestContext } from 'node:test';
 import type { HasUrl } from './client.ts';
-import { eventValidator, headersOf, responseValidator } from './described.ts';
+import { eventValidator, headersOf, responseValidator } from './response-validation.ts';
 import { waitFor } from './wait.ts';
 
 export interface ServerEvent {

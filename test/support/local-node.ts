@@ -12,8 +12,8 @@ import type { NodeDriver } from '../../src/lib/runtime/driver.ts';
 import { Logger } from '../../src/lib/runtime/logger.ts';
 import { randomHashKey } from '../../src/lib/runtime/random.ts';
 import { describe } from '../../src/lib/runtime/start.ts';
-import { realPorts } from './described.ts';
 import type { Environment, LogLine, RunningNode } from './node-process.ts';
+import { realPorts } from './response-validation.ts';
 import { urlAt } from './transport.ts';
 
 /**

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { createInterface, type Interface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { atEnd } from './at-end.ts';
-import { realPorts } from './described.ts';
+import { realPorts } from './response-validation.ts';
 import { programOf } from './runtime.ts';
 import { TRANSPORT, urlAt } from './transport.ts';
 import { waitFor } from './wait.ts';

@@ -2,13 +2,13 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import type { TestContext } from 'node:test';
-import { realPorts } from './described.ts';
 import { newDirectory } from './directory.ts';
 import { NodeProcess } from './node-process.ts';
+import { realPorts } from './response-validation.ts';
 import { Starters } from './starters.ts';
 
 /**
- * The commits that count as releases, oldest first; add each new release here. `test/promises/`
+ * The commits that count as releases, oldest first; add each new release here. `test/compatibility/`
  * checks the current code against each.
  */
 export const RELEASES = ['70c6cdc', '80aa89c', '6d1e352'] as const;

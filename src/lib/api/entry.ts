@@ -8,9 +8,9 @@ import { type RequestContext, sendJson } from '../http/request-context.ts';
 import { parseWText } from '../wire/append-body.ts';
 import { writeConcernError } from './append/receipt.ts';
 import type { MasterLength } from './linearizable.ts';
-import { entryJson } from './message-writers.ts';
 import { parseReadConcern, requireSeq, resolveReadConcern } from './messages.ts';
 import { deadlineOf, type NodePort, requireMaster } from './ports.ts';
+import { entryJson } from './serializers.ts';
 
 /**
  * Responds with the entry. A master adds which nodes have acknowledged it; with `w` it waits until

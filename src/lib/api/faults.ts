@@ -11,12 +11,7 @@ import { HttpProblem } from '../http/problems.ts';
 import { decodePathSegment, parseQuery } from '../http/query.ts';
 import { type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
-import {
-  callPeer,
-  PeerRejection,
-  readResponseBody,
-  reasonOf,
-} from '../replication/peer-answers.ts';
+import { callPeer, PeerRejection, readResponseBody, reasonOf } from '../replication/peer-rpc.ts';
 import { parseFaults } from '../wire/faults.ts';
 import { parseJson } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';

@@ -10,8 +10,8 @@ import type { ServerResponse } from 'node:http';
 import { setImmediate as turn } from 'node:timers/promises';
 import { HEALTH_COMMENT_MS, HEALTH_PAUSE_FACTOR, HEALTH_POLL_MS } from '../http/limits.ts';
 import type { RequestContext } from '../http/request-context.ts';
-import { startEventStream } from './message-events.ts';
 import type { NodePort } from './ports.ts';
+import { startEventStream } from './sse-tail.ts';
 
 /** How many subscribers get an event before the broadcast yields to the event loop. */
 const BROADCAST_BATCH_SIZE = 128;

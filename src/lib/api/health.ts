@@ -8,8 +8,8 @@ import { parseQuery } from '../http/query.ts';
 import { type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
 import { HealthFeed } from './health-events.ts';
+import { confirmLeadership, isElected } from './leadership-check.ts';
 import type { NodePort } from './ports.ts';
-import { confirmLeadership, isElected } from './still-master.ts';
 
 /** `GET /health`, `GET /livez` and `GET /readyz`. */
 export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | null): Route[] {

@@ -8,7 +8,7 @@ import { SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import type { RequestContext } from '../http/request-context.ts';
 import { toUtf8 } from '../wire/fields.ts';
-import { isUnquoted } from '../wire/json-mistakes.ts';
+import { isUnquoted } from '../wire/json-hints.ts';
 
 /**
  * Calls `onBody` with the whole body, as `readBody` does. An error that it throws or rejects with

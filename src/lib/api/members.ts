@@ -5,7 +5,7 @@
 
 import { type Member, type MemberList, parseMemberList } from '../core/member-list.ts';
 import type { MasterInfo } from '../core/node-ports.ts';
-import type { Rejection } from '../core/refusal.ts';
+import type { Rejection } from '../core/rejection.ts';
 import { requireConditions } from '../http/headers.ts';
 import { SMALL_BODY_BYTES_MAX, TIMER_MS_MAX } from '../http/limits.ts';
 import { isLoopback } from '../http/loopback.ts';
@@ -23,9 +23,9 @@ import { type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
 import { badRequest, isCount, isPeerName, parseJson, requireObject } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
+import { confirmLeadership } from './leadership-check.ts';
 import { readWait } from './linearizable.ts';
 import { type NodePort, requireMaster } from './ports.ts';
-import { confirmLeadership } from './still-master.ts';
 
 /**
  * @param hasClusterToken whether nodes need a token; without one, read replicas on other machines

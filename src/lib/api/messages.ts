@@ -17,11 +17,11 @@ import {
 } from '../http/query.ts';
 import { type HeaderList, type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
+import { awaitClusterEnd, findLastNStart } from './last-n.ts';
 import { getReadIndex, type MasterLength, readWait } from './linearizable.ts';
-import { awaitVisible, resumeAfter, tail } from './message-events.ts';
-import { listBytes, type Range, writeEntries, writeList } from './message-writers.ts';
-import { awaitClusterEnd, findLastNStart } from './newest.ts';
 import { type LogView, type NodePort, requireMaster } from './ports.ts';
+import { listBytes, type Range, writeEntries, writeList } from './serializers.ts';
+import { awaitVisible, resumeAfter, tail } from './sse-tail.ts';
 
 const [JSON_LIST, NDJSON, EVENTS] = [
   'application/json',

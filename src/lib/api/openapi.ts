@@ -3,7 +3,7 @@
  * `openapi.yaml` (`npm run openapi`), and the tests validate every response against it.
  */
 import type { Route } from '../http/server.ts';
-import { readSourceFile, staticRoute } from '../http/static-answer.ts';
+import { readSourceFile, staticRoute } from '../http/static-response.ts';
 
 export const DESCRIPTION_FILE = new URL('openapi.json', import.meta.url);
 

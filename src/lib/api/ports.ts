@@ -9,7 +9,7 @@ import type { Member } from '../core/member-list.ts';
 import type { Node } from '../core/node.ts';
 import type { MasterInfo } from '../core/node-ports.ts';
 import type { HeartbeatResponse } from '../core/protocol.ts';
-import type { Rejection } from '../core/refusal.ts';
+import type { Rejection } from '../core/rejection.ts';
 import type { Role } from '../core/role.ts';
 import type { WaitPreference } from '../http/headers.ts';
 import { problemOf } from '../http/problems.ts';

@@ -3,28 +3,28 @@
  * may assume.
  */
 import type { HeartbeatConfig } from '../core/replication/heartbeat.ts';
-import { PAUSE_MS } from '../core/replication/pause.ts';
+import { PAUSE_MS } from '../core/replication/pause-detector.ts';
 import { parseQuery } from '../http/query.ts';
 import { type RequestContext, send } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
 import { replicationRoutes } from '../replication/routes.ts';
 import { EXPOSITION_TYPE } from '../wire/exposition.ts';
+import { adminRoutes } from './admin.ts';
 import type { AppendOptions } from './append/bulk-append.ts';
 import { bulkRoute } from './append/bulk-route.ts';
 import { singleRoute } from './append/single-route.ts';
 import { APPENDS_GO_TO_THE_MASTER, AppendPipeline } from './append/submit.ts';
-import { CorsOrigins } from './cluster-pages.ts';
+import { CorsOrigins } from './cors-origins.ts';
 import { readEntry } from './entry.ts';
 import { faultRoutes, secondaryFaultRoutes } from './faults.ts';
 import { withForwarding } from './forward/forwarded-request.ts';
-import { adminRoutes } from './handover-recovery.ts';
 import { healthRoutes } from './health.ts';
 import { type MasterLength, readIndexRoute } from './linearizable.ts';
 import { membersRoutes } from './members.ts';
 import { listRoute, trimRoute } from './messages.ts';
 import { openapiRoute } from './openapi.ts';
-import { webUiRoute } from './page.ts';
 import type { NodePort } from './ports.ts';
+import { webUiRoute } from './web-ui.ts';
 
 export interface RoutesOptions {
   readonly nodeId: string;

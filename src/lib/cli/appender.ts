@@ -12,7 +12,7 @@ import {
   type WriteConcern,
 } from '../../client.ts';
 import { isAllUnreachable, THRESHOLDS } from './cluster.ts';
-import { note } from './failures.ts';
+import { note } from './errors.ts';
 import { PART_END } from './input.ts';
 import type { StatusLine } from './output.ts';
 

@@ -5,11 +5,11 @@ import {
   ReplicatedLogClient,
   type Retry,
 } from '../../client.ts';
-import { EnvParser } from '../runtime/reader.ts';
+import { EnvParser } from '../runtime/env-parser.ts';
 import type { NodeResponse } from './cluster-view.ts';
 import type { Call, Options } from './command.ts';
-import { note, UsageError } from './failures.ts';
-import { programName } from './own-name.ts';
+import { note, UsageError } from './errors.ts';
+import { programName } from './program-name.ts';
 
 const DEFAULT_NODES = ['8080', '8081', '8082'];
 /** The timeout of a health request, in ms. */

@@ -1,9 +1,9 @@
 /** Command definitions. One option table per command drives both argument parsing and `--help`. */
 import { parseArgs } from 'node:util';
-import { isDate, parseTime } from '../http/typed-time.ts';
+import { isDate, parseTime } from '../http/parse-time.ts';
 import { formatColumns, wrapText } from '../runtime/help/columns.ts';
-import { UsageError } from './failures.ts';
-import { didYouMean } from './nearest.ts';
+import { didYouMean } from './did-you-mean.ts';
+import { UsageError } from './errors.ts';
 
 export interface Option {
   /** The placeholder for its value in the help; null for a boolean flag. */

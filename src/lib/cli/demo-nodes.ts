@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from '../../client.ts';
 import { handleSignals } from '../runtime/signals.ts';
 import { DemoLog } from './demo-log.ts';
-import { CommandError, EXIT, note } from './failures.ts';
+import { CommandError, EXIT, note } from './errors.ts';
 
 /** The delay before a node is restarted, and the interval of readiness polls at startup, in ms. */
 const [RESTART_DELAY_MS, READY_POLL_MS] = [3000, 50];

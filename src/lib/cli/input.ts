@@ -5,7 +5,7 @@
  */
 import { createReadStream, fstatSync, readSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CommandError, EXIT } from './failures.ts';
+import { CommandError, EXIT } from './errors.ts';
 
 /** A part of a pipe ends after a pause this long, or at this size. */
 export const PART_END = { pauseMs: 100, bytes: 16 * 1024 * 1024 } as const;

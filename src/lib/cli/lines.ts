@@ -5,7 +5,7 @@
  * at all, CR ends a line, as in "CSV (Macintosh)".
  */
 import { MESSAGE_BYTES_CEILING } from '../http/limits.ts';
-import { CommandError, EXIT } from './failures.ts';
+import { CommandError, EXIT } from './errors.ts';
 
 const [NEWLINE, RETURN] = [0x0a, 0x0d];
 const TOO_LONG = `has more than ${MESSAGE_BYTES_CEILING} bytes, the maximum that a node can accept`;

@@ -1,6 +1,6 @@
 /** Dispatches `replicated-log COMMAND [OPTION...]` to its command. */
 import { readFileSync } from 'node:fs';
-import { bypassProxy } from '../http/direct-calls.ts';
+import { bypassProxy } from '../http/no-proxy.ts';
 import { formatColumns } from '../runtime/help/columns.ts';
 import { suggestDemo } from './cluster.ts';
 import { type Call, type Command, helpOf, parseCall } from './command.ts';
@@ -13,10 +13,10 @@ import { master, secondary } from './commands/node.ts';
 import { read } from './commands/read.ts';
 import { streams } from './commands/streams.ts';
 import { tail } from './commands/tail.ts';
-import { EXIT, note, reportError, UsageError } from './failures.ts';
-import { didYouMean } from './nearest.ts';
+import { didYouMean } from './did-you-mean.ts';
+import { EXIT, note, reportError, UsageError } from './errors.ts';
 import { Output } from './output.ts';
-import { programName } from './own-name.ts';
+import { programName } from './program-name.ts';
 
 export const COMMANDS: readonly Command[] = [
   demo,

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { Entry } from '../../client.ts';
 import { escapeControls, printableJson } from '../runtime/printable.ts';
 import type { Call, Options } from './command.ts';
-import { CommandError, EXIT, reportError } from './failures.ts';
+import { CommandError, EXIT, reportError } from './errors.ts';
 
 /** The buffer is flushed when it has this many characters. */
 const FLUSH_LENGTH = 64 * 1024;

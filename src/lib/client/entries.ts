@@ -2,9 +2,9 @@
 import { chunksOf } from '../http/chunks.ts';
 import { FRAME_LINE_BYTES_MAX } from '../http/limits.ts';
 import { LineSplitter } from '../wire/lines.ts';
-import type { OpenResponse } from './caller.ts';
 import { NoAnswerError } from './errors.ts';
-import { type Entry, type LogReset, readEntry, readReset } from './receipt.ts';
+import { type Entry, type LogReset, readEntry, readReset } from './responses.ts';
+import type { OpenResponse } from './transport.ts';
 
 /**
  * Yields the entries of an NDJSON response.

@@ -3,7 +3,7 @@
  * response (NoAnswerError): a refused or reset connection, a timeout, a truncated body, or HTML
  * instead of JSON.
  */
-import type { LogReset } from './receipt.ts';
+import type { LogReset } from './responses.ts';
 
 /** A node responded with a non-2xx status. */
 export class ProblemError extends Error {

@@ -1,10 +1,11 @@
 /** Leadership transfer: asks an elected master to hand over to another member. */
-import { authorization, type NodeRequest, type Transport } from './caller.ts';
+
+import type { CancelScope } from './cancel-scope.ts';
 import { NoAnswerError } from './errors.ts';
-import type { NodePool } from './nodes.ts';
+import { abortOnNewMaster, masterHintIn } from './master-retry.ts';
+import type { NodePool } from './node-pool.ts';
 import type { CallOptions } from './options.ts';
-import type { CancelScope } from './scope.ts';
-import { abortOnNewMaster, masterHintIn } from './writing.ts';
+import { authorization, type NodeRequest, type Transport } from './transport.ts';
 
 /**
  * How long the master may take to respond, in ms. Its `ELECTION_TIMEOUT_MS` is usually much

@@ -3,8 +3,9 @@
  * for `HEDGE_MS`. Earlier requests stay open, because their node may only be slow or waiting as it was asked to. The first
  * success wins, and the other requests are cancelled.
  */
+
+import { CancelScope } from './cancel-scope.ts';
 import { ProblemError } from './errors.ts';
-import { CancelScope } from './scope.ts';
 
 /** How long a node may take to send response headers before the next node is tried as well, in ms. */
 export const HEDGE_MS = 500;

@@ -3,11 +3,12 @@
  * itself whenever the client can reach it, and otherwise a member that forwards. An elected master is identified by its id:
  * the addresses that members use for each other may be wrong from where the client runs.
  */
-import type { Transport } from './caller.ts';
+
+import { CancelScope } from './cancel-scope.ts';
 import { ProblemError } from './errors.ts';
 import { type Health, type KnownMaster, readHealth, readKnownMaster } from './health.ts';
-import { type AssumedMaster, findMaster } from './master-search.ts';
-import { CancelScope } from './scope.ts';
+import { type AssumedMaster, findMaster } from './master-discovery.ts';
+import type { Transport } from './transport.ts';
 import { reportUnresponsive } from './unresponsive.ts';
 
 /** How often the route of a pending request is checked, and the timeout of each health request for that check, in ms. */

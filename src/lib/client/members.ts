@@ -1,14 +1,15 @@
 /** Reads and changes the cluster membership. Only the master makes changes. */
-import { authorization, type Transport } from './caller.ts';
+
+import { CancelScope } from './cancel-scope.ts';
 import { isRetryable, ProblemError } from './errors.ts';
 import type { Member } from './health.ts';
 import { HEDGE_MS } from './hedge.ts';
-import type { NodePool } from './nodes.ts';
+import { type MasterRequest, retryUntilAcked } from './master-retry.ts';
+import type { NodePool } from './node-pool.ts';
 import { type CallOptions, requireWaitMs } from './options.ts';
-import { readFromAny } from './reading.ts';
-import { type AckStatus, ackStatusOf } from './receipt.ts';
-import { CancelScope } from './scope.ts';
-import { type MasterRequest, retryUntilAcked } from './writing.ts';
+import { readFromAny } from './read-failover.ts';
+import { type AckStatus, ackStatusOf } from './responses.ts';
+import { authorization, type Transport } from './transport.ts';
 
 /**
  * Rejections that are retried: the read replica is still catching up, or another change is in

@@ -3,8 +3,8 @@
 import type { ReadConcern as ShownConcern } from '../core/concerns/read-concern.ts';
 import { isIdempotencyKey } from '../core/log/idempotency.ts';
 import { READ_WAIT_MS } from '../http/limits.ts';
-import type { LogReset, WriteConcern } from './receipt.ts';
-import type { Retry } from './retries.ts';
+import type { Retry } from './backoff.ts';
+import type { LogReset, WriteConcern } from './responses.ts';
 
 export interface ClientOptions {
   /**

@@ -2,9 +2,10 @@
  * A node's log position (log id, epoch, start, length and commit index), parsed from the headers of
  * `/messages`.
  */
-import { logIdIn, type Transport } from './caller.ts';
+
+import type { CancelScope } from './cancel-scope.ts';
 import { NoAnswerError } from './errors.ts';
-import type { CancelScope } from './scope.ts';
+import { logIdIn, type Transport } from './transport.ts';
 
 export interface Position {
   /** The seq of the first retained message. */

@@ -6,16 +6,16 @@
  */
 import type { ReadConcern } from '../core/concerns/read-concern.ts';
 import { TAIL_COMMENT_MS } from '../http/limits.ts';
-import { waitForNodeAhead } from './ahead.ts';
-import type { NodeRequest, OpenResponse, Transport } from './caller.ts';
+import { CancelScope } from './cancel-scope.ts';
 import { eventsIn, type LogEvent } from './entries.ts';
 import { isRetryable, LogResetError, NoAnswerError } from './errors.ts';
 import { HEDGE_MS, hedge, type Winner } from './hedge.ts';
-import type { NodePool } from './nodes.ts';
+import type { NodePool } from './node-pool.ts';
 import type { TailOptions } from './options.ts';
 import { fetchPosition, positionOrNull } from './position.ts';
-import type { Entry, TailEntry } from './receipt.ts';
-import { CancelScope } from './scope.ts';
+import type { Entry, TailEntry } from './responses.ts';
+import { waitForNodeAhead } from './stale-node-check.ts';
+import type { NodeRequest, OpenResponse, Transport } from './transport.ts';
 import { watchTail } from './unresponsive.ts';
 
 /**

@@ -4,7 +4,7 @@
  * a program may read with one client and tail with another, as the streams gateway does. A report is only a suspicion: each tail
  * checks its own node before it moves.
  */
-import type { CancelScope } from './scope.ts';
+import type { CancelScope } from './cancel-scope.ts';
 
 /** How long a suspected tail may take to deliver an entry before its node is checked, in ms. */
 const GRACE_MS = 100;

@@ -15,7 +15,7 @@ import { bytesOf } from './log/log.ts';
 import type { PackedMessages } from './log/messages.ts';
 import type { Replica } from './log/replica.ts';
 import type { Prepare } from './protocol.ts';
-import type { Rejection } from './refusal.ts';
+import type { Rejection } from './rejection.ts';
 
 export interface AppendLimits {
   /** Memory limit for the log and its keys, in bytes; 0 for no limit. */

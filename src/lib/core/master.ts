@@ -14,8 +14,8 @@
  */
 
 import { type Accepted, type AppendRequest, Appends } from './appends.ts';
-import { StallDetector } from './concerns/long-wait.ts';
 import { type ConfirmEnd, ReadIndex, type ReadWait } from './concerns/read-index.ts';
+import { StallDetector } from './concerns/stall-detector.ts';
 import {
   nodesRequired,
   type WaitEnd,
@@ -38,11 +38,11 @@ import type { Member } from './member-list.ts';
 import type { Ack, Frame, HeartbeatResponse, Prepare } from './protocol.ts';
 import { majorityOf } from './quorum.ts';
 import { Recovery } from './recovery/recovery.ts';
-import type { Rejection } from './refusal.ts';
+import type { Rejection } from './rejection.ts';
 import { Cluster, type Holders, type Quorum, type StreamFailure } from './replication/cluster.ts';
 import type { Peer } from './replication/peer.ts';
+import { reportsNewerBallot } from './replication/response-validation.ts';
 import type { SecondaryHealth } from './replication/secondary-health.ts';
-import { reportsNewerBallot } from './replication/statements.ts';
 import { KEEP_ALL, Retention } from './retention.ts';
 import { Role } from './role.ts';
 import { FixedVoters } from './voters.ts';

@@ -15,7 +15,7 @@ import { ElectionTimer, type KnownMaster, type ProbeOutcome } from './election/e
 import { Handover, type HandoverEnd } from './election/handover.ts';
 import type { MembersConfig } from './election/membership.ts';
 import { Membership } from './election/membership.ts';
-import { ElectionStats } from './election/tally.ts';
+import { ElectionStats } from './election/stats.ts';
 import type { FaultRolls } from './faults.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
@@ -25,7 +25,7 @@ import type { MasterCallResult, MasterInfo, NodeConfig, NodeEffects, ROLES } fro
 import type { Frame, HeartbeatRequest, HeartbeatResponse, LiveMaster, Sender } from './protocol.ts';
 import { majorityOf } from './quorum.ts';
 import { INCOMPLETE_REASON } from './recovery/completeness.ts';
-import type { LogEvent, Rejection } from './refusal.ts';
+import type { LogEvent, Rejection } from './rejection.ts';
 import { Role } from './role.ts';
 import { type FrameResponse, Secondary } from './secondary.ts';
 

@@ -5,10 +5,10 @@
 
 import { type BodySink, BufferedRequest } from './buffered-request.ts';
 import { ByteBudget, ByteBuffer, TooManyBytes } from './byte-buffer.ts';
+import { onImmediate } from './immediate-queue.ts';
 import { BODIES_BYTES_MAX, BODY_TIMEOUT_MS } from './limits.ts';
 import { HttpProblem } from './problems.ts';
 import type { RequestContext } from './request-context.ts';
-import { onImmediate } from './turn.ts';
 
 /** The memory budget shared by all request bodies that are being received. */
 export const bodyBudget = new ByteBudget(BODIES_BYTES_MAX);

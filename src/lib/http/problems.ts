@@ -3,7 +3,7 @@
  * `HttpProblem`, or convert a rejection of the core into one. No handler writes an error status
  * itself.
  */
-import type { Rejection } from '../core/refusal.ts';
+import type { Rejection } from '../core/rejection.ts';
 
 /** The status and title of every problem. */
 export const PROBLEMS = {

@@ -1,6 +1,7 @@
 /** Parses query parameters. Unknown and repeated parameters are rejected. */
+
+import { parseTime } from './parse-time.ts';
 import { HttpProblem } from './problems.ts';
-import { parseTime } from './typed-time.ts';
 
 const NONE: ReadonlyMap<string, string> = new Map();
 /** Body fields that users mistakenly send in the query. */

@@ -1,9 +1,9 @@
 /** The state of one request, and helpers that send its response. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { onImmediate } from './immediate-queue.ts';
 import { JOINED_BYTES_MAX } from './limits.ts';
 import { HttpProblem } from './problems.ts';
 import { type Origin, originFields, parseTrace, requestIdOf, type Trace } from './trace.ts';
-import { onImmediate } from './turn.ts';
 
 /** The logger for rejected and failed requests. */
 export interface RequestLog {

@@ -8,7 +8,8 @@ import https from 'node:https';
 import type { Socket } from 'node:net';
 import { BufferedRequest, RequestClass } from './buffered-request.ts';
 import { ConnectionTracker } from './connections.ts';
-import { isBrowser, rejectCrossSite } from './foreign-pages.ts';
+import { allowOrigin, isCrossOrigin } from './cors.ts';
+import { isBrowser, rejectCrossSite } from './csrf.ts';
 import { hasBearerToken, preferredType, requireConditions } from './headers.ts';
 import {
   CLIENT_STALL_MS,
@@ -19,7 +20,6 @@ import {
   KEEP_ALIVE_DEFAULT,
   TCP_KEEP_ALIVE_MS,
 } from './limits.ts';
-import { allowOrigin, isCrossOrigin } from './permitted-pages.ts';
 import { HttpProblem } from './problems.ts';
 import { RequestContext, type RequestLog } from './request-context.ts';
 import { requestIdOf } from './trace.ts';

@@ -8,7 +8,7 @@ import { chunksOf } from '../http/chunks.ts';
 import { FRAME_LINE_BYTES_MAX } from '../http/limits.ts';
 import { readFrame } from '../wire/frame.ts';
 import { LineSplitter } from '../wire/lines.ts';
-import { callPeer, reasonOf } from './peer-answers.ts';
+import { callPeer, reasonOf } from './peer-rpc.ts';
 
 /**
  * Calls `onFrame` with each frame until it returns false. Resolves with null if the whole log was

@@ -1,9 +1,9 @@
 /** Sends a heartbeat to a secondary: one short `fetch`, limited in time and response size. */
 import type { HeartbeatRequest, HeartbeatResponse } from '../core/protocol.ts';
 import { heartbeatHeaders, parseHeartbeat } from '../wire/heartbeat.ts';
-import { isDown } from './down.ts';
-import { reasonOf, requestPeer } from './peer-answers.ts';
 import { discardConnection } from './peer-fetch.ts';
+import { reasonOf, requestPeer } from './peer-rpc.ts';
+import { isDown } from './unreachable.ts';
 
 /** Why a heartbeat failed. */
 interface HeartbeatFailure {

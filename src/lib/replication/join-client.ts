@@ -4,7 +4,7 @@
  */
 import type { MemberList } from '../core/member-list.ts';
 import { type Fields, fieldsOf } from '../wire/fields.ts';
-import { reasonOf, requestPeer } from './peer-answers.ts';
+import { reasonOf, requestPeer } from './peer-rpc.ts';
 
 /** Identifies an incarnation of a read replica, and where it can be reached. */
 export interface JoinRequest {

@@ -8,7 +8,7 @@
  */
 import dns, { type LookupAddress } from 'node:dns';
 import { isIP } from 'node:net';
-import { DnsCache, type NameError } from '../http/names.ts';
+import { DnsCache, type NameError } from '../http/dns-cache.ts';
 
 const IS_BUN = 'bun' in process.versions;
 

@@ -6,7 +6,7 @@ import type { MasterInfo } from '../core/node-ports.ts';
 import { TIMER_MS_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { fieldsOf, isCount } from '../wire/fields.ts';
-import { reasonOf, requestPeer } from './peer-answers.ts';
+import { reasonOf, requestPeer } from './peer-rpc.ts';
 
 /** The part of a node that locates the master. */
 interface MasterFinder {

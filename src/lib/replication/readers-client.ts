@@ -4,7 +4,7 @@
  */
 import type { Member } from '../core/member-list.ts';
 import { type Fields, fieldsOf, isPeerName } from '../wire/fields.ts';
-import { requestPeer } from './peer-answers.ts';
+import { requestPeer } from './peer-rpc.ts';
 
 /** The request timeout, in ms. */
 const TIMEOUT_MS = 1000;

@@ -2,7 +2,7 @@
  * The routes that a secondary serves for its master: heartbeats, the replication stream, and the
  * export of its log.
  */
-import type { Rejection } from '../core/refusal.ts';
+import type { Rejection } from '../core/rejection.ts';
 import { callerUrl } from '../http/node-address.ts';
 import { problemOf } from '../http/problems.ts';
 import { sendJson } from '../http/request-context.ts';

@@ -10,7 +10,7 @@ import { chunksOf } from '../http/chunks.ts';
 import { PEER_RESPONSE_BYTES_MAX, STREAM_END_MS } from '../http/limits.ts';
 import { parseAck } from '../wire/ack.ts';
 import { LineSplitter } from '../wire/lines.ts';
-import { callPeer, PeerRejection, reasonOf } from './peer-answers.ts';
+import { callPeer, PeerRejection, reasonOf } from './peer-rpc.ts';
 import { FrameBody } from './stream-body.ts';
 
 interface StreamHandlers {

@@ -5,7 +5,7 @@
  */
 import type { MemberList } from '../core/member-list.ts';
 import type { Frame, HeartbeatRequest, HeartbeatResponse, Sender } from '../core/protocol.ts';
-import type { Rejection } from '../core/refusal.ts';
+import type { Rejection } from '../core/rejection.ts';
 import type { FrameResponse, Secondary } from '../core/secondary.ts';
 import { ByteBudget } from '../http/byte-buffer.ts';
 import { requireContentType } from '../http/headers.ts';

@@ -7,9 +7,9 @@ import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
 import type { Certificate } from '../http/server.ts';
+import type { EnvParser } from './env-parser.ts';
 import type { Logger } from './logger.ts';
 import { readFilePath } from './paths.ts';
-import type { EnvParser } from './reader.ts';
 
 /** How often the files are polled for changes. */
 const POLL_INTERVAL_MS = 2000;

@@ -7,9 +7,9 @@ import type { WriteConcern } from '../core/concerns/write-concern.ts';
 import type { Faults } from '../core/faults.ts';
 import type { MasterConfig } from '../core/master-ports.ts';
 import { readCertificateFiles } from './certificate.ts';
+import { type Environment, EnvParser } from './env-parser.ts';
 import { checkNodeId, checkPort, hasPath, itemsOf, NO_PATH_RULE, readNodes } from './node-list.ts';
 import { readDataDirectory } from './paths.ts';
-import { type Environment, EnvParser } from './reader.ts';
 import { CLUSTER_TOKEN_LENGTH_MIN, type SettingName } from './settings.ts';
 
 /** sysexits.h EX_CONFIG. */

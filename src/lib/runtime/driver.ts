@@ -4,7 +4,7 @@
  * After each such step, `after` wakes the waiting clients.
  */
 import { performance } from 'node:perf_hooks';
-import { handOver } from '../api/handover-recovery.ts';
+import { handOver } from '../api/admin.ts';
 import type { NodePort, WaitListener } from '../api/ports.ts';
 import type { Accepted, AppendRequest } from '../core/appends.ts';
 import { ReadBarrier, type ReadEnd } from '../core/concerns/read-barrier.ts';
@@ -27,7 +27,7 @@ import type {
   HeartbeatResponse,
   OutgoingFrame,
 } from '../core/protocol.ts';
-import { type LogEvent, type Rejection, seqFields } from '../core/refusal.ts';
+import { type LogEvent, type Rejection, seqFields } from '../core/rejection.ts';
 import type { FrameResponse } from '../core/secondary.ts';
 import { sumOfLengths } from '../http/request-context.ts';
 import type { Origin } from '../http/trace.ts';
@@ -38,14 +38,14 @@ import { fetchReaders } from '../replication/readers-client.ts';
 import { ReplicationStream } from '../replication/stream-client.ts';
 import type { CallerIdentity } from '../replication/stream-route.ts';
 import { encodeFrame } from '../wire/frame.ts';
-import { WakeTimer } from './alarm.ts';
-import { AppendLogger } from './append-log.ts';
+import { AppendLogger } from './append-logging.ts';
+import { ClusterGuard } from './cluster-guard.ts';
 import type { Logger } from './logger.ts';
 import { LoopDelay } from './metrics/loop-delay.ts';
 import { MasterCounts } from './metrics/master-counts.ts';
 import { renderMetrics } from './metrics/metrics.ts';
-import { ClusterGuard } from './other-clusters.ts';
 import { Traces } from './traces.ts';
+import { WakeTimer } from './wake-timer.ts';
 
 /** Larger frames are not cached, and are encoded again for each secondary. */
 const CACHED_FRAME_BYTES_MAX = 1024 * 1024;

@@ -1,7 +1,7 @@
 /** The process lifecycle of a node: startup, listening, graceful shutdown and exit codes. */
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CorsOrigins } from '../api/cluster-pages.ts';
+import type { CorsOrigins } from '../api/cors-origins.ts';
 import { Replica } from '../core/log/replica.ts';
 import { isLoopback } from '../http/loopback.ts';
 import { createServer, type NodeServer, type Route, useCertificate } from '../http/server.ts';
@@ -9,12 +9,12 @@ import { isSystemError } from '../storage/disk.ts';
 import { watchCertificate } from './certificate.ts';
 import { EXIT_CONFIG, type NodeConfig } from './config.ts';
 import type { NodeDriver } from './driver.ts';
+import { disablePretenuring } from './gc-tuning.ts';
 import { Logger } from './logger.ts';
 import { type NodeStorage, openStorageOrExit } from './node-storage.ts';
 import { printableJson } from './printable.ts';
 import { randomHashKey } from './random.ts';
 import { handleSignals, supportNohup } from './signals.ts';
-import { disablePretenuring } from './young-objects.ts';
 
 /** How long a node that is shutting down lets pending appends and reads continue. */
 export const DRAIN_MS = 5000;

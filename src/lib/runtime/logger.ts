@@ -4,7 +4,7 @@
  * buffered up to a limit; further lines are dropped and counted.
  */
 import { inspect } from 'node:util';
-import type { LogEvent } from '../core/refusal.ts';
+import type { LogEvent } from '../core/rejection.ts';
 import { stdoutWriter, type WriteLine } from './log-output.ts';
 import { printableJson } from './printable.ts';
 

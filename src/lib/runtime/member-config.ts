@@ -7,8 +7,8 @@ import { hostname } from 'node:os';
 import type { MembersConfig } from '../core/election/membership.ts';
 import { ORIGIN_RULE, originIn, portOf } from '../http/node-address.ts';
 import { type MasterCore, readFaults, readMasterSettings, readNode } from './config.ts';
+import { type Environment, EnvParser } from './env-parser.ts';
 import { hasPath, type ListedNode, NO_PATH_RULE, readNodes } from './node-list.ts';
-import { type Environment, EnvParser } from './reader.ts';
 
 /** The length of the member list digest, in characters. */
 const DIGEST_LENGTH = 16;

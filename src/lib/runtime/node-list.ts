@@ -1,8 +1,9 @@
 /** Parses the node lists `SECONDARIES` and `MEMBERS`. */
+
+import { BLOCKED_PORT_RULE, isBlockedPort } from '../http/blocked-ports.ts';
 import { isNodeId, NODE_ID_RULE, portOf } from '../http/node-address.ts';
 import { withoutQuotes } from '../http/quoted-string.ts';
-import { BLOCKED_PORT_RULE, isBlockedPort } from '../http/refused-ports.ts';
-import type { EnvParser } from './reader.ts';
+import type { EnvParser } from './env-parser.ts';
 
 /** The maximum size of a `{first..last}` range, so that a typo cannot list a million nodes. */
 const RANGE_LENGTH_MAX = 100;

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { containsLog } from '../storage/directory.ts';
-import type { EnvParser } from './reader.ts';
+import type { EnvParser } from './env-parser.ts';
 
 /** Patterns that are almost certainly mistakes, each with its error message. */
 const INVALID_FORMS: readonly (readonly [form: RegExp, rule: string])[] = [

@@ -3,27 +3,27 @@
  * either.
  */
 import { randomInt, randomUUID } from 'node:crypto';
-import { CorsOrigins } from '../api/cluster-pages.ts';
+import { CorsOrigins } from '../api/cors-origins.ts';
 import { nodeRoutes } from '../api/routes.ts';
 import type { Replica } from '../core/log/replica.ts';
 import type { Member } from '../core/member-list.ts';
-import { bypassProxy } from '../http/direct-calls.ts';
 import { isLoopback } from '../http/loopback.ts';
+import { bypassProxy } from '../http/no-proxy.ts';
 import { dnsNameOf } from '../replication/peer-fetch.ts';
 import { fetchReadIndex } from '../replication/read-index-client.ts';
 import { codeOf } from '../storage/disk.ts';
 import { NO_FAULTS, readMasterConfig, readSecondaryConfig } from './config.ts';
 import { NodeDriver } from './driver.ts';
+import { ConfigError } from './env-parser.ts';
 import { nodeHelp } from './help/variables.ts';
 import { keepJoined } from './joining.ts';
 import { exitMisconfigured, exitOnStartupError, type NodeRole, startNode } from './lifecycle.ts';
 import type { Logger } from './logger.ts';
-import { keepProbingMaster } from './master-calls.ts';
+import { keepProbingMaster } from './master-probe.ts';
 import { isMember, readMemberConfig } from './member-config.ts';
 import { printableJson } from './printable.ts';
 import { seededRandom } from './random.ts';
-import { ConfigError } from './reader.ts';
-import { sizeThreadpool } from './threads.ts';
+import { sizeThreadpool } from './threadpool.ts';
 
 type Environment = NodeJS.ProcessEnv;
 type Kind = 'master' | 'secondary';

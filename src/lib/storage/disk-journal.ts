@@ -17,7 +17,7 @@ import { GroupCommit, type SyncListener } from './group-commit.ts';
 import type { OpenedLog } from './reading/open-log.ts';
 import { FORMAT, type HeaderRecord, type MetaRecord } from './record.ts';
 import { RecordBuffer } from './record-buffer.ts';
-import { ReservedSpace } from './reserve.ts';
+import { ReservedSpace } from './reserved-space.ts';
 import type { Segments } from './segments.ts';
 
 export interface JournalOptions extends SyncListener {

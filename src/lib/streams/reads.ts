@@ -1,7 +1,7 @@
 /** `GET` and `HEAD` of a stream: catch-up reads, long polls and server-sent events. */
 import { matchesEtag } from '../http/headers.ts';
 import { type RequestContext, readyForMore, send } from '../http/request-context.ts';
-import type { LogConsumer } from './follower.ts';
+import type { LogConsumer } from './log-consumer.ts';
 import { badRequest, rejectionError } from './outcome.ts';
 import { endHeaders, offsetText, parseOffset } from './requests.ts';
 import { isExpired, isJson, mediaTypeOf, needsRenewal, type Stream } from './stream.ts';

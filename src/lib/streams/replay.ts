@@ -4,9 +4,9 @@
  * restored from the snapshot, and applies everything after its `begin`.
  */
 import { Decoder, type LoggedCommand } from './commands.ts';
-import { StateMachine } from './machine.ts';
 import type { Outcome } from './outcome.ts';
 import { restoreSnapshot } from './snapshot.ts';
+import { StateMachine } from './state-machine.ts';
 
 /** The overhead of an entry on a node, in addition to its text. */
 const ENTRY_BYTES = 64;

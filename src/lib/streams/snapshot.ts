@@ -3,7 +3,7 @@
  * stream. The bytes are split into parts, each of which is written to the log as one command.
  */
 import { Content } from './content.ts';
-import { StateMachine } from './machine.ts';
+import { StateMachine } from './state-machine.ts';
 import type { Stream } from './stream.ts';
 
 const PART_BYTES = 512 * 1024;

@@ -20,7 +20,7 @@ import {
   requireObject,
   STRINGIFY_HINT,
 } from './fields.ts';
-import { findMessages } from './json-messages.ts';
+import { findMessages } from './json-fast-path.ts';
 
 /** The options of an append; null for those that the body omits. */
 interface AppendFields {

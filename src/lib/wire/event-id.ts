@@ -10,7 +10,7 @@
  */
 import { createHash } from 'node:crypto';
 import { type Ballot, NO_BALLOT } from '../core/ballot.ts';
-import type { LogView } from '../core/concerns/follower.ts';
+import type { LogView } from '../core/concerns/tail-cursor.ts';
 import { type EpochStart, endOfStart, startAt } from '../core/log/epochs.ts';
 import type { LogPosition, NameDigests } from '../core/log/log-position.ts';
 import { HttpProblem } from '../http/problems.ts';

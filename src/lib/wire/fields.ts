@@ -6,9 +6,9 @@
 import { EPOCH_MAX } from '../core/ballot.ts';
 import { PEER_NAME_LENGTH_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { jsonHintFor } from './json-mistakes.ts';
-import { findDuplicateName } from './json-names.ts';
-import { isWithinJsonLimits } from './json-size.ts';
+import { findDuplicateName } from './duplicate-keys.ts';
+import { jsonHintFor } from './json-hints.ts';
+import { isWithinJsonLimits } from './json-limits.ts';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 

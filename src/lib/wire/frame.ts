@@ -28,8 +28,8 @@ import {
 } from './fields.ts';
 import { epochsJson, parseEpochs } from './frame-epochs.ts';
 import { encodeKeys, type FoundKeys, findKeys, KEYS_START } from './frame-keys.ts';
-import { findMessages } from './json-messages.ts';
-import { isWithinJsonLimits } from './json-size.ts';
+import { findMessages } from './json-fast-path.ts';
+import { isWithinJsonLimits } from './json-limits.ts';
 
 const [COMMA, OPEN_OBJECT, CLOSE_OBJECT] = [0x2c, 0x7b, 0x7d];
 const KEYS_RULE = "a frame's 'keys' must map seqs or seq ranges of the frame to idempotency keys";

@@ -6,7 +6,7 @@ import { json as readJson } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { FORWARDED } from '../../../src/lib/api/forward/master-retry.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
-import type { Rejection } from '../../../src/lib/core/refusal.ts';
+import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import { linesOf } from '../../../src/lib/http/chunks.ts';
 import { DEFERRED_LINES_BYTES_MAX } from '../../../src/lib/http/limits.ts';
 import {

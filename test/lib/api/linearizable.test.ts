@@ -7,7 +7,7 @@ import type { ReadEnd } from '../../../src/lib/core/concerns/read-barrier.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import type { Rejection } from '../../../src/lib/core/refusal.ts';
+import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import { assertStatus } from '../../support/client.ts';
 import { serveRoutes } from './served-routes.ts';
 

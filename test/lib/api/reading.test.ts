@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { encodeEntries } from '../../../src/lib/api/message-writers.ts';
 import { listRoute } from '../../../src/lib/api/messages.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
+import { encodeEntries } from '../../../src/lib/api/serializers.ts';
 import type { ReadEnd } from '../../../src/lib/core/concerns/read-barrier.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';

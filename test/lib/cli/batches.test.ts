@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
 import { BATCH_LENGTH, BATCH_MESSAGES, batchesOf, linesOf } from '../../../src/lib/cli/batches.ts';
-import { EXIT } from '../../../src/lib/cli/failures.ts';
+import { EXIT } from '../../../src/lib/cli/errors.ts';
 import type { Part } from '../../../src/lib/cli/input.ts';
 
 const bytes = (text: string) => Buffer.from(text);

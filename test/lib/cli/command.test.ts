@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Command, helpOf, parseCall } from '../../../src/lib/cli/command.ts';
-import { UsageError } from '../../../src/lib/cli/failures.ts';
+import { UsageError } from '../../../src/lib/cli/errors.ts';
 import { COMMANDS } from '../../../src/lib/cli/main.ts';
 
 const sing: Command = {

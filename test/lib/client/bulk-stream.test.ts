@@ -7,7 +7,7 @@ import type { RequestListener } from 'node:http';
 import { createInterface } from 'node:readline';
 import { describe, it, type TestContext } from 'node:test';
 import { BulkStream, type Post } from '../../../src/lib/client/append/bulk-stream.ts';
-import { oneShotBody } from '../../../src/lib/replication/sent-once.ts';
+import { oneShotBody } from '../../../src/lib/replication/one-shot-body.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { serve } from '../replication/serve.ts';
 

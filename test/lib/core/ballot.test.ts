@@ -11,7 +11,7 @@ import {
   newerBallot,
   nextBallot,
 } from '../../../src/lib/core/ballot.ts';
-import { ballotOf } from './frames.ts';
+import { ballotOf } from './fixtures.ts';
 
 const ballot = (epoch: number, writer: string): Ballot => ({ epoch, writer });
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { messagesOf } from '../support.ts';
-import { restoredOf } from './frames.ts';
-import { ManualDisk } from './log/slow-disk.ts';
-import { type HarnessOptions, MasterHarness } from './stage.ts';
+import { restoredOf } from './fixtures.ts';
+import { ManualDisk } from './log/manual-disk.ts';
+import { type HarnessOptions, MasterHarness } from './master-harness.ts';
 
 function onDisk(options: HarnessOptions = {}) {
   const disk = new ManualDisk();

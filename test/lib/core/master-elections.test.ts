@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { NodeHarness } from './node-stage.ts';
-import { MasterHarness } from './stage.ts';
+import { MasterHarness } from './master-harness.ts';
+import { NodeHarness } from './node-harness.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ManualDisk } from './log/slow-disk.ts';
-import { MasterHarness, ROUND_MS } from './stage.ts';
+import { ManualDisk } from './log/manual-disk.ts';
+import { MasterHarness, ROUND_MS } from './master-harness.ts';
 
 it('ends a wait with "trimmed" as soon as the trim of its entry is durable', () => {
   const disk = new ManualDisk();

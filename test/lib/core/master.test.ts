@@ -4,10 +4,10 @@ import { FLUSH_ON_STOP_MS_MAX } from '../../../src/lib/core/master.ts';
 import { FRAME_MESSAGE_BYTES_MAX } from '../../../src/lib/core/replication/frame-end.ts';
 import { LINGER } from '../../../src/lib/core/replication/linger.ts';
 import { STREAM_IDLE_MS } from '../../../src/lib/core/replication/outgoing-stream.ts';
-import { PAUSE_MS } from '../../../src/lib/core/replication/pause.ts';
+import { PAUSE_MS } from '../../../src/lib/core/replication/pause-detector.ts';
 import type { SecondaryHealth } from '../../../src/lib/core/replication/secondary-health.ts';
 import { messagesOf } from '../support.ts';
-import { type HarnessOptions, MasterHarness, NEVER } from './stage.ts';
+import { type HarnessOptions, MasterHarness, NEVER } from './master-harness.ts';
 
 /** A master whose only secondary is s1. */
 const single = (options: HarnessOptions = {}) =>

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { HeartbeatRequest } from '../../../src/lib/core/protocol.ts';
-import { NodeHarness } from './node-stage.ts';
+import { NodeHarness } from './node-harness.ts';
 
 const member = (options = {}) => new NodeHarness({ isComplete: false, ...options });
 

@@ -3,9 +3,9 @@ import { describe, it } from 'node:test';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { MemberList } from '../../../src/lib/core/member-list.ts';
 import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
-import { epochsOf, frameOf, replyOf, requestOf } from './frames.ts';
-import { MEMBERS, NodeHarness } from './node-stage.ts';
-import { MASTER } from './stage.ts';
+import { epochsOf, frameOf, replyOf, requestOf } from './fixtures.ts';
+import { MASTER } from './master-harness.ts';
+import { MEMBERS, NodeHarness } from './node-harness.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 

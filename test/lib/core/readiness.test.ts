@@ -6,9 +6,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Replica, type Restored } from '../../../src/lib/core/log/replica.ts';
 import type { Node } from '../../../src/lib/core/node.ts';
-import { type FrameOptions, frameOf, requestOf, restoredOf } from './frames.ts';
-import { ManualDisk } from './log/slow-disk.ts';
-import { NodeHarness } from './node-stage.ts';
+import { type FrameOptions, frameOf, requestOf, restoredOf } from './fixtures.ts';
+import { ManualDisk } from './log/manual-disk.ts';
+import { NodeHarness } from './node-harness.ts';
 
 const ignore = () => {};
 const NO_CONTACT = 'no contact with a master since this node started';

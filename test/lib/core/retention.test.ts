@@ -10,7 +10,7 @@ import {
   TRIM_INTERVAL_MS,
 } from '../../../src/lib/core/retention.ts';
 import { messagesOf } from '../support.ts';
-import { ManualDisk } from './log/slow-disk.ts';
+import { ManualDisk } from './log/manual-disk.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 const BALLOT = { epoch: 1, writer: 'A' };

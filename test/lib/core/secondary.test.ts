@@ -8,11 +8,11 @@ import {
 } from '../../../src/lib/core/faults.ts';
 import { BUFFERED_BYTES_MAX, BUFFERED_MESSAGES_MAX } from '../../../src/lib/core/log/hold-back.ts';
 import { Replica, type Restored } from '../../../src/lib/core/log/replica.ts';
-import type { LogEvent } from '../../../src/lib/core/refusal.ts';
+import type { LogEvent } from '../../../src/lib/core/rejection.ts';
 import { type FrameResponse, Secondary } from '../../../src/lib/core/secondary.ts';
 import { Dice, messagesOf, seeds } from '../support.ts';
-import { type FrameOptions, frameOf, replyOf, requestOf } from './frames.ts';
-import { ManualDisk } from './log/slow-disk.ts';
+import { type FrameOptions, frameOf, replyOf, requestOf } from './fixtures.ts';
+import { ManualDisk } from './log/manual-disk.ts';
 import { Transcript } from './transcript.ts';
 
 /** The longest that the reorder fault delays a frame while waiting for the next one. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Rejection } from '../../../src/lib/core/refusal.ts';
+import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import { problemOf } from '../../../src/lib/http/problems.ts';
 
 describe('problemOf', () => {

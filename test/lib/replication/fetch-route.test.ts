@@ -8,7 +8,7 @@ import {
 import { FRAME_EPOCHS_MAX } from '../../../src/lib/core/replication/outgoing-stream.ts';
 import { request } from '../../support/client.ts';
 import { openRaw } from '../../support/raw.ts';
-import { ManualDisk } from '../core/log/slow-disk.ts';
+import { ManualDisk } from '../core/log/manual-disk.ts';
 import { preparing } from '../support.ts';
 import { type ServedSecondary, serveSecondary } from './secondary-server.ts';
 

@@ -6,8 +6,8 @@ import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import type { Certificate } from '../../../src/lib/http/server.ts';
 import { readCertificateFiles, watchCertificate } from '../../../src/lib/runtime/certificate.ts';
+import { EnvParser } from '../../../src/lib/runtime/env-parser.ts';
 import { Logger } from '../../../src/lib/runtime/logger.ts';
-import { EnvParser } from '../../../src/lib/runtime/reader.ts';
 import { Authority } from '../../support/certificates.ts';
 
 function read(environment: Record<string, string>) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readMasterConfig, readSecondaryConfig } from '../../../src/lib/runtime/config.ts';
-import type { Environment } from '../../../src/lib/runtime/reader.ts';
+import type { Environment } from '../../../src/lib/runtime/env-parser.ts';
 import { problemsOf } from './problems.ts';
 
 const master = (env: Environment) => readMasterConfig(env, false);

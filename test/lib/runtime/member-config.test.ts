@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { Environment } from '../../../src/lib/runtime/env-parser.ts';
 import { isMember, readMemberConfig } from '../../../src/lib/runtime/member-config.ts';
-import type { Environment } from '../../../src/lib/runtime/reader.ts';
 import { problemsOf } from './problems.ts';
 
 const LIST = 'a=http://a:8080,b=http://b:8081,c=http://c:8082';

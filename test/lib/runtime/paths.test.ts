@@ -7,8 +7,8 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { EnvParser } from '../../../src/lib/runtime/env-parser.ts';
 import { readDataDirectory, readFilePath } from '../../../src/lib/runtime/paths.ts';
-import { EnvParser } from '../../../src/lib/runtime/reader.ts';
 import { newDirectory } from '../../support/directory.ts';
 
 /** Parses `DATA_DIR` in an environment that also sets `HOME` and `BASE`. */

@@ -1,6 +1,6 @@
 /** A test helper that collects configuration problems. */
 import assert from 'node:assert/strict';
-import { ConfigError, type Environment } from '../../../src/lib/runtime/reader.ts';
+import { ConfigError, type Environment } from '../../../src/lib/runtime/env-parser.ts';
 
 type Read = (env: Environment, isTerminal: boolean) => object;
 

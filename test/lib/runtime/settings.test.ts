@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readMasterConfig, readSecondaryConfig } from '../../../src/lib/runtime/config.ts';
+import { type Environment, EnvParser } from '../../../src/lib/runtime/env-parser.ts';
 import { readMemberConfig } from '../../../src/lib/runtime/member-config.ts';
-import { type Environment, EnvParser } from '../../../src/lib/runtime/reader.ts';
 import { SETTINGS, type SettingName } from '../../../src/lib/runtime/settings.ts';
 import { problemsOf } from './problems.ts';
 

@@ -3,8 +3,8 @@ import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
 import type { StorageError } from '../../../src/lib/storage/disk.ts';
 import { linesOf } from '../../../src/lib/storage/reading/line-reader.ts';
-import { type FileEnd, readSegment } from '../../../src/lib/storage/reading/reader.ts';
 import { RestoredLog } from '../../../src/lib/storage/reading/restored-log.ts';
+import { type FileEnd, readSegment } from '../../../src/lib/storage/reading/segment-reader.ts';
 import { isInDepth } from '../../support/depth.ts';
 import { newDirectory } from '../../support/directory.ts';
 import {

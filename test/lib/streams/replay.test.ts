@@ -15,10 +15,10 @@ import {
   NO_DATA,
   type Write,
 } from '../../../src/lib/streams/commands.ts';
-import type { StateMachine } from '../../../src/lib/streams/machine.ts';
 import type { Outcome } from '../../../src/lib/streams/outcome.ts';
 import { Replay } from '../../../src/lib/streams/replay.ts';
 import { takeSnapshot } from '../../../src/lib/streams/snapshot.ts';
+import type { StateMachine } from '../../../src/lib/streams/state-machine.ts';
 import { Dice, seeds } from '../support.ts';
 
 const PATHS = ['/a', '/b', '/c', '/d'];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseJson, requireObject, toUtf8 } from '../../../src/lib/wire/fields.ts';
-import { bytes, itRejects } from './refusals.ts';
+import { bytes, itRejects } from './rejection-tables.ts';
 
 describe('parseJson', () => {
   const parse = (text: string) => parseJson(bytes(text));

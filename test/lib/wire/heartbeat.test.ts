@@ -10,7 +10,7 @@ import {
   parseHeartbeatRequest,
 } from '../../../src/lib/wire/heartbeat.ts';
 import { Dice, preparing, seeds } from '../support.ts';
-import { bytes, each, formatValue, itRejects, json } from './refusals.ts';
+import { bytes, each, formatValue, itRejects, json } from './rejection-tables.ts';
 
 const PREPARE = { logId: 'L', epoch: 3, writer: 'W' };
 const HEADERS = { 'log-id': 'L', 'log-epoch': '3', 'log-writer': 'W' };

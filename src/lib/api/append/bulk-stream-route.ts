@@ -3,6 +3,7 @@
  * its own headers. Appends are numbered from 0 across all lines, and each result is written as soon as it is known.
  */
 import { bodyBudget, tooSlow } from '../../http/body.ts';
+import { onImmediate } from '../../http/immediate-queue.ts';
 import {
   APPEND_BODY_BYTES_MAX,
   BODY_TIMEOUT_MS,
@@ -13,7 +14,6 @@ import {
 import { HttpProblem } from '../../http/problems.ts';
 import { type RequestContext, STREAMED } from '../../http/request-context.ts';
 import { isRequestId, type Origin, parseTrace } from '../../http/trace.ts';
-import { onImmediate } from '../../http/turn.ts';
 import { type BulkBody, type LineHeaders, readBulkLine } from '../../wire/append-body.ts';
 import { type AppendResult, resultLine } from '../../wire/append-result.ts';
 import { NDJSON } from '../../wire/bulk-request.ts';

@@ -6,13 +6,13 @@ import type { Accepted } from '../../core/appends.ts';
 import type { WaitEnd, Waiter, WriteConcern } from '../../core/concerns/write-concern.ts';
 import { messageText, type PackedMessages, sliceMessages } from '../../core/log/messages.ts';
 import type { Master } from '../../core/master.ts';
-import type { Rejection } from '../../core/refusal.ts';
+import type { Rejection } from '../../core/rejection.ts';
 import { unmetCondition } from '../../http/headers.ts';
 import { HttpProblem, problemOf } from '../../http/problems.ts';
 import { tooLarge } from '../../wire/append-body.ts';
+import { confirmLeadership } from '../leadership-check.ts';
 import { logEtags } from '../messages.ts';
 import type { NodePort, WaitListener } from '../ports.ts';
-import { confirmLeadership } from '../still-master.ts';
 import {
   type AppendOptions,
   type BulkAppend,

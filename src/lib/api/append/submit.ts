@@ -8,8 +8,8 @@ import type { RequestContext } from '../../http/request-context.ts';
 import { ForwardCoalescer } from '../forward/forward-coalescer.ts';
 import { ForwardedAppend } from '../forward/forwarded-append.ts';
 import { confirmUnlessReplaced, isForwarded, MasterRetry } from '../forward/master-retry.ts';
+import { isElected } from '../leadership-check.ts';
 import { deadlineOf, type NodePort } from '../ports.ts';
-import { isElected } from '../still-master.ts';
 import {
   type AppendOptions,
   type BulkAppend,

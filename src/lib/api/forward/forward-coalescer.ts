@@ -8,10 +8,10 @@ import {
   type SendListener,
   utf8Length,
 } from '../../client/append/bulk-sender.ts';
-import { CancelScope } from '../../client/scope.ts';
-import { Coalescer } from '../../http/gatherer.ts';
+import { CancelScope } from '../../client/cancel-scope.ts';
+import { Coalescer } from '../../http/coalescer.ts';
+import { onImmediate } from '../../http/immediate-queue.ts';
 import type { Origin } from '../../http/trace.ts';
-import { onImmediate } from '../../http/turn.ts';
 import { fetchPeer } from '../../replication/peer-fetch.ts';
 import { type AppendResult, bodyAt } from '../../wire/append-result.ts';
 import type { BulkRequest } from '../../wire/bulk-request.ts';

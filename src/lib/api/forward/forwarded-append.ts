@@ -4,10 +4,10 @@
  */
 import { joinMessages, sliceMessages } from '../../core/log/messages.ts';
 import { CONDITIONS } from '../../http/headers.ts';
-import { newKey } from '../../http/new-key.ts';
+import { newKey } from '../../http/idempotency-key.ts';
 import { quote } from '../../http/quoted-string.ts';
-import { isDown } from '../../replication/down.ts';
 import { discardConnection } from '../../replication/peer-fetch.ts';
+import { isDown } from '../../replication/unreachable.ts';
 import { bodyAt, problemNameOf } from '../../wire/append-result.ts';
 import { AFTER_KEY, type BulkRequest } from '../../wire/bulk-request.ts';
 import {

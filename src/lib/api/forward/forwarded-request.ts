@@ -1,16 +1,17 @@
 /** Forwards the master's requests other than appends: `DELETE /messages` and `GET /messages/{seq}?w=`. Both are idempotent. */
+
+import { sendWithToken } from '../../http/bearer-token.ts';
 import { chunksOf } from '../../http/chunks.ts';
 import { CONDITIONS, parsePrefer, type WaitPreference } from '../../http/headers.ts';
 import { SMALL_BODY_BYTES_MAX } from '../../http/limits.ts';
 import { type RequestContext, readyForMore, send } from '../../http/request-context.ts';
 import type { Route } from '../../http/server.ts';
-import { sendWithToken } from '../../http/token-forms.ts';
-import { readResponseBody } from '../../replication/peer-answers.ts';
 import { discardConnection, fetchPeer } from '../../replication/peer-fetch.ts';
+import { readResponseBody } from '../../replication/peer-rpc.ts';
 import { problemNameOf } from '../../wire/append-result.ts';
 import { fieldsOf } from '../../wire/fields.ts';
+import { isElected } from '../leadership-check.ts';
 import type { NodePort } from '../ports.ts';
-import { isElected } from '../still-master.ts';
 import {
   type AttemptOutcome,
   confirmUnlessReplaced,

@@ -3,14 +3,14 @@
  * fails or another master is elected, until it has a response or there has been no master for too long. If this node is the
  * master by then, it serves the request itself.
  */
-import { CancelScope } from '../../client/scope.ts';
+import { CancelScope } from '../../client/cancel-scope.ts';
 import type { MasterInfo } from '../../core/node-ports.ts';
 import type { WaitPreference } from '../../http/headers.ts';
 import { READ_WAIT_MS } from '../../http/limits.ts';
 import { HttpProblem, problemOf } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/request-context.ts';
+import { confirmLeadership } from '../leadership-check.ts';
 import type { NodePort } from '../ports.ts';
-import { confirmLeadership } from '../still-master.ts';
 import { AttemptTimeout } from './attempt-timeout.ts';
 
 /** Marks a forwarded request, which must not be forwarded again. */

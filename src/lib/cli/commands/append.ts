@@ -9,10 +9,10 @@ import { Appender } from '../appender.ts';
 import { batchesOf, linesOf } from '../batches.ts';
 import { clientOf, NODES, suggestDemo, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
-import { CommandError, EXIT, note, reportError, UsageError } from '../failures.ts';
+import { CommandError, EXIT, note, reportError, UsageError } from '../errors.ts';
 import { isFile, partsOfInput } from '../input.ts';
 import { Output, StatusLine } from '../output.ts';
-import { programName } from '../own-name.ts';
+import { programName } from '../program-name.ts';
 
 /** The maximum length of `--key`, which leaves room for the batch number suffix. */
 const KEY_LENGTH_MAX = 240;

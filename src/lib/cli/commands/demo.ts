@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { Call, Command } from '../command.ts';
 import { DemoNodes } from '../demo-nodes.ts';
-import { CommandError, EXIT, UsageError } from '../failures.ts';
+import { CommandError, EXIT, UsageError } from '../errors.ts';
 import { printResult } from '../output.ts';
-import { programName } from '../own-name.ts';
+import { programName } from '../program-name.ts';
 
 const PORT = 8080;
 const NODES = 3;

@@ -2,7 +2,7 @@
 import { NoAnswerError, ProblemError } from '../../../client.ts';
 import { clientOf, envVar, NODES, THRESHOLDS } from '../cluster.ts';
 import type { Command } from '../command.ts';
-import { CommandError, EXIT, note, UsageError } from '../failures.ts';
+import { CommandError, EXIT, note, UsageError } from '../errors.ts';
 import { printResult } from '../output.ts';
 
 export const handover: Command = {

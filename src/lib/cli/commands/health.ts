@@ -1,12 +1,12 @@
 /** `replicated-log health`: prints the state of all nodes as a table. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { escapeControls, printableJson } from '../../runtime/printable.ts';
+import { exitOnBrokenPipe } from '../broken-pipe.ts';
 import { fetchAllHealth, NODES, suggestDemo } from '../cluster.ts';
 import { type ClusterView, viewOf } from '../cluster-view.ts';
 import type { Call, Command } from '../command.ts';
-import { EXIT } from '../failures.ts';
+import { EXIT } from '../errors.ts';
 import { Output, printResult } from '../output.ts';
-import { exitOnBrokenPipe } from '../stdout-reader.ts';
 import { table } from '../table.ts';
 
 /** The pause between polls with `--watch`, in ms. */

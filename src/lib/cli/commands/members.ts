@@ -10,7 +10,7 @@ import {
 } from '../cluster.ts';
 import { type ClusterView, viewOf } from '../cluster-view.ts';
 import type { Call, Command } from '../command.ts';
-import { CommandError, EXIT, note, UsageError } from '../failures.ts';
+import { CommandError, EXIT, note, UsageError } from '../errors.ts';
 import { printResult } from '../output.ts';
 import { table } from '../table.ts';
 

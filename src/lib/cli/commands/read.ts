@@ -1,9 +1,10 @@
 /** `replicated-log read`: prints the log or a range of it, one message per line. */
+
+import { exitOnBrokenPipe } from '../broken-pipe.ts';
 import { clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
-import { EXIT } from '../failures.ts';
+import { EXIT } from '../errors.ts';
 import { entryLine, LONG, Output } from '../output.ts';
-import { exitOnBrokenPipe } from '../stdout-reader.ts';
 
 export const read: Command = {
   name: 'read',

@@ -5,14 +5,14 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { disablePretenuring } from '../../runtime/gc-tuning.ts';
 import { Logger } from '../../runtime/logger.ts';
 import { handleSignals, supportNohup } from '../../runtime/signals.ts';
-import { disablePretenuring } from '../../runtime/young-objects.ts';
-import type { Connect } from '../../streams/follower.ts';
-import type { StreamsOptions } from '../../streams/front-end.ts';
+import type { StreamsOptions } from '../../streams/gateway.ts';
+import type { Connect } from '../../streams/log-consumer.ts';
 import { clientOf, envVar, NODES } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
-import { CommandError, EXIT, UsageError } from '../failures.ts';
+import { CommandError, EXIT, UsageError } from '../errors.ts';
 
 const MIB = 1024 * 1024;
 /** The upper limit of `--max-bytes`, because a snapshot of all streams is read into one buffer. */
@@ -64,7 +64,7 @@ STREAMS_READ_TOKEN grants read-only access.`,
     const connect: Connect = (signal, nodes) =>
       clientOf(call, nodes ? { signal, nodes } : { signal });
     // Imported lazily, so that other commands do not load the gateway.
-    const { Gateway } = await import('../../streams/front-end.ts');
+    const { Gateway } = await import('../../streams/gateway.ts');
     const { UnsupportedFormatError } = await import('../../streams/commands.ts');
     disablePretenuring();
     supportNohup();

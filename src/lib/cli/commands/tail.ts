@@ -1,11 +1,11 @@
 /** `replicated-log tail`: prints the last messages and follows the log, across node failures. */
 import type { LogReset } from '../../../client.ts';
 import { printableJson } from '../../runtime/printable.ts';
+import { exitOnBrokenPipe } from '../broken-pipe.ts';
 import { clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
-import { EXIT, note } from '../failures.ts';
+import { EXIT, note } from '../errors.ts';
 import { entryLine, LONG, Output } from '../output.ts';
-import { exitOnBrokenPipe } from '../stdout-reader.ts';
 
 /** How many existing messages are printed first, as in `tail -f`. */
 const DEFAULT_LAST = 10;

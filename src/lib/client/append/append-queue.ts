@@ -8,14 +8,14 @@
  *    client has not noticed yet, rejects the request, like Kafka's check of producer sequence numbers.
  */
 import { BATCH_MESSAGES_MAX } from '../../http/limits.ts';
-import type { Transport } from '../caller.ts';
+import { CancelScope } from '../cancel-scope.ts';
 import { ProblemError, retryAfterMs } from '../errors.ts';
-import type { AssumedMaster } from '../master-search.ts';
-import type { NodePool } from '../nodes.ts';
+import type { AssumedMaster } from '../master-discovery.ts';
+import { NO_MASTER, RetryState } from '../master-retry.ts';
+import type { NodePool } from '../node-pool.ts';
 import type { AppendOptions } from '../options.ts';
-import type { Receipt } from '../receipt.ts';
-import { CancelScope } from '../scope.ts';
-import { NO_MASTER, RetryState } from '../writing.ts';
+import type { Receipt } from '../responses.ts';
+import type { Transport } from '../transport.ts';
 import { Attempt, type AttemptOwner } from './attempt.ts';
 import { Backlog } from './backlog.ts';
 import { BulkSender, FallbackError } from './bulk-sender.ts';

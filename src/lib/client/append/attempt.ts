@@ -4,14 +4,14 @@
  */
 import { type AppendResult, bodyAt, headerOf } from '../../wire/append-result.ts';
 import type { BulkRequest } from '../../wire/bulk-request.ts';
-import { type Transport, toClientError } from '../caller.ts';
+import { CancelScope } from '../cancel-scope.ts';
 import { type ProblemError, problemOf } from '../errors.ts';
-import type { AssumedMaster } from '../master-search.ts';
-import type { NodePool } from '../nodes.ts';
-import { type Receipt, readReceipt } from '../receipt.ts';
-import { CancelScope } from '../scope.ts';
-import type { StallWarning } from '../silence.ts';
-import { abortOnNewMaster, isRetryableAt, pollMsOf } from '../writing.ts';
+import type { AssumedMaster } from '../master-discovery.ts';
+import { abortOnNewMaster, isRetryableAt, pollMsOf } from '../master-retry.ts';
+import type { NodePool } from '../node-pool.ts';
+import { type Receipt, readReceipt } from '../responses.ts';
+import type { StallWarning } from '../stall-warning.ts';
+import { type Transport, toClientError } from '../transport.ts';
 import { type Run, requestOf, runsOf, waitMsOf } from './bulk-builder.ts';
 import { type BulkSender, type Encoding, FallbackError, mayHaveArrived } from './bulk-sender.ts';
 import type { Carrier, PendingAppend } from './pending-append.ts';

@@ -2,9 +2,10 @@
  * Sends bulk requests to one node, for the client and for members that forward. It chooses the cheapest encoding that works
  * on the way to that node, and reports the same results for all of them. It makes one attempt; its callers retry.
  */
+
+import { sendWithToken } from '../../http/bearer-token.ts';
 import { linesOf } from '../../http/chunks.ts';
-import { sendWithToken } from '../../http/token-forms.ts';
-import { IS_BROWSER, oneShotBody } from '../../replication/sent-once.ts';
+import { IS_BROWSER, oneShotBody } from '../../replication/one-shot-body.ts';
 import {
   type AppendResult,
   problemNameOf,
@@ -20,9 +21,9 @@ import {
   encodeSingle,
   NDJSON,
 } from '../../wire/bulk-request.ts';
-import { errorText, isUnsent, toClientError } from '../caller.ts';
+import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError } from '../errors.ts';
-import { CancelScope } from '../scope.ts';
+import { errorText, isUnsent, toClientError } from '../transport.ts';
 import { BulkStream, type Post, type StreamTimes } from './bulk-stream.ts';
 import { afterRealMs } from './real-timer.ts';
 import { RouteHealth } from './route-health.ts';

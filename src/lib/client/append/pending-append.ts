@@ -3,11 +3,11 @@
  * options and its array. A program may have a million of these, so they have fields and no closures.
  */
 import type { AsyncResource } from 'node:async_hooks';
+import { newKey } from '../../http/idempotency-key.ts';
 import { BATCH_MESSAGES_MAX } from '../../http/limits.ts';
-import { newKey } from '../../http/new-key.ts';
+import { listenTo } from '../cancel-scope.ts';
 import { type AppendOptions, requireKey, requireMessages, requireWaitMs } from '../options.ts';
-import type { Receipt, WriteConcern } from '../receipt.ts';
-import { listenTo } from '../scope.ts';
+import type { Receipt, WriteConcern } from '../responses.ts';
 import { utf8Length } from './bulk-sender.ts';
 
 /** Loaded at run time, because a static import would break the client in browsers. */

@@ -16,7 +16,7 @@
 
 import { compareLists, isVoter, type ListedMember, type MemberList } from '../member-list.ts';
 import { majorityOf } from '../quorum.ts';
-import type { Rejection } from '../refusal.ts';
+import type { Rejection } from '../rejection.ts';
 import type { Cluster } from '../replication/cluster.ts';
 import type { LastReport } from '../replication/progress.ts';
 import type { Membership } from './membership.ts';

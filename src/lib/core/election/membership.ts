@@ -15,7 +15,7 @@ import {
   type MemberStore,
 } from '../member-list.ts';
 import type { HeartbeatRequest, Sender } from '../protocol.ts';
-import type { LogEvent, Rejection } from '../refusal.ts';
+import type { LogEvent, Rejection } from '../rejection.ts';
 import type { ElectionConfig } from './election-timer.ts';
 
 export interface MembersConfig extends ElectionConfig {

@@ -13,7 +13,7 @@
 import { type Ballot, ballotMatches, compareBallots } from '../ballot.ts';
 import type { Frame, HeartbeatRequest, Prepare } from '../protocol.ts';
 import { hasCaughtUp } from '../recovery/completeness.ts';
-import type { LogEvent, Rejection } from '../refusal.ts';
+import type { LogEvent, Rejection } from '../rejection.ts';
 import {
   countStarts,
   type EpochStart,

@@ -6,7 +6,7 @@
 
 import { type Ballot, ballotMatches, compareBallots, NO_BALLOT, newerBallot } from '../ballot.ts';
 import type { MemberStore } from '../member-list.ts';
-import { AgeIndex, type LengthSample } from './ages.ts';
+import { AgeIndex, type LengthSample } from './age-index.ts';
 import { type EpochStart, isSameAt, sharedLength } from './epochs.ts';
 import type { HashKey } from './half-sip-hash.ts';
 import { type EntryKeys, KeyIndex } from './idempotency.ts';

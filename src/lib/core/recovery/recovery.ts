@@ -16,7 +16,7 @@ import { type Ballot, compareBallots, NO_BALLOT, newerBallot, nextBallot } from 
 import type { Applier } from '../log/apply.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Frame, HeartbeatResponse, Prepare } from '../protocol.ts';
-import type { LogEvent } from '../refusal.ts';
+import type { LogEvent } from '../rejection.ts';
 import { backoffMs } from '../replication/backoff.ts';
 import type { Peer } from '../replication/peer.ts';
 import { type PeerConfig, REQUEST_TIMED_OUT } from '../replication/peer-ports.ts';

@@ -8,7 +8,7 @@ import type { Replica } from '../log/replica.ts';
 import type { Member } from '../member-list.ts';
 import type { Ack, HeartbeatResponse, Prepare } from '../protocol.ts';
 import { majorityOf } from '../quorum.ts';
-import type { Rejection } from '../refusal.ts';
+import type { Rejection } from '../rejection.ts';
 import type { Voters } from '../voters.ts';
 import { type Confirmation, NEVER_CONFIRMED } from './heartbeat.ts';
 import { Peer } from './peer.ts';

@@ -5,7 +5,7 @@
  * Heartbeat ids increase across all peers of a master. A response confirms leadership only for
  * requests that arrived before its heartbeat was sent.
  */
-import { PauseDetector } from './pause.ts';
+import { PauseDetector } from './pause-detector.ts';
 import type { ProgressAtSend } from './progress.ts';
 
 export interface HeartbeatConfig {

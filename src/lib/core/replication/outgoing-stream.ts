@@ -15,7 +15,7 @@ import type { OutgoingFrame, Prepare } from '../protocol.ts';
 import type { Status } from './failure-detector.ts';
 import { frameEnd } from './frame-end.ts';
 import { LINGER, lingerMs } from './linger.ts';
-import { PauseDetector } from './pause.ts';
+import { PauseDetector } from './pause-detector.ts';
 import type { PeerContext } from './peer-ports.ts';
 import type { Progress, ProgressAtSend } from './progress.ts';
 

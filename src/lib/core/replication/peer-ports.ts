@@ -2,12 +2,12 @@
 
 import type { Replica } from '../log/replica.ts';
 import type { HeartbeatRequest, OutgoingFrame } from '../protocol.ts';
-import type { LogEvent } from '../refusal.ts';
+import type { LogEvent } from '../rejection.ts';
 import type { Voters } from '../voters.ts';
-import type { RetryConfig } from './attempts.ts';
 import type { FailureDetectorConfig } from './failure-detector.ts';
 import type { HeartbeatConfig } from './heartbeat.ts';
 import type { Linger } from './linger.ts';
+import type { RetryConfig } from './retry-state.ts';
 
 /** The failure reason for a request to a peer that timed out. */
 export const REQUEST_TIMED_OUT = 'request timed out';

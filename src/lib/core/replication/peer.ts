@@ -19,16 +19,16 @@ import type {
   Prepare,
 } from '../protocol.ts';
 import { ballotOf } from '../recovery/best-log.ts';
-import { type LogEvent, seqFields } from '../refusal.ts';
+import { type LogEvent, seqFields } from '../rejection.ts';
 import { claimOf } from '../voters.ts';
-import { RetryState } from './attempts.ts';
 import { FailureDetector, type Status } from './failure-detector.ts';
 import { HeartbeatScheduler, NEVER_CONFIRMED } from './heartbeat.ts';
 import { OutgoingStream } from './outgoing-stream.ts';
 import type { PeerContext } from './peer-ports.ts';
 import { Progress, type ProgressAtSend, type ProgressChange } from './progress.ts';
+import { isLogMatched, validateAck, validateHeartbeat } from './response-validation.ts';
+import { RetryState } from './retry-state.ts';
 import type { SecondaryHealth } from './secondary-health.ts';
-import { isLogMatched, validateAck, validateHeartbeat } from './statements.ts';
 
 /**
  * The variable part of a heartbeat request. `handover` is the ballot of the master that transfers

@@ -8,8 +8,8 @@ import { cannotUse, codeOf, EXIT_IO, isFull, StorageError, writeAll } from '../d
 import { LogFile } from '../log-file.ts';
 import { type Segment, Segments } from '../segments.ts';
 import { linesOf } from './line-reader.ts';
-import { corruptionError, type FileEnd, readSegment } from './reader.ts';
 import { RestoredLog } from './restored-log.ts';
+import { corruptionError, type FileEnd, readSegment } from './segment-reader.ts';
 
 /**
  * The torn tail that was dropped: its size, and the seq of the first entry that it may have

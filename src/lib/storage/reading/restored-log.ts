@@ -5,7 +5,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { type Ballot, EPOCH_MAX, NO_BALLOT, newerBallot } from '../../core/ballot.ts';
-import type { LengthSample } from '../../core/log/ages.ts';
+import type { LengthSample } from '../../core/log/age-index.ts';
 import { startsAfterTrim } from '../../core/log/epochs.ts';
 import { KeyIndex } from '../../core/log/idempotency.ts';
 import { Log } from '../../core/log/log.ts';

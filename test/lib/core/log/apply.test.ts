@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BUFFERED_MESSAGES_MAX } from '../../../../src/lib/core/log/hold-back.ts';
 import { Dice, seeds } from '../../support.ts';
-import { ApplierHarness, type ApplyOptions } from './apply-node.ts';
+import { ApplierHarness, type ApplyOptions } from './applier-harness.ts';
 
 /** The log has abc from 1A and d from 2B; f from 2B is buffered. */
 function sampleNode(): ApplierHarness {

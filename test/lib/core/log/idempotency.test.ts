@@ -8,7 +8,7 @@ import {
   RUN_BYTES,
 } from '../../../../src/lib/core/log/idempotency.ts';
 import { Dice, seeds } from '../../support.ts';
-import { withoutMemory } from './no-memory.ts';
+import { withoutMemory } from './out-of-memory.ts';
 
 describe('isIdempotencyKey', () => {
   it('accepts 1 to 255 printable ASCII characters', () => {

@@ -9,7 +9,7 @@ import {
   KeyIndex,
 } from '../../../../src/lib/core/log/idempotency.ts';
 import { Dice, seeds } from '../../support.ts';
-import { withoutMemory } from './no-memory.ts';
+import { withoutMemory } from './out-of-memory.ts';
 
 const hex = (value: number) => value.toString(16).padStart(8, '0');
 const uuid = (client: number, counter: number) =>

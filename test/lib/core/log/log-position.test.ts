@@ -8,7 +8,7 @@ import {
   type NameDigests,
 } from '../../../../src/lib/core/log/log-position.ts';
 import { Dice, seeds } from '../../support.ts';
-import { epochsOf } from '../frames.ts';
+import { epochsOf } from '../fixtures.ts';
 
 const DIGESTS: NameDigests = { log: (name) => `#${name}`, writer: (name) => name && `#${name}` };
 

@@ -5,7 +5,7 @@ import type { EpochStart } from '../../../../src/lib/core/log/epochs.ts';
 import { Log } from '../../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
 import { Dice, messagesOf, seeds, textOf } from '../../support.ts';
-import { withoutMemory } from './no-memory.ts';
+import { withoutMemory } from './out-of-memory.ts';
 
 const ONE = { epoch: 1, writer: '' };
 const TWO = { epoch: 2, writer: '' };

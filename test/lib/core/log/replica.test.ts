@@ -4,8 +4,8 @@ import { NO_BALLOT } from '../../../../src/lib/core/ballot.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../../src/lib/core/log/replica.ts';
 import { messagesOf } from '../../support.ts';
-import { withoutMemory } from './no-memory.ts';
-import { ManualDisk } from './slow-disk.ts';
+import { ManualDisk } from './manual-disk.ts';
+import { withoutMemory } from './out-of-memory.ts';
 
 const A1 = { epoch: 1, writer: 'A' };
 const B2 = { epoch: 2, writer: 'B' };

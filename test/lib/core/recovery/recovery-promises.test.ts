@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Frame } from '../../../../src/lib/core/protocol.ts';
-import { missing, RecoveryHarness, tooFew } from './recovery-stage.ts';
+import { missing, RecoveryHarness, tooFew } from './recovery-harness.ts';
 
 describe('Recovery: a poll', () => {
   it('counts a node as complete only if it reports so, including this node', () => {

@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { EPOCH_MAX } from '../../../../src/lib/core/ballot.ts';
 import { BUFFERED_MESSAGES_MAX } from '../../../../src/lib/core/log/hold-back.ts';
 import type { PrepareReply } from '../../../../src/lib/core/protocol.ts';
-import { ballotOf } from '../frames.ts';
-import { missing, RecoveryHarness } from './recovery-stage.ts';
+import { ballotOf } from '../fixtures.ts';
+import { missing, RecoveryHarness } from './recovery-harness.ts';
 
 describe('Recovery: when no secondary has a log', () => {
   const steps: [own: boolean, steps: string[]][] = [

@@ -7,7 +7,7 @@
  * is exempt: these are slow, and arrive at any later time or never. Faults can occur at any time.
  * Repairs and client requests occur only when all messages in flight are slow ones.
  */
-import type { Transition } from './judge.ts';
+import type { Transition } from './invariants.ts';
 import type { View } from './member.ts';
 import { Events, MemberStates } from './member-states.ts';
 import { type Event, IDS, type Message } from './messages.ts';

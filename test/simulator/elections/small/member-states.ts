@@ -2,10 +2,11 @@
  * Interns the states of one member and memoizes its transitions, so that the core runs once per
  * state and event. A cluster has many states, but they are combinations of few member states.
  */
-import { restore, type Snapshot, snapshotOf } from './heap.ts';
+
+import { Member } from './inspectable-core.ts';
 import type { View } from './member.ts';
 import type { Event, Output } from './messages.ts';
-import { Member } from './open-core.ts';
+import { restore, type Snapshot, snapshotOf } from './snapshot.ts';
 
 /** The result of an event in a state. */
 export interface Step {

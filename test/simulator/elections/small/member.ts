@@ -12,7 +12,7 @@ import type { Master } from '../../../../src/lib/core/master.ts';
 import { Node } from '../../../../src/lib/core/node.ts';
 import type { NodeEffects } from '../../../../src/lib/core/node-ports.ts';
 import type { HeartbeatRequest, OutgoingFrame } from '../../../../src/lib/core/protocol.ts';
-import type { LogEvent } from '../../../../src/lib/core/refusal.ts';
+import type { LogEvent } from '../../../../src/lib/core/rejection.ts';
 import type { FrameResponse } from '../../../../src/lib/core/secondary.ts';
 import { encodeFrame, parseFrame } from '../../../../src/lib/wire/frame.ts';
 import {
@@ -22,10 +22,10 @@ import {
   TIMES as USUAL_TIMES,
 } from '../../config.ts';
 import { exportLog } from '../../frames.ts';
-import { idAt, textAt } from '../../logs.ts';
+import { idAt, textAt } from '../../log-checks.ts';
 import { SimDisk, SimJournal } from '../../sim-disk.ts';
-import { NOW } from './heap.ts';
 import { type Event, IDS, type Message, type Outcome, type Output } from './messages.ts';
+import { NOW } from './snapshot.ts';
 
 /**
  * Round numbers, because time advances in whole milliseconds, and short, because the time bound is

@@ -1,6 +1,6 @@
 /** Breadth-first search over all reachable states, checking the invariants at every step. */
 import type { Cluster, Outcome, State } from './cluster.ts';
-import { checkInvariants, EMPTY_HISTORY, type History, type Transition } from './judge.ts';
+import { checkInvariants, EMPTY_HISTORY, type History, type Transition } from './invariants.ts';
 
 export interface SearchResult {
   readonly states: number;

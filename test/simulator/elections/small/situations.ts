@@ -2,7 +2,7 @@
  * Coverage goals: situations in which clusters with elections have lost entries. The search must
  * reach each of them.
  */
-import type { Transition } from './judge.ts';
+import type { Transition } from './invariants.ts';
 
 type Situation = (transition: Transition) => boolean;
 

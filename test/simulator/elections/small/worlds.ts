@@ -1,7 +1,7 @@
 /** The small worlds: the initial state and the bounds of each exhaustive search. */
 import { must } from '../../invariant-ids.ts';
 import { type Bounds, Cluster, NONE, type State } from './cluster.ts';
-import type { Transition } from './judge.ts';
+import type { Transition } from './invariants.ts';
 import { type SearchResult, search } from './search.ts';
 
 export interface World extends Partial<Bounds> {

@@ -1,0 +1,88 @@
+/**
+ * Exits when the reader of stdout exits, as in `replicated-log tail | head -3`. The next write
+ * would fail with EPIPE, but it may be hours away, and no runtime reports a closed pipe otherwise.
+ * On Linux, /proc shows which processes have the pipe open. Other platforms rely on EPIPE.
+ */
+import { fstatSync, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { EXIT } from './errors.ts';
+
+const STDOUT = 1;
+/** The polling interval, in ms. */
+const POLL_MS = 200;
+/**
+ * The owner-read bit. On a link in /proc/PID/fd, it means that the descriptor is open for reading.
+ */
+const READABLE = 0o400;
+
+/** Starts polling, if stdout is a pipe whose reader is visible in /proc. */
+export function exitOnBrokenPipe(): void {
+  const pipe = targetOf(`/proc/self/fd/${STDOUT}`);
+  if (pipe === null || !fstatSync(STDOUT).isFIFO()) return;
+  let reader = readerOf(pipe);
+  const check = () => {
+    if (reader !== null && targetOf(reader) === pipe) return;
+    reader = readerOf(pipe);
+    if (reader !== null) return;
+    clearInterval(timer);
+    // The pipe may have been passed to another user's process, as with sudo.
+    if (!isAnyHidden()) process.exit(EXIT.brokenPipe);
+  };
+  // A reader that was never visible may be in another container.
+  const timer = reader === null ? undefined : setInterval(check, POLL_MS).unref();
+}
+
+/**
+ * The descriptor through which another process reads the pipe, such as `/proc/42/fd/0`; null if
+ * none is visible.
+ */
+function readerOf(pipe: string): string | null {
+  for (const pid of otherProcesses()) {
+    const folder = `/proc/${pid}/fd`;
+    const found = entriesOf(folder)?.find((fd) => {
+      return targetOf(`${folder}/${fd}`) === pipe && isReadable(`${folder}/${fd}`);
+    });
+    if (found !== undefined) return `${folder}/${found}`;
+  }
+  return null;
+}
+
+/** Whether the pipeline has a process whose descriptors we may not inspect. */
+function isAnyHidden(): boolean {
+  const ownGroup = groupOf('self');
+  return otherProcesses().some((pid) => {
+    return entriesOf(`/proc/${pid}/fd`) === null && groupOf(pid) === ownGroup;
+  });
+}
+
+/**
+ * All other pids, nearest first, because the reader was started at about the same time as this
+ * process.
+ */
+function otherProcesses(): number[] {
+  const distance = (pid: number) => Math.abs(pid - process.pid);
+  const pids = (entriesOf('/proc') ?? []).map(Number).filter((pid) => pid > 0);
+  return pids.filter((pid) => pid !== process.pid).sort((a, b) => distance(a) - distance(b));
+}
+
+/**
+ * The process group, which all processes of a shell pipeline share; null if the process has exited.
+ */
+function groupOf(pid: number | 'self'): string | null {
+  const stat = orNull(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
+  // The command name may contain any character. It is followed by the state, the parent and the
+  // group.
+  return stat?.slice(stat.lastIndexOf(')')).split(' ')[3] ?? null;
+}
+
+const entriesOf = (folder: string) => orNull(() => readdirSync(folder));
+const targetOf = (link: string) => orNull(() => readlinkSync(link));
+const isReadable = (link: string) => Boolean((orNull(() => lstatSync(link).mode) ?? 0) & READABLE);
+
+/** Returns null if the process has exited or access is denied. */
+function orNull<Value>(read: () => Value): Value | null {
+  try {
+    return read();
+  } catch {
+    return null;
+  }
+}

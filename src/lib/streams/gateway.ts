@@ -1,0 +1,211 @@
+/**
+ * The streams gateway: serves the Durable Streams protocol, in which every path is a stream. It
+ * handles authentication and CORS, turns writes into log commands, and serves reads from its own
+ * replica of the streams.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ProblemError } from '../../client.ts';
+import { readBody } from '../http/body.ts';
+import { isCrossOrigin, METHODS, sendPreflight } from '../http/cors.ts';
+import { hasBearerToken } from '../http/headers.ts';
+import { type RequestContext, send, sendJson } from '../http/request-context.ts';
+import { createServer, type NodeServer } from '../http/server.ts';
+import { type Append, type Create, type Limits, UnsupportedFormatError } from './commands.ts';
+import { type CompactionOptions, runCompaction } from './compaction.ts';
+import { type Connect, LogConsumer } from './log-consumer.ts';
+import { type Outcome, RequestError, rejectionError } from './outcome.ts';
+import { Reads, SAFE_HEADERS } from './reads.ts';
+import { appendOf, createOf, dataOf, endHeaders, type Headers } from './requests.ts';
+
+export interface StreamsOptions extends CompactionOptions {
+  readonly limits: Limits;
+  /** The idle timeout of streams that have no TTL or expiry time; 0 for none. */
+  readonly lifetimeMs: number;
+  readonly longPollMs: number;
+  /** The allowed CORS origins; `*` for all. */
+  readonly origins: readonly string[];
+  /** The read-write token and the read-only token; null if not set. */
+  readonly token: string | null;
+  readonly readToken: string | null;
+}
+
+/**
+ * The maximum size of an append. Even JSON-escaped, at up to six bytes per byte, it fits into one
+ * request to the log.
+ */
+const BODY_BYTES_MAX = 2 * 1024 * 1024;
+/** The delay before the log is replayed again after a failure. */
+const RESTART_DELAY_MS = 500;
+/** At most one failed request is logged per interval. */
+const WARN_INTERVAL_MS = 10_000;
+const REQUEST_HEADERS =
+  'Authorization, Content-Type, If-None-Match, Stream-Seq, Stream-TTL, Stream-Expires-At, Stream-Closed, Stream-Forked-From, ' +
+  'Stream-Fork-Offset, Stream-Fork-Sub-Offset, Producer-Id, Producer-Epoch, Producer-Seq';
+
+export class Gateway {
+  readonly http: NodeServer;
+  readonly #options: StreamsOptions;
+  readonly #connect: Connect;
+  #consumer!: LogConsumer;
+  #reads!: Reads;
+  #quietUntil = 0;
+
+  constructor(connect: Connect, options: StreamsOptions) {
+    this.#options = options;
+    this.#connect = connect;
+    this.#resetConsumer();
+    const server = { routes: [], apiToken: null, clusterToken: null, logger: options.log };
+    this.http = createServer(server, (context) =>
+      this.#handle(context).catch((error: unknown) => this.#fail(context, error)),
+    );
+  }
+
+  #resetConsumer(): void {
+    this.#consumer = new LogConsumer(this.#connect);
+    this.#reads = new Reads(this.#consumer, this.#options.longPollMs, this.#options.token !== null);
+  }
+
+  /**
+   * Consumes the log, replaying it from its start after a failure. Rejects if the token is wrong or
+   * the log has a newer format.
+   */
+  async run(): Promise<never> {
+    const { log } = this.#options;
+    for (;;) {
+      const consumer = this.#consumer;
+      const consuming = consumer.run(({ seq }, machine) => {
+        log.info('streams-loaded', { streams: machine.streams.size, seq });
+        runCompaction(consumer, machine, this.#options);
+      });
+      const error: Error = await consuming.catch((thrown) => thrown);
+      const isUnauthorized = error instanceof ProblemError && error.status === 401;
+      if (isUnauthorized || error instanceof UnsupportedFormatError || error instanceof RangeError)
+        throw error;
+      log.warn('streams-not-followed', { reason: error.message });
+      consumer.end(error);
+      this.#resetConsumer();
+      await sleep(RESTART_DELAY_MS);
+    }
+  }
+
+  /**
+   * Stops listening and wakes waiting readers, so that they resume at another gateway. Resolves
+   * when all requests have finished.
+   */
+  stop(): Promise<void> {
+    this.#reads.isStopping = true;
+    this.#consumer.wakeAll();
+    this.http.server.close();
+    return this.http.connections.idle();
+  }
+
+  async #handle(context: RequestContext): Promise<void> {
+    const { req, res, path } = context;
+    const isRead = req.method === 'GET' || req.method === 'HEAD';
+    const isPermitted = this.#applyCors(context);
+    if (req.method === 'OPTIONS') return sendPreflight(res, REQUEST_HEADERS);
+    if (path === '/livez' || path === '/readyz') return this.#probe(context, isRead);
+    // CSRF protection: any site can make a browser send a POST without a preflight.
+    if (!isPermitted)
+      throw new RequestError(
+        403,
+        'foreign-page',
+        `origin ${req.headers.origin} is not allowed by --cors`,
+      );
+    this.#requireToken(context, isRead);
+    if (isRead) return req.method === 'GET' ? this.#reads.get(context) : this.#reads.head(context);
+    const [{ lifetimeMs, limits }, headers] = [this.#options, req.headers as Headers];
+    if (req.method === 'POST') return this.#write(context, appendOf(path, headers, limits));
+    if (req.method === 'PUT')
+      return this.#write(context, createOf(path, headers, lifetimeMs, limits));
+    if (req.method !== 'DELETE') throw notAllowed(METHODS);
+    requireDone(await this.#consumer.write({ op: 'delete', path }), []);
+    res.writeHead(204, SAFE_HEADERS).end();
+  }
+
+  /**
+   * Sets the CORS headers. Returns false for a cross-origin request from an origin that is not
+   * allowed.
+   */
+  #applyCors({ req, res }: RequestContext): boolean {
+    const { origins } = this.#options;
+    const { origin = '', 'sec-fetch-site': site } = req.headers;
+    const isAny = origins.includes('*');
+    // Set Vary even without an Origin header: a cache could serve this response to a cross-origin
+    // request.
+    if (origins.length > 0 && !isAny) res.setHeader('Vary', 'Origin');
+    if (!isAny && !origins.includes(origin)) return !isCrossOrigin(req) || site === 'same-origin';
+    res.setHeader('Access-Control-Allow-Origin', isAny ? '*' : origin);
+    res.setHeader('Access-Control-Expose-Headers', '*');
+    return true;
+  }
+
+  #requireToken({ req }: RequestContext, isRead: boolean): void {
+    const { token, readToken } = this.#options;
+    if (token === null || hasBearerToken(req, token)) return;
+    if (readToken === null || !hasBearerToken(req, readToken)) {
+      const headers = ['WWW-Authenticate', 'Bearer realm="streams"'];
+      throw new RequestError(401, 'unauthorized', 'send STREAMS_TOKEN as a bearer token', headers);
+    }
+    if (!isRead) throw new RequestError(401, 'read-only-token', 'this token is read-only');
+  }
+
+  async #probe({ path, res }: RequestContext, isRead: boolean): Promise<void> {
+    if (!isRead) throw notAllowed('GET, HEAD');
+    const machine = path === '/readyz' ? await this.#consumer.current() : null;
+    const health = { status: 'ok', streams: machine?.streams.size, bytes: machine?.size };
+    sendJson(res, 200, JSON.stringify(health));
+  }
+
+  #write(context: RequestContext, command: Create | Append): void {
+    readBody(context, BODY_BYTES_MAX, (body) => {
+      this.#writeBody(context, command, body).catch((error: unknown) => this.#fail(context, error));
+    });
+  }
+
+  async #writeBody({ req, res }: RequestContext, command: Create | Append, body: Uint8Array) {
+    const data = dataOf(command, body);
+    const outcome = await this.#consumer.write(command, data);
+    const { result, stream, producer: [epoch, seq = -1] = [] } = outcome;
+    const headers = stream === undefined ? [] : endHeaders(stream);
+    const producer = command.op === 'append' ? command.producer : undefined;
+    if (result === 'producer-gap') {
+      headers.push('Producer-Expected-Seq', `${seq + 1}`);
+      headers.push('Producer-Received-Seq', `${producer?.[2]}`);
+    } else if (epoch !== undefined)
+      headers.push('Producer-Epoch', `${epoch}`, 'Producer-Seq', `${seq}`);
+    requireDone(outcome, headers);
+    headers.push(...SAFE_HEADERS);
+    const isNew = result === 'done';
+    if (command.op === 'create') {
+      const scheme = req.headers['x-forwarded-proto'] === 'https' ? 'https' : 'http';
+      if (isNew) headers.push('Location', `${scheme}://${req.headers.host}${command.path}`);
+      send(res, isNew ? 201 : 200, '', [...headers, 'Content-Type', stream?.type as string]);
+    } else if (producer && isNew && data.length > 0) send(res, 200, '', headers);
+    else res.writeHead(204, headers).end();
+  }
+
+  #fail(context: RequestContext, error: unknown): void {
+    if (!(error instanceof RequestError) || context.res.headersSent) {
+      context.fail(error);
+      return;
+    }
+    const { status, problem, message: detail } = error;
+    const headers = [...SAFE_HEADERS, ...error.headers, 'Content-Type', 'application/problem+json'];
+    if (status >= 500) headers.push('Retry-After', '1');
+    if (status >= 500 && performance.now() >= this.#quietUntil) {
+      this.#quietUntil = performance.now() + WARN_INTERVAL_MS;
+      this.#options.log.warn('streams-request-failed', { status, problem, reason: detail });
+    }
+    const body = JSON.stringify({ type: `/problems/${problem}`, status, detail });
+    send(context.res, status, `${body}\n`, headers);
+  }
+}
+
+function requireDone({ result }: Outcome, headers: readonly string[]): void {
+  if (result !== 'done' && result !== 'repeated') throw rejectionError(result, headers);
+}
+
+function notAllowed(methods: string): RequestError {
+  return new RequestError(405, 'method-not-allowed', `use ${methods}`, ['Allow', methods]);
+}

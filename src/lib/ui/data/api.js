@@ -1,0 +1,103 @@
+/** HTTP requests of the web UI. All go to the current endpoint (`endpoint.js`). */
+
+import { endpointUrl } from './endpoint.js';
+import { needsToken } from './setup.js';
+
+/** An error response from a node. The message is the problem's title and detail. */
+export class ResponseError extends Error {
+  /**
+   * @param {number} status
+   * @param {string} text
+   * @param {boolean} [wasAppended] whether the message is in the log despite the error
+   */
+  constructor(status, text, wasAppended = false) {
+    super(text);
+    this.status = status;
+    this.wasAppended = wasAppended;
+  }
+}
+
+/** Kept in memory only; null until the user enters a token. @type {string | null} */
+let apiToken = null;
+/**
+ * Called with the reason when a token is rejected, or with null when it is accepted.
+ * @type {((problem: string | null) => void)[]}
+ */
+export const tokenListeners = [];
+const WRONG_TOKEN = 'Invalid token.';
+
+/** Whether the web UI can call protected routes: it has a token, or none is required. */
+export function isAuthorized() {
+  return !needsToken || apiToken !== null;
+}
+
+/** @param {string | null} token @param {string | null} problem */
+function setToken(token, problem) {
+  apiToken = token;
+  for (const listener of tokenListeners) listener(problem);
+}
+
+/**
+ * Sends one client request. Throws `ResponseError` for an error status, and a plain `Error` if
+ * there is no response.
+ * @param {string} path
+ * @param
+ *   {{method?: string, body?: object, wait?: number, key?: string, accept?: string, signal?: AbortSignal, keepalive?: boolean, token?: string}}
+ *   [options]
+ */
+export async function callApi(path, options = {}) {
+  const {
+    method = 'GET',
+    body,
+    wait,
+    key,
+    accept = 'application/json',
+    token = apiToken,
+    ...rest
+  } = options;
+  if (needsToken && token === null) {
+    throw new ResponseError(401, 'The node requires a token; enter it above');
+  }
+  /** @type {Record<string, string>} */
+  const headers = { accept };
+  if (token !== null) headers.authorization = `Bearer ${token}`;
+  if (wait !== undefined) headers.prefer = `wait=${wait}`;
+  if (key !== undefined) headers['idempotency-key'] = key;
+  if (body !== undefined) headers['content-type'] = 'application/json';
+  const text = body === undefined ? null : JSON.stringify(body);
+  /** @type {RequestInit} */
+  const request = { method, headers, body: text, cache: 'no-store', ...rest };
+  const response = await fetch(endpointUrl + path, request).catch((cause) => {
+    throw new Error('no response', { cause });
+  });
+  if (response.ok) return response;
+  const problem = await response.json().catch(() => ({}));
+  // A late 401 for an older token must not invalidate the token entered since.
+  if (response.status === 401 && token === apiToken) setToken(null, WRONG_TOKEN);
+  const { title = `HTTP ${response.status}`, detail = '', appended = false } = problem;
+  const message = detail === '' ? title : `${title}: ${detail}`;
+  throw new ResponseError(response.status, message, appended);
+}
+
+/** Yields the lines of a response body, one array per chunk. @param {Response} response */
+export async function* linesOf({ body }) {
+  // Safari cannot iterate over a stream.
+  const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  for (let chunk = await reader?.read(); chunk?.done === false; chunk = await reader?.read()) {
+    const lines = (rest + chunk.value).split('\n');
+    rest = lines.pop() ?? '';
+    yield lines;
+  }
+}
+
+/** Validates a token with one request before other requests use it. @param {string} token */
+export async function useToken(token) {
+  // Other characters cannot be sent in a header, and nodes accept no such token.
+  if (!/^[\x21-\x7e]+$/.test(token)) {
+    return setToken(null, 'A token may contain only printable ASCII characters, without spaces.');
+  }
+  const { status } = await callApi('/messages?limit=1', { token }).catch((error) => error);
+  if (status === 401) setToken(null, WRONG_TOKEN);
+  else setToken(token, null);
+}

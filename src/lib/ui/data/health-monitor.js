@@ -1,0 +1,121 @@
+/**
+ * Monitors the endpoint's health and fails over to another node when the endpoint fails. Browsers
+ * allow only six connections per node across all tabs, so only the most recently opened or focused
+ * tab keeps an event stream. The other tabs poll once a second, and immediately when that tab
+ * broadcasts an update.
+ */
+
+import { linesOf } from './api.js';
+import { applyHealth, markAlive, markDisconnected } from './cluster.js';
+import { endpointUrl, findEndpoint, setEndpoint } from './endpoint.js';
+import { servingUrl } from './setup.js';
+
+/**
+ * A node writes to its stream at least every 2 s, so after this long without data it counts as
+ * down.
+ */
+const IDLE_TIMEOUT_MS = 4500;
+/** The delay between two requests, in ms. */
+const POLL_MS = 1000;
+
+/**
+ * The channel to other tabs served by the same node; null if the browser does not allow it.
+ * @type {BroadcastChannel | null}
+ */
+let otherTabs = null;
+let hasStream = false;
+/** Aborts the request in flight. This does not count as a disconnect. */
+let healthRequest = new AbortController();
+let wakePoller = () => {};
+
+/** Monitors the cluster for as long as the tab is open. */
+export async function monitorHealth() {
+  coordinateTabs();
+  for (;;) {
+    healthRequest = new AbortController();
+    const { signal } = healthRequest;
+    const succeeded = await readHealth(signal).catch(() => false);
+    if (!succeeded && !signal.aborted) {
+      markDisconnected();
+      switchEndpoint((await findEndpoint())?.url ?? endpointUrl);
+    }
+    if (signal.aborted) continue;
+    await new Promise((resolve) => {
+      wakePoller = () => resolve(null);
+      setTimeout(wakePoller, POLL_MS);
+    });
+  }
+}
+
+/** Sends all further requests to this node. @param {string} url */
+export function switchEndpoint(url) {
+  if (url === endpointUrl) return;
+  setEndpoint(url);
+  restartHealthRequest();
+}
+
+function restartHealthRequest() {
+  healthRequest.abort();
+  wakePoller();
+}
+
+/** @param {boolean} isWanted */
+function useStream(isWanted) {
+  if (isWanted === hasStream) return;
+  hasStream = isWanted;
+  if (isWanted) otherTabs?.postMessage('takes the stream');
+  restartHealthRequest();
+}
+
+function coordinateTabs() {
+  try {
+    otherTabs = new BroadcastChannel(`stream of ${servingUrl}`);
+  } catch {
+    return;
+  }
+  otherTabs.onmessage = ({ data }) => (data === 'news' ? wakePoller() : useStream(false));
+  document.addEventListener('visibilitychange', () => document.hidden || useStream(true));
+  addEventListener('focus', () => useStream(true));
+  // A frozen tab could not release its connection.
+  document.addEventListener('freeze', () => useStream(false));
+  addEventListener('pagehide', () => useStream(false));
+  useStream(true);
+}
+
+/**
+ * Polls once, or reads the stream. Resolves with true after a poll, and with false on an error
+ * status or at the end of the stream. Rejects on a network error or timeout.
+ * @param {AbortSignal} cancelled
+ */
+async function readHealth(cancelled) {
+  const request = new AbortController();
+  const abort = () => request.abort();
+  cancelled.addEventListener('abort', abort);
+  let timer = setTimeout(abort, IDLE_TIMEOUT_MS);
+  const [url, isStream] = [endpointUrl, hasStream];
+  try {
+    const headers = { accept: isStream ? 'text/event-stream' : 'application/json' };
+    const { signal } = request;
+    const response = await fetch(`${url}/health`, { cache: 'no-store', headers, signal });
+    if (!response.ok) return false;
+    if (!isStream) {
+      applyHealth(await response.json(), url);
+      return true;
+    }
+    for await (const lines of linesOf(response)) {
+      clearTimeout(timer);
+      timer = setTimeout(abort, IDLE_TIMEOUT_MS);
+      // Only the last event of a chunk is current.
+      const last = lines.findLast((line) => line.startsWith('data:'));
+      if (last === undefined) markAlive();
+      else {
+        applyHealth(JSON.parse(last.slice('data:'.length)), url);
+        otherTabs?.postMessage('news');
+      }
+    }
+    return false;
+  } finally {
+    clearTimeout(timer);
+    abort();
+  }
+}

@@ -1,0 +1,58 @@
+/** Types of the responses that the web UI receives from nodes. */
+
+export type SecondaryHealth = import('../../client/health.ts').SecondaryOfMaster;
+export type MasterHealth = import('../../client/health.ts').MasterHealth;
+
+/** A voting member of a cluster with elections. */
+export interface Member {
+  id: string;
+  url: string;
+}
+
+/** The fields of `GET /health` that every role reports. */
+export type CommonHealth = Omit<
+  MasterHealth,
+  'role' | 'master' | 'members' | 'quorum' | 'waiting' | 'secondaries' | 'readers'
+> & {
+  held?: number;
+};
+
+/** The fields that only a master, a read replica, or a node of a cluster with elections reports. */
+export interface RoleHealth {
+  role: 'master' | 'secondary' | 'candidate' | 'reader';
+  /** The master known to this node; null if there is none, or if the cluster has no elections. */
+  master: (Member & { epoch: number }) | null;
+  /** All members; empty if the cluster has no elections. */
+  members: Member[];
+  quorum: MasterHealth['quorum'];
+  waiting: number;
+  secondaries: readonly SecondaryHealth[];
+  /**
+   * Read replicas. They receive the log like secondaries, but do not count toward `w` or the
+   * quorum.
+   */
+  readers: readonly SecondaryHealth[];
+}
+
+/** The body of `GET /health` as received. */
+export type HealthBody = CommonHealth & Partial<RoleHealth>;
+/** `HealthBody` with defaults for the missing fields. */
+export type Health = CommonHealth & RoleHealth;
+
+/** The master's response to an append, or to a request for one entry. */
+export interface Receipt {
+  seq: number;
+  epoch: number;
+  acked: string[];
+  pending: string[];
+  count?: number;
+  /** Whether the idempotency key was already known, so nothing was appended. */
+  duplicate?: boolean;
+}
+
+export type WriteConcern = import('../../client/responses.ts').WriteConcern;
+/**
+ * The injected faults of a secondary. `reorder` is present only while enabled; older nodes do not
+ * support it.
+ */
+export type Faults = import('../../core/faults.ts').Faults & { readonly reorder?: boolean };

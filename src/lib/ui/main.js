@@ -1,0 +1,127 @@
+/** Entry point of the web UI: wires the modules together and starts them. */
+
+import { appendListeners, refreshAppends, trackedAppends } from './data/appends.js';
+import {
+  aliveAt,
+  hasElections,
+  health,
+  isConnected,
+  isMaster,
+  isUnreachable,
+  nodeViews,
+  onCluster,
+} from './data/cluster.js';
+import { endpointUrl, findEndpoint } from './data/endpoint.js';
+import { monitorHealth, switchEndpoint } from './data/health-monitor.js';
+import { takeSample } from './data/samples.js';
+import { needsToken } from './data/setup.js';
+import { throttled } from './data/throttle.js';
+import { startOutbox } from './views/appends.js';
+import { openCharts } from './views/chart.js';
+import { showClusterStatus } from './views/cluster-status.js';
+import { copyableCommand, runInstructions } from './views/commands.js';
+import { startComposer } from './views/composer.js';
+import { byId, element } from './views/dom.js';
+import { reportChanges } from './views/history.js';
+import { openPanel, startPanel } from './views/panel.js';
+import { startSelfCheck } from './views/self-check.js';
+import { startTable } from './views/table.js';
+import { startToken } from './views/token.js';
+
+/** How often waiting appends are refreshed, in ms. */
+const TICK_MS = 200;
+/**
+ * How often the web UI takes a sample and, if the endpoint is not the master, searches for the
+ * master, in ms.
+ */
+const DISCOVERY_INTERVAL_MS = 1000;
+/** After this many failed attempts, only every tenth attempt is made. */
+const FAST_DISCOVERY_ATTEMPTS = 30;
+/** How long the master may send nothing before discovery starts, in ms. */
+const MASTER_STALE_MS = 2500;
+
+let discoveryAttempts = 0;
+
+/** Switches to the master if the endpoint is not the master. */
+const discoverMaster = throttled(DISCOVERY_INTERVAL_MS, async () => {
+  // A node writes to the stream every 2 s. A hung master may have been replaced.
+  const isAtLiveMaster = isMaster() && performance.now() - aliveAt < MASTER_STALE_MS;
+  if (isAtLiveMaster) discoveryAttempts = 0;
+  // During an election there is no master to find. The endpoint reports the winner immediately.
+  const isElecting = hasElections() && health?.master === null;
+  if (!isConnected || isAtLiveMaster || isElecting || document.hidden) return;
+  discoveryAttempts += 1;
+  // Behind a proxy the master may never be reachable.
+  if (discoveryAttempts > FAST_DISCOVERY_ATTEMPTS && discoveryAttempts % 10 > 0) return;
+  const found = await findEndpoint();
+  if (found?.isMaster) switchEndpoint(found.url);
+});
+
+/** Shows how to stop a node to try out a failure, or how to restart a node that is down. */
+function showStopHint() {
+  const others = health?.secondaries.filter((secondary) => !isUnreachable(secondary)) ?? [];
+  const id =
+    (hasElections() && health?.role === 'master' ? health.nodeId : others.at(-1)?.id) ?? '';
+  const down = nodeViews().find(({ status }) => status === 'Unhealthy')?.id ?? '';
+  const key = `${id} ${down}`;
+  const hint = byId('stop-how');
+  if (hint.dataset.of === key) return;
+  hint.dataset.of = key;
+  if (down !== '')
+    hint.replaceChildren(`Restart node ${down}: `, ...runInstructions('start', down));
+  else if (id === '') hint.replaceChildren();
+  else {
+    const label = hasElections()
+      ? `To watch a failover, stop node ${id}`
+      : `To simulate a failure, stop node ${id}`;
+    hint.replaceChildren(`${label}: `, ...runInstructions('stop', id));
+  }
+}
+
+/** Opens a panel with the curl equivalents of the web UI. */
+function openCurl() {
+  const token = needsToken ? ' -H "authorization: Bearer $API_TOKEN"' : '';
+  const events = "curl -N -H 'accept: text/event-stream'";
+  const commands = {
+    'Tail the log': `${events}${token} ${endpointUrl}/messages`,
+    'Watch the cluster health': `${events} ${endpointUrl}/health`,
+    'Read the last ten messages': `curl${token} '${endpointUrl}/messages?last=10'`,
+    'Get the OpenAPI description': `curl ${endpointUrl}/openapi.json`,
+  };
+  const items = Object.entries(commands).map(([label, command]) => {
+    return element('p', '', `${label}: `, ...copyableCommand(command));
+  });
+  openPanel('curl commands', items);
+}
+
+// On a phone, the log fills the part of the first screen below the cluster status.
+new ResizeObserver(() => {
+  document.body.style.setProperty('--top', `${byId('mode').offsetHeight}px`);
+}).observe(byId('mode'));
+startToken();
+startPanel();
+onCluster(showClusterStatus);
+// The cluster status counts the waiting appends of this tab.
+appendListeners.push(showClusterStatus);
+startOutbox();
+startTable();
+onCluster(reportChanges);
+onCluster(showStopHint);
+onCluster(discoverMaster);
+startComposer();
+startSelfCheck();
+byId('legend-open').addEventListener('click', () => {
+  const { content } = /** @type {HTMLTemplateElement} */ (byId('legend'));
+  openPanel('Legend', [content.cloneNode(true)]);
+});
+byId('charts-open').addEventListener('click', openCharts);
+byId('curl-open').addEventListener('click', openCurl);
+setInterval(() => {
+  if (trackedAppends.some(({ state }) => state === 'waiting' || state === 'sent')) refreshAppends();
+}, TICK_MS);
+setInterval(() => {
+  discoverMaster();
+  showClusterStatus();
+  takeSample();
+}, DISCOVERY_INTERVAL_MS);
+monitorHealth();

@@ -1,0 +1,108 @@
+/** Runs the self-check, slowly enough to watch, and shows for each step whether it passed. */
+
+import { health, isMaster } from '../data/cluster.js';
+import { hasFaultInjection } from '../data/setup.js';
+import { sleep } from '../data/throttle.js';
+import { runInstructions } from './commands.js';
+import { announce, byId, element, setData, setText } from './dom.js';
+import { closePanel } from './panel.js';
+import { SelfCheck } from './self-check-steps.js';
+import { followEnd } from './table.js';
+
+/** The minimum duration of a step, so that the user can follow it in the table. */
+const STEP_MS = 900;
+const STEP_ICONS = { due: '○', running: '▸', passed: '✓', failed: '✕' };
+
+/** @type {SelfCheck | null} */
+let running = null;
+
+export function startSelfCheck() {
+  if (!hasFaultInjection)
+    byId('self-check-how').append(' You stop and start the node yourself when prompted.');
+  byId('self-check-start').addEventListener('click', runSelfCheck);
+  byId('self-check-stop').addEventListener('click', () => running?.abort.abort());
+  addEventListener('keydown', ({ key }) => {
+    if (key === 'Escape') running?.abort.abort();
+  });
+  // The secondary must not stay delayed after the tab is closed.
+  addEventListener('pagehide', () => running?.restore(true).catch(() => {}));
+}
+
+async function runSelfCheck() {
+  if (health === null || !isMaster() || health.secondaries.length === 0) {
+    return showVerdict(false, 'Not run: it needs a reachable master and a secondary.');
+  }
+  if (!hasFaultInjection && health.secondaries.length === 1) {
+    const reason = 'without fault injection it needs two secondaries, so that one stays up';
+    return showVerdict(false, `Not run: ${reason}.`);
+  }
+  const check = new SelfCheck(health);
+  setRunning(check);
+  closePanel();
+  followEnd();
+  await runSteps(check);
+  await check.restore().catch(() => {});
+  setRunning(null);
+}
+
+/** Runs the steps until one fails. @param {SelfCheck} check */
+async function runSteps(check) {
+  const { victim, abort } = check;
+  const steps = check.steps();
+  byId('steps').replaceChildren(...steps.map(({ title }) => stepItem(title, 'due')));
+  for (const [index, { title, run, manualAction }] of steps.entries()) {
+    /** @param {keyof typeof STEP_ICONS} state @param {...(Node | string)} details */
+    const show = (state, ...details) =>
+      byId('steps').children[index].replaceWith(stepItem(title, state, details));
+    if (hasFaultInjection || manualAction === undefined) show('running');
+    else
+      show('running', `Now ${manualAction} ${victim}: `, ...runInstructions(manualAction, victim));
+    announce(`Self-check: ${title}`);
+    try {
+      const [result] = await Promise.all([run(), sleep(STEP_MS)]);
+      abort.signal.throwIfAborted();
+      show('passed', result);
+    } catch (error) {
+      const reason = abort.signal.aborted ? 'stopped' : /** @type {Error} */ (error).message;
+      show('failed', reason);
+      return showVerdict(false, abort.signal.aborted ? 'Cancelled.' : `Failed: ${reason}`);
+    }
+  }
+  showVerdict(true, `Passed: all ${steps.length} steps. ${victim} is restored.`);
+}
+
+/** @param {string} title @param {keyof typeof STEP_ICONS} state @param {(Node | string)[]} details */
+function stepItem(title, state, details = []) {
+  const sign = {
+    class: 'step-state',
+    role: 'img',
+    'aria-label': state === 'due' ? 'pending' : state,
+  };
+  return element(
+    'li',
+    { class: 'step', 'data-state': state },
+    element('span', sign, STEP_ICONS[state]),
+    element('span', '', title),
+    element('span', 'detail muted', ...details),
+  );
+}
+
+/** @param {SelfCheck | null} check */
+function setRunning(check) {
+  running = check;
+  const [start, stop] = [byId('self-check-start'), byId('self-check-stop')];
+  const [toHide, toShow] = check ? [start, stop] : [stop, start];
+  const hadFocus = document.activeElement === toHide;
+  toHide.hidden = true;
+  toShow.hidden = false;
+  byId('stop-how').hidden = check !== null;
+  // A hidden button loses the focus, which would send keyboard users back to the top.
+  if (hadFocus) toShow.focus();
+  if (check) showVerdict(null, '');
+}
+
+/** @param {boolean | null} hasPassed @param {string} text */
+function showVerdict(hasPassed, text) {
+  setData(byId('verdict'), 'passed', String(hasPassed));
+  setText(byId('verdict'), text);
+}

@@ -1,0 +1,305 @@
+/**
+ * The log as a virtualized table: one row per message, one column per node. Only the rows in view
+ * are rendered and all have the same height, so the cost does not depend on the log length. The
+ * table follows the tail while it is scrolled to the end. A search filters the rows to its matches.
+ */
+
+import { isAuthorized, tokenListeners } from '../data/api.js';
+/** @import { CachedMessage } from '../data/message-cache.js' */
+import { appendListeners } from '../data/appends.js';
+import { health, isConnected, logStart, nodeViews, onCluster } from '../data/cluster.js';
+import {
+  invalidateCache,
+  loadMessages,
+  MATCHES_MAX,
+  messageCache,
+  searchLog,
+  seqSince,
+} from '../data/message-cache.js';
+import { showHeaders } from './column-headers.js';
+import {
+  announce,
+  byId,
+  element,
+  inputById,
+  onSubmit,
+  setChildren,
+  setText,
+  smallButton,
+} from './dom.js';
+import { counted, number } from './format.js';
+import { Row, showMessage } from './row.js';
+
+/** Must match the row height in `styles/log.css`. */
+const ROW_PX = 34;
+/** Browsers limit the height of an element to about this. A longer log scrolls in larger steps. */
+const HEIGHT_MAX_PX = 15_000_000;
+/** Extra rows rendered above and below the viewport. */
+const OVERSCAN_ROWS = 4;
+
+/** @type {Map<number, Row>} */
+let rows = new Map();
+/** Spacers that stand in for the rows that are not rendered. */
+const [spaceAbove, spaceBelow] = [0, 1].map(() =>
+  element('tr', { class: 'space', 'aria-hidden': 'true' }, element('td', { colspan: 3 })),
+);
+/** Whether the table follows the tail of the log. */
+let isFollowing = true;
+let lastTopPx = 0;
+/** The search results in log order; null if no search is active. @type {CachedMessage[] | null} */
+let matches = null;
+let searchTerm = '';
+let searchAbort = new AbortController();
+let isReading = false;
+let nextFrame = 0;
+
+function rowCount() {
+  return matches?.length ?? (health?.length ?? 0) - logStart() + 1;
+}
+
+/** @param {number} index @returns {number} */
+function seqAt(index) {
+  return matches?.[index].seq ?? logStart() + index;
+}
+
+/** @param {number} seq */
+function indexOf(seq) {
+  return matches?.findIndex((match) => match.seq === seq) ?? seq - logStart();
+}
+
+/** The index range of the rows to render, and their position. */
+function visibleRange() {
+  const box = byId('scroll');
+  const count = rowCount();
+  const viewPx = box.clientHeight - byId('heads').offsetHeight;
+  const [fullPx, heightPx] = [count * ROW_PX, Math.min(count * ROW_PX, HEIGHT_MAX_PX)];
+  const scale = heightPx === fullPx ? 1 : (fullPx - viewPx) / (heightPx - viewPx);
+  // The number of rows may have shrunk.
+  const scrolledPx = Math.min(box.scrollTop, Math.max(0, heightPx - viewPx));
+  const topPx = scrolledPx * scale;
+  const first = Math.max(0, Math.floor(topPx / ROW_PX) - OVERSCAN_ROWS);
+  const end = Math.min(count, Math.ceil((topPx + viewPx) / ROW_PX) + OVERSCAN_ROWS);
+  const abovePx = scrolledPx - (topPx - first * ROW_PX);
+  return { first, end, abovePx, heightPx, scale, viewPx };
+}
+
+function requestTable() {
+  cancelAnimationFrame(nextFrame);
+  nextFrame = requestAnimationFrame(showTable);
+}
+
+function showTable() {
+  if (health === null) return;
+  const nodes = nodeViews();
+  showHeaders(nodes);
+  const box = byId('scroll');
+  // Set the height first, so that scrolling reaches the new end.
+  const { heightPx, viewPx } = visibleRange();
+  if (isFollowing && heightPx > viewPx) {
+    spaceBelow.style.height = `${heightPx}px`;
+    box.scrollTop = heightPx;
+  }
+  const { first, end, abovePx } = visibleRange();
+  /** @type {Map<number, Row>} */
+  const next = new Map();
+  for (let i = first; i < end; i += 1) {
+    const seq = seqAt(i);
+    const row = rows.get(seq) ?? new Row(seq);
+    row.show(nodes, matches?.[i] ?? messageCache.get(seq), searchTerm);
+    row.button.tabIndex = i === end - 1 ? 0 : -1;
+    row.root.ariaRowIndex = String(i + 2);
+    next.set(seq, row);
+  }
+  rows = next;
+  const shown = [...rows.values()].map(({ root }) => root);
+  setChildren(byId('rows'), [spaceAbove, ...shown, spaceBelow]);
+  spaceAbove.style.height = `${abovePx}px`;
+  spaceBelow.style.height = `${Math.max(0, heightPx - abovePx - shown.length * ROW_PX)}px`;
+  if (isFollowing) box.scrollTop = heightPx;
+  byId('table').ariaRowCount = String(rowCount() + 1);
+  const length = health.length;
+  setText(byId('no-rows'), rowCount() > 0 ? '' : emptyTableText());
+  setText(byId('next'), number(length + 1));
+  byId('latest').hidden = isFollowing || matches !== null;
+  setText(byId('latest'), `↓ Jump to latest, ${number(length)}`);
+  readRows(first, end).catch(() => {});
+}
+
+function emptyTableText() {
+  if (!isAuthorized()) return 'Enter the token to see the messages.';
+  if (matches !== null) return searchTerm === '' ? '' : 'No matching messages.';
+  if (health?.logId === null) return 'The log is not available yet.';
+  return 'No messages yet. Type one below: it gets a row here, with a square for each node that stores it.';
+}
+
+/**
+ * Loads the missing messages in view, one request at a time. The redraw afterwards loads the next
+ * range.
+ * @param {number} first @param {number} end
+ */
+async function readRows(first, end) {
+  if (isReading || matches !== null || end <= first || !isConnected || !isAuthorized()) return;
+  isReading = true;
+  try {
+    if (await loadMessages(seqAt(first), seqAt(end - 1))) requestTable();
+  } finally {
+    isReading = false;
+  }
+}
+
+/** Scrolls a message, or the nearest one, to the middle of the table. @param {number} seq */
+function goToSeq(seq) {
+  const index = Math.min(Math.max(0, indexOf(seq)), rowCount() - 1);
+  isFollowing = false;
+  const { scale, viewPx, heightPx } = visibleRange();
+  // The table may have had fewer rows until now.
+  spaceBelow.style.height = `${heightPx}px`;
+  byId('scroll').scrollTop = (index * ROW_PX - viewPx / 2) / scale;
+  showTable();
+  for (const row of rows.values()) row.root.classList.toggle('aim', row.seq === seqAt(index));
+  return rows.get(seqAt(index));
+}
+
+/** @param {string} text a seq or a time */
+async function goToSeqOrTime(text) {
+  endSearch();
+  if (/^[\d,]{1,9}$/.test(text)) {
+    goToSeq(Number(text.replaceAll(',', '')));
+    return showResult('');
+  }
+  // A time without a zone is in the browser's time zone, which may differ from the node's.
+  const minutes = -new Date().getTimezoneOffset();
+  const offset = new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16);
+  const zone = `${minutes < 0 ? '-' : '+'}${offset}`;
+  const isLocal = /:|-\d\d|day$/.test(text) && !/z$|[+-]\d\d:?\d\d$/i.test(text);
+  try {
+    const seq = await seqSince(isLocal ? `${text} ${zone}` : text);
+    if (seq === null) return showResult(`No messages since ${text}.`);
+    goToSeq(seq);
+    showResult(`Seq ${number(seq)} is the first message since ${text}.`);
+  } catch (error) {
+    showResult(/** @type {Error} */ (error).message);
+  }
+}
+
+/**
+ * @param {string} text @param {string} [button] the label of the button that ends the search, if
+ *   any
+ */
+function showResult(text, button = '') {
+  byId('result').hidden = text === '';
+  // Do not announce every progress update of a search.
+  if (text !== '' && button !== 'Stop') announce(text);
+  setText(byId('found'), text);
+  setText(byId('found-stop'), button);
+  byId('found-stop').hidden = button === '';
+}
+
+async function findText() {
+  const text = inputById('search').value;
+  endSearch();
+  if (text === '') return;
+  const search = new AbortController();
+  /** @type {CachedMessage[]} */
+  const found = [];
+  [searchTerm, searchAbort, matches, isFollowing] = [text, search, found, true];
+  const bar = /** @type {HTMLProgressElement} */ (byId('progress'));
+  [bar.value, bar.hidden] = [0, false];
+  const total = number(health?.length ?? 0);
+  const matchCount = () => `${counted(found.length, 'message')} found`;
+  showResult(`Searching ${total} messages`, 'Stop');
+  try {
+    await searchLog(text, search.signal, (batch, share) => {
+      found.unshift(...batch);
+      bar.value = share;
+      showResult(`${matchCount()}, ${Math.floor(share * 100)} % of ${total} searched`, 'Stop');
+      requestTable();
+    });
+    const limitNote = found.length >= MATCHES_MAX ? ' (limit reached; showing the newest)' : '';
+    showResult(`${matchCount()}${limitNote}.`, 'Show all messages');
+  } catch (error) {
+    if (matches !== found) return;
+    const reason = search.signal.aborted ? 'Stopped' : /** @type {Error} */ (error).message;
+    showResult(`${reason}: ${matchCount()} so far.`, 'Show all messages');
+  } finally {
+    if (matches === found) bar.hidden = true;
+  }
+}
+
+/** Ends the search and shows all messages again. */
+function endSearch() {
+  searchAbort.abort();
+  [matches, searchTerm] = [null, ''];
+  byId('progress').hidden = true;
+  showResult('');
+  requestTable();
+}
+
+/** Scrolls to the end of the log and follows the tail. */
+export function followEnd() {
+  if (matches !== null) endSearch();
+  isFollowing = true;
+  requestTable();
+}
+
+/** Keyboard navigation between rows. @param {KeyboardEvent} event */
+function moveFocus(event) {
+  const step = { ArrowUp: -1, ArrowDown: 1, PageUp: -10, PageDown: 10, Home: -1e15, End: 1e15 }[
+    event.key
+  ];
+  const row = [...rows.values()].find(({ button }) => button === document.activeElement);
+  if (step === undefined || row === undefined) return;
+  event.preventDefault();
+  const seq = seqAt(Math.min(Math.max(0, indexOf(row.seq) + step), rowCount() - 1));
+  const target = rows.get(seq) ?? goToSeq(seq);
+  target?.button.focus();
+}
+
+/** @param {Event} event */
+function openRow({ target }) {
+  const row = [...rows.values()].find(({ root }) => root.contains(/** @type {Node} */ (target)));
+  if (row === undefined) return;
+  const selection = getSelection();
+  // Selecting text does not count as a click.
+  if (selection?.isCollapsed === false && selection.containsNode(row.root, true)) return;
+  const { seq } = row;
+  const show = () => {
+    endSearch();
+    goToSeq(seq);
+  };
+  const more = matches === null ? [] : [smallButton('Show in context', show)];
+  showMessage(seq, ...more);
+}
+
+export function startTable() {
+  const box = byId('scroll');
+  box.addEventListener('scroll', () => {
+    const isAtEnd = box.scrollTop + box.clientHeight >= box.scrollHeight - ROW_PX / 2;
+    // Stop following only if the user scrolled up. A resize can also move the end out of view.
+    isFollowing = isAtEnd || (isFollowing && box.scrollTop >= lastTopPx);
+    lastTopPx = box.scrollTop;
+    requestTable();
+  });
+  new ResizeObserver(requestTable).observe(box);
+  byId('rows').addEventListener('keydown', moveFocus);
+  byId('rows').addEventListener('click', openRow);
+  byId('latest').addEventListener('click', () => {
+    followEnd();
+    byId('text').focus();
+  });
+  onSubmit('find', findText);
+  // Fired by the clear button of the search field, in browsers that have one.
+  inputById('search').addEventListener('search', () => {
+    if (inputById('search').value === '') endSearch();
+  });
+  byId('found-stop').addEventListener('click', () => {
+    if (!byId('progress').hidden) return searchAbort.abort();
+    inputById('search').value = '';
+    endSearch();
+  });
+  onSubmit('go', () => goToSeqOrTime(inputById('place').value.trim()));
+  onCluster(invalidateCache);
+  onCluster(requestTable);
+  appendListeners.push(requestTable);
+  tokenListeners.push(requestTable);
+}

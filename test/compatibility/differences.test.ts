@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { textOf } from '../docs/pages.ts';
+import { missingHistory, RELEASES, releasedPaths } from '../support/old-release.ts';
+import { type Check, DIFFERENCES, type ExpectedFailure, HANGS } from './differences.ts';
+import { type Broken, expectedOf, mismatches } from './guard.ts';
+
+it('the changelog or the upgrade guide mentions every difference that a user can notice', () => {
+  const changes = ['CHANGELOG.md', 'docs/upgrading.md']
+    .map(textOf)
+    .join('\n')
+    .replaceAll(/\s+/g, ' ');
+  const unmentioned = DIFFERENCES.filter(
+    ({ changelog: told }) => told !== null && !changes.includes(told),
+  );
+  assert.deepEqual(unmentioned, []);
+});
+
+describe('an expected failure', () => {
+  const [release, check] = ['80aa89c', 'test/client/responses.test.ts'] as const;
+  const known = { what: 'an append > retries', how: 'line 12: expected 1, got 2' };
+  const report = (found: Broken[], how: ExpectedFailure['how'] = known.how) =>
+    mismatches(release, check, found, [{ release, check, what: known.what, how }]);
+  const kindsIn = (lines: string[]) => lines.map((line) => line.split(':')[0]);
+
+  it('excuses exactly that failure', () => {
+    assert.deepEqual(report([known, { ...known, detail: 'a warning' }]), []);
+    assert.deepEqual(report([known], /line 12: expected 1, got \d/), []);
+  });
+
+  it('does not excuse a break with the same prefix, or another failure of the same test', () => {
+    const planted = [
+      { ...known, what: `${known.what} after a 503` },
+      { ...known, how: `${known.how}0` },
+      { ...known, how: 'line 10: expected 1, got 2' },
+      { ...known, how: `before ${known.how}` },
+    ];
+    for (const how of [known.how, /line 12: expected 1, got \d/]) {
+      for (const broken of planted) {
+        assert.deepEqual(kindsIn(report([known, broken], how)), ['unexpected failure']);
+      }
+    }
+  });
+
+  it('is reported as stale when it does not occur', () => {
+    assert.deepEqual(kindsIn(report([])), ['stale entry in differences.ts']);
+  });
+
+  it('excuses no failure if its test is skipped', () => {
+    assert.deepEqual(report([], HANGS), []);
+    assert.deepEqual(kindsIn(report([known], HANGS)), ['unexpected failure']);
+  });
+
+  it('applies only to its own release and check', () => {
+    const found = [{ what: 'readMessage', how: 'the new field time' }];
+    const isReported = (...place: [release: string, check: Check]) =>
+      kindsIn(mismatches(...place, found)).includes('unexpected failure');
+    assert.equal(isReported('70c6cdc', 'description'), false);
+    assert.equal(isReported('80aa89c', 'description'), true);
+    assert.equal(isReported('70c6cdc', 'types'), true);
+  });
+
+  // Each run samples the test files of a release, so a misspelt entry could otherwise go unnoticed for long.
+  it('of a test or an example names a file of its release', { skip: missingHistory }, () => {
+    for (const release of RELEASES) {
+      const paths = releasedPaths(release, '');
+      for (const { check } of expectedOf(release)) {
+        const [path] = /^\S+\.(?:md|ts)/.exec(check) ?? [];
+        assert(path === undefined || paths.includes(path), `${release} has no ${path}`);
+      }
+    }
+  });
+});

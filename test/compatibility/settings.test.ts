@@ -1,0 +1,102 @@
+/**
+ * A node accepts every setting that a release accepted, with the same default, and the same tokens
+ * work.
+ */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { tmpdir } from 'node:os';
+import { describe, it } from 'node:test';
+import { nodeHelp } from '../../src/lib/runtime/help/variables.ts';
+import { request } from '../support/client.ts';
+import { startSecondary } from '../support/local.ts';
+import { missingHistory, OldRelease, RELEASES } from '../support/old-release.ts';
+import { configErrorsOf } from './config-errors.ts';
+import { assertCompatible, type Broken } from './guard.ts';
+
+/**
+ * Values as users write them in shells and env files. No value is valid for all settings, so no
+ * node starts.
+ */
+const VALUES = [
+  ...['1', '0.5', '007', ' 20 ', '"20"', 'TRUE', 'http://127.0.0.1:8081/'],
+  ...['always', 'never', 'majority', 'all', 'debug', 'info', 'WARN', 'error', 'json', 'pretty'],
+];
+/** Left out, because it switches a node to another set of settings. */
+const ELECTED = 'MEMBERS';
+
+/** The defaults in a help text, by variable name. */
+function defaultsIn(help: string): Map<string, string> {
+  const rows = help.split(/\n(?= {2}[A-Z])/).flatMap((row) => {
+    const [, names = '', text = ''] = /^ {2}([A-Z_]+(?:, [A-Z_]+)*)\s(.*)/s.exec(row) ?? [];
+    const [section = ''] = text.split('\n\n');
+    const [, fallback = ''] = /default: (.*)$/.exec(section.replaceAll(/\s+/g, ' ').trim()) ?? [];
+    const all = names.split(', ');
+    const values = all.length > 1 ? fallback.split(', ') : [fallback];
+    return all.map((name, index) => [name, values[index] ?? ''] as const);
+  });
+  return new Map(rows.filter(([name]) => name !== ''));
+}
+
+/** The variables that a release's program rejects. */
+function rejectedBy(program: string, env: Record<string, string>): Set<string> {
+  const options = { cwd: tmpdir(), env, encoding: 'utf8' } as const;
+  const { status, stderr } = spawnSync(process.execPath, [program], options);
+  assert.equal(status, 78, stderr);
+  return new Set([...stderr.matchAll(/^configuration: (\w+)/gm)].map(([, name]) => name as string));
+}
+
+describe('the settings of', { skip: missingHistory }, () => {
+  for (const commit of RELEASES) {
+    it(`${commit} are accepted and have the same defaults`, async (t) => {
+      const release = await OldRelease.of(t, commit);
+      const args = [release.program('master'), '--help'];
+      const help = spawnSync(process.execPath, args, { env: {}, encoding: 'utf8' }).stdout;
+      const now = defaultsIn(nodeHelp());
+      const old = defaultsIn(help);
+      assert(old.size > 30);
+      const broken: Broken[] = [];
+      for (const [name, fallback] of old) {
+        const today = now.get(name) ?? 'unknown setting';
+        // A later version may append a case to the default.
+        if (!today.startsWith(fallback))
+          broken.push({ what: `${name}, default ${fallback}`, how: today });
+      }
+      const names = [...old.keys()].filter((name) => name !== ELECTED);
+      for (const value of VALUES) {
+        const env = Object.fromEntries(names.map((name) => [name, value]));
+        for (const kind of ['master', 'secondary'] as const) {
+          const before = rejectedBy(release.program(kind), env);
+          for (const how of configErrorsOf(kind, env)) {
+            const [name = ''] = how.split(' ');
+            if (!before.has(name))
+              broken.push({ what: `${name}=${value}`, how: `${kind}: ${how}` });
+          }
+        }
+      }
+      assertCompatible(commit, 'settings', broken);
+    });
+
+    it(`${commit} accept the same bearer tokens, with or without quotes`, async (t) => {
+      const { starters } = await OldRelease.of(t, commit);
+      const broken: Broken[] = [];
+      for (const quote of ['', '"', "'"]) {
+        const token = `${quote}a-secret-of-clients${quote}`;
+        const env = { API_TOKEN: token, CLUSTER_TOKEN: token };
+        const old = await starters.startSecondary(t, env);
+        const now = await startSecondary(t, env);
+        for (const sent of [token, token.replaceAll(quote, '')]) {
+          const headers = { authorization: `Bearer ${sent}` };
+          for (const path of ['/messages', '/heartbeat']) {
+            const statusAt = async ({ url }: typeof now) =>
+              (await request(url + path, { headers })).status;
+            const what = `${path} with the token ${sent}, configured as ${token}`;
+            const status = await statusAt(now);
+            if (status !== 200 && (await statusAt(old)) === 200)
+              broken.push({ what, how: `${status}` });
+          }
+        }
+      }
+      assertCompatible(commit, 'tokens', broken);
+    });
+  }
+});

@@ -1,0 +1,158 @@
+/** Runs a page's examples from top to bottom in one shell, as a user would. */
+import assert from 'node:assert/strict';
+import type { TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { freePorts } from '../support/port.ts';
+import { DEADLINE_MS } from '../support/wait.ts';
+import { DocsCheckout } from './docs-checkout.ts';
+import { type Example, examplesOf } from './examples.ts';
+import { InteractiveShell, isInstalled, type ShellName } from './interactive-shell.ts';
+
+/** Examples, from any release, that a test cannot run, each with the reason. */
+const NOT_RUNNABLE: readonly [RegExp, string][] = [
+  [
+    /\b(?:docker|kubectl|make (?:image|swarm))\b/,
+    'it needs a container engine; `make swarm-check` covers it',
+  ],
+  [/^npx tsx examples/, 'test/client/examples.test.ts runs them'],
+  [
+    /install .*\.tgz\b|^npx -p /,
+    'it needs a registry; test/processes/package.test.ts installs the package',
+  ],
+  [
+    /^make (?:acceptance|bench|bun|chaos|failover-check|fuzz|membership-check|mutants|promises|simulate|streams-check|worlds)|--test /,
+    'it is a test itself',
+  ],
+  [/^replicated-log append -$/, 'a changelog only mentions it; it would wait for the end of stdin'],
+  [/^prom/, 'test/deploy/monitoring.test.ts runs it where Prometheus is installed'],
+  [/\/\/(?!127\.0\.0\.1|localhost)\w|(?<![\d.])(?!127\.)(?:\d+\.){3}\d/, 'it names other machines'],
+  [
+    /^sudo |^replicated-log append World\nreplicated-log read$/,
+    'it needs three machines; test/docs/three-machines.test.ts covers it',
+  ],
+  [/acceptLoss/, 'it needs two lost disks; test/processes/elections-disks.test.ts covers it'],
+  [/\/members\/\w/, 'it needs a read replica; test/openapi/members.test.ts covers it'],
+  [/make logs \| .*seq=[789]/, 'it shows the log of one particular run, with timestamps'],
+  [/^(?:[-{]|id: |proxy_|s2 does |a master and )/, 'it is not a command'],
+];
+
+const LONE_SECONDARY = `PORT=$((PORT_BASE + 1)) node --import tsx src/secondary.ts &
+until curl -s 127.0.0.1:$((PORT_BASE + 1))/livez; do sleep 0.1; done`;
+/** Setup commands that a page takes for granted, by the example that needs them. */
+const PREREQUISITES: readonly [RegExp, string][] = [
+  [/^(?:replicated-log|npx .*) demo/, 'make down'],
+  [/^M=/, 'make up'],
+  [/role=master'$|"to":"b"/, 'make down && make up FAILOVER=1 && . ./.env'],
+  [/-X POST \$M\/handover/, 'M=$S'],
+  [/event-stream' .*messages/, 'replicated-log append Hello'],
+  [/\/replicate /, LONE_SECONDARY],
+  [/data\/s1\//, 'make down && DATA_DIR=data make up && make stop NODE=s1'],
+  [/<lines.txt/, 'echo Hello >lines.txt'],
+];
+
+/** Examples that run until they are stopped: tails, watchers and nodes. */
+const LONG_RUNNING: readonly RegExp[] = [
+  /^for (?:await|\w+ in log\.follow)/m,
+  /^curl .*-N | --watch/m,
+  /^replicated-log (?:demo|tail|master|secondary)/m,
+  /\bsrc\/(?:master|secondary)\.ts(?: &)?$/m,
+];
+const isLongRunning = (text: string) => LONG_RUNNING.some((pattern) => pattern.test(text));
+/** A command without side effects, which can be repeated until it prints the expected output. */
+const READ_ONLY_COMMAND = /^(?:health|curl (?:-s )?\S+)$/;
+
+/**
+ * Whether the output matches the page. A problem response is a mismatch unless the page shows a
+ * 503.
+ */
+function matchesPage({ text, shown, parts }: Example, lines: readonly string[]): boolean {
+  const output = lines.join('\n');
+  const isRejected = /^\{"type":"\/problems\//m.test(output);
+  if (isRejected && !/503/.test([...shown, ...parts].join())) return false;
+  if (output === '' && isLongRunning(text)) return false;
+  // Many SSE clients expect `data` in every event, so the first event must have it if the log has
+  // messages.
+  const [first = ''] = output.split('\n\n');
+  if (/event-stream'(?!.*last=0)/.test(text) && !/^data: /m.test(first)) return false;
+  // A blocked append may print its response before or after the output of the command that unblocks
+  // it.
+  const ordered = (some: readonly string[]) => (/^make start/.test(text) ? some.toSorted() : some);
+  const last = ordered(lines.slice(-shown.length));
+  return (
+    matchesPattern(output, ['', ...parts, ''].join('...')) &&
+    ordered(shown).every((line, index) => matchesPattern(last[index], line))
+  );
+}
+
+/** Whether `text` matches `shown`, in which `...` matches anything. */
+function matchesPattern(text = '', shown: string): boolean {
+  const pieces = shown.split('...').map((piece) => piece.replace(/[^\w\s]/g, '\\$&'));
+  return new RegExp(`^${pieces.join('.*')}$`, 's').test(text);
+}
+
+/** Runs an example, and waits until it has printed the output that the page shows. */
+async function runExample(example: Example, shell: InteractiveShell, checkout: DocsCheckout) {
+  const runsUntilStopped = (command: string) =>
+    isLongRunning(example.language === 'sh' ? command : example.text);
+  const printed: string[] = [];
+  let last = '';
+  for (const command of checkout.commandsOf(example)) {
+    if (last !== '') printed.push(...shell.lines);
+    last = command;
+    const inBackground = `${command.replace(/ &$/, '')} &\nstarted="$started "$!`;
+    const status = await shell.run(runsUntilStopped(command) ? inBackground : command);
+    assert(status === 0 || READ_ONLY_COMMAND.test(command), `${command}\nexits with ${status}`);
+    if (/ demo /.test(command)) await checkout.untilHealthy();
+    if (/^post .* &$/.test(command)) await checkout.untilAppendWaits();
+  }
+  if (example.text.includes('src/master.ts')) await checkout.untilHealthy();
+  const end = performance.now() + DEADLINE_MS;
+  for (let pauseMs = 20; !matchesPage(example, [...printed, ...shell.lines]); pauseMs *= 1.4) {
+    if (performance.now() > end) {
+      assert.fail(`${example.text}\nprints\n${[...printed, ...shell.lines].join('\n')}`);
+    }
+    await sleep(pauseMs);
+    if (READ_ONLY_COMMAND.test(last)) await shell.run(last);
+  }
+  // Stop a long-running last command. A demo that an earlier command started keeps running for the
+  // next examples.
+  if (runsUntilStopped(last)) await shell.run('eval "kill $started; wait $started"');
+  await shell.run('started=');
+}
+
+/** Whether a test can run the example on this machine. */
+export function isRunnable({ language, text }: Example): boolean {
+  if (language === 'python' && !isInstalled('python3')) return false;
+  return !NOT_RUNNABLE.some(([pattern]) => pattern.test(text));
+}
+
+/**
+ * Runs the runnable examples in a page's text.
+ *
+ * @param check receives each example and a function that runs it, which rejects unless the output
+ *   matches the page
+ */
+export async function runPage(
+  t: TestContext,
+  text: string,
+  preferredShell: ShellName,
+  check: (example: Example, type: () => Promise<void>) => Promise<void>,
+): Promise<void> {
+  const port = await freePorts(11);
+  const checkout = new DocsCheckout(port);
+  t.after(() => checkout.remove());
+  const { path, env } = checkout;
+  const shell = new InteractiveShell(
+    t,
+    isInstalled(preferredShell) ? preferredShell : 'sh',
+    path,
+    env,
+  );
+  for (const example of examplesOf(text).filter(isRunnable)) {
+    await check(example, async () => {
+      const before = PREREQUISITES.find(([pattern]) => pattern.test(example.text))?.[1];
+      if (before !== undefined) assert.equal(await shell.run(before), 0, before);
+      await runExample(checkout.localize(example), shell, checkout);
+    });
+  }
+}

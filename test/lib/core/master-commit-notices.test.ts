@@ -1,0 +1,44 @@
+/** How secondaries learn the commit index. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { MasterHarness, ROUND_MS } from './master-harness.ts';
+
+describe('Master: a commit notice', () => {
+  /**
+   * The time of the first prepare replies, which show that the secondaries support commit notices.
+   * All times are relative to it.
+   */
+  const START = ROUND_MS;
+  const after = (ms: number) => START + ms;
+  /** One entry was sent at 100 ms. */
+  const withEntrySent = () => {
+    const harness = new MasterHarness({ commitNoticeMs: 10 }).allUp().tick(START);
+    for (const name of ['s1', 's2']) {
+      harness.report(name, 0, { isLogMatched: true, isComplete: true });
+    }
+    return harness.at(after(100)).append('a').at(after(101)).skip();
+  };
+
+  it('is an empty frame to a secondary that was sent nothing for commitNoticeMs', () => {
+    const harness = withEntrySent().ack('s1', 1).did().wakesAt(after(110)).tick(after(109)).did();
+    assert.equal(harness.master.committed, 1);
+    harness.tick(after(110)).did('send s1 2..1').ack('s1', 1).tick(after(150)).did();
+    harness.expectPeer('s1', { failures: 0 }).ack('s2', 1).did('send s2 2..1');
+  });
+
+  it('is not sent if the next entries carry the commit index', () => {
+    const harness = withEntrySent().ack('s1', 1).ack('s2', 1).at(after(105)).append('b');
+    harness.did('send s1 2..2', 'send s2 2..2').tick(after(140)).did();
+    harness.ack('s1', 2).did('send s1 3..2');
+  });
+
+  it('is repeated on a new stream, which may reach a different incarnation', () => {
+    const harness = withEntrySent().ack('s1', 1).ack('s2', 1).tick(after(110));
+    harness
+      .did('send s1 2..1', 'send s2 2..1')
+      .fail('s2')
+      .tick(after(200))
+      .did('abort s2', 'heartbeat s2');
+    harness.append('b').did('send s1 2..2', 'open s2#2', 'send s2 2..2');
+  });
+});

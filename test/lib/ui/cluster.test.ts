@@ -1,0 +1,96 @@
+/** The cluster state that the web UI derives from `/health` of a node in any role. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Health, SecondaryHealth } from '../../../src/lib/ui/data/responses.d.ts';
+import { healthOf, openPage } from './page.ts';
+
+const MEMBERS = ['a', 'b', 'c'].map((id) => ({ id, url: `http://${id}:8080` }));
+const LOG = {
+  ...{ status: 'ok', epoch: 2, complete: true },
+  ...{ logId: 'L', start: 1, length: 5, committed: 3 },
+};
+const B = { ...LOG, nodeId: 'b', role: 'secondary', master: { ...MEMBERS[0], epoch: 2 } };
+const SECONDARY = { id: 'a', url: 'http://a:8080', length: 5, sent: 6, held: 1 };
+
+async function open(cluster: 'elected' | 'fixed') {
+  const page = await openPage({ cluster })('data/cluster.js');
+  const reportHealth = (body: object): Health => {
+    page.applyHealth(healthOf(body));
+    return page.health as Health;
+  };
+  return { page, hear: reportHealth };
+}
+
+describe('the cluster state in the web UI', () => {
+  it('infers the master role from `secondaries` if `role` is missing', async () => {
+    const { page, hear: reportHealth } = await open('fixed');
+    const quorum = { required: 1, available: 2, nodes: 2 };
+    const body = { ...LOG, nodeId: 'master', quorum, waiting: 4, secondaries: [SECONDARY] };
+    const { master, members, waiting, ...health } = reportHealth(body);
+    assert.deepEqual([page.isMaster(), master, members], [true, null, []]);
+    assert.deepEqual([health.quorum, waiting], [quorum, 4]);
+    assert.deepEqual(page.acksFor(5), { acked: ['master', 'a'], pending: [] });
+  });
+
+  it("derives the quorum and local progress from a secondary's health", async () => {
+    const { page, hear: reportHealth } = await open('elected');
+    const health = reportHealth({ ...B, members: MEMBERS, held: 2 });
+    assert.deepEqual([page.isMaster(), health.master?.id], [false, 'a']);
+    assert.deepEqual(health.secondaries, []);
+    assert.deepEqual([page.nodesFor('majority'), page.nodesFor('all')], [2, 3]);
+    assert.deepEqual(page.localProgress(health), {
+      visible: 5,
+      overtaken: 5,
+      buffered: 7,
+      sent: 7,
+    });
+  });
+
+  for (const [cluster, third] of [
+    ['elected', 'visible, not committed'],
+    ['fixed', 'visible'],
+  ] as const) {
+    it(`marks uncommitted messages only with elections: ${cluster}`, async () => {
+      const { page, hear: reportHealth } = await open(cluster);
+      const members = cluster === 'elected' ? MEMBERS : [];
+      const progress = page.localProgress(reportHealth({ ...B, members, held: 1 }));
+      const labels = [3, 4, 6].map((seq) => page.STATE_LABELS[page.stateAt(progress, seq, false)]);
+      assert.deepEqual(labels, ['visible', third, 'buffered']);
+    });
+  }
+
+  it('shows the first missing message as in flight and later ones as buffered when reordering', async () => {
+    const { page, hear: reportHealth } = await open('fixed');
+    const quorum = { required: 2, available: 2, nodes: 2 };
+    /** The states of messages 5 to 8 on the secondary. */
+    const states = (secondary: object) => {
+      const secondaries = [{ ...SECONDARY, ...secondary }];
+      const body = { ...LOG, length: 8, nodeId: 'master', quorum, waiting: 0, secondaries };
+      const progress = page.progressOf(reportHealth(body).secondaries[0] as SecondaryHealth);
+      return [5, 6, 7, 8].map((seq) => page.stateAt(progress, seq, false));
+    };
+    const ahead = { length: 5, sent: 8, held: 3 };
+    assert.deepEqual(states(ahead), ['visible', 'buffered', 'buffered', 'buffered']);
+    page.reorderingNodes.add('a');
+    assert.deepEqual(states(ahead), ['visible', 'sent', 'buffered', 'buffered']);
+    const all = ['visible', 'visible', 'visible', 'visible'];
+    assert.deepEqual(states({ length: 8, sent: 8, held: 0 }), all);
+  });
+
+  it('discards the buffer positions recorded under a previous master', async () => {
+    const { page, hear: reportHealth } = await open('elected');
+    const quorum = { required: 2, available: 2, nodes: 3 };
+    const asMaster = { ...LOG, nodeId: 'b', role: 'master', members: MEMBERS, quorum, waiting: 0 };
+    const bufferedAsMaster = (secondary: object) => {
+      const { secondaries } = reportHealth({
+        ...asMaster,
+        secondaries: [{ ...SECONDARY, ...secondary }],
+      });
+      return page.progressOf(secondaries[0] as SecondaryHealth).buffered;
+    };
+    assert.equal(bufferedAsMaster({}), 6);
+    reportHealth({ ...B, members: MEMBERS });
+    // The same number of entries is buffered, but after a longer log.
+    assert.equal(bufferedAsMaster({ length: 6, sent: 9 }), 7);
+  });
+});

@@ -1,0 +1,46 @@
+/** Runs the web UI's modules in Node, with stubs for the browser globals. */
+import { register } from 'node:module';
+import type { HealthBody } from '../../../src/lib/ui/data/responses.d.ts';
+
+/**
+ * A resolve hook that gives each opened page its own module instances, by propagating `?page=N` to
+ * all imports.
+ */
+const NUMBERED = `export async function resolve(name, context, next) {
+  const found = await next(name, context);
+  const number = /\\?page=\\d+$/.exec(context.parentURL ?? '')?.[0] ?? '';
+  return { ...found, url: found.url + number };
+}`;
+register(`data:text/javascript,${encodeURIComponent(NUMBERED)}`);
+
+interface Modules {
+  'data/appends.js': typeof import('../../../src/lib/ui/data/appends.js');
+  'data/cluster.js': typeof import('../../../src/lib/ui/data/cluster.js');
+  'views/curl.js': typeof import('../../../src/lib/ui/views/curl.js');
+  'views/history.js': typeof import('../../../src/lib/ui/views/history.js');
+  'data/setup.js': typeof import('../../../src/lib/ui/data/setup.js');
+}
+
+let opened = 0;
+
+/** The default URL of the page. */
+export const HERE = 'http://here:8080';
+
+/**
+ * Sets up a page with these `data-` attributes and additional globals. Returns a function that
+ * imports its modules.
+ */
+export function openPage(setup: Record<string, string>, globals: object = {}) {
+  const { document = {} } = globals as { document?: object };
+  const documentElement = { dataset: setup };
+  const location = new URL(HERE);
+  Object.assign(globalThis, { location }, globals, { document: { documentElement, ...document } });
+  opened += 1;
+  const number = `?page=${opened}`;
+  return <Name extends keyof Modules>(name: Name): Promise<Modules[Name]> => {
+    return import(new URL(`../../../src/lib/ui/${name}${number}`, import.meta.url).href);
+  };
+}
+
+/** Casts a partial health body for a test. */
+export const healthOf = (partial: object) => partial as HealthBody;
