@@ -1,4 +1,4 @@
-"""A client of the replicated log by Python's standard library alone, 3.8 or later. Copy it, or use it as a program:
+"""A replicated-log client for Python 3.8+ that needs only the standard library. Copy it, or run it as a program:
 
     python3 examples/log.py append Hello
     python3 examples/log.py read
@@ -25,39 +25,40 @@ from typing import Any
 from urllib.error import HTTPError
 from urllib.parse import quote, urlsplit
 
-# A node waits so long for others before it says how far it is. So a dead connection is noticed.
+# The wait of one long poll, in seconds. Short polls let the client detect a dead connection.
 WAIT_S = 3
-# A tail gets a comment every 15 s.
-SILENCE_S = 40
-# A secondary of a fixed master takes no appends, and other nodes may not know the master yet.
-ELSEWHERE = (405, 421)
-# What to do where no connection by TLS can come about, by OpenSSL's reason.
+# The idle timeout of a tail, in seconds. Nodes send a keep-alive comment every 15 s.
+TAIL_IDLE_S = 40
+# Statuses after which another node is tried: 405 from a secondary of a fixed master, 421 from a non-master member.
+WRONG_NODE = (405, 421)
+# Hints for permanent TLS failures, by OpenSSL reason code.
 TLS_HINTS = {
-    "CERTIFICATE_VERIFY_FAILED": "SSL_CERT_FILE can name the file of an authority to trust",
-    "WRONG_VERSION_NUMBER": "a node without TLS is called as http://",
-    "RECORD_LAYER_FAILURE": "a node without TLS is called as http://",
+    "CERTIFICATE_VERIFY_FAILED": "set SSL_CERT_FILE to the certificate of the CA to trust",
+    "WRONG_VERSION_NUMBER": "if the node does not use TLS, address it as http://",
+    "RECORD_LAYER_FAILURE": "if the node does not use TLS, address it as http://",
 }
 
 
 class Log:
-    """The log on these nodes. Threads may share it.
+    """A thread-safe client of the cluster with these nodes.
 
-    A call goes on until a node has answered, and warns after 3 s. Where no attempt can help it ends at once, as with an
-    HTTPError that says why a node refuses. It uses no HTTP proxy of the environment, but `proxy` if that is given.
+    Calls retry until a node responds, and warn after 3 s. Errors that a retry cannot fix are raised at once, such as an
+    HTTPError for a rejected request. Proxy environment variables are ignored; pass `proxy` to use an HTTP proxy.
     """
 
     def __init__(self, *nodes: str, token: str | None = None, proxy: str | None = None) -> None:
-        self.nodes = [_url(node) for node in nodes if str(node).strip()]  # The one that answered last comes first.
+        self.nodes = [_url(node) for node in nodes if str(node).strip()]  # The last node to respond is first.
         if not self.nodes:
             raise ValueError("a Log needs the address of a node, such as http://127.0.0.1:8080")
         self.headers = _authorization(token)
         self.proxy = _url(proxy) if proxy else None
 
     def append(self, message: str, key: str | None = None, *, timeout: float | None = None, **terms: object) -> dict:
-        """Appends once, however often it has to ask. `w=2` and `expectedLength=7` are such terms.
+        """Appends a message exactly once. `terms` are request fields, such as `w=2` or `expectedLength=7`.
 
-        Returns when `w` nodes have it, or after `timeout` seconds: then fewer are in `acked`. Raises TimeoutError if no
-        node has answered by then, and HTTPError if it is refused for good, as 412 when the log has another length.
+        Returns the receipt when `w` nodes have stored the message, or after `timeout` seconds with fewer in `acked`.
+        Raises TimeoutError if no node has responded by then, and HTTPError for a permanent rejection, such as 412 when
+        the log's length differs from `expectedLength`.
         """
         key = str(key or uuid.uuid4())
         if not re.fullmatch("[ -~]{1,255}", key):
@@ -65,36 +66,36 @@ class Log:
         headers = {"Content-Type": "application/json", "Idempotency-Key": json.dumps(key)}
         body = json.dumps({"message": message, **terms}).encode()
         attempts = _Attempts(self, timeout, len(body))
-        hint = f"the message may be in the log: append it again with key={key!r}, and it is there once"
+        hint = f"the message may have been appended: retry with key={key!r} to avoid a duplicate"
         has_warned = False
         try:
             while True:
-                status, receipt = self._ask(attempts, "/messages", headers, body)
+                status, receipt = self._request(attempts, "/messages", headers, body)
                 if status != 202 or attempts.wait_s == 0:
                     return receipt
                 if not has_warned:
                     has_warned = True
                     names = ", ".join(receipt["pending"])
-                    _warn(f"message {receipt['seq']} is stored, and append waits for {names}; a smaller w does not")
+                    _warn(f"message {receipt['seq']} is stored, but append waits for {names}; lower w to avoid this")
         except HTTPError as error:
             if any(getattr(earlier, "code", 500) >= 500 for earlier in attempts.errors.values()):
                 error.msg += f"; {hint}"
             raise
         except TimeoutError as error:
             raise TimeoutError(f"{error}; {hint}") from None
-        except BaseException as error:  # The program gives up, by Ctrl+C or a signal of its own.
+        except BaseException as error:  # Interrupted by Ctrl-C or by the program's signal handler.
             error.args += (hint,)
             raise
 
     def read(self, query: str = "", *, timeout: float | None = None) -> list[str]:
-        """The messages that a node shows: all, or those of a query such as `last=10`."""
-        return self._ask(_Attempts(self, timeout, first_wait_s=_first_wait_s(query)), _path(query), {})[1]
+        """Reads messages from one node: the whole log, or the range of a query such as `last=10`."""
+        return self._request(_Attempts(self, timeout, first_wait_s=_first_wait_s(query)), _path(query), {})[1]
 
     def follow(self, after: str = "", query: str = "") -> Iterator[dict]:
-        """Every entry, and then each new one, also while nodes come and go. `after` is the `id` of the last one seen.
+        """Yields all entries and follows new ones, across node failures. To resume, pass the last `id` as `after`.
 
-        An entry has `seq` and `message`. If entries are taken back, or are not kept any more, a dict with `from` and
-        `reason` says from which seq on the next ones replace them.
+        An entry has `seq`, `message` and `id`. If the log is truncated, replaced or trimmed, yields a reset instead: a
+        dict with `reason`, and with the seq at which the tail resumes in `from`.
         """
         after = str(after)
         newest = (0, 0)
@@ -103,100 +104,100 @@ class Log:
             process = os.getpid()
             headers = {"Accept": "text/event-stream", "Last-Event-ID": after}
             try:
-                with self._answer(node, _path(query), headers, None, attempts.silence_s, SILENCE_S) as answer:
-                    attempts.silence_s = SILENCE_S
-                    for event_id, entry in _events(answer, after):
+                with self._open(node, _path(query), headers, None, attempts.idle_timeout_s, TAIL_IDLE_S) as response:
+                    attempts.idle_timeout_s = TAIL_IDLE_S
+                    for event_id, entry in _events(response, after):
                         attempts.succeeded()
                         if entry:
                             after = event_id
                             yield {**entry, "id": after}
-                            attempts.heard()
+                            attempts.touch()
                             if os.getpid() != process:
                                 break  # After a fork the connection belongs to the other process.
                             continue
-                        after = after or event_id  # `last=0` begins behind an id that comes alone.
-                        if self._position(node) < newest:  # That of another node, some seconds ago.
-                            raise HTTPException("it lacks what another node shows")
+                        after = after or event_id  # With `last=0`, a bare id is the resume point.
+                        if self._position(node) < newest:  # A random node's position at the previous check.
+                            raise HTTPException("the node lags behind another node")
                         newest = self._position(random.choice(self.nodes))
-                raise HTTPException("it has ended the tail")
+                raise HTTPException("the node closed the event stream")
             except (OSError, HTTPException) as error:
                 attempts.failed(node, error)
 
     def _position(self, node: str) -> tuple[int, int]:
-        """The epoch and the length of its log."""
+        """The epoch and log length of a node; (0, 0) if it does not respond."""
         try:
-            with self._answer(node, "/health", {}, None, 1) as answer:
-                health = _parsed(answer.read(), dict)
+            with self._open(node, "/health", {}, None, 1) as response:
+                health = _parsed(response.read(), dict)
                 return health.get("epoch", 0), health.get("length", 0)
         except (OSError, HTTPException):
             return 0, 0
 
-    def _ask(self, attempts: _Attempts, path: str, headers: dict, body: bytes | None = None) -> Any:
-        """The status and the content of the first answer."""
+    def _request(self, attempts: _Attempts, path: str, headers: dict, body: bytes | None = None) -> Any:
+        """Retries a request across the nodes. Returns the status and parsed body of the first valid response."""
         for node in attempts:
             wait = {"Prefer": f"wait={attempts.wait_s}"}
             try:
-                with self._answer(node, path, {**headers, **wait}, body, attempts.silence_s) as answer:
+                with self._open(node, path, {**headers, **wait}, body, attempts.idle_timeout_s) as response:
                     parts = []
-                    while part := answer.read(65536):
+                    while part := response.read(65536):
                         parts.append(part)
-                        attempts.heard()
+                        attempts.touch()
                 content = _parsed(b"".join(parts), dict if body else list)
             except (OSError, HTTPException) as error:
                 attempts.failed(node, error)
                 continue
             attempts.succeeded()
             self.nodes = [node, *(other for other in self.nodes if other != node)]
-            return answer.status, content
+            return response.status, content
 
     @contextmanager
-    def _answer(
-        self, node: str, path: str, headers: dict, body: bytes | None, timeout_s: float, silence_s: float | None = None
+    def _open(
+        self, node: str, path: str, headers: dict, body: bytes | None, timeout_s: float, idle_s: float | None = None
     ) -> Iterator[HTTPResponse]:
-        """Asks a node, which may be silent for `timeout_s`, and for `silence_s` once it has begun to answer.
+        """Sends one request. The socket timeout is `timeout_s` until the headers arrive, then `idle_s`.
 
-        Raises HTTPError for a refusal. If all of the answer is read the connection is kept.
+        Raises HTTPError for a non-2xx status. The connection is reused if the whole response has been read.
         """
         while True:
             connection = _connection(node, self.proxy)
-            is_kept = connection.sock is not None
+            is_reused = connection.sock is not None
             connection.timeout = timeout_s
-            if is_kept:
+            if is_reused:
                 connection.sock.settimeout(timeout_s)
             target = node + path if self.proxy and node.startswith("http:") else urlsplit(node).path + path
             try:
                 connection.request("POST" if body else "GET", target, body, {**self.headers, **headers})
                 sock = connection.sock
-                answer = connection.getresponse()
+                response = connection.getresponse()
                 break
             except BaseException as error:
                 connection.close()
-                # A node closes a connection that was not used for some seconds.
-                if not (is_kept and isinstance(error, (ConnectionError, ssl.SSLError))):
+                # Nodes close idle connections after a few seconds, so retry if a reused connection fails.
+                if not (is_reused and isinstance(error, (ConnectionError, ssl.SSLError))):
                     raise
         try:
-            if not 200 <= answer.status < 300:
-                raise _refusal(node + path, answer)
-            sock.settimeout(silence_s or timeout_s)
-            yield answer
+            if not 200 <= response.status < 300:
+                raise _http_error(node + path, response)
+            sock.settimeout(idle_s or timeout_s)
+            yield response
         finally:
-            if answer.isclosed() and connection.sock:
+            if response.isclosed() and connection.sock:
                 _idle.setdefault((node, self.proxy), []).append(connection)
             else:
-                answer.close()
+                response.close()
                 connection.close()
 
 
 class _Attempts:
-    """The attempts of one call: gives the nodes in turn, with pauses, and decides when to warn and when to end."""
+    """The retry state of one call: yields the nodes in turn with backoff, and decides when to warn or give up."""
 
     def __init__(self, log: Log, timeout: float | None = None, body_bytes: int = 0, first_wait_s: int = WAIT_S) -> None:
         self.log = log
-        # A shorter wait in the first round over the nodes moves a read on sooner from a node that hangs.
+        # A shorter wait in the first round over the nodes fails a read over sooner from a node that hangs.
         self.max_wait_s = first_wait_s if len(log.nodes) > 1 else WAIT_S
         self.body_bytes = body_bytes
         self.end = float("inf") if timeout is None else time.monotonic() + timeout
-        self.silence_s = 0.0
+        self.idle_timeout_s = 0.0
         self.succeeded()
 
     @property
@@ -205,72 +206,72 @@ class _Attempts:
 
     @property
     def wait_s(self) -> int:
-        """How long a node may wait before it answers."""
+        """How long a node may wait before it responds, in whole seconds."""
         return round(min(self.max_wait_s, self.left_s))
 
-    def heard(self) -> None:
-        """Something came."""
-        self.heard_at = time.monotonic()
-        if self.heard_at > self.end + 1:
-            raise TimeoutError("the time for an answer is up")
+    def touch(self) -> None:
+        """Restarts the idle timer. Raises TimeoutError if the deadline passed more than 1 s ago."""
+        self.active_at = time.monotonic()
+        if self.active_at > self.end + 1:
+            raise TimeoutError("timed out waiting for the response")
 
     def succeeded(self) -> None:
-        self.heard()
+        self.touch()
         self.errors: dict[str, Exception] = {}
         self.failing_since = 0.0  # Not failing.
         self.has_warned = False
         self.pause_s = 0.05
 
     def failed(self, node: str, error: Exception) -> None:
-        """Notes why a node did not answer. Raises what should end the call."""
+        """Records a failed attempt. Raises if the error is not retryable or the deadline has passed."""
         now = time.monotonic()
-        was_silent = now - self.heard_at >= self.silence_s
-        # A TimeoutError that comes early is not of the connection: a handler of a signal has raised it.
-        if not _may_pass(error) or (isinstance(error, TimeoutError) and not error.errno and not was_silent):
+        has_timed_out = now - self.active_at >= self.idle_timeout_s
+        # An early TimeoutError comes from the program's signal handler, not from the socket.
+        if not _is_retryable(error) or (isinstance(error, TimeoutError) and not error.errno and not has_timed_out):
             raise error
         if isinstance(error, ssl.SSLError) and error.reason in TLS_HINTS:
             error.strerror = f"{error.strerror}; {TLS_HINTS[error.reason]}"
         self.errors[node] = error
         reasons = "; ".join(f"{node}: {error}" for node, error in self.errors.items())
         if now >= self.end:
-            raise TimeoutError(f"no answer in time: {reasons}")
-        self.failing_since = self.failing_since or (self.heard_at if was_silent else now)
+            raise TimeoutError(f"no response in time: {reasons}")
+        self.failing_since = self.failing_since or (self.active_at if has_timed_out else now)
         if now - self.failing_since >= 3 and not self.has_warned:
             self.has_warned = True
-            _warn(f"no answer for 3 s, asking again until there is one: {reasons}")
+            _warn(f"no response for 3 s, still retrying: {reasons}")
 
     def __iter__(self) -> Iterator[str]:
         while True:
             for node in self.log.nodes:
-                # At first 1 s more, and 1 s for each MB. After the warning a slow node or link gets ten times as long.
-                slowness_s = (10 if self.has_warned else 1) * (1 + self.body_bytes / 1e6)
-                self.silence_s = min(self.max_wait_s + slowness_s, self.left_s + 1)
-                self.heard()
-                self.failing_since = self.failing_since or self.heard_at
+                # The timeout is the wait plus 1 s, plus 1 s per MB. After the warning, that margin is ten times larger.
+                margin_s = (10 if self.has_warned else 1) * (1 + self.body_bytes / 1e6)
+                self.idle_timeout_s = min(self.max_wait_s + margin_s, self.left_s + 1)
+                self.touch()
+                self.failing_since = self.failing_since or self.active_at
                 yield node
             self.max_wait_s = WAIT_S
-            if all(map(_is_lasting, self.errors.values())):
+            if all(map(_is_permanent, self.errors.values())):
                 raise next(iter(self.errors.values()))
             time.sleep(min(self.pause_s, self.left_s))
             self.pause_s = min(2 * self.pause_s, 2)
 
 
-# Connections that nobody uses now, by their node and proxy.
+# Idle connections, by node and proxy.
 _idle: dict[tuple[str, str | None], list[HTTPConnection]] = {}
 
 
 def _connection(node: str, proxy: str | None) -> HTTPConnection:
-    """One that is idle, or a new one."""
+    """An idle connection, or a new one."""
     try:
         return _idle[node, proxy].pop()
     except (KeyError, IndexError):
         pass
     is_secure = node.startswith("https:")
     kind = HTTPSConnection if is_secure else HTTPConnection
-    called, via = urlsplit(node), urlsplit(proxy or node)
+    target, via = urlsplit(node), urlsplit(proxy or node)
     connection = kind(str(via.hostname), via.port or (443 if via.scheme == "https" else 80))
     if proxy and is_secure:
-        connection.set_tunnel(str(called.hostname), called.port or 443)
+        connection.set_tunnel(str(target.hostname), target.port or 443)
     return connection
 
 
@@ -282,14 +283,14 @@ def _close_idle() -> None:
 
 atexit.register(_close_idle)
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_close_idle)  # Those of the parent stay open.
+    os.register_at_fork(after_in_child=_close_idle)  # The parent's connections stay open.
 
 
-def _events(answer: HTTPResponse, after: str) -> Iterator[tuple[str, dict | None]]:
-    """The events behind `after`, each as its id and its data. A comment has no data, nor has an id that comes alone."""
+def _events(response: HTTPResponse, after: str) -> Iterator[tuple[str, dict | None]]:
+    """Yields the server-sent events after `after` as (id, data). The data is None for a comment or a bare id."""
     expected = int(after.partition("-")[0]) + 1 if after else None
     event_id, data = "", None
-    for line in answer:
+    for line in response:
         name, _, value = line.partition(b":")
         if name == b"id":
             event_id = value.strip().decode("latin-1")
@@ -299,9 +300,9 @@ def _events(answer: HTTPResponse, after: str) -> Iterator[tuple[str, dict | None
             entry, data = data, None
             seq = entry and entry.get("seq")
             if seq and expected and seq > expected:
-                raise HTTPException(f"it leaves out seq {expected}")
+                raise HTTPException(f"the node skipped seq {expected}")
             if seq and expected and seq < expected:
-                continue  # It came before: a proxy may have dropped the `Last-Event-ID`.
+                continue  # A duplicate: a proxy may have dropped `Last-Event-ID`.
             if entry:
                 expected = seq + 1 if seq else entry["from"]
             yield event_id or str(expected - 1 if expected else ""), entry
@@ -313,35 +314,35 @@ def _parsed(text: bytes, kind: Any) -> Any:
     except ValueError:
         content = None
     if not isinstance(content, kind) or (kind is dict and not content.keys() & {"seq", "from", "epoch"}):
-        raise HTTPException("what came is not the answer of a node")
+        raise HTTPException("the response is not from a node")
     return content
 
 
-def _refusal(url: str, answer: HTTPResponse) -> HTTPError:
-    """The error for an answer, with what its body says. The body can be read from it again."""
-    body = answer.read(65536)
+def _http_error(url: str, response: HTTPResponse) -> HTTPError:
+    """An HTTPError with the title and detail of the problem. The body can be read from the error."""
+    body = response.read(65536)
     try:
         problem = json.loads(body)
         reason = f"{problem['title']}: {problem['detail']}"
     except (ValueError, KeyError, TypeError):
-        reason = answer.headers.get("Location", answer.reason)
-    return HTTPError(url, answer.status, reason, answer.headers, BytesIO(body))
+        reason = response.headers.get("Location", response.reason)
+    return HTTPError(url, response.status, reason, response.headers, BytesIO(body))
 
 
-def _may_pass(error: Exception) -> bool:
-    """Whether another node may do it, or this one later. After a 5xx nobody knows whether it was done; 507: full."""
-    return not isinstance(error, HTTPError) or error.code in ELSEWHERE or (error.code >= 500 and error.code != 507)
+def _is_retryable(error: Exception) -> bool:
+    """Whether the request may succeed later or at another node. 507 (log full) is the only permanent 5xx."""
+    return not isinstance(error, HTTPError) or error.code in WRONG_NODE or (error.code >= 500 and error.code != 507)
 
 
-def _is_lasting(error: Exception) -> bool:
-    """Whether a node that fails so will never do it, so that nothing is left to try when all do."""
+def _is_permanent(error: Exception) -> bool:
+    """Whether the error is permanent for this node. The call gives up when every node has failed that way."""
     if isinstance(error, ssl.SSLError):
         return error.reason in TLS_HINTS
     return isinstance(error, HTTPError) and error.code == 405
 
 
 def _warn(text: str) -> None:
-    """Warns at the line of the program that has called this module."""
+    """Emits a RuntimeWarning attributed to the caller of this module."""
     frame, level = sys._getframe(1), 2
     while frame.f_back and frame.f_globals is globals():
         frame, level = frame.f_back, level + 1
@@ -358,22 +359,22 @@ def _path(query: str) -> str:
 
 
 def _url(node: str) -> str:
-    """The address of a node. `8080` and `127.0.0.1:8080` are addresses as well."""
+    """Normalizes a node address. Also accepts `8080` and `127.0.0.1:8080`."""
     text = str(node).strip()
     text = f"127.0.0.1:{text}" if text.isdigit() else text
     text = text if "://" in text else f"http://{text}"
     try:
         url = urlsplit(text)
-        is_one = url.scheme in ("http", "https") and url.hostname and url.port != 0 and not re.search(r"[\s@?#]", text)
-    except ValueError:  # As for a port with a letter.
-        is_one = False
-    if not is_one:
+        is_url = url.scheme in ("http", "https") and url.hostname and url.port != 0 and not re.search(r"[\s@?#]", text)
+    except ValueError:  # For example, a non-numeric port.
+        is_url = False
+    if not is_url:
         raise ValueError(f"a node must be http://host:port; got {re.sub('//.*@', '//...@', text)!r}")
     return re.sub("/(messages|health)?/*$", "", url.geturl())
 
 
 def _authorization(token: str | None) -> dict[str, str]:
-    """The header for a token. One from a file may have a line end, or quotes around it."""
+    """The Authorization header. Strips the newline and quotes that a token from a file may have."""
     text = re.sub(r"""^(["'])(.*)\1$""", r"\2", (token or "").strip()).strip()
     if not re.fullmatch("[!-~]*", text):
         raise ValueError("a token must be printable ASCII without spaces")
