@@ -91,7 +91,7 @@ describe('a client of a cluster with elections', () => {
     const { client, nodes } = await clientOfMembers(t, fakes);
     for (const { url } of nodes) await client.health(url);
     await client.append('one');
-    Object.assign(fakes[1], { role: 'secondary', names: ['c', 2] });
+    Object.assign(fakes[1], { role: 'secondary', master: ['c', 2] });
     fakes[2].onAppend = accept;
     const requests = nodes.flatMap(({ seen }) => seen).length;
     await client.append('two', { key: 'k' });
@@ -119,7 +119,7 @@ describe('a client of a cluster with elections', () => {
     const { client, nodes } = await clientOfMembers(t, fakes);
     for (const { url } of nodes) await client.health(url);
     await client.append('one');
-    Object.assign(fakes[1], { role: 'secondary', names: ['c', 2] });
+    Object.assign(fakes[1], { role: 'secondary', master: ['c', 2] });
     fakes[2].onAppend = (res) => json(res, 200, { master: 'a', epoch: 3 });
     const successor = await client.handOver({ to: 'a', clusterToken: 'secret' });
     assert.deepEqual(successor, { master: 'a', epoch: 3 });
@@ -159,7 +159,7 @@ describe('a client of a cluster with elections', () => {
       const fakes = followersOfB();
       const { client, nodes } = await clientOfMembers(t, fakes);
       fakes[1].onAppend = (res) => {
-        for (const fake of fakes) Object.assign(fake, { role: 'secondary', names: null });
+        for (const fake of fakes) Object.assign(fake, { role: 'secondary', master: null });
         respond(res);
       };
       const appending = client.append('one', { key: 'k' });
@@ -181,7 +181,7 @@ describe('a client of a cluster with elections', () => {
     const { client } = await clientOfMembers(t, fakes, long);
     const appending = client.append('one', { signal: AbortSignal.timeout(DEADLINE_MS) });
     await waitFor('several attempts', () => pauses.length > 1);
-    Object.assign(fakes[0] as Fake, { role: 'master', names: ['a', 1] });
+    Object.assign(fakes[0] as Fake, { role: 'master', master: ['a', 1] });
     await appending;
     assert(Math.max(...pauses) <= 250, `${pauses}`);
   });
@@ -208,7 +208,7 @@ describe('a client of a cluster with elections', () => {
     const { client, nodes } = await clientOfMembers(t, fakes);
     fakes[1].onAppend = () => {
       fakes[1].hangs = true;
-      Object.assign(fakes[0], { role: 'master', names: ['a', 2] });
+      Object.assign(fakes[0], { role: 'master', master: ['a', 2] });
       fakes[2].master = ['a', 2];
     };
     const signal = AbortSignal.timeout(DEADLINE_MS);

@@ -14,7 +14,7 @@ import { anchorsOf, textOf } from './pages.ts';
 const PAGE = 'docs/guarantees.md';
 const SIMULATOR = new URL('../simulator/', import.meta.url);
 /** Matches a call that defines a test, and captures the test's name. */
-const TEST_CALL = /^ *(?:it|itSees|test)\(\s*(['"`])((?:(?!\1).)*)\1/gm;
+const TEST_CALL = /^ *(?:it|browserTest|test)\(\s*(['"`])((?:(?!\1).)*)\1/gm;
 /** A template placeholder in a test name. */
 const VARIABLE = /\$\{[^}]*\}/;
 /** Code that can fail a test: an assertion, or a wait with a deadline. */

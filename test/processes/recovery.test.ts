@@ -197,7 +197,7 @@ describe('a restarted master whose recovery needs a paused secondary', () => {
       '503 recovering',
       append(master, { message: 'early', w: 1 }),
     );
-    assert.match(rejected.detail, /s1 .*not answer/);
+    assert.match(rejected.detail, /s1 .*not respond/);
     s1.resume();
     await waitFor('the master to recover', () => master.events('recovered')[0]);
     assert.deepEqual(await messages(master), ['a', 'b']);

@@ -86,7 +86,7 @@ export class TakeoverChecks implements Observer {
       this.#setAside.set(machine, new Set(this.#setAside.get(machine)).add(fields.logId));
     }
     const { reason } = fields;
-    if (event !== 'recovery-unfinished' || !/not answer/.test(`${reason}`)) return;
+    if (event !== 'recovery-unfinished' || !/not respond/.test(`${reason}`)) return;
     const attempt = this.#recoveries.attemptOf(machine.node.master as Master);
     if (!attempt.isPolling) return;
     const poll = this.#summarize(machine, attempt);

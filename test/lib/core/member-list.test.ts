@@ -5,7 +5,7 @@ import { firstList, parseMemberList } from '../../../src/lib/core/member-list.ts
 const [A, B] = ['a', 'b'].map((id) => ({ id, url: `http://${id}:1`, disk: `disk-${id}` }));
 const LIST = { logId: 'L', epoch: 2, writer: 'a2', version: 3, members: [A, B] };
 
-describe('memberListOf', () => {
+describe('parseMemberList', () => {
   const valid: [what: string, value: unknown][] = [
     ['a list written by a master', LIST],
     ['the initial list', firstList([{ id: 'a', url: 'https://a' }])],

@@ -45,7 +45,7 @@ export function appendStatusText({
   }
 }
 
-/** @param {TrackedAppend} own */
+/** @param {TrackedAppend} append */
 function hasNoRow({ state, startedAt }) {
   const isLate = state === 'sent' && performance.now() - startedAt > QUICK_MS;
   return isLate || state === 'unknown' || state === 'failed';

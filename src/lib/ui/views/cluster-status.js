@@ -39,7 +39,7 @@ function messagesWere(count) {
   return `${counted(count, 'message')} ${count === 1 ? 'was' : 'were'}`;
 }
 
-/** Describes a failover. @param {Failover} how */
+/** Describes a failover. @param {Failover} failover */
 export function failoverText({ from, to, gapMs, length, lengthBefore }) {
   const after = gapMs === 0 ? '' : ` after ${duration(gapMs)} without a master`;
   return `Failover from ${from} to ${to}${after}. Meanwhile ${messagesWere(length - lengthBefore)} appended.`;
