@@ -31,12 +31,12 @@ export const ONLY_IN_ALL = [
   'test/client/elections.test.ts',
   'test/client/examples.test.ts',
   'test/client/python.test.ts',
+  'test/compatibility/',
   'test/deploy/',
   'test/docs/commands.test.ts',
   'test/docs/three-machines.test.ts',
   'test/openapi/members.test.ts',
   'test/processes/',
-  'test/compatibility/',
   'test/releases/',
   'test/streams/faults.test.ts',
 ];

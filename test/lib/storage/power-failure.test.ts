@@ -12,10 +12,11 @@ import { Directory } from '../../../src/lib/storage/directory.ts';
 import { EXIT_IO, type StorageError } from '../../../src/lib/storage/disk.ts';
 import { DiskJournal } from '../../../src/lib/storage/disk-journal.ts';
 import { openLog } from '../../../src/lib/storage/reading/open-log.ts';
+import { isInDepth } from '../../support/depth.ts';
 import { Dice } from '../support.ts';
 import { CrashDisk } from './crash-disk.ts';
 
-const CRASHES = 300;
+const CRASHES = isInDepth ? 300 : 100;
 const STEPS_MAX = 60;
 /** Most steps run with unlimited free space. */
 const PLENTY = Array<number>(8).fill(Number.POSITIVE_INFINITY);

@@ -10,6 +10,7 @@ import { type AppendBody, parseAppend, readAppend } from '../../../src/lib/wire/
 import { parseJson } from '../../../src/lib/wire/fields.ts';
 import { parseFrame, readFrame } from '../../../src/lib/wire/frame.ts';
 import { findMessages } from '../../../src/lib/wire/json-fast-path.ts';
+import { isInDepth } from '../../support/depth.ts';
 import { Dice } from '../support.ts';
 
 type Read = AppendBody | Frame;
@@ -178,7 +179,8 @@ const DECODERS = [
 ];
 
 describe('the fast path and the full parse', () => {
-  for (const { what, cases = CASES, bodyOf, quick, thorough } of DECODERS) {
+  for (const { what, cases: allCases = CASES, bodyOf, quick, thorough } of DECODERS) {
+    const cases = isInDepth ? allCases : allCases / 10;
     it(`agree on ${cases} random ${what}`, () => {
       const counts = { found: 0, refused: 0 };
       for (let seed = 1; seed <= cases; seed += 1) {
