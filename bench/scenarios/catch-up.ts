@@ -48,7 +48,7 @@ export const catchUp: Scenario = {
     const rows = [arrivalRow('alone', alone), arrivalRow('beside appends', loaded)];
     if (redis !== null) rows.push(['a replica of Redis', null, spreadOf(syncs), null]);
     const slices = new Map([
-      [{ ...target, variant: 'nobody joins' }, undisturbed],
+      [{ ...target, variant: 'without catch-up' }, undisturbed],
       [{ ...target, variant: 'one joins' }, duringCatchUp],
     ]);
     const title = '100-byte appends during the catch-up, w=1, 16 connections';

@@ -86,12 +86,12 @@ async function memory({ pid, port }: ServerProcess): Promise<Table> {
 }
 
 async function appends({ load }: Context, target: Target): Promise<Table> {
-  const kind = { kind: target.kind, variant: 'nobody reads' };
+  const kind = { kind: target.kind, variant: 'no reader' };
   const targets = [
     { ...target, ...kind },
     { ...target, variant: 'one reads on and on', background: () => readAll(target.port, PATH) },
   ];
   const rounds = await alternate(load, targets, settings.times);
   const title = 'appends of 100 bytes, w=1, 16 connections, while the log is read from the master';
-  return loadTable(title, rounds, { 'to nobody reads': () => kind });
+  return loadTable(title, rounds, { 'to no reader': () => kind });
 }

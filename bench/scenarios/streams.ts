@@ -37,7 +37,7 @@ export const streams: Scenario = {
         request: { library: 'client' },
       },
       appending('master', { port: other.master.port, pids: other.pids }, { w: 2 }),
-      { ...atGateway, kind: 'front end', request },
+      { ...atGateway, kind: 'gateway', request },
       { ...atGateway, kind: 'official client', request: { library: 'durable-streams' } },
     ];
     const rounds = await alternate(load, targets, settings.times);
@@ -90,7 +90,7 @@ async function memory(): Promise<Table> {
   ];
   return {
     title: `resident bytes with ${count} streams`,
-    columns: ['', 'front end', 'master'],
+    columns: ['', 'gateway', 'master'],
     rows,
   };
 }

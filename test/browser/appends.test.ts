@@ -130,7 +130,7 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
       secondary: environment,
     });
     const page = await open(t, master, { mode: 'ok', tolerated: /401/ });
-    assert.deepEqual([...new Set(page.asked)], ['GET /', 'GET /health']);
+    assert.deepEqual([...new Set(page.requests)], ['GET /', 'GET /health']);
     const enterToken = (token: string) => page.enter('#token', token);
     await page.submit('with a token');
     await page.getByText('Nothing was appended. The node requires a token').waitFor();

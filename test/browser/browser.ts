@@ -120,7 +120,7 @@ export async function open(
   });
   await page.goto(node.url);
   if (mode !== undefined) await page.untilMode(mode);
-  return Object.assign(page, { complaints: errors, asked: requests });
+  return Object.assign(page, { consoleErrors: errors, requests });
 }
 
 /**

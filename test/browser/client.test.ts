@@ -17,8 +17,8 @@ const { acked } = await log.append(['Grüße', 'World'], { w: 'all' });
 const seen = [];
 for await (const { message } of log.tail()) if (seen.push(message) === 2) break;
 const read = await log.read({ afterMyWrites: true });
-const refused = await log.append('', { expectedLength: 1 }).catch((error) => error.problem);
-document.title = JSON.stringify({ acked: acked.length, seen, read: read.length, refused });
+const rejected = await log.append('', { expectedLength: 1 }).catch((error) => error.problem);
+document.title = JSON.stringify({ acked: acked.length, seen, read: read.length, rejected });
 at('nobody').append('Hello');
 `;
 
@@ -53,10 +53,10 @@ describe('the client in a browser', () => {
         acked: 3,
         seen: ['Grüße', 'World'],
         read: 2,
-        refused: 'length-differs',
+        rejected: 'length-differs',
       });
       await waitFor('a warning', () =>
-        page.complaints.some((text) => / keeps retrying .*nobody/.test(text)),
+        page.consoleErrors.some((text) => / keeps retrying .*nobody/.test(text)),
       );
     });
   });

@@ -14,14 +14,14 @@ const USE = `async (url) => {
   const written = await fetch(url + '/messages', { method: 'POST', headers, body });
   const reads = [];
   for (const _ of [1, 2]) reads.push((await fetch(url + '/messages?from=1')).headers.get('log-id'));
-  const refused = await fetch(url + '/messages?w=none');
+  const rejected = await fetch(url + '/messages?w=none');
   const events = new EventSource(url + '/health');
   await new Promise((resolve, reject) => {
     events.onmessage = resolve;
     events.onerror = reject;
   });
   events.close();
-  return [written.status, reads.every((id) => id !== null), refused.status, (await refused.json()).status];
+  return [written.status, reads.every((id) => id !== null), rejected.status, (await rejected.json()).status];
 }`;
 
 it('allows cross-origin requests between members via 127.0.0.1 and localhost', {

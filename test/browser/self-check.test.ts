@@ -65,6 +65,6 @@ describe('the self-check in the web UI', { skip, concurrency: 3 }, () => {
     const restarted = await startSecondary(t, { NODE_ID: 's2', PORT: s2.port });
     await page.getByText('Passed: all 9 steps.').waitFor({ timeout: SELF_CHECK_MS });
     assert.deepEqual(await messages(restarted), TEXTS);
-    assert.ok(!page.asked.some((line) => line.includes('/faults')));
+    assert.ok(!page.requests.some((line) => line.includes('/faults')));
   });
 });

@@ -123,7 +123,7 @@ class HistoryBuilder {
       log.push(text);
       return { at, seq, text };
     });
-    this.history.tails.push({ reader: 'a tail', isCommitted: false, told: received, log });
+    this.history.tails.push({ reader: 'a tail', isCommitted: false, received, log });
     return this;
   }
 
@@ -251,7 +251,7 @@ const BAD: Cases = {
     s.sent('a').append('x', 1).respond('a', 1).respond('a', 2).final('x', 'a'),
   'duplicate: a message is in the log twice': (s) => s.append('a', 1).final('a', 'a'),
   'phantom: a message was never sent': (s) => s.append('a', 1).final('a', 'b'),
-  'phantom: a message was rejected': (s) => s.once('a', 'refused').final('a'),
+  'phantom: a message was rejected': (s) => s.once('a', 'rejected').final('a'),
   'broken batch: half of the batch is in the log': (s) => s.once(['a', 'b']).final('a'),
   'reorder: a later append precedes an acknowledged one': (s) =>
     s.append('a', 2).append('b', 1).final('b', 'a'),
@@ -304,7 +304,7 @@ const BAD: Cases = {
   'phantom: a tail receives a rejected message': (s) =>
     s
       .append('a', 1)
-      .once('x', 'refused')
+      .once('x', 'rejected')
       .recovery()
       .tail([1, 'a'], [2, 'x'], { reset: 2 })
       .final('a'),

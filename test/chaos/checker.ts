@@ -72,8 +72,8 @@ function withTrimmed(
   for (const { from, texts } of durability.committedReads()) {
     for (const [index, text] of texts.entries()) learn(text, from + index);
   }
-  for (const { told } of tails.filter(({ isCommitted }) => isCommitted)) {
-    for (const event of told) {
+  for (const { received } of tails.filter(({ isCommitted }) => isCommitted)) {
+    for (const event of received) {
       if (event.reset === undefined && durability.isWithinFaultModel(event.at))
         learn(event.text, event.seq);
     }

@@ -37,10 +37,10 @@ export interface Append {
   readonly firstSentAt: number;
   readonly receipts: Receipt[];
   /**
-   * `open`: unknown. `acknowledged`: 200 or 201. `refused`: its only attempt got a 4xx, 503 or 507
+   * `open`: unknown. `acknowledged`: 200 or 201. `rejected`: its only attempt got a 4xx, 503 or 507
    * without `"appended": true`.
    */
-  outcome: 'open' | 'acknowledged' | 'refused';
+  outcome: 'open' | 'acknowledged' | 'rejected';
 }
 
 /**
@@ -80,7 +80,7 @@ export interface Tail {
   /** Whether the tail receives committed entries only. */
   readonly isCommitted: boolean;
   /** The received events, in order. */
-  readonly told: TailEvent[];
+  readonly received: TailEvent[];
   /** The log reconstructed from the events, with resets applied. */
   readonly log: readonly string[];
 }

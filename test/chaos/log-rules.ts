@@ -38,12 +38,12 @@ export function duplicates(log: readonly string[]): Finding[] {
 export function phantoms({ appends, tails }: History, log: readonly string[]): Finding[] {
   const isRejected = new Map<string, boolean>([[TRIMMED, false]]);
   for (const { texts, outcome } of appends) {
-    for (const text of texts) isRejected.set(text, outcome === 'refused');
+    for (const text of texts) isRejected.set(text, outcome === 'rejected');
   }
   const shown = [
     ...log.map((text, index) => ({ text, seq: index + 1, where: 'the log' })),
-    ...tails.flatMap(({ reader, told }) =>
-      told.flatMap((event) => (event.reset === undefined ? [{ ...event, where: reader }] : [])),
+    ...tails.flatMap(({ reader, received }) =>
+      received.flatMap((event) => (event.reset === undefined ? [{ ...event, where: reader }] : [])),
     ),
   ];
   return shown.flatMap(({ text, seq, where }) => {

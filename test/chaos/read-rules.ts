@@ -62,8 +62,8 @@ export function changedCommits(durability: Durability, log: readonly string[]): 
 export function unrequestedTrims({ reads, tails, trims, isRetained }: History): Finding[] {
   const omitted = [
     ...reads.map(({ node, at, texts }) => ({ who: node, at, seq: texts.lastIndexOf(TRIMMED) + 1 })),
-    ...tails.flatMap(({ reader, told }) =>
-      told.flatMap((event) =>
+    ...tails.flatMap(({ reader, received }) =>
+      received.flatMap((event) =>
         event.reset !== undefined && event.reason === 'trimmed'
           ? [{ who: reader, at: event.at, seq: event.reset - 1 }]
           : [],
@@ -80,9 +80,9 @@ export function unrequestedTrims({ reads, tails, trims, isRetained }: History): 
 
 /** A tail receives every seq once and in order. After a reset it resumes at the reset's seq. */
 export function brokenTails({ tails }: History): Finding[] {
-  return tails.flatMap(({ reader, told }) => {
+  return tails.flatMap(({ reader, received }) => {
     let last = 0;
-    return told.flatMap((event) => {
+    return received.flatMap((event) => {
       const before = last;
       const isReset = event.reset !== undefined;
       last = isReset ? event.reset - 1 : event.seq;
@@ -101,7 +101,7 @@ export function brokenTails({ tails }: History): Finding[] {
  */
 export function needlessResets({ tails, mode }: History, durability: Durability): Finding[] {
   return tails.flatMap((tail) =>
-    tail.told.flatMap((event) => {
+    tail.received.flatMap((event) => {
       if (event.reset === undefined || event.reason === 'trimmed') return [];
       const { at, reset, reason } = event;
       // On disk the log id never changes, so truncation is the only valid reason.
@@ -116,8 +116,8 @@ export function needlessResets({ tails, mode }: History, durability: Durability)
 }
 
 /** When a tail first received this seq or a later one. */
-function receivedAt({ told }: Tail, seq: number): number | undefined {
-  return told.find((event) => event.reset === undefined && event.seq >= seq)?.at;
+function receivedAt({ received }: Tail, seq: number): number | undefined {
+  return received.find((event) => event.reset === undefined && event.seq >= seq)?.at;
 }
 
 /**

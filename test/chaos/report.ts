@@ -56,7 +56,7 @@ export function table(outcomes: readonly Outcome[]): string {
 function figuresOf({ history, statusCounts, counts, ...outcome }: Outcome): [string, number][] {
   const { reads, tails, trims, agreements } = history;
   const { acknowledged, strict, strictAcrossMasters, lostAsAllowed } = coverage(history);
-  const events = tails.flatMap((tail) => tail.told);
+  const events = tails.flatMap((tail) => tail.received);
   const counted = (what: string, numbers: ReadonlyMap<string, number>) =>
     [...numbers].sort().map(([name, count]): [string, number] => [`${what}: ${name}`, count]);
   return [

@@ -18,7 +18,7 @@ interface OpenTail extends Tail {
 }
 
 function begin({ history }: Workload, reader: string, isCommitted: boolean): OpenTail {
-  const tail: OpenTail = { reader, isCommitted, told: [], log: [], lastId: '0' };
+  const tail: OpenTail = { reader, isCommitted, received: [], log: [], lastId: '0' };
   history.tails.push(tail);
   return tail;
 }
@@ -98,15 +98,15 @@ export async function caughtUp({ history }: Workload, log: readonly string[]): P
 /** Applies an event to the tail. */
 // biome-ignore lint/suspicious/noExplicitAny: event data, already validated against the OpenAPI schema
 function apply({ texts, now }: Workload, tail: OpenTail, id: string, type: string, data: any) {
-  const { told, log } = tail;
+  const { received, log } = tail;
   tail.lastId = id;
   if (type === 'reset') {
-    told.push({ at: now(), reset: data.from, reason: data.reason });
+    received.push({ at: now(), reset: data.from, reason: data.reason });
     while (log.length < data.from - 1) log.push(TRIMMED);
     log.length = data.from - 1;
   } else {
     const text = texts.get(data.message) ?? data.message;
-    told.push({ at: now(), seq: data.seq, text });
+    received.push({ at: now(), seq: data.seq, text });
     log.push(text);
   }
 }

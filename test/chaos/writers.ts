@@ -99,7 +99,7 @@ async function tryOnce(run: Workload, append: Append, dice: Dice): Promise<void>
   if (response === null) return;
   if (isDone(response.status)) append.outcome = 'acknowledged';
   else if (response.status >= 400 && response.body?.appended === undefined)
-    append.outcome = 'refused';
+    append.outcome = 'rejected';
 }
 
 function isDone(status: number): boolean {

@@ -195,8 +195,8 @@ describe('a tail reset', () => {
     }
     const reset = { from: 1, logId: 'M', reason: 'other-log' };
     assert.deepEqual(seen, ['1-L', '2-L', reset, '1-M', '2-M', '3-M']);
-    const asked = [...first.seen, ...other.seen].map(({ headers }) => headers['last-event-id']);
-    assert.deepEqual(asked, [undefined, '2-L', '1-M']);
+    const requested = [...first.seen, ...other.seen].map(({ headers }) => headers['last-event-id']);
+    assert.deepEqual(requested, [undefined, '2-L', '1-M']);
   });
 
   it('is retried if it is invalid, and an error from onReset ends the tail', async (t) => {
@@ -304,11 +304,11 @@ describe('an idle tail', () => {
     const quiet = await nodeAt(t, { length: 2 });
     const others = [await nodeAt(t, { length: 2 }), await nodeAt(t, { length: 1 })];
     const tail = start(t, [quiet, ...others]);
-    const asked = () => others.flatMap(({ seen }) => seen).sort((a, b) => a.at - b.at);
-    await waitFor('several intervals', () => asked().length > 5);
-    for (const [index, { method, at }] of asked().entries()) {
+    const requested = () => others.flatMap(({ seen }) => seen).sort((a, b) => a.at - b.at);
+    await waitFor('several intervals', () => requested().length > 5);
+    for (const [index, { method, at }] of requested().entries()) {
       assert.equal(method, 'HEAD');
-      const before = asked()[index - 1]?.at ?? 0;
+      const before = requested()[index - 1]?.at ?? 0;
       assert(at - before > tailCheckMs - 2, `${at - before} ms after the previous poll`);
     }
     assert.deepEqual([methodsOf(quiet), tail.seqs], ['GET', [1, 2]]);

@@ -11,7 +11,7 @@ it('the changelog or the upgrade guide mentions every difference that a user can
     .join('\n')
     .replaceAll(/\s+/g, ' ');
   const unmentioned = DIFFERENCES.filter(
-    ({ changelog: told }) => told !== null && !changes.includes(told),
+    ({ changelog }) => changelog !== null && !changes.includes(changelog),
   );
   assert.deepEqual(unmentioned, []);
 });

@@ -34,7 +34,7 @@ export async function useApi(baseUrl: string) {
   const key = { header: { 'Idempotency-Key': 'order-17' } };
   const append = () => client.POST('/messages', { params: key, body: { message: 'Hello', w: 'all' } });
   const { data: first } = await append();
-  // @ts-expect-error Answers may get new fields, but a misspelt one is still noticed.
+  // @ts-expect-error Responses may get new fields, but a misspelt field is still an error.
   void first?.aked;
   const { data: second } = await append();
   const duplicate: true | undefined = second && 'duplicate' in second ? second.duplicate : undefined;

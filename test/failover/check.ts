@@ -57,7 +57,7 @@ machine is allowed twice the stated bound.
   try {
     await scenario(new Harness(cluster));
     assert.deepEqual(cluster.findings(), [], 'a node logged a defect or exited unexpectedly');
-    console.log('\npassed: nothing that the client was told is lost');
+    console.log('\npassed: no acknowledged message was lost');
     process.exit(0);
   } catch (error) {
     const { message, stderr = '' } = error as Error & { stderr?: string };

@@ -27,8 +27,8 @@ const USER = `import { type Receipt, ReplicatedLogClient } from 'replicated-log'
 const client = new ReplicatedLogClient({ nodes: process.argv.slice(2) });
 const { seq, acked }: Receipt = await client.append('Hello', { w: 'majority' });
 // @ts-expect-error w is a number, 'majority' or 'all'
-const refused = () => client.append('Hello', { w: 'most' });
-console.log(seq satisfies number, acked.length >= 2, typeof refused);
+const rejected = () => client.append('Hello', { w: 'most' });
+console.log(seq satisfies number, acked.length >= 2, typeof rejected);
 `;
 
 /** Module settings that are common in users' projects. */

@@ -241,7 +241,7 @@ export const FIXED: ClusterKind = {
     'tail-of-committed',
     'tail-other-log',
     'sync-failed',
-    'told-otherwise',
+    'false-ack',
     'trimmed-by-client',
     'two-masters',
     'two-names',

@@ -172,7 +172,7 @@ export class Network implements NodeEffects {
     ];
     const falseAck = this.#world.pick(falseAcks);
     this.#world.log(`${this.#machine.id}: false ack ${JSON.stringify(falseAck)}`);
-    this.#world.reached('told-otherwise');
+    this.#world.reached('false-ack');
     master.acked(index, stream, falseAck, this.#machine.clock, 0.5);
   }
 

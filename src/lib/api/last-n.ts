@@ -112,9 +112,9 @@ function findClusterEnd(
     const { activeMaster: master } = core;
     const isConfirmed = master === null || (await mayCountAsMaster(port, master, confirmDeadline));
     if (isWithoutMaster(port)) return 'no-master';
-    const { masterLength: toldLength } = core;
-    return isConfirmed && toldLength !== null
-      ? Math.max(toldLength, visibleLengthFor(core, concern))
+    const { masterLength } = core;
+    return isConfirmed && masterLength !== null
+      ? Math.max(masterLength, visibleLengthFor(core, concern))
       : null;
   });
 }

@@ -281,18 +281,18 @@ export async function* readEntries(
         const ms = wait.msFor(attempt);
         const request = rangeRequest.build('application/x-ndjson', ms);
         const opened = await transport.open(attempt.scope, attempt.url, request, ms + 1000);
-        return { answer: opened, ...extentIn(opened, concern) };
+        return { opened, ...extentIn(opened, concern) };
       },
     );
     const { url } = winner;
-    const { answer: opened, visibleEnd: shown, position } = winner.value;
+    const { opened, visibleEnd, position } = winner.value;
     // The first response has confirmed the log up to `end`, so a resumed read needs only
     // `majority`.
     if (concern === 'linearizable') readConcern = 'majority';
     logId ??= position.logId;
     // With `last` or `since`, the start is known only from the first entry.
     if (last === undefined && since === undefined) next ??= position.start;
-    end ??= next === null ? shown : Math.min(shown, next + remaining - 1);
+    end ??= next === null ? visibleEnd : Math.min(visibleEnd, next + remaining - 1);
     minSeq = Math.max(minSeq, end);
     attemptsWithoutProgress += 1;
     try {

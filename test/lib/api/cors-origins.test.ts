@@ -214,7 +214,7 @@ describe('the Content-Security-Policy of the web UI', () => {
       return {
         sources: sources?.split(' ').sort(),
         etag: `${result.headers.etag}`,
-        answer: result,
+        result,
       };
     };
     const local = await policyOf({ host });
@@ -224,8 +224,8 @@ describe('the Content-Security-Policy of the web UI', () => {
     const remote = await policyOf({ host: 'm0' });
     assert.deepEqual(remote.sources, ["'self'", ...known]);
     // A cached page with a different policy is sent again.
-    assert.equal((await policyOf({ host, 'if-none-match': local.etag })).answer.status, 304);
-    assert.equal((await policyOf({ host, 'if-none-match': remote.etag })).answer.status, 200);
+    assert.equal((await policyOf({ host, 'if-none-match': local.etag })).result.status, 304);
+    assert.equal((await policyOf({ host, 'if-none-match': remote.etag })).result.status, 200);
   });
   it('omits origins that CSP cannot express, or that would widen the policy', async (t) => {
     const odd = ['http://*:80', 'http://x;script-src:80', 'http://x,y', 'http://[::1]:80'];

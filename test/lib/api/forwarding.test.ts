@@ -232,7 +232,7 @@ describe('a forwarded append', () => {
   });
 
   const proxy = (res: ServerResponse) => void res.writeHead(502).end('<h1>Bad Gateway</h1>');
-  const rejections: readonly (readonly [what: string, says: Handler])[] = [
+  const rejections: readonly (readonly [what: string, handler: Handler])[] = [
     ['a recovering master', respondWith(503, problem(503, 'recovering'))],
     ['a master without a quorum, which may be stale', respondWith(503, problem(503, 'read-only'))],
     ['a master with a smaller size limit', respondWith(413, problem(413, 'content-too-large'))],

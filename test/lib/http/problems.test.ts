@@ -9,7 +9,7 @@ describe('problemOf', () => {
       ? Omit<One, 'kind'>
       : never
     : never;
-  const table: [refusal: Case, status: number, detail: RegExp][] = [
+  const table: [rejection: Case, status: number, detail: RegExp][] = [
     [{ problem: 'w-exceeds-cluster', n: 3 }, 400, /w must be at most 3/],
     [{ problem: 'idempotency-key-reused', seq: 7 }, 422, /another message, at seq 7/],
     [

@@ -117,7 +117,7 @@ describe('sendHeartbeat', () => {
   });
 
   const unauthorized = '{"type":"/problems/unauthorized","detail":"no"}';
-  const cases: [what: string, answer: RequestListener, reason: RegExp, timeoutMs?: number][] = [
+  const cases: [what: string, respond: RequestListener, reason: RegExp, timeoutMs?: number][] = [
     ['never responds', () => {}, /^request timed out$/, 100],
     ['resets the connection', (req) => req.socket.resetAndDestroy(), /fetch failed/],
     ['sends an invalid response', (_, res) => res.end('<html>'), /^invalid heartbeat response$/],

@@ -10,12 +10,12 @@ function open() {
   const body = new FrameBody(() => {
     calls.taken += 1;
   });
-  return { body, told: calls, reader: body.stream.getReader() };
+  return { body, calls, reader: body.stream.getReader() };
 }
 
 describe('FrameBody', () => {
   it('hands a chunk straight to a pending read, without reporting progress', async () => {
-    const { body, told: calls, reader } = open();
+    const { body, calls, reader } = open();
     const first = reader.read();
     await Promise.resolve();
     body.push(Buffer.from('frame'));
@@ -24,7 +24,7 @@ describe('FrameBody', () => {
   });
 
   it('releases queued bytes only on demand, in chunks that are views', async () => {
-    const { body, told: calls, reader } = open();
+    const { body, calls, reader } = open();
     const bytes = new Uint8Array(3 * FRAME_CHUNK_BYTES - 1);
     body.push(bytes);
     await new Promise((resolve) => setImmediate(resolve));
@@ -65,7 +65,7 @@ describe('FrameBody', () => {
   });
 
   it('accepts writes after the reader has cancelled, without reporting progress', async () => {
-    const { body, told: calls, reader } = open();
+    const { body, calls, reader } = open();
     const waiting = reader.read();
     await reader.cancel();
     await waiting;

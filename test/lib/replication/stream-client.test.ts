@@ -17,13 +17,13 @@ function open(fake: FakeSecondary) {
     onFailed: (failure) => failures.push(failure),
   });
   stream.send(LINE);
-  return { stream, told: { lengths, failures } };
+  return { stream, reported: { lengths, failures } };
 }
 
 describe('ReplicationStream', () => {
   it('sends frames, reports acks, and closes without a failure', async (t) => {
     const fake = await new FakeSecondary({}).listen(t);
-    const { stream, told: reported } = open(fake);
+    const { stream, reported } = open(fake);
     await waitFor('the ack', () => reported.lengths.length === 1);
     stream.close();
     stream.close();
@@ -35,7 +35,7 @@ describe('ReplicationStream', () => {
 
   it('aborts the connection after close() if the secondary does not end its response', async (t) => {
     const fake = await new FakeSecondary({ end: () => {} }).listen(t);
-    const { stream, told: reported } = open(fake);
+    const { stream, reported } = open(fake);
     await waitFor('the ack', () => reported.lengths.length === 1);
     stream.close();
     await waitFor('the connection to be closed', () => fake.closed === 1);
@@ -45,20 +45,20 @@ describe('ReplicationStream', () => {
   it('reports a failure once, and nothing after abort()', async (t) => {
     const fake = await new FakeSecondary({ frame: (_, res) => res.writeHead(500).end() }).listen(t);
     const failed = open(fake);
-    await waitFor('the failure', () => failed.told.failures.length === 1);
-    assert.match(failed.told.failures[0]?.reason as string, /^HTTP 500/);
+    await waitFor('the failure', () => failed.reported.failures.length === 1);
+    assert.match(failed.reported.failures[0]?.reason as string, /^HTTP 500/);
     const dropped = open(fake);
     dropped.stream.abort();
     failed.stream.send(LINE);
     await waitFor('the connections to be closed', () => fake.closed === fake.streams);
-    assert.deepEqual(dropped.told.failures, []);
-    assert.equal(failed.told.failures.length, 1);
+    assert.deepEqual(dropped.reported.failures, []);
+    assert.equal(failed.reported.failures.length, 1);
   });
 
   const stale = '{"type":"/problems/stale-epoch","detail":"x","epoch":7}';
   const failures: [
     what: string,
-    answer: (res: ServerResponse) => void,
+    respond: (res: ServerResponse) => void,
     reason: string,
     staleBy?: number,
   ][] = [
@@ -77,7 +77,7 @@ describe('ReplicationStream', () => {
   for (const [what, respond, reason, staleBy = null] of failures) {
     it(`reports ${what}`, async (t) => {
       const fake = await new FakeSecondary({ frame: (_, res) => respond(res) }).listen(t);
-      const { told: reported } = open(fake);
+      const { reported } = open(fake);
       await waitFor('the failure', () => reported.failures.length === 1);
       assert.deepEqual(reported.failures, [
         { reason, staleBy, isRestarted: false, isServerError: false },
@@ -94,7 +94,7 @@ describe('ReplicationStream', () => {
   for (const [what, respond, isServerError] of endings) {
     it(`reports ${what} with isServerError=${isServerError}`, async (t) => {
       const fake = await new FakeSecondary({ frame: (_, res) => respond(res) }).listen(t);
-      const { told: reported } = open(fake);
+      const { reported } = open(fake);
       await waitFor('the failure', () => reported.failures.length === 1);
       assert.equal(reported.failures[0]?.isServerError, isServerError);
     });

@@ -39,7 +39,7 @@ class CrashSimulation {
   #writer: Ballot = { epoch: 1, writer: 'a' };
   #now = 0;
   #texts = 0;
-  readonly stats = { files: 0, trimmed: 0, dropped: 0, refused: 0 };
+  readonly stats = { files: 0, trimmed: 0, dropped: 0, rejected: 0 };
 
   constructor(seed: number, isSynced: boolean) {
     this.#dice = new Dice(seed);
@@ -63,7 +63,7 @@ class CrashSimulation {
       const discardedBefore = this.#discardedFiles;
       const next = this.#step(replica);
       if (!next.isDone) {
-        this.stats.refused += 1;
+        this.stats.rejected += 1;
         if (!hasFailed())
           assert.equal(
             this.#discardedFiles,
@@ -253,8 +253,8 @@ describe('crash recovery', () => {
     it(`restores all durable entries after ${CRASHES} crashes of ${what}`, async () => {
       const simulation = new CrashSimulation(7, isSynced);
       for (let crash = 0; crash < CRASHES; crash += 1) await simulation.runUntilCrash();
-      const { files, trimmed, dropped, refused } = simulation.stats;
-      const isEnough = files > 3 && trimmed > CRASHES / 10 && refused > CRASHES;
+      const { files, trimmed, dropped, rejected } = simulation.stats;
+      const isEnough = files > 3 && trimmed > CRASHES / 10 && rejected > CRASHES;
       assert.ok(isEnough, JSON.stringify(simulation.stats));
       assert.equal(dropped > 0, isSynced, 'only machine crashes must produce torn tails');
     });

@@ -22,7 +22,7 @@ async function open(respond: () => { status: number; body: object }, kind = 'fix
   await reportHealth(1);
   const append = (messages: string[], w: 'all' | 'majority' | number, waitS: number | null) =>
     appends.append({ messages, w, expectedLength: null }, waitS);
-  return { asked: requests, hear: reportHealth, append, tracked: () => appends.trackedAppends };
+  return { requests, reportHealth, append, tracked: () => appends.trackedAppends };
 }
 
 const SECONDARIES = ['s1', 's2'].map((id) => ({ id, length: 3 }));
@@ -48,7 +48,7 @@ describe('an append tracked by the web UI', () => {
   for (const [what, status, body, problem] of outcomes) {
     it(`${what} after a failover, with one check`, async () => {
       let response = { status: 201, body: receipt(1) as object };
-      const { asked: requests, hear: reportHealth, append, tracked } = await open(() => response);
+      const { requests, reportHealth, append, tracked } = await open(() => response);
       await append(['x'], 'all', null);
       await reportHealth(1);
       assert.deepEqual([tracked()[0]?.state, requests], ['acked', ['/messages']]);
@@ -63,12 +63,10 @@ describe('an append tracked by the web UI', () => {
   }
 
   it('follows the current membership, and gives up if w exceeds the number of members', async () => {
-    const {
-      asked: requests,
-      hear: reportHealth,
-      append,
-      tracked,
-    } = await open(() => ({ status: 202, body: receipt(1) }));
+    const { requests, reportHealth, append, tracked } = await open(() => ({
+      status: 202,
+      body: receipt(1),
+    }));
     const withNodes = (nodes: number) => ({ quorum: { ...QUORUM, nodes }, secondaries: [] });
     for (const w of [3, 'majority'] as const) await append(['x'], w, null);
     const states = () => tracked().map(({ state, needed }) => `${state} ${needed}`);
@@ -83,12 +81,10 @@ describe('an append tracked by the web UI', () => {
   });
 
   it('is not checked while a fixed-cluster endpoint is a secondary, but again once it is the master', async () => {
-    const {
-      asked: requests,
-      hear: reportHealth,
-      append,
-      tracked,
-    } = await open(() => ({ status: 202, body: receipt(1) }));
+    const { requests, reportHealth, append, tracked } = await open(() => ({
+      status: 202,
+      body: receipt(1),
+    }));
     await append(['x'], 'all', null);
     await turn();
     const sent = requests.length;
@@ -103,12 +99,7 @@ describe('an append tracked by the web UI', () => {
       status: 202,
       body: { ...receipt(1), acked: ['b'], pending: ['a', 'c'] } as object,
     };
-    const {
-      asked: requests,
-      hear: reportHealth,
-      append,
-      tracked,
-    } = await open(() => response, 'elected');
+    const { requests, reportHealth, append, tracked } = await open(() => response, 'elected');
     await reportHealth(1, 'secondary');
     await append(['x'], 'all', null);
     await turn();

@@ -182,18 +182,18 @@ describe('the fast path and the full parse', () => {
   for (const { what, cases: allCases = CASES, bodyOf, quick, thorough } of DECODERS) {
     const cases = isInDepth ? allCases : allCases / 10;
     it(`agree on ${cases} random ${what}`, () => {
-      const counts = { found: 0, refused: 0 };
+      const counts = { found: 0, rejected: 0 };
       for (let seed = 1; seed <= cases; seed += 1) {
         const bytes = bodyOf(seed);
         const expected = outcomeOf(thorough, bytes);
         if (findMessages(bytes) !== null) counts.found += 1;
-        if (expected.startsWith('{"problem"')) counts.refused += 1;
+        if (expected.startsWith('{"problem"')) counts.rejected += 1;
         const text = Buffer.from(bytes);
         // The fast path runs last, because it modifies the bytes.
         const outcome = outcomeOf(quick, bytes);
         if (outcome !== expected) assert.equal(outcome, expected, `seed ${seed}: ${text}`);
       }
-      assert(counts.found > 0.3 * cases && counts.refused > 0.15 * cases, JSON.stringify(counts));
+      assert(counts.found > 0.3 * cases && counts.rejected > 0.15 * cases, JSON.stringify(counts));
     });
   }
 

@@ -75,13 +75,13 @@ function model(members: readonly PolledMember[], logId: string | null): Verdict[
 }
 
 describe('the reason for not taking over', () => {
-  const answered = 'required nodes have responded, including the master';
+  const responded = 'required nodes have responded, including the master';
   const may = 'not respond and may store messages that were acknowledged';
   const table: [members: string, reason: string][] = [
-    ['0d', `s1 does not respond; 1 of 2 ${answered}`],
-    ['0ds', `s1 and s2 do not respond; 1 of 2 ${answered}`],
-    ['0dsds', `s1, s2, s3 and s4 do not respond; 1 of 3 ${answered}`],
-    ['CCds', `s2 and s3 do not respond; 2 of 3 ${answered}`],
+    ['0d', `s1 does not respond; 1 of 2 ${responded}`],
+    ['0ds', `s1 and s2 do not respond; 1 of 2 ${responded}`],
+    ['0dsds', `s1, s2, s3 and s4 do not respond; 1 of 3 ${responded}`],
+    ['CCds', `s2 and s3 do not respond; 2 of 3 ${responded}`],
     ['Cds', `s1 and s2 do ${may}`],
     ['CCdss', `s2, s3 and s4 do ${may}`],
     ['Is', `s1 does ${may}; master may lack some of them`],

@@ -27,8 +27,8 @@ import { Transcript } from '../transcript.ts';
 /**
  * The reason reported when too few nodes have responded. Example arguments: `s1 and s2 do`, 1, 3.
  */
-export function tooFew(nodes: string, answered: number, required: number): string {
-  const count = `${answered} of ${required} required nodes have responded`;
+export function tooFew(nodes: string, responded: number, required: number): string {
+  const count = `${responded} of ${required} required nodes have responded`;
   return `${nodes} not respond; ${count}, including the master`;
 }
 
