@@ -26,7 +26,7 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
     await page.selectOption('#wait', '');
     await page.compose('passes', 'majority', 'acked');
     const waiting = page.locator('#rows tr[data-state="waiting"]', {
-      hasText: 'w=3 waiting for s2',
+      hasText: 'w=3 waits for s2',
     });
     await waiting.nth(7).waitFor();
     await page.untilStates('waits 8', 'visible', 'visible', 'absent');

@@ -19,7 +19,7 @@ describe('the self-check in the web UI', { skip, concurrency: 3 }, () => {
     const faults = `${master.url}/secondaries/s2/faults`;
     const page = await open(t, master, { mode: 'ok', viewport: { width: 1280, height: 800 } });
     await page.click('#self-check-start');
-    await page.row('Msg3').filter({ hasText: 'waiting for s2' }).waitFor();
+    await page.row('Msg3').filter({ hasText: 'waits for s2' }).waitFor();
     await page.until('.step', /^✓Msg3, w=3: blocks/);
     const isSeen = `[...document.querySelectorAll('#mode, th, #rows tr, .step, #append')].every((one) => {
       const { top, bottom } = one.getBoundingClientRect();

@@ -30,7 +30,7 @@ export function appendStatusText({
       const missing = needed - acked.length;
       const isChoice = missing < pending.length;
       const nodes = pending.join(isChoice ? ' or ' : ' and ');
-      return `${prefix} waiting for ${missing > 1 && isChoice ? `${missing} of ` : ''}${nodes}`;
+      return `${prefix} waits for ${missing > 1 && isChoice ? `${missing} of ` : ''}${nodes}`;
     }
     case 'acked':
       return `${prefix} ${retryOutcome === '' ? `acknowledged in ${duration(tookMs)}` : retryOutcome}`;
