@@ -1,46 +1,47 @@
-# The description of the HTTP API of all nodes. `npm run openapi` generates from it the JSON that nodes serve. The
-# tests check every response that they see against it (docs/testing.md).
+# The HTTP API of all node roles. `npm run openapi` generates the JSON that nodes serve from this file. The tests
+# validate every response they receive against it (docs/testing.md).
 openapi: 3.1.1
 info:
   title: Replicated log
-  version: 0.1.0
-  summary: One master, any number of secondaries; each append says how many nodes must hold it.
+  version: 0.2.0
+  summary: A replicated append-only log. Each append chooses how many nodes must store it before it is acknowledged.
   license: { name: MIT, identifier: MIT }
   description: |
-    One description for all kinds of node. The tags of an operation say which nodes have it. Other nodes answer
-    404 `not-found`, or 405 if the path has another method there. A member of a cluster that elects its master
-    (`MEMBERS`) may become master or secondary at any time, so it has the operations of all three tags. Its answers
-    depend on what it is when the request comes.
+    This document covers all node roles. The tags of an operation name the roles that serve it. Other nodes return 404
+    `not-found`, or 405 if they serve the path with a different method. A member of a cluster that elects its master
+    (`MEMBERS`) can become master or secondary at any time, so it serves the operations of all three tags, and responds
+    according to its current role.
 
-    - **Answers may get new fields** in later versions, so ignore those that you do not know. There may be new problems as well:
-      the status says what to do.
-    - `HEAD` is supported wherever `GET` is: the same status and headers, and no body.
-    - A path that is not described gets 404, another method of a path 405; both are described under `x-otherwise`.
-    - Query parameters and fields of a body that are not described are refused (400 `bad-request`). Only heartbeats,
-      frames and announcements of readers may have others, which are ignored.
-    - Every error is `application/problem+json` (RFC 9457) with the name of the problem in `type`. An append that is
-      answered with 4xx, 503 or 507 was not made and used up no position, unless the problem has
-      `"appended": true`. After 504, or without an answer, nobody knows: repeat it with the same `Idempotency-Key`, which
-      a 504 of a node names.
-    - Every JSON answer ends with a line end.
-    - Every answer to the web page of another node of the cluster also has `Access-Control-Allow-Origin`,
-      `Access-Control-Expose-Headers` and `Vary: Origin`. The `OPTIONS` with which a browser first asks gets 204.
-    - A media type with many items (lines, events) describes one item in `x-item-schema`, which later versions of
-      OpenAPI call `itemSchema`. An event is an object of its fields; `contentSchema` describes the JSON in its
-      `data`. Comments (`:`) between events keep a connection open.
-    - The `schema` of events is that of the JSON in their `data`, as generators of clients expect it.
+    - **Later versions may add fields to responses**, so clients must ignore unknown fields. They may also add problem
+      types; handle an unknown type by its status code.
+    - `HEAD` is supported wherever `GET` is, with the same status and headers and no body.
+    - An unknown path gets 404, and an unsupported method 405. Both are described under `x-otherwise`.
+    - Unknown query parameters and body fields are rejected with 400 `bad-request`. Heartbeats, frames and read replica
+      registrations are the exception: their unknown fields are ignored.
+    - Errors are `application/problem+json` (RFC 9457), with the name of the problem in `type`. An append that gets 4xx,
+      503 or 507 was not stored and used no position, unless the problem contains `"appended": true`. After a 504 or no
+      response the outcome is unknown: retry with the same `Idempotency-Key`. A 504 from a node includes that key.
+    - Every JSON response ends with a newline.
+    - CORS: responses to the web UI of another node of the cluster also have `Access-Control-Allow-Origin`,
+      `Access-Control-Expose-Headers` and `Vary: Origin`. The `OPTIONS` preflight gets 204.
+    - Streaming media types (NDJSON, server-sent events) describe one item in `x-item-schema`, which later versions of
+      OpenAPI call `itemSchema`. An event is modelled as an object of its fields, and `contentSchema` describes the JSON
+      in its `data`. Comments (`:`) between events are keep-alives.
+    - The `schema` of an event stream describes the JSON in each event's `data`, as client generators expect.
 
-    The protocol in words: docs/protocol.md.
+    For a guide with examples, see docs/protocol.md.
 servers:
   - url: /
     description: The node that serves this document
 tags:
   - name: master
-    description: The one node that accepts appends
+    description: 'The node that orders and replicates appends (Raft: leader)'
   - name: secondary
-    description: A node that follows a master, and is read-only for clients
+    description: "A node that replicates the master's log and is read-only for clients (Raft: follower)"
   - name: member
-    description: A member of a cluster that elects its master (`MEMBERS`); it also has the operations of the other two
+    description: >-
+      A voting member of a cluster that elects its master (`MEMBERS`); it also serves the operations of the other two
+      tags
 security: []
 
 paths:
@@ -52,12 +53,13 @@ paths:
       operationId: append
       summary: Append a message, or a batch at consecutive positions
       description: |
-        Answers when `w` nodes, the master included, hold the message, however long that takes; `Prefer` bounds the
-        wait. When a client disconnects the wait ends, but its message stays. Node's own `fetch` gives up a response
-        after 300 s: bound the wait and repeat the request with the same `Idempotency-Key`, or use `src/client.ts`.
+        Responds once `w` nodes, including the master, have stored the message. The request blocks without a timeout
+        unless `Prefer` sets one. If the client disconnects, the message stays in the log. Node's `fetch` times out
+        after 300 s, so set a shorter wait and retry with the same `Idempotency-Key`, or use the typed client
+        (`src/client.ts`).
 
-        Where members elect their master, each member and reader passes it on to that one, under a key, and again if there
-        is no answer. If none comes at all, it answers 504 with that key.
+        With `MEMBERS`, every member and read replica forwards the append to the master under an idempotency key, and
+        retries if the master does not respond. If no attempt gets a response, the node returns 504 with that key.
       security: [{}, { apiToken: [] }]
       parameters:
         - $ref: '#/components/parameters/Prefer'
@@ -67,7 +69,7 @@ paths:
         - $ref: '#/components/parameters/Traceparent'
       requestBody:
         required: true
-        description: In UTF-8, uncompressed; at most 16 MiB, or more if `MAX_MESSAGE_BYTES` needs it.
+        description: Uncompressed UTF-8. At most 16 MiB, or more if `MAX_MESSAGE_BYTES` requires it.
         content:
           application/json:
             schema:
@@ -80,7 +82,7 @@ paths:
               conditional: { value: { message: Msg1, expectedLength: 0 } }
       responses:
         '200':
-          description: The `Idempotency-Key` was used before, and `w` nodes hold its message
+          description: A duplicate. The `Idempotency-Key` was used before, and `w` nodes have stored its message
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -91,7 +93,7 @@ paths:
               schema: { $ref: '#/components/schemas/RepeatReceipt' }
               example: { seq: 3, epoch: 1, w: 2, acked: [master, s1], pending: [s2], duplicate: true }
         '201':
-          description: Appended; `w` nodes hold it
+          description: The message was appended, and `w` nodes have stored it
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -104,7 +106,9 @@ paths:
                 one: { value: { seq: 3, epoch: 1, w: 2, acked: [master, s1], pending: [s2] } }
                 batch: { value: { seq: 4, epoch: 1, w: 1, acked: [master], pending: [s1], count: 2 } }
         '202':
-          description: Stored, and goes on replicating; the preferred wait ended before `w` nodes held it
+          description: >-
+            The message was appended, but the `Prefer` wait expired before `w` nodes had stored it; replication
+            continues
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -118,7 +122,7 @@ paths:
                   - $ref: '#/components/schemas/RepeatReceipt'
               example: { seq: 3, epoch: 1, w: 3, acked: [master, s1], pending: [s2] }
         '400':
-          description: The request is not valid
+          description: The request is invalid
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -144,8 +148,8 @@ paths:
         '413': { $ref: '#/components/responses/ContentTooLarge' }
         '410':
           description: |
-            The message was stored, and was trimmed before the write concern held. The nodes that do not have it will not
-            get it. With the receipt and `"appended": true`.
+            The message was appended, but trimmed before `w` nodes had stored it. The pending nodes will never receive
+            it. The problem contains the receipt and `"appended": true`.
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -154,7 +158,7 @@ paths:
             application/problem+json:
               schema: { $ref: '#/components/schemas/TrimmedProblem' }
         '412':
-          description: The log has another length than `expectedLength`, or a condition is not met; nothing was appended
+          description: The log length differs from `expectedLength`, or a precondition failed; nothing was appended
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -169,7 +173,7 @@ paths:
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
         '421': { $ref: '#/components/responses/NotMaster' }
         '422':
-          description: The idempotency key belongs to another message, or another batch
+          description: The idempotency key was already used for a different message or batch
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -179,8 +183,8 @@ paths:
               schema: { $ref: '#/components/schemas/IdempotencyKeyReusedProblem' }
         '503':
           description: |
-            Not possible now. `fenced` and `shutting-down` have the receipt and `"appended": true` if the message was
-            stored; otherwise nothing was appended. Only a member answers `no-master`.
+            The append cannot be completed now. If the message was stored, `fenced` and `shutting-down` contain the
+            receipt and `"appended": true`; otherwise nothing was appended. Only a member returns `no-master`.
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -223,8 +227,8 @@ paths:
                     requestId: 6b1f0c2d-3
         '504':
           description: |
-            Only of a member or reader that has passed the append on, and was not told whether it was made. Repeat it with
-            `key` as its `Idempotency-Key`, at any node: the log has it once.
+            A member or read replica forwarded the append, and the outcome is unknown. Retry on any node with `key` as
+            the `Idempotency-Key`; the message is appended exactly once.
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -243,7 +247,7 @@ paths:
                 key: 1b9d6bcd-bbfd-4b2d-9b5d-ab8dfbbd4bed
                 requestId: 6b1f0c2d-12
         '507':
-          description: The log, or the disk it is on, is full; reads and replication go on
+          description: The log or its disk is full; reads and replication continue
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -255,16 +259,18 @@ paths:
     get:
       tags: [master, secondary]
       operationId: readMessages
-      summary: Read the log that this node shows, or follow it
+      summary: Read or tail this node's log
       description: |
-        A list, lines or events, whichever `Accept` prefers; without a preference a list. Events begin at `from` or
-        behind `Last-Event-ID`, go on with new messages, and end after `limit` messages or when the node stops. If
-        the entry of `Last-Event-ID`, or one that was sent before, is not in this node's log, an event `reset` says
-        so. Then they go on at the first seq that may differ. If what comes next is trimmed, an event `reset` says so as
-        well, and they go on with the first message that is kept.
+        Returns a JSON array (the default), NDJSON or server-sent events, according to `Accept`.
 
-        With `last` or `since` an `id` of where they begin comes first, so that a reader that reconnects before the first
-        message misses none: in the event of that message, before its own `id`, or alone if there is none yet.
+        An event stream is a tail. It starts at `from` or after `Last-Event-ID`, delivers new messages, and ends after
+        `limit` messages or when the node stops. If this node's log lacks the entry of `Last-Event-ID` or an entry that
+        was already delivered, the tail sends a `reset` event and continues at the first seq that may differ. If the
+        next message has been trimmed, the tail also sends `reset`, and continues at the first retained message.
+
+        With `last` or `since`, the tail first sends the `id` of its start position, so that a client that reconnects
+        before the first message misses nothing. That `id` precedes the first message's own `id` in the same event, or
+        is sent alone if there is no message yet.
       security: [{}, { apiToken: [] }]
       parameters:
         - $ref: '#/components/parameters/From'
@@ -289,11 +295,11 @@ paths:
             Cache-Control:
               required: true
               description: |
-                Lists and lines may be cached and revalidated by their tag; events may not, and no proxy may compress them, for
-                it would hold them back.
+                JSON arrays and NDJSON may be cached and revalidated by `ETag`. Event streams must not be cached, and
+                proxies must not compress them, because compression would delay events.
               schema: { type: string, enum: [no-cache, 'no-store, no-transform'] }
             ETag:
-              description: Identifies the content of a list or lines; not with events.
+              description: Identifies the content of a JSON array or NDJSON response. Absent for event streams.
               schema: { $ref: '#/components/schemas/EntityTag' }
             Preference-Applied: { $ref: '#/components/headers/PreferenceApplied' }
             Vary: { $ref: '#/components/headers/VaryAlways' }
@@ -320,7 +326,7 @@ paths:
                 message: { value: { seq: 1, message: Msg1 } }
                 reset: { value: { from: 1, logId: 5c2e..., reason: other-log } }
         '304':
-          description: '`If-None-Match` has the tag of the present content'
+          description: '`If-None-Match` matches the current `ETag`'
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
             Log-Start: { $ref: '#/components/headers/LogStartAlways' }
@@ -336,8 +342,8 @@ paths:
         '410': { $ref: '#/components/responses/Trimmed' }
         '503':
           description: |
-            The node did not show `minSeq` in time, or is stopping. With `readConcern=linearizable` also: it could not
-            confirm the read in time, it has not recovered, or another master has taken over.
+            The node did not reach `minSeq` in time, or is shutting down. With `readConcern=linearizable`, also: the
+            read was not confirmed in time, or the master is recovering or fenced.
           headers:
             Cache-Control: { $ref: '#/components/headers/Uncached' }
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -368,10 +374,10 @@ paths:
     delete:
       tags: [master]
       operationId: trimMessages
-      summary: Trim the log, so that it begins at a later message
+      summary: Trim the oldest messages from the log
       description: |
-        All nodes forget the messages before `before`, of which only those go that are committed. Waits until an available
-        secondary that still needs some of them has got them, for 5 s or as `Prefer` says.
+        Deletes the committed messages before seq `before` on all nodes. If an available secondary still needs some of
+        them, the request waits until it has received them, for 5 s or the `Prefer` time.
       security: [{}, { apiToken: [] }]
       parameters:
         - name: before
@@ -384,7 +390,7 @@ paths:
         - $ref: '#/components/parameters/IfMatch'
       responses:
         '200':
-          description: The log of the master begins there now
+          description: The master's log is trimmed, and now starts at `start`
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -395,7 +401,7 @@ paths:
               schema: { $ref: '#/components/schemas/Trimmed' }
               example: { start: 5001 }
         '202':
-          description: The wait has ended before; where the log begins now. The other messages go as soon as they can.
+          description: The wait expired. `start` is the current log start, and the rest is trimmed as soon as possible.
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -410,7 +416,7 @@ paths:
         '405': { $ref: '#/components/responses/MethodNotAllowed' }
         '421': { $ref: '#/components/responses/NotMaster' }
         '503':
-          description: This node is not the master now
+          description: No master can trim the log now
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -434,15 +440,15 @@ paths:
     get:
       tags: [master, secondary]
       operationId: readMessage
-      summary: Read one message; on the master also which nodes hold it, and wait for a write concern
+      summary: Read one message; on the master, also get its replication status or wait for a write concern
       security: [{}, { apiToken: [] }]
       parameters:
         - name: w
           in: query
           description: |
-            Only on the master: waits until this many nodes hold the message, however long that takes; `Prefer`
-            bounds the wait. Node's own `fetch` gives up a response after 300 s. A member that is not the master
-            answers 421 or 503, as to an append.
+            Waits until this many nodes have stored the message. The request blocks without a timeout unless `Prefer`
+            sets one; Node's `fetch` times out after 300 s. Only the master evaluates `w`. With `MEMBERS`, other nodes
+            forward the request to the master, like an append.
           schema:
             oneOf:
               - { type: integer, minimum: 1 }
@@ -452,7 +458,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses:
         '200':
-          description: The message; with `w`, that many nodes hold it
+          description: The message. With `w`, that many nodes have stored it
           headers:
             Cache-Control: { $ref: '#/components/headers/NoStore' }
             Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
@@ -471,7 +477,7 @@ paths:
                 secondary:
                   value: { seq: 3, message: Msg3 }
         '202':
-          description: Only on the master; the preferred wait ended before `w` nodes held it
+          description: The `Prefer` wait expired before `w` nodes had stored the message; only with `w`
           headers:
             Cache-Control: { $ref: '#/components/headers/NoStore' }
             Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
@@ -483,7 +489,7 @@ paths:
               schema: { $ref: '#/components/schemas/HeldEntry' }
               example: { seq: 3, message: Msg3, epoch: 1, acked: [master, s1], pending: [s2] }
         '400':
-          description: The query is not valid
+          description: The query is invalid
           headers:
             Cache-Control: { $ref: '#/components/headers/Uncached' }
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -502,7 +508,7 @@ paths:
         '410': { $ref: '#/components/responses/Trimmed' }
         '421': { $ref: '#/components/responses/NotMaster' }
         '503':
-          description: Only with `w`, or with `readConcern=linearizable`; not possible now
+          description: The request cannot be served now; only with `w` or `readConcern=linearizable`
           headers:
             Cache-Control: { $ref: '#/components/headers/Uncached' }
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -528,17 +534,19 @@ paths:
     get:
       tags: [master, secondary]
       operationId: readHealth
-      summary: The state of the node, and of the secondaries of a master; of a member also who is the master
+      summary: Get the state of the node, including a master's secondaries and a member's current master
       description: |
-        Always 200 while the process serves. As events: at once, and then whenever it changes, at most ten times a
-        second. The passing of time is no change, nor is a heartbeat that is answered in time.
+        Returns 200 as long as the process serves requests. An event stream sends the state immediately and then on
+        every change, at most ten times a second. Elapsed time and timely heartbeat replies do not count as changes.
       responses:
         '200':
-          description: The health, once or as events
+          description: The health, as one JSON object or as an event stream
           headers:
             Cache-Control:
               required: true
-              description: It must not be cached, and no proxy may compress events, for it would hold them back.
+              description: >-
+                The response must not be cached, and proxies must not compress events, because compression would delay
+                them.
               schema: { type: string, enum: [no-store, 'no-store, no-transform'] }
             Vary: { $ref: '#/components/headers/VaryAlways' }
             X-Accel-Buffering: { $ref: '#/components/headers/NoBuffering' }
@@ -626,7 +634,7 @@ paths:
     get:
       tags: [master, secondary]
       operationId: readLiveness
-      summary: Whether the process answers requests
+      summary: Check that the process responds to requests (liveness probe)
       responses:
         '200': { $ref: '#/components/responses/Ok' }
         '400': { $ref: '#/components/responses/BadRequest' }
@@ -638,23 +646,24 @@ paths:
     get:
       tags: [master, secondary]
       operationId: readReadiness
-      summary: Whether the node should get traffic
+      summary: Check whether the node should receive traffic (readiness probe)
       description: |
-        A master is ready when it is writable, another node when it has the log: all that its master had committed when
-        they met. A later lag does not end that. A member with a new disk also waits until the list of members names it.
-        With `role=master` no other node is ready than a writable master, as a load balancer for appends needs it.
+        A master is ready when it accepts appends. Any other node is ready once it has all the entries that were
+        committed when its master first contacted it, and stays ready if it lags later. A member with a new disk also
+        waits until the member list names that disk. With `role=master`, only a writable master is ready, which suits a
+        load balancer for appends.
       parameters:
         - name: role
           in: query
-          description: '`master`: whether the node should get appends'
+          description: With `master`, checks whether the node should receive appends
           schema: { type: string, enum: [master] }
       responses:
         '200': { $ref: '#/components/responses/Ok' }
         '400': { $ref: '#/components/responses/BadRequest' }
         '503':
           description: >-
-            Not ready; `detail` says how far a node is that has not all of the log. A master answers `not-ready` only
-            while it hands over
+            The node is not ready. If it is catching up, `detail` shows the progress. A master returns `not-ready` only
+            during a leadership transfer
           headers:
             Cache-Control: { $ref: '#/components/headers/Uncached' }
             Retry-After: { $ref: '#/components/headers/RetryAfter' }
@@ -676,11 +685,11 @@ paths:
     get:
       tags: [master, secondary]
       operationId: readMetrics
-      summary: Metrics, for Prometheus
+      summary: Get Prometheus metrics
       security: [{}, { apiToken: [] }]
       responses:
         '200':
-          description: Prometheus' text format
+          description: The metrics in the Prometheus text format
           headers:
             Cache-Control: { $ref: '#/components/headers/NoStore' }
           content:
@@ -690,13 +699,13 @@ paths:
         default: { $ref: '#/components/responses/AnyRequest' }
 
   /faults:
-    description: Only with `FAULT_INJECTION=true`, else 404.
+    description: Requires `FAULT_INJECTION=true`; otherwise 404.
     parameters:
       - $ref: '#/components/parameters/RequestId'
     get:
       tags: [secondary]
       operationId: readFaults
-      summary: The artificial faults of this secondary
+      summary: Get the faults injected on this secondary
       security: [{}, { apiToken: [] }]
       responses:
         '200': { $ref: '#/components/responses/Faults' }
@@ -706,8 +715,8 @@ paths:
     put:
       tags: [secondary]
       operationId: changeFaults
-      summary: Change the faults that are in the body
-      description: A changed delay also applies to frames that already wait.
+      summary: Change the faults injected on this secondary
+      description: Only the faults in the body change. A new delay also applies to frames that are already waiting.
       security: [{}, { apiToken: [] }]
       requestBody: { $ref: '#/components/requestBodies/FaultChanges' }
       responses:
@@ -720,14 +729,14 @@ paths:
         default: { $ref: '#/components/responses/AnyRequest' }
 
   /secondaries/{id}/faults:
-    description: Only with `FAULT_INJECTION=true`, else 404. The master passes the request on to this secondary.
+    description: Requires `FAULT_INJECTION=true`; otherwise 404. The master forwards the request to the named secondary.
     parameters:
       - $ref: '#/components/parameters/RequestId'
       - $ref: '#/components/parameters/SecondaryId'
     get:
       tags: [master]
       operationId: readFaultsOfSecondary
-      summary: The artificial faults of a secondary
+      summary: Get the faults injected on a secondary
       security: [{}, { apiToken: [] }]
       responses:
         '200': { $ref: '#/components/responses/Faults' }
@@ -738,7 +747,7 @@ paths:
     put:
       tags: [master]
       operationId: changeFaultsOfSecondary
-      summary: Change the faults that are in the body
+      summary: Change the faults injected on a secondary; only those in the body change
       security: [{}, { apiToken: [] }]
       requestBody: { $ref: '#/components/requestBodies/FaultChanges' }
       responses:
@@ -757,63 +766,64 @@ paths:
     get:
       tags: [secondary]
       operationId: readHeartbeat
-      summary: What the secondary holds; between nodes
+      summary: Heartbeat, prepare or poll a secondary (internal)
       description: |
-        A master prepares with three headers, all or none of them: the log that it writes, its epoch, and the name of
-        its incarnation. From then on the secondary refuses older masters. A prepare with the `Boot-Id` of another
-        incarnation of the secondary changes nothing.
+        A prepare (Raft: RequestVote) has the headers `Log-Id`, `Log-Epoch` and `Log-Writer`, all or none of them: the
+        master's log, epoch and incarnation. From then on the secondary rejects older masters. A prepare whose `Boot-Id`
+        names a different incarnation of the secondary changes nothing.
 
-        A member that asks says which run of which member it is, and how it was configured, in three more headers, all or
-        none of them; and in `Member-List` who the members are.
+        A member also sends `Member-Id`, `Member-Boot-Id` and `Log-Members`, all or none of them: its name, incarnation
+        and configuration. It sends its member list in `Member-List`.
       security: [{}, { clusterToken: [] }]
       parameters:
         - name: Log-Id
           in: header
-          description: Percent-encoded; 1 to 255 characters.
+          description: The id of the master's log, percent-encoded; 1 to 255 characters.
           schema: { type: string, minLength: 1 }
         - name: Log-Epoch
           in: header
           schema: { $ref: '#/components/schemas/Epoch' }
         - name: Log-Writer
           in: header
-          description: Percent-encoded; 1 to 255 characters.
+          description: The incarnation of the master, percent-encoded; 1 to 255 characters.
           schema: { type: string, minLength: 1 }
         - name: Log-Poll
           in: header
-          description: '`true`: a poll. A master asks what the node holds, and changes nothing'
+          description: "`true` marks a poll (Raft: pre-vote), which returns the node's state without changing it"
           schema: { type: string }
         - name: Boot-Id
           in: header
-          description: The incarnation of the secondary that is meant, percent-encoded; default any
+          description: The incarnation of the secondary that the request is for, percent-encoded; by default any
           schema: { type: string, minLength: 1 }
         - name: Log-Complete-From
           in: header
-          description: The length from which on that incarnation is complete
+          description: The length at which that incarnation is complete
           schema: { $ref: '#/components/schemas/Count' }
         - name: Log-Committed
           in: header
-          description: Up to where the log is committed
+          description: The master's committed length
           schema: { $ref: '#/components/schemas/Count' }
         - name: Log-Start
           in: header
-          description: The seq with which the log begins, if it is trimmed
+          description: The seq of the first retained entry, if the log is trimmed
           schema: { $ref: '#/components/schemas/Position' }
         - name: Member-Id
           in: header
-          description: The name of the member that asks, percent-encoded
+          description: The name of the sending member, percent-encoded
           schema: { type: string, minLength: 1 }
         - name: Member-Boot-Id
           in: header
-          description: The incarnation of the member that asks, percent-encoded
+          description: The incarnation of the sending member, percent-encoded
           schema: { type: string, minLength: 1 }
         - name: Log-Members
           in: header
           description: |
-            A digest of the `MEMBERS` that it was configured with. Before the log begins, a member with others refuses.
+            A digest of the sender's `MEMBERS` setting. Until the log is created, a member with a different digest
+            rejects the request.
           schema: { type: string, minLength: 1 }
         - name: Member-List
           in: header
-          description: The newest list of members that it has. Who has an older one takes it over.
+          description: The sender's newest member list. A receiver with an older list adopts it.
           content:
             application/json:
               schema: { $ref: '#/components/schemas/MemberList' }
@@ -828,31 +838,32 @@ paths:
         - name: Log-Candidate
           in: header
           description: |
-            `true`: a candidate asks, which has not taken over. A member that hears a master does not listen to it,
-            and names that master.
+            `true` if the sender is a candidate and not yet the master. A member that is in contact with a master
+            ignores the prepare, and names that master in its reply.
           schema: { type: string }
         - name: Log-Birth
           in: header
           description: |
-            `true`: the candidate begins a log with this prepare, because all members have told it that they have none.
-            A member that promises it, and still has none, is complete.
+            `true` if the candidate creates the log with this prepare, because all members have reported that they have
+            no log. A member that promises, and still has no log, is complete.
           schema: { type: string }
         - name: Log-Handover
           in: header
           description: |
-            The ballot of a master that hands over: its epoch, a slash and its writer, percent-encoded. The master
-            sends it to its successor, and the successor to all others. They listen to it though they hear that master.
+            The ballot of a master that is transferring leadership: its epoch, a slash and its percent-encoded writer.
+            The master sends it to its successor, and the successor to all other members, which then accept the
+            successor's prepare although they are in contact with that master.
           schema: { type: string, pattern: '^[1-9][0-9]*/.' }
           example: 4/mx1l42v0-69c00c6a
         - name: Node-Port
           in: header
           description: |
-            The port at which the sender listens. A master that does not answer where the list of members names it is
-            looked for there.
+            The port on which the sender listens. If a master is unreachable at its address in the member list, the
+            receiver tries this port at the source address of the request.
           schema: { type: integer, minimum: 1, maximum: 65535 }
       responses:
         '200':
-          description: What the secondary holds now
+          description: The current state of the secondary
           headers:
             Cache-Control: { $ref: '#/components/headers/NoStore' }
           content:
@@ -900,8 +911,8 @@ paths:
         '404': { $ref: '#/components/responses/NotFound' }
         '409':
           description: |
-            No log has begun, and the member that asks was configured with other members; or it runs a version that does not
-            know that they have changed; or it belongs to another cluster
+            The sender has a different `MEMBERS` setting and the log is not created yet, or runs a version that is
+            unaware of membership changes, or belongs to another cluster.
           headers:
             Cache-Control: { $ref: '#/components/headers/Uncached' }
             X-Request-Id: { $ref: '#/components/headers/RequestId' }
@@ -919,10 +930,10 @@ paths:
     post:
       tags: [secondary]
       operationId: pushFrames
-      summary: Push frames; between nodes
+      summary: Push frames to a secondary (internal)
       description: |
-        Answers with an ack for each frame, in order, as soon as the frame is applied. A refusal before the first ack
-        is an HTTP status; a later one ends the answer.
+        Returns one ack per frame, in order, as soon as the frame is applied (Raft: AppendEntries). A rejection before
+        the first ack is reported as an HTTP status; a later rejection ends the response.
       security: [{}, { clusterToken: [] }]
       requestBody:
         required: true
@@ -934,7 +945,7 @@ paths:
               {"logId":"L","epoch":1,"from":5,"messages":["Msg5","Msg6"],"keys":{"6":"client-key"}}
       responses:
         '200':
-          description: Acks
+          description: One ack per frame
           headers:
             Cache-Control: { $ref: '#/components/headers/Streamed' }
           content:
@@ -947,7 +958,7 @@ paths:
         '401': { $ref: '#/components/responses/Unauthorized' }
         '404': { $ref: '#/components/responses/NotFound' }
         '409':
-          description: The frame does not fit this node's log; nothing was changed
+          description: The frame conflicts with this node's log or state; nothing was changed
           headers:
             X-Request-Id: { $ref: '#/components/headers/RequestId' }
           content:
@@ -970,7 +981,7 @@ paths:
         '413': { $ref: '#/components/responses/ContentTooLarge' }
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
         '500':
-          description: An injected fault, or a defect
+          description: An injected fault, or a bug
           headers:
             X-Request-Id: { $ref: '#/components/headers/RequestId' }
           content:
@@ -980,7 +991,7 @@ paths:
                   - $ref: '#/components/schemas/InjectedFaultProblem'
                   - $ref: '#/components/schemas/InternalErrorProblem'
         '503':
-          description: Too many frames are arriving, or the node is stopping
+          description: Too many frames are arriving, or the node is shutting down
           headers:
             Retry-After: { $ref: '#/components/headers/RetryAfter' }
             X-Request-Id: { $ref: '#/components/headers/RequestId' }
@@ -1001,14 +1012,14 @@ paths:
     get:
       tags: [secondary]
       operationId: fetchFrames
-      summary: Fetch the log as frames; between nodes
-      description: There is at least one frame, perhaps without messages; the first one has the epochs.
+      summary: Fetch a secondary's log as frames (internal)
+      description: Returns at least one frame, possibly without messages. The first frame contains the epoch list.
       security: [{}, { clusterToken: [] }]
       parameters:
         - $ref: '#/components/parameters/From'
       responses:
         '200':
-          description: Frames
+          description: The log as frames
           headers:
             Cache-Control: { $ref: '#/components/headers/NoStore' }
             Log-Length: { $ref: '#/components/headers/LogLength' }
@@ -1036,23 +1047,23 @@ paths:
     post:
       tags: [member]
       operationId: handOver
-      summary: Let another member become the master
+      summary: Transfer leadership to another member
       description: |
-        The master takes no appends until the other member has all that it has, lets it stand at once, and becomes its
-        secondary. Appends that come meanwhile wait, and are then answered as on a secondary. If it does not come about
-        within `ELECTION_TIMEOUT_MS`, the master goes on. A request with an `Origin`, as browsers send it, must be
-        JSON, so that no foreign web page can move the master.
+        The master pauses appends until the target has caught up, lets the target campaign immediately, and becomes its
+        secondary. Appends that arrive meanwhile wait, and are then handled as on a secondary. If the transfer takes
+        longer than `ELECTION_TIMEOUT_MS`, the old master resumes. To prevent CSRF, a request with an `Origin` header,
+        as browsers send it, must be JSON.
       security: [{}, { clusterToken: [] }]
       requestBody:
         required: false
-        description: At most 16 KiB; without a body the master chooses.
+        description: At most 16 KiB. Without a body, the master chooses the target.
         content:
           application/json:
             schema: { $ref: '#/components/schemas/HandoverRequest' }
             example: { to: b }
       responses:
         '200':
-          description: The other member is the master, or this one is and was to be
+          description: The target is now the master, or already was
           content:
             application/json:
               schema: { $ref: '#/components/schemas/NewMaster' }
@@ -1064,7 +1075,7 @@ paths:
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
         '421': { $ref: '#/components/responses/NotMaster' }
         '503':
-          description: It has not come about in time; or this node is not the master and knows of none
+          description: The transfer timed out, or this node is not the master and knows of no master
           headers:
             Retry-After: { $ref: '#/components/headers/RetryAfter' }
             X-Request-Id: { $ref: '#/components/headers/RequestId' }
@@ -1088,11 +1099,11 @@ paths:
     post:
       tags: [member]
       operationId: acceptLoss
-      summary: Take over with the members that answer, though messages may be lost
+      summary: Force recovery from the members that respond, at the risk of losing messages
       description: |
-        For an operator who knows that the disks of too many members are lost for good, so that no member can be elected.
-        The node takes over the best log of all that answer under the names of members, and makes these the members, also
-        those with new disks. A majority must answer: start nodes without data under the lost names first.
+        Use this only when so many members have permanently lost their disks that no master can be elected. The node
+        adopts the most up-to-date log among the nodes that respond under member names, and makes those nodes the
+        members, including any with new disks. A majority must respond, so first start empty nodes under the lost names.
       security: [{}, { clusterToken: [] }]
       requestBody:
         required: true
@@ -1103,7 +1114,7 @@ paths:
             example: { acceptLoss: true }
       responses:
         '200':
-          description: This node is the master
+          description: This node is now the master
           content:
             application/json:
               schema: { $ref: '#/components/schemas/NewMaster' }
@@ -1114,7 +1125,7 @@ paths:
         '413': { $ref: '#/components/responses/ContentTooLarge' }
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
         '503':
-          description: It has not taken over; there is a master, or it could not
+          description: This node did not become the master, because there already is a master or the recovery failed
           headers:
             Retry-After: { $ref: '#/components/headers/RetryAfter' }
             X-Request-Id: { $ref: '#/components/headers/RequestId' }
@@ -1135,14 +1146,14 @@ paths:
     get:
       tags: [master, secondary]
       operationId: readMembers
-      summary: Who the members are, and who only reads
+      summary: List the members and read replicas
       description: |
-        The newest list that the node has. It asks the master for the readers; there are none in its answer if no master
-        tells it. Where no master is elected, the master knows its secondaries, and the other nodes know nobody.
+        Returns the node's newest member list. The node fetches the read replicas from the master; `readers` is empty if
+        no master responds. Without `MEMBERS`, the master lists its secondaries, and other nodes list no members.
       security: [{}, { apiToken: [] }]
       responses:
         '200':
-          description: The members and readers
+          description: The members and read replicas
           headers:
             Cache-Control: { $ref: '#/components/headers/NoStore' }
           content:
@@ -1175,10 +1186,10 @@ paths:
     put:
       tags: [master, secondary]
       operationId: addMember
-      summary: Make a reader a member
+      summary: Promote a read replica to a member
       description: |
-        Only on the master. Waits until the reader has all that is committed, and then until a majority of the new list
-        has it; 5 s, or as `Prefer` says. May be repeated.
+        Only on the master. Waits until the read replica has all committed entries, and then until a majority of the new
+        member list has stored that list. The wait is limited to 5 s or the `Prefer` time. Idempotent.
       security: [{}, { clusterToken: [] }]
       parameters:
         - $ref: '#/components/parameters/Prefer'
@@ -1188,14 +1199,14 @@ paths:
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '404':
-          description: The master knows no reader of this name
+          description: The master has no read replica with this name
           headers:
             X-Request-Id: { $ref: '#/components/headers/RequestId' }
           content:
             application/problem+json:
               schema: { $ref: '#/components/schemas/NoSuchReaderProblem' }
         '409':
-          description: It cannot be a member, or not now; nothing has changed
+          description: The promotion is not allowed, or not at the moment; nothing was changed
           headers:
             X-Request-Id: { $ref: '#/components/headers/RequestId' }
           content:
@@ -1222,10 +1233,10 @@ paths:
     delete:
       tags: [master, secondary]
       operationId: removeMember
-      summary: Make a member a reader, which may be stopped
+      summary: Demote a member to a read replica, which can then be stopped
       description: |
-        Only on the master, which cannot remove itself. Waits until a majority of the new list has it; 5 s, or as `Prefer`
-        says. May be repeated, since a name that is not in the list is none that has to go.
+        Only on the master, which cannot remove itself. Waits until a majority of the new member list has stored that
+        list, for 5 s or the `Prefer` time. Idempotent: removing a name that is not in the list succeeds.
       security: [{}, { clusterToken: [] }]
       parameters:
         - $ref: '#/components/parameters/Prefer'
@@ -1235,7 +1246,7 @@ paths:
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '409':
-          description: It has to stay, at least now; nothing has changed
+          description: The removal is not allowed, or not at the moment; nothing was changed
           headers:
             X-Request-Id: { $ref: '#/components/headers/RequestId' }
           content:
@@ -1257,10 +1268,11 @@ paths:
     post:
       tags: [master, secondary]
       operationId: announceReader
-      summary: Ask for the log, as a node that joins by itself does; between nodes
+      summary: Register as a read replica (internal)
       description: |
-        The master looks whether this node answers at its address, and sends it the log from then on. Another node says who
-        the master is. Without `CLUSTER_TOKEN` it works between loopback addresses only.
+        Sent by a node that joins the cluster. The master checks that the node responds at its address, and then starts
+        replicating to it. Any other node responds with the master's name. Without `CLUSTER_TOKEN`, this works only
+        between loopback addresses.
       security: [{}, { clusterToken: [] }]
       requestBody:
         required: true
@@ -1271,7 +1283,8 @@ paths:
             example: { id: r1, bootId: B, port: 8081 }
       responses:
         '200':
-          description: The master sends the log; or the reader must ask the one that is named
+          description: >-
+            The master has registered the read replica, or the request must be sent to the master named in the response
           content:
             application/json:
               schema:
@@ -1287,8 +1300,8 @@ paths:
         '401': { $ref: '#/components/responses/Unauthorized' }
         '409':
           description: |
-            Another node that runs has this name, the master does not find this one at its address, or it belongs to another
-            cluster
+            Another running node has this name, the master cannot reach the read replica at its address, or the read
+            replica belongs to another cluster.
           headers:
             X-Request-Id: { $ref: '#/components/headers/RequestId' }
           content:
@@ -1311,12 +1324,12 @@ paths:
     post:
       tags: [master]
       operationId: passAppends
-      summary: Append messages that have nothing to do with each other in one request
+      summary: Send independent appends in one bulk request
       description: |
-        For programs and nodes that append much at the same time. Each message is an append of its own, with its own
-        `Idempotency-Key`, and waits or is refused as if it had come alone. The answer has a line as soon as one is known:
-        for appends in a row that got places one after the other, or for each that is refused. Elected masters take them at
-        every member.
+        For clients and nodes with many concurrent appends. Each message is an independent append with its own
+        idempotency key, and waits or is rejected as if it had been sent alone. The response streams a line as soon as a
+        result is known: one line for a run of appends at consecutive positions, or one for each rejected append. With
+        `MEMBERS`, every member accepts bulk requests.
       security: [{}, { apiToken: [] }]
       requestBody:
         required: true
@@ -1329,7 +1342,8 @@ paths:
             schema: { type: string }
             x-item-schema:
               type: object
-              description: 'A line of a bulk stream, handled like a request of its own. The response to `left` is a blank line'
+              description: >-
+                A line of a bulk stream, handled like a separate request. The response to `left` is a blank line
               properties:
                 messages: { type: array, items: { type: string } }
                 keys: { type: array, items: { type: string } }
@@ -1340,12 +1354,14 @@ paths:
                   description: '`prefer`, `log-after-key`, `traceparent` and `x-request-id`, with the limits of those headers'
                   additionalProperties: { type: string }
                 left:
-                  { type: integer, minimum: 0, description: 'Alone: cancels the wait of the line that began with this append' }
+                  type: integer
+                  minimum: 0
+                  description: Sent alone; cancels the wait of the line that started with the append at this index
             example: |
               {"messages":["Msg1","Msg2"],"keys":["order-17","order-18"],"w":2}
       responses:
         '200':
-          description: What became of each
+          description: The result of each append
           headers:
             Cache-Control: { $ref: '#/components/headers/Streamed' }
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -1358,20 +1374,24 @@ paths:
                 type: object
                 required: [at, status, body]
                 properties:
-                  at: { type: integer, minimum: 0, description: 'Which append is the first of these, counted from 0' }
-                  count: { type: integer, minimum: 1, description: 'How many they are' }
-                  status: { type: integer, description: 'That of each, as `POST /messages` answers it' }
+                  at:
+                    type: integer
+                    minimum: 0
+                    description: The zero-based index of the first append that this line covers
+                  count: { type: integer, minimum: 1, description: 'The number of appends that this line covers' }
+                  status: { type: integer, description: 'The status of each append, as `POST /messages` would return it' }
                   headers:
                     type: array
-                    description: 'In a bulk stream: the headers of the log, names and values in turn'
+                    description: Only in a bulk stream; the log headers, as alternating names and values
                     items: { type: string }
                   body:
-                    description: 'The receipt of the first, whose `seq` goes on by one; or the problem of each'
+                    description: >-
+                      The receipt of the first append (the others have consecutive `seq`s), or the problem of each
                     type: object
               example: |
                 {"at":0,"count":2,"status":201,"body":{"seq":5,"epoch":1,"w":2,"acked":["master","s1"],"pending":[]}}
         '400':
-          description: The request is not valid; nothing was appended
+          description: The request is invalid; nothing was appended
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -1427,18 +1447,20 @@ paths:
     get:
       tags: [member]
       operationId: readIndex
-      summary: The length that a linearizable read at another member must show; between nodes
-      description: The master answers when it has made sure that no newer master was at work when the request came.
+      summary: Get the length that a linearizable read on another member must include (internal)
+      description: >-
+        The master responds once it has confirmed that no newer master existed when the request arrived (Raft:
+        ReadIndex).
       security: [{}, { clusterToken: [] }]
       parameters:
         - name: waitMs
           in: query
-          description: How long the master may take, in ms; default 5000.
+          description: The timeout for the confirmation, in ms; default 5000.
           schema: { $ref: '#/components/schemas/Position' }
           example: 5000
       responses:
         '200':
-          description: The length of the master's log when the request came; all of it is committed
+          description: The length of the master's log when the request arrived; all of those entries are committed
           headers:
             Cache-Control: { $ref: '#/components/headers/NoStore' }
           content:
@@ -1455,7 +1477,7 @@ paths:
         '404': { $ref: '#/components/responses/NotFound' }
         '421': { $ref: '#/components/responses/NotMaster' }
         '503':
-          description: Not confirmed in time, or not possible now
+          description: Leadership was not confirmed in time, or the request cannot be served now
           headers:
             Cache-Control: { $ref: '#/components/headers/Uncached' }
             Retry-After: { $ref: '#/components/headers/RetryAfter' }
@@ -1476,12 +1498,12 @@ paths:
     get:
       tags: [master, secondary]
       operationId: readPage
-      summary: A page for people; the master's shows the cluster live, a secondary's its own log
+      summary: Open the web UI, which shows the cluster live on a master and the local log on a secondary
       parameters:
         - $ref: '#/components/parameters/IfNoneMatch'
       responses:
         '200':
-          description: The page
+          description: The web UI
           headers:
             Cache-Control: { $ref: '#/components/headers/NoCache' }
             Content-Security-Policy: { $ref: '#/components/headers/ContentSecurityPolicy' }
@@ -1492,7 +1514,7 @@ paths:
             text/html; charset=utf-8:
               schema: { type: string }
         '304':
-          description: '`If-None-Match` has the tag of the present page'
+          description: '`If-None-Match` matches the current `ETag`'
           headers:
             Cache-Control: { $ref: '#/components/headers/NoCache' }
             Content-Security-Policy: { $ref: '#/components/headers/ContentSecurityPolicy' }
@@ -1508,12 +1530,12 @@ paths:
     get:
       tags: [master, secondary]
       operationId: readDescription
-      summary: This document
+      summary: Get this document
       parameters:
         - $ref: '#/components/parameters/IfNoneMatch'
       responses:
         '200':
-          description: The description of the API
+          description: The OpenAPI document
           headers:
             Cache-Control: { $ref: '#/components/headers/NoCache' }
             ETag: { $ref: '#/components/headers/ETag' }
@@ -1529,7 +1551,7 @@ paths:
                   components: { type: object }
                 additionalProperties: true
         '304':
-          description: '`If-None-Match` has the tag of the present description'
+          description: '`If-None-Match` matches the current `ETag`'
           headers:
             Cache-Control: { $ref: '#/components/headers/NoCache' }
             ETag: { $ref: '#/components/headers/ETag' }
@@ -1537,7 +1559,7 @@ paths:
         default: { $ref: '#/components/responses/AnyRequest' }
 
 x-otherwise:
-  description: The answers to a path or a method that is not described.
+  description: The responses to an unknown path or an unsupported method.
   responses:
     '404': { $ref: '#/components/responses/NotFound' }
     '405': { $ref: '#/components/responses/MethodNotAllowed' }
@@ -1578,54 +1600,56 @@ components:
     From:
       name: from
       in: query
-      description: The seq of the first message; default the first one that is kept.
+      description: The seq of the first message to return; by default the first retained message.
       schema: { $ref: '#/components/schemas/Position' }
       example: 3
     Last:
       name: last
       in: query
       description: |
-        In place of `from`: so many of the newest messages that `readConcern` allows, or fewer if there are fewer. A node that
-        is still filling waits until it has them, as for `minSeq`. Events with 0 begin with the next message, and include
-        every message appended after the response headers. A complete node that no master has contacted for 3 s, and a read-only
-        fixed master, count from their own end.
+        Instead of `from`: returns up to this many of the newest messages that `readConcern` allows. A node that is
+        still catching up waits until it has them, as for `minSeq`. A tail with `last=0` starts with the next message,
+        and includes every message appended after the response headers. A complete node that no master has contacted for
+        3 s, and a read-only fixed master, count from the end of their own log.
       schema: { $ref: '#/components/schemas/Count' }
       example: 10
     Since:
       name: since
       in: query
       description: |
-        In place of `from`, from the first message with this time or a later one on: a time as in RFC 3339, also without its
-        seconds; seconds since 1970; or how long ago, as `10m`, `1h` or `2d`. Without a time zone it is refused.
+        Instead of `from`: starts at the first message appended at or after this time. Accepts an RFC 3339 timestamp
+        (seconds are optional), seconds since 1970, or an age such as `10m`, `1h` or `2d`. A timestamp without a time
+        zone is rejected.
       schema: { type: string }
       example: '2026-12-24T18:00:00Z'
     Limit:
       name: limit
       in: query
-      description: The largest number of messages; default all.
+      description: The maximum number of messages; by default unlimited.
       schema: { $ref: '#/components/schemas/Position' }
       example: 100
     MinSeq:
       name: minSeq
       in: query
       description: |
-        A read barrier: the node answers when it shows this seq, or with 503 after the preferred wait (default 5 s).
+        A read barrier. The node responds once this seq is visible, or returns 503 after the `Prefer` wait (default 5
+        s).
       schema: { $ref: '#/components/schemas/Position' }
       example: 42
     Prefer:
       name: Prefer
       in: header
       description: |
-        RFC 7240: `wait=N` waits at most N seconds, `respond-async` not at all. `wait=0.5`, `wait=5s` and `wait=500ms` are
-        read as well; any other `wait` gets 400 `bad-request`. Unknown preferences are ignored.
+        RFC 7240. `wait=N` waits for at most N seconds, and `respond-async` does not wait. `wait=0.5`, `wait=5s` and
+        `wait=500ms` are also accepted; any other `wait` gets 400 `bad-request`. Unknown preferences are ignored.
       schema: { type: string }
       example: wait=5
     IdempotencyKey:
       name: Idempotency-Key
       in: header
       description: |
-        1 to 255 printable ASCII characters, with or without double quotes. The log has the message of a key only
-        once; a repeat gets the same seq, and waits for its own `w`.
+        1 to 255 printable ASCII characters, with or without double quotes. The log stores the message of a key only
+        once. A retry gets the same seq, and waits for its own `w`.
       schema: { type: string, pattern: '^[\x20-\x7e]+$' }
       example: '"order-17"'
     AfterKey:
@@ -1639,51 +1663,53 @@ components:
       name: If-Match
       in: header
       description: |
-        The entity tag of the whole log, as it was read: nothing is done if the log has changed since, but 412
-        `precondition-failed` is the answer. `*` is true for any resource that exists, on every path. `If-Unmodified-Since` is
-        ignored.
+        The `ETag` of a read of the whole log. If the log has changed since, the request has no effect and gets 412
+        `precondition-failed`. On every path, `*` matches any resource that exists. `If-Unmodified-Since` is ignored.
       schema: { type: string }
     IfNoneMatch:
       name: If-None-Match
       in: header
-      description: Entity tags, or `*`; 304 if one is the tag of the present content.
+      description: Entity tags, or `*`. The response is 304 if any of them matches the current `ETag`.
       schema: { type: string }
     ReadConcern:
       name: readConcern
       in: query
       description: |
-        `local`: all that the node shows. `majority`: only what it knows to be committed, which no later master can
-        take back; `minSeq` then waits until that seq is committed. `linearizable`: what is committed, and with it all
-        that was acknowledged at `majority` before the request came. The node confirms that with the other nodes; if it
-        cannot within the preferred wait (default 5 s), it answers 503 `not-linearizable`. A secondary of a cluster
-        that elects no master refuses it with 400. In any case.
+        The consistency of the read. The value is case-insensitive.
+
+        - `local`: every entry that is visible on this node.
+        - `majority`: only entries that the node knows to be committed, which no later master can truncate. `minSeq`
+          then waits until that seq is committed.
+        - `linearizable`: committed entries, including all that were acknowledged at `majority` before the request
+          arrived. The node confirms this with the other nodes, and returns 503 `not-linearizable` if it cannot do so
+          within the `Prefer` wait (default 5 s). Without `MEMBERS`, a secondary returns 400.
       schema: { type: string, enum: [local, majority, linearizable], default: local }
     LastEventId:
       name: Last-Event-ID
       in: header
       description: |
-        Only for events, and takes precedence over `from` and `last`: the id of the last event that the reader has seen. A seq
-        alone, or 0, is a position in any log.
+        Resumes a tail after the event with this id, and overrides `from`, `last` and `since`. A plain seq, or 0, is
+        accepted as a position in any log.
       schema: { $ref: '#/components/schemas/EventId' }
     LastEventIdInQuery:
       name: lastEventId
       in: query
-      description: With events; the same, from stand-ins for `EventSource` that cannot set a header.
+      description: The same as `Last-Event-ID`, for `EventSource` polyfills that cannot set headers.
       schema: { $ref: '#/components/schemas/EventId' }
     Traceparent:
       name: traceparent
       in: header
       description: |
-        W3C Trace Context: the nodes log the append, and its arrival at each secondary, with it. An invalid one is
-        ignored.
+        W3C Trace Context. The master logs it with the append, and each secondary with the entry's arrival. An invalid
+        value is ignored.
       schema: { type: string }
       example: 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01
     RequestId:
       name: X-Request-Id
       in: header
       description: |
-        Identifies this request in problems and logs. It must be one word of ASCII of at most 128 characters; otherwise
-        the node uses an id of its own.
+        Identifies this request in problems and logs. It must be at most 128 printable ASCII characters without spaces;
+        otherwise the node generates an id.
       schema: { type: string }
       example: req-1
 
@@ -1699,58 +1725,58 @@ components:
   headers:
     RequestId:
       required: true
-      description: As in the body.
+      description: The same as `requestId` in the body.
       schema: { $ref: '#/components/schemas/RequestId' }
     RetryAfter:
       required: true
-      description: After how many seconds the request may be repeated.
+      description: The number of seconds to wait before a retry.
       schema: { type: integer, minimum: 1 }
     Location:
       required: true
-      description: The path of the message, or of the first one of the batch.
+      description: The path of the message, or of the first message of a batch.
       schema: { type: string, pattern: '^/messages/[1-9][0-9]*$' }
       example: /messages/3
     PreferenceApplied:
-      description: The preference about waiting that was applied, if there was one.
+      description: The wait preference that was applied, if any.
       schema: { $ref: '#/components/schemas/Preference' }
     PreferenceAppliedAlways:
       required: true
-      description: The preference about waiting that was applied.
+      description: The wait preference that was applied.
       schema: { $ref: '#/components/schemas/Preference' }
     LogLength:
       required: true
-      description: The seq of the last message that the node shows.
+      description: The seq of the last message that is visible on this node.
       schema: { $ref: '#/components/schemas/Count' }
     LogCommitted:
       description: |
-        Up to where the node knows its log to be committed, which no later master can take back. Not in a refusal that
-        does not depend on the log.
+        The committed length as known to this node; no later master can truncate these entries. Absent from errors that
+        do not depend on the log.
       schema: { $ref: '#/components/schemas/Count' }
     LogCommittedAlways:
       required: true
-      description: Up to where the node knows its log to be committed, which no later master can take back.
+      description: The committed length as known to this node; no later master can truncate these entries.
       schema: { $ref: '#/components/schemas/Count' }
     LogStart:
-      description: The seq of the first message that the node keeps. Not in a refusal that does not depend on the log.
+      description: The seq of the first retained message. Absent from errors that do not depend on the log.
       schema: { $ref: '#/components/schemas/Position' }
     LogStartAlways:
       required: true
-      description: The seq of the first message that the node keeps; 1 if none was trimmed.
+      description: The seq of the first retained message; 1 if nothing was trimmed.
       schema: { $ref: '#/components/schemas/Position' }
     LogEpoch:
       required: true
       description: |
-        The epoch of the newest master whose log this is. In one run of a node the log only grows while its epoch is
-        the same, unless two masters took the same epoch.
+        The epoch (Raft: term) of the newest master that wrote this log. While it is unchanged, the log of a running
+        node only grows, unless two masters chose the same epoch.
       schema: { $ref: '#/components/schemas/Count' }
     ETag:
       required: true
       schema: { $ref: '#/components/schemas/EntityTag' }
     LogId:
-      description: The id of the log, percent-encoded; not if the node has no log yet.
+      description: The id of the log, percent-encoded. Absent if the node has no log yet.
       schema: { type: string, minLength: 1, pattern: "^[A-Za-z0-9\\-_.!~*'()%]+$" }
     Vary:
-      description: On paths with several media types every answer depends on `Accept`, also a refusal.
+      description: On paths with several media types, every response depends on `Accept`, including errors.
       schema: { const: Accept }
     VaryAlways:
       required: true
@@ -1758,36 +1784,37 @@ components:
       schema: { const: Accept }
     NoCache:
       required: true
-      description: A cache must revalidate it by its tag.
+      description: A cache must revalidate the response by its `ETag`.
       schema: { const: no-cache }
     NoStore:
       required: true
-      description: It must not be cached.
+      description: The response must not be cached.
       schema: { const: no-store }
     Uncached:
-      description: In answers to GET, which must not be cached.
+      description: Present in responses to GET, which must not be cached.
       schema: { const: no-store }
     Streamed:
       required: true
-      description: It must not be cached, nor compressed on its way, for that would hold lines back.
+      description: >-
+        The response must not be cached, and proxies must not compress it, because compression would delay lines.
       schema: { const: 'no-store, no-transform' }
     NoBuffering:
-      description: Tells nginx not to buffer the response, so that each event or line arrives at once.
+      description: Disables response buffering in nginx, so that each event or line arrives immediately.
       schema: { const: 'no' }
     Allow:
       required: true
-      description: The methods of this path.
+      description: The methods that this path supports.
       schema: { type: string, pattern: '^(GET|HEAD|POST|PUT|DELETE)(, (GET|HEAD|POST|PUT|DELETE))*$' }
     WwwAuthenticate:
       required: true
       schema: { const: 'Bearer realm="replicated-log"' }
     AcceptedType:
       required: true
-      description: The media type that a body must have (RFC 9110, 15.5.16).
+      description: The media type that the request body must have (RFC 9110, 15.5.16).
       schema: { type: string, enum: [application/json, application/x-ndjson] }
     ContentSecurityPolicy:
       required: true
-      description: Permits this page's own script and style, and requests to the nodes of this cluster only.
+      description: Allows only the web UI's own script and style, and requests to the nodes of this cluster.
       schema: { type: string, pattern: "^default-src 'none'; " }
     NoReferrer:
       required: true
@@ -1798,7 +1825,7 @@ components:
 
   responses:
     Ok:
-      description: It is so
+      description: The check passed
       headers:
         Cache-Control: { $ref: '#/components/headers/NoStore' }
       content:
@@ -1810,7 +1837,7 @@ components:
               status: { const: ok }
           example: { status: ok }
     Faults:
-      description: The present faults
+      description: The current faults
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
       content:
@@ -1846,7 +1873,7 @@ components:
             available: [application/json]
             requestId: 6b1f0c2d-6
     BadRequest:
-      description: The request is not valid, perhaps by an unknown query parameter
+      description: The request is invalid, for example because of an unknown query parameter
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Vary: { $ref: '#/components/headers/Vary' }
@@ -1855,7 +1882,7 @@ components:
         application/problem+json:
           schema: { $ref: '#/components/schemas/BadRequestProblem' }
     BadBody:
-      description: The body, or the query, is not valid
+      description: The body or the query is invalid
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         X-Request-Id: { $ref: '#/components/headers/RequestId' }
@@ -1866,7 +1893,7 @@ components:
               - $ref: '#/components/schemas/BadJsonProblem'
               - $ref: '#/components/schemas/BadRequestProblem'
     BadRange:
-      description: The query is not valid
+      description: The query is invalid
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -1890,7 +1917,7 @@ components:
         application/problem+json:
           schema: { $ref: '#/components/schemas/UnauthorizedProblem' }
     NotFound:
-      description: Not on this node; perhaps on the other kind, or with another configuration
+      description: This node does not serve the resource; a node with a different role or configuration may
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         X-Request-Id: { $ref: '#/components/headers/RequestId' }
@@ -1898,7 +1925,7 @@ components:
         application/problem+json:
           schema: { $ref: '#/components/schemas/NotFoundProblem' }
     NoSuchMessage:
-      description: The log is shorter
+      description: The log has no visible message at this seq
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -1909,7 +1936,7 @@ components:
         application/problem+json:
           schema: { $ref: '#/components/schemas/NoSuchMessageProblem' }
     Trimmed:
-      description: The message is not kept any more
+      description: The message has been trimmed
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -1928,7 +1955,7 @@ components:
             start: 5001
             requestId: 6b1f0c2d-10
     MethodNotAllowed:
-      description: The path has other methods; appends go to the master
+      description: The path does not support this method on this node; send appends to the master
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Allow: { $ref: '#/components/headers/Allow' }
@@ -1937,7 +1964,7 @@ components:
         application/problem+json:
           schema: { $ref: '#/components/schemas/MethodNotAllowedProblem' }
     ContentTooLarge:
-      description: A message, the body, or a line of it is too large
+      description: A message, the body or a line of the body is too large
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -1948,7 +1975,7 @@ components:
         application/problem+json:
           schema: { $ref: '#/components/schemas/ContentTooLargeProblem' }
     UnsupportedMediaType:
-      description: Another media type, another charset than UTF-8, or compressed
+      description: The body has an unsupported media type, is not UTF-8, or is compressed
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -1961,8 +1988,8 @@ components:
           schema: { $ref: '#/components/schemas/UnsupportedMediaTypeProblem' }
     NotMaster:
       description: |
-        This member is not the master; it names the one that is, and does not redirect. Requests of clients are passed on,
-        so they get it only from older versions.
+        This member is not the master. The problem names the master; nodes do not redirect. Appends, trims and reads are
+        forwarded, so only older versions return this status for them.
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -1980,7 +2007,7 @@ components:
             master: { id: b, url: 'http://b:8080', epoch: 5 }
             requestId: 6b1f0c2d-9
     Changed:
-      description: So it is, and a majority of the list has it
+      description: The change is in effect, and a majority of the new member list has stored it
       headers:
         Preference-Applied: { $ref: '#/components/headers/PreferenceApplied' }
       content:
@@ -1988,15 +2015,15 @@ components:
           schema: { $ref: '#/components/schemas/Membership' }
     Changing:
       description: |
-        The list is written, and counts on the master. The wait has ended before a majority had it, so a next master may
-        not know it: repeat the request.
+        The new member list is in effect on the master, but the wait expired before a majority had stored it. The next
+        master may not have the change, so retry the request.
       headers:
         Preference-Applied: { $ref: '#/components/headers/PreferenceApplied' }
       content:
         application/json:
           schema: { $ref: '#/components/schemas/Membership' }
     NoWritingMaster:
-      description: The node knows of no master; or it is one that does not write yet, or does not any more
+      description: The node knows of no master, or is a master that is recovering or fenced
       headers:
         Retry-After: { $ref: '#/components/headers/RetryAfter' }
         X-Request-Id: { $ref: '#/components/headers/RequestId' }
@@ -2008,7 +2035,7 @@ components:
               - $ref: '#/components/schemas/RecoveringProblem'
               - $ref: '#/components/schemas/FencedProblem'
     NoAnswer:
-      description: The secondary does not answer as it should
+      description: The secondary did not return a usable response
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Retry-After: { $ref: '#/components/headers/RetryAfter' }
@@ -2028,8 +2055,8 @@ components:
       maximum: 9007199254740991
     Epoch:
       description: |
-        A number that every new master increases, up to 2^48. At the last one the names of the masters decide which
-        is the newer one.
+        A number that increases with each new master (Raft: term), up to 2^48. At the maximum, the writers decide which
+        master is newer.
       type: integer
       minimum: 1
       maximum: 281474976710656
@@ -2039,22 +2066,24 @@ components:
       minimum: 0
       maximum: 281474976710656
     Name:
-      description: The name of a node, a log, or an incarnation of one
+      description: The id of a node, a log or an incarnation
       type: string
       minLength: 1
       maxLength: 255
     Message:
-      description: Any Unicode text
+      description: Any Unicode string
       type: string
     WriteConcern:
-      description: How many nodes must hold it, the master included; `all` is n, `majority` more than half.
+      description: >-
+        The number of nodes, including the master, that must store the message. `all` is every member, and `majority`
+        more than half.
       oneOf:
         - $ref: '#/components/schemas/Position'
         - { type: string, enum: [majority, all] }
     ExpectedLength:
       description: |
-        Appends only if the log has so many messages when this one gets its position; else 412. A repeat under its key
-        is answered as a repeat, whatever the length is then.
+        Appends only if the log has exactly this length when the message gets its position; otherwise the response is
+        412. A retry with the same idempotency key is treated as a duplicate at any length.
       $ref: '#/components/schemas/Count'
     AppendOne:
       type: object
@@ -2078,7 +2107,7 @@ components:
       additionalProperties: false
 
     Nodes:
-      description: Distinct nodes, in the order of the configuration, the master first
+      description: Distinct node names in configuration order, the master first
       type: array
       uniqueItems: true
       items: { $ref: '#/components/schemas/Name' }
@@ -2087,19 +2116,19 @@ components:
       required: [seq, epoch, w, acked, pending]
       properties:
         seq:
-          description: The position of the message, or of the first of the batch
+          description: The position of the message, or of the first message of a batch
           $ref: '#/components/schemas/Position'
         epoch:
-          description: Which incarnation of the master wrote it
+          description: The epoch of the master that wrote the message
           $ref: '#/components/schemas/Position'
         w:
           description: The requested write concern, as a number of nodes
           $ref: '#/components/schemas/Position'
         acked:
-          description: The nodes that hold it now
+          description: The nodes that have stored the message
           $ref: '#/components/schemas/Nodes'
         pending:
-          description: The nodes that do not hold it yet
+          description: The nodes that have not stored the message yet
           $ref: '#/components/schemas/Nodes'
         count:
           description: The number of messages; only for a batch
@@ -2116,7 +2145,7 @@ components:
       properties:
         duplicate: { const: true }
     Unheld:
-      description: The receipt of an append that is stored but whose `w` this node will not see hold
+      description: The receipt of an append that was stored, but whose write concern this node can no longer confirm
       type: object
       properties:
         appended: { const: true }
@@ -2137,12 +2166,12 @@ components:
         message: { $ref: '#/components/schemas/Message' }
     EntryTime:
       description: |
-        When the master gave the entry its position, by its clock; never before that of the entry before. It orders and
-        decides nothing. Entries of older versions have none.
+        The master's clock when the entry got its position. It never decreases, but is informational: only `seq` defines
+        the order. Absent from entries written by older versions.
       type: string
       pattern: '^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}[.][0-9]{3}Z$'
     HeldEntry:
-      description: An entry, and which nodes hold it now
+      description: An entry with its replication status
       type: object
       required: [seq, message, epoch, acked, pending]
       properties:
@@ -2154,7 +2183,8 @@ components:
         pending: { $ref: '#/components/schemas/Nodes' }
     EventId:
       description: |
-        A seq, and short digests of the log and its writers, which identify the entry. Clients should not interpret it.
+        A seq plus short digests of the log and its writers, which together identify the entry. Clients should treat it
+        as opaque.
       type: string
       pattern: '^[0-9]{1,16}(-[A-Za-z0-9_.-]+)?$'
     LogEvent:
@@ -2164,8 +2194,8 @@ components:
         - $ref: '#/components/schemas/StartEvent'
     StartEvent:
       description: |
-        The events begin behind this one; only with `last` or `since`, and if no message follows at once. It has no data, so
-        an `EventSource` only notes its id.
+        The position after which the tail starts. Sent only with `last` or `since`, and only if no message follows
+        immediately. It has no data, so an `EventSource` only records its id.
       type: object
       required: [id]
       not: { required: [data] }
@@ -2182,7 +2212,7 @@ components:
           contentMediaType: application/json
           contentSchema: { $ref: '#/components/schemas/Entry' }
     ResetEvent:
-      description: Entries that were sent from seq `from` on are no longer valid; the valid ones follow.
+      description: Retracts the entries that were delivered from seq `from` on. The valid entries follow.
       type: object
       required: [id, event, data]
       properties:
@@ -2197,14 +2227,16 @@ components:
       required: [from, logId, reason]
       properties:
         from:
-          description: The first seq that may differ, or with which the log begins.
+          description: The first seq that may differ, or the first retained seq.
           type: integer
           minimum: 1
         logId:
-          description: The log of the events that follow.
+          description: The log that the following events belong to.
           type: string
         reason:
-          description: '`cut`: entries of this log were cut off; `other-log`: it is another log; `trimmed`: it begins at `from`'
+          description: >-
+            `cut` if entries were truncated, `other-log` if the log was replaced, `trimmed` if the log now starts at
+            `from`
           type: string
           enum: [cut, other-log, trimmed]
 
@@ -2221,21 +2253,21 @@ components:
       items: { $ref: '#/components/schemas/Member' }
     Disk:
       description: |
-        The disk that has this seat, by the name that it was given when it was first used; null while the seat is vacant.
-        That member counts in the number of members, and never answers.
+        The id of the disk that occupies this voter slot, assigned when the disk was first used. Null while the slot is
+        vacant; a vacant slot counts toward the cluster size, but never votes or acknowledges.
       type: [string, 'null']
       minLength: 1
       maxLength: 255
     Membership:
-      description: The members, by the list with this epoch and version, and the nodes that have the log and count for nothing
+      description: The member list with this epoch and version, and the read replicas, which count for no quorum
       type: object
       required: [epoch, version, members, readers]
       properties:
         epoch:
-          description: That of the master which wrote the list; 0 for the configured one, before the log began
+          description: The epoch of the master that wrote the list; 0 for the configured list, before the log is created
           $ref: '#/components/schemas/EpochOrNone'
         version:
-          description: Counts the changes of this master
+          description: The number of changes that this master has made to the list
           $ref: '#/components/schemas/Count'
         members:
           type: array
@@ -2245,7 +2277,7 @@ components:
             properties:
               id: { $ref: '#/components/schemas/Name' }
               url:
-                description: Not of a master that is fixed, which does not know its own address
+                description: Absent for a fixed master, which does not know its own address
                 type: string
                 pattern: '^https?://'
               disk: { $ref: '#/components/schemas/Disk' }
@@ -2253,16 +2285,17 @@ components:
           type: array
           items: { $ref: '#/components/schemas/Member' }
     MemberList:
-      description: A list of members as nodes send it to each other; the larger epoch, writer and version is the newer one
+      description: >-
+        A member list as nodes exchange it. Lists are ordered by epoch, writer and version; the greater is newer
       type: object
       required: [logId, epoch, writer, version, members]
       properties:
         logId:
-          description: The log whose members these are; null before it began
+          description: The log that the list belongs to; null before the log is created
           $ref: '#/components/schemas/NameOrNull'
         epoch: { $ref: '#/components/schemas/EpochOrNone' }
         writer:
-          description: The incarnation of the master that wrote it; empty before the log began
+          description: The incarnation of the master that wrote the list; empty before the log is created
           type: string
         version: { $ref: '#/components/schemas/Count' }
         members:
@@ -2276,7 +2309,7 @@ components:
               url: { type: string, pattern: '^https?://' }
               disk: { $ref: '#/components/schemas/Disk' }
     Appends:
-      description: Appends that travel together
+      description: The body of a bulk request
       type: object
       required: [messages]
       oneOf: [{ required: [keys] }, { required: [key] }]
@@ -2290,12 +2323,13 @@ components:
           maxItems: 10000
           items: { type: string, pattern: '^[ -~]{1,255}$' }
         key:
-          description: In place of `keys`, the messages are one append with this key, as a batch of `POST /messages`
+          description: Instead of `keys`; makes the messages one atomic batch with this key, as in `POST /messages`
           type: string
           pattern: '^[ -~]{1,255}$'
         w: { $ref: '#/components/schemas/WriteConcern' }
     Announcement:
-      description: How a reader is called and reached. Unknown members are ignored, so that later versions can add some.
+      description: >-
+        The name and address of a read replica. Unknown fields are ignored, so that later versions can add fields.
       type: object
       required: [id, bootId]
       anyOf:
@@ -2303,22 +2337,23 @@ components:
         - required: [port]
       properties:
         id:
-          description: Its name, which no other node that runs may have
+          description: The name of the read replica, which must be unique among running nodes
           type: string
           pattern: '^[A-Za-z0-9._:\[\]-]{1,100}$'
         bootId:
-          description: The incarnation that must answer there
+          description: The incarnation that must respond at the address
           $ref: '#/components/schemas/Name'
         url:
-          description: Where it is reached; by default at the address that the request comes from, with `port`
+          description: The URL of the read replica; by default the source address of the request, with `port`
           type: string
           pattern: '^[Hh][Tt][Tt][Pp][Ss]?://[^/?#@]+/?$'
         port: { type: integer, minimum: 1, maximum: 65535 }
         secure:
-          description: Whether it speaks https at that port
+          description: Whether the read replica serves HTTPS on `port`
           type: boolean
         list:
-          description: The members that it knows, unless it was told to join here; one of another cluster is refused
+          description: >-
+            The sender's member list, unless it was configured to join this node. A list of another cluster is rejected
           $ref: '#/components/schemas/MemberList'
     Joined:
       type: object
@@ -2326,7 +2361,7 @@ components:
       properties:
         joined: { const: true }
         master:
-          description: The node that answers
+          description: The responding node
           type: object
           required: [id, epoch]
           properties:
@@ -2347,7 +2382,7 @@ components:
         url: { type: string, pattern: '^https?://' }
         epoch: { $ref: '#/components/schemas/Epoch' }
     KnownMasterOrNull:
-      description: The master as far as the node knows; null if it knows of none
+      description: The master as known to this node; null if it knows of no master
       anyOf:
         - $ref: '#/components/schemas/KnownMaster'
         - { type: 'null' }
@@ -2355,7 +2390,7 @@ components:
       type: object
       properties:
         to:
-          description: The member that is to be the master; default the first one that has all messages
+          description: The member that should become the master; by default the first member that is in sync
           $ref: '#/components/schemas/Name'
       additionalProperties: false
     RecoveryRequest:
@@ -2363,7 +2398,7 @@ components:
       required: [acceptLoss]
       properties:
         acceptLoss:
-          description: The operator knows that acknowledged messages may be lost
+          description: Confirms that acknowledged messages may be lost
           const: true
       additionalProperties: false
     NewMaster:
@@ -2393,36 +2428,36 @@ components:
         [status, nodeId, epoch, logId, start, length, committed, complete, quorum, waiting, secondaries, discarded]
       properties:
         status:
-          description: '`degraded`: a secondary is not Healthy'
+          description: '`degraded` if a secondary is not Healthy'
           type: string
           enum: [ok, degraded, read-only, recovering]
         nodeId: { $ref: '#/components/schemas/Name' }
         bootId:
-          description: Which incarnation of the node answers; only of a member
+          description: The incarnation of this node; only on a member
           $ref: '#/components/schemas/Name'
         role:
-          description: Only of a member
+          description: Only on a member
           const: master
         master:
-          description: Only of a member, itself
+          description: This node itself; only on a member
           $ref: '#/components/schemas/KnownMaster'
         members:
-          description: Only of a member
+          description: Only on a member
           $ref: '#/components/schemas/Members'
         epoch: { $ref: '#/components/schemas/EpochOrNone' }
         logId: { $ref: '#/components/schemas/NameOrNull' }
         start:
-          description: The seq of the first message that it keeps
+          description: The seq of the first retained message
           $ref: '#/components/schemas/Position'
         length: { $ref: '#/components/schemas/Count' }
         committed:
-          description: Up to where a majority holds the log, so that no later master can take it back
+          description: The length up to which a majority has stored the log, so that no later master can truncate it
           $ref: '#/components/schemas/Count'
         complete:
-          description: Whether it has lost nothing that it could have acknowledged; true once it has taken over
+          description: Whether the node has lost nothing that it could have acknowledged; true once it has recovered
           type: boolean
         reason:
-          description: While recovering, for which nodes it waits, and why
+          description: During recovery, the nodes that the master is waiting for, and why
           type: string
           minLength: 1
         quorum:
@@ -2433,30 +2468,30 @@ components:
             available: { $ref: '#/components/schemas/Position' }
             nodes: { $ref: '#/components/schemas/Position' }
         waiting:
-          description: How many clients wait for acks
+          description: The number of clients that are waiting for acknowledgements
           $ref: '#/components/schemas/Count'
         secondaries:
           type: array
           items: { $ref: '#/components/schemas/SeenSecondary' }
         readers:
-          description: The nodes that have the log and count for nothing; absent without any
+          description: The read replicas, which count for no quorum; absent if there are none
           type: array
           minItems: 1
           items: { $ref: '#/components/schemas/SeenSecondary' }
         discarded:
-          description: The number of entries that were cut off its own log in this run
+          description: The number of entries truncated from this node's log since the process started
           $ref: '#/components/schemas/Count'
         fenced:
-          description: Another master has taken over; the status is `read-only` for good
+          description: Present if a newer master exists; the status then stays `read-only`
           type: object
           required: [byEpoch]
           properties:
             byEpoch:
-              description: Null if it is not known
+              description: The epoch of the newer master; null if unknown
               type: [integer, 'null']
               minimum: 1
     SeenSecondary:
-      description: A secondary or reader as its master sees it
+      description: The master's view of a secondary or read replica
       type: object
       required:
         [id, url, status, length, complete, sent, held, lag, lastSeenMsAgo, failures, nextAttemptInMs, lastError]
@@ -2464,27 +2499,30 @@ components:
         id: { $ref: '#/components/schemas/Name' }
         url: { type: string, pattern: '^https?://' }
         status:
-          description: One that has not answered yet is Unhealthy
+          description: A node is Unhealthy until its first reply
           type: string
           enum: [Healthy, Suspected, Unhealthy]
         length:
-          description: Its acked length
+          description: 'The length up to which the node has acknowledged the log (Raft: matchIndex)'
           $ref: '#/components/schemas/Count'
         complete:
-          description: Whether it has lost nothing that it could have acknowledged, as of its last heartbeat
+          description: Whether the node has lost nothing that it could have acknowledged, as of its last heartbeat
           type: boolean
         sent:
-          description: Up to where entries were sent, or have arrived
+          description: The highest seq that has been sent to the node or acknowledged by it
           $ref: '#/components/schemas/Count'
         held:
-          description: How many it has received and does not show yet, as of its last heartbeat; null if it is not known
+          description: >-
+            The number of entries in hold-back (received but not visible), as of the last heartbeat; null if unknown
           $ref: '#/components/schemas/CountOrNull'
         lag:
-          description: How many entries it has not acked; of an Unhealthy one, which is not heard, this is the least that it lacks
+          description: >-
+            The number of entries that the node has not acknowledged. For an Unhealthy node, which is not replying, the
+            real lag may be higher
           $ref: '#/components/schemas/Count'
         lastSeenMsAgo: { $ref: '#/components/schemas/CountOrNull' }
         failures:
-          description: The number of failed attempts in a row
+          description: The number of consecutive failed attempts
           $ref: '#/components/schemas/Count'
         nextAttemptInMs: { $ref: '#/components/schemas/CountOrNull' }
         lastError: { type: [string, 'null'] }
@@ -2495,10 +2533,10 @@ components:
       properties:
         status: { const: ok }
         role:
-          description: Only of a member
+          description: Only on a member
           const: secondary
     ReaderHealth:
-      description: A node that has the log and counts for nothing
+      description: A read replica, which replicates the log but counts for no quorum
       type: object
       allOf: [{ $ref: '#/components/schemas/FollowerHealth' }]
       required: [status, role]
@@ -2506,7 +2544,7 @@ components:
         status: { const: ok }
         role: { const: reader }
     CandidateHealth:
-      description: A member that asks the others whether it may be the master
+      description: A member that is campaigning to become the master
       type: object
       allOf: [{ $ref: '#/components/schemas/FollowerHealth' }]
       required: [status, role, master]
@@ -2519,37 +2557,37 @@ components:
       properties:
         nodeId: { $ref: '#/components/schemas/Name' }
         bootId:
-          description: Which incarnation of the node answers
+          description: The incarnation of this node
           $ref: '#/components/schemas/Name'
         master:
-          description: Only where the master is elected
+          description: Only if the master is elected
           $ref: '#/components/schemas/KnownMasterOrNull'
         members:
-          description: Only where the master is elected
+          description: Only if the master is elected
           $ref: '#/components/schemas/Members'
         reason:
-          description: Only of a member; why it was not elected when it stood last, or is the master no more
+          description: Why the node's last campaign failed, or why it stepped down; only on a member
           type: string
           minLength: 1
         epoch:
-          description: The highest epoch that it has heard of; 0 before the first
+          description: The highest epoch that the node has seen; initially 0
           $ref: '#/components/schemas/Count'
         logId: { $ref: '#/components/schemas/NameOrNull' }
         start:
-          description: The seq of the first message that it keeps
+          description: The seq of the first retained message
           $ref: '#/components/schemas/Position'
         length: { $ref: '#/components/schemas/Count' }
         committed:
-          description: Up to where it knows that no later master can take back what it shows
+          description: The length up to which the node knows that no later master can truncate its visible entries
           $ref: '#/components/schemas/Count'
         complete:
-          description: Whether it has lost nothing that it could have acknowledged
+          description: Whether the node has lost nothing that it could have acknowledged
           type: boolean
         held:
-          description: How many messages it has received and does not show yet
+          description: The number of entries in hold-back (received but not visible)
           $ref: '#/components/schemas/Count'
         discarded:
-          description: The number of entries that were cut off in this run
+          description: The number of entries truncated since the process started
           $ref: '#/components/schemas/Count'
     NameOrNull:
       type: [string, 'null']
@@ -2569,44 +2607,49 @@ components:
         logId: { $ref: '#/components/schemas/NameOrNull' }
         epoch: { $ref: '#/components/schemas/EpochOrNone' }
         start:
-          description: The seq with which its log begins, if it is trimmed
+          description: The seq of the first retained entry, if the log is trimmed
           $ref: '#/components/schemas/Position'
         length: { $ref: '#/components/schemas/Count' }
         held: { $ref: '#/components/schemas/Count' }
         receivedBytes:
-          description: The received bytes of unfinished frames, if any, by which a master sees progress on a slow link
+          description: >-
+            The bytes received of incomplete frames, if any, which let the master detect progress on a slow link
           $ref: '#/components/schemas/Count'
         writer:
-          description: The writer of the highest epoch that it has seen
+          description: The writer of the highest epoch that the node has seen
           $ref: '#/components/schemas/NameOrNull'
         lastEpoch:
-          description: The newest epoch whose beginning it has, with all entries before; 0 if there is none
+          description: >-
+            The epoch of the newest epoch start marker in the node's log (it has all earlier entries); 0 if there is
+            none
           $ref: '#/components/schemas/EpochOrNone'
         lastWriter: { $ref: '#/components/schemas/NameOrNull' }
         agreed:
-          description: Whether its log was compared with that of this master
+          description: Whether the node's log has been compared with this master's log
           type: boolean
         complete:
-          description: Whether it has lost nothing that it could have acknowledged
+          description: Whether the node has lost nothing that it could have acknowledged
           type: boolean
         members:
-          description: Where the master is elected, a digest of the `MEMBERS` that the node was configured with
+          description: A digest of the node's `MEMBERS` setting; only if the master is elected
           $ref: '#/components/schemas/Name'
         list:
-          description: Where the master is elected, the newest list of members that the node has
+          description: The node's newest member list; only if the master is elected
           $ref: '#/components/schemas/MemberList'
         disk:
-          description: Where the master is elected, the name of its disk, by which lists name it
+          description: The id of the node's disk, as member lists name it; only if the master is elected
           $ref: '#/components/schemas/Name'
         calledAt:
-          description: Where the member reaches the master that asks, if that is not where the master's list names it
+          description: >-
+            The URL at which the member reaches the requesting master, if it differs from the URL in the master's list
           type: string
           pattern: '^https?://[^/]+$'
         cannotCall:
-          description: Why the member cannot call the master that asks, if it cannot
+          description: Why the member cannot connect to the requesting master; absent if it can
           type: string
         master:
-          description: The master that the member hears, so that it has not listened to the one that asked
+          description: >-
+            The master that the member is in contact with; present if the member ignored the prepare for that reason
           type: object
           required: [id, epoch]
           properties:
@@ -2621,7 +2664,7 @@ components:
         epoch: { $ref: '#/components/schemas/Epoch' }
         length: { $ref: '#/components/schemas/Count' }
         agreed:
-          description: In the ack of a frame with `epochsMore`, after which the logs are not compared yet
+          description: Present in the ack of a frame with `epochsMore`, because the logs have not been compared yet
           const: false
     EpochStarts:
       type: array
@@ -2634,7 +2677,9 @@ components:
         minItems: 2
         maxItems: 2
     Frame:
-      description: A run of consecutive messages. Unknown members are ignored, so that later versions can add some.
+      description: >-
+        A run of consecutive messages (Raft: AppendEntries). Unknown fields are ignored, so that later versions can add
+        fields.
       type: object
       required: [logId, epoch, from, messages]
       dependentRequired:
@@ -2643,25 +2688,26 @@ components:
         logId: { $ref: '#/components/schemas/Name' }
         epoch: { $ref: '#/components/schemas/Epoch' }
         writer:
-          description: The incarnation of the master that wrote it; every frame of a master has it
+          description: The incarnation of the sending master; present in every frame from a master
           $ref: '#/components/schemas/NameOrNull'
         bootId:
-          description: The incarnation of the secondary that the stream is for; in a fetched frame, the one that sends it
+          description: >-
+            The incarnation of the secondary that the stream is for; in a fetched frame, the incarnation of the sender
           $ref: '#/components/schemas/Name'
         completeFrom:
-          description: The length from which on that incarnation is complete; in a first frame
+          description: The length at which that incarnation is complete; first frame only
           $ref: '#/components/schemas/Count'
         committed:
-          description: Up to where the sender's log is committed
+          description: The sender's committed length
           $ref: '#/components/schemas/Count'
         start:
-          description: The seq with which the sender's log begins; default 1
+          description: The seq of the sender's first retained entry; default 1
           $ref: '#/components/schemas/Position'
         from:
           description: The seq of the first message
           $ref: '#/components/schemas/Position'
         messages:
-          description: A frame without messages asks for the length of the log
+          description: A frame without messages queries the length of the log
           type: array
           maxItems: 100000
           items: { $ref: '#/components/schemas/Message' }
@@ -2671,30 +2717,30 @@ components:
           propertyNames: { pattern: '^[1-9][0-9]{0,15}(-[1-9][0-9]{0,15})?$' }
           additionalProperties: { type: string, pattern: '^[\x20-\x7e]{1,255}$' }
         times:
-          description: When entries got their positions, in ms since 1970, each from its seq on up to the next; 0 for none
+          description: Append times by seq, in ms since 1970. Each applies up to the next listed seq; 0 means unknown
           type: object
           propertyNames: { pattern: '^[1-9][0-9]{0,15}$' }
           additionalProperties: { $ref: '#/components/schemas/Count' }
         traces:
-          description: Trace contexts by seq; they only go to the logs of the nodes
+          description: Trace contexts by seq; used only for logging
         epochs:
-          description: The (epoch, first seq) pairs of the sender's log; in a first frame
+          description: The (epoch, first seq) pairs of the sender's log; first frame only
           $ref: '#/components/schemas/EpochStarts'
         epochsPart:
           description: |
-            In place of `epochs`, a part of a long list. The first `epochsOffset` pairs are left out: earlier frames
-            had them, or the receiver knows them; if it does not, it answers `epochs-missing`. With `epochsMore` the
-            next frame has more pairs, and this one has no messages.
+            Instead of `epochs`: one part of a long epoch list. The first `epochsOffset` pairs are omitted, because
+            earlier frames carried them or the receiver already has them; a receiver that lacks them returns
+            `epochs-missing`. With `epochsMore`, the next frame continues the list, and this frame has no messages.
           $ref: '#/components/schemas/EpochStarts'
         epochsOffset: { $ref: '#/components/schemas/Count' }
         epochsMore: { type: boolean }
         epochsStart:
           description: |
-            The seq with which the sender's log began when it took the list; default 1. Parts go together only if they
-            have the same one.
+            The sender's log start at the time it read the epoch list; default 1. Parts belong to the same list only if
+            this value is equal.
           $ref: '#/components/schemas/Position'
         writers:
-          description: For each of the epochs, the incarnation of the master that wrote it
+          description: For each epoch, the incarnation of the master that wrote it
           type: array
           items: { $ref: '#/components/schemas/NameOrNull' }
     FetchedFrame:
@@ -2707,7 +2753,7 @@ components:
       allOf: [{ $ref: '#/components/schemas/FaultSettings' }]
       properties:
         reorder:
-          description: Absent while it is false
+          description: Absent if false
           const: true
     FaultChanges:
       type: object
@@ -2717,7 +2763,7 @@ components:
       type: object
       properties:
         delayMs:
-          description: How long a frame waits from its arrival until it is applied, in ms
+          description: The delay between a frame's arrival and its application, in ms
           type: integer
           minimum: 0
           maximum: 2147483647
@@ -2733,8 +2779,8 @@ components:
           maximum: 1
         reorder:
           description: |
-            Whether frames change places: every other one is held back until the next has come. So readers can see that a message
-            stays hidden until the one before it is there.
+            Whether to reorder frames: every second frame is delayed until the next has arrived. This demonstrates that
+            a message stays invisible until its predecessor arrives.
           type: boolean
 
     EntityTag: { type: string, pattern: '^"[!#-~]*"$' }
@@ -2742,7 +2788,7 @@ components:
     RequestId: { type: string, pattern: '^[!-~]{1,128}$' }
 
     Problem:
-      description: RFC 9457; `type` has the name of the problem
+      description: Problem details (RFC 9457); `type` contains the name of the problem
       type: object
       required: [type, title, status, detail, requestId]
       properties:
@@ -2751,7 +2797,7 @@ components:
         status: { type: integer, minimum: 400, maximum: 599 }
         detail: { type: string, minLength: 1 }
         requestId:
-          description: The client's `X-Request-Id`, or a new id
+          description: The client's `X-Request-Id`, or a generated id
           $ref: '#/components/schemas/RequestId'
     BadJsonProblem:
       type: object
@@ -2808,7 +2854,8 @@ components:
         status: { const: 401 }
     ForeignPageProblem:
       description: |
-        A browser has sent the request, for a web page that may be of another site. Only where no token is needed.
+        A browser sent the request for a web page that may belong to another site. Returned only if the route requires
+        no token.
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
@@ -2831,7 +2878,7 @@ components:
         title: { type: string, examples: [There is nothing here] }
         status: { const: 404 }
         length:
-          description: The seq of the last message that the node shows
+          description: The seq of the last message that is visible on this node
           $ref: '#/components/schemas/Count'
     TrimmedProblem:
       type: object
@@ -2844,14 +2891,14 @@ components:
         title: { type: string, examples: [The message is not kept any more] }
         status: { const: 410 }
         start:
-          description: The seq of the first message that the node keeps
+          description: The seq of the first retained message
           $ref: '#/components/schemas/Position'
     Trimmed:
       type: object
       required: [start]
       properties:
         start:
-          description: The seq of the first message that is kept
+          description: The seq of the first retained message
           $ref: '#/components/schemas/Position'
     MethodNotAllowedProblem:
       type: object
@@ -2901,7 +2948,7 @@ components:
         title: { type: string, examples: [The frame is too far ahead] }
         status: { const: 409 }
         length:
-          description: The seq of the last message that the node shows
+          description: The seq of the last message that is visible on this node
           $ref: '#/components/schemas/Count'
     StaleEpochProblem:
       type: object
@@ -2923,7 +2970,7 @@ components:
         title: { type: string, examples: [This node holds another log] }
         status: { const: 409 }
         logId:
-          description: The log of this node
+          description: The id of this node's log
           $ref: '#/components/schemas/Name'
     BootMismatchProblem:
       type: object
@@ -2934,7 +2981,7 @@ components:
         title: { type: string, examples: [This is another incarnation of the node] }
         status: { const: 409 }
         bootId:
-          description: The present incarnation of the node
+          description: The current incarnation of the node
           $ref: '#/components/schemas/Name'
     MembersMismatchProblem:
       type: object
@@ -2945,11 +2992,11 @@ components:
         title: { type: string, examples: [The lists of members differ] }
         status: { const: 409 }
         members:
-          description: The members of this node, as in `MEMBERS`
+          description: This node's members, in the format of `MEMBERS`
           type: string
           minLength: 1
     OtherClusterProblem:
-      description: 'Its list of members names other nodes than this one knows, by the same names'
+      description: The sender's member list uses the same names as this node's list for different nodes
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       required: [reason]
@@ -2959,7 +3006,7 @@ components:
         status: { const: 409 }
         reason: { description: 'The same as `detail`', type: string }
     FixedMembersProblem:
-      description: 'The master is not elected: change `SECONDARIES`, and start it again'
+      description: The master is not elected. Change `SECONDARIES` and restart the master
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
@@ -2974,7 +3021,7 @@ components:
         title: { type: string, examples: [Another change of the members is under way] }
         status: { const: 409 }
     IsMasterProblem:
-      description: Let it hand over first
+      description: Transfer leadership before removing this member
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
@@ -2989,7 +3036,7 @@ components:
         title: { type: string, examples: [A member runs an older version] }
         status: { const: 409 }
     NoDiskProblem:
-      description: The reader runs without `DATA_DIR`
+      description: The read replica runs without `DATA_DIR`
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
@@ -3013,7 +3060,7 @@ components:
         status: { const: 409 }
         id: { $ref: '#/components/schemas/Name' }
         url:
-          description: Where the master has looked for it
+          description: The URL at which the master tried to reach the read replica
           type: string
           pattern: '^https?://'
     ReaderBehindProblem:
@@ -3025,10 +3072,10 @@ components:
         title: { type: string, examples: [The reader has not caught up] }
         status: { const: 409 }
         length:
-          description: How many messages it holds
+          description: The number of messages that the read replica has stored
           $ref: '#/components/schemas/Count'
         needed:
-          description: How many it must hold
+          description: The number of messages that the read replica needs
           $ref: '#/components/schemas/Count'
     TooFewMembersProblem:
       type: object
@@ -3040,7 +3087,7 @@ components:
         status: { const: 409 }
         required: { $ref: '#/components/schemas/Position' }
         available:
-          description: How many of the new list answer now
+          description: The number of members of the new list that are available now
           $ref: '#/components/schemas/Count'
     NoSuchReaderProblem:
       type: object
@@ -3051,7 +3098,7 @@ components:
         title: { type: string, examples: [There is no such reader] }
         status: { const: 404 }
         id:
-          description: The name that was asked for
+          description: The requested name
           type: string
     EpochsMissingProblem:
       type: object
@@ -3069,7 +3116,7 @@ components:
         title: { type: string, examples: [The content is too large] }
         status: { const: 413 }
         limit:
-          description: The largest message, body or line, in bytes
+          description: The maximum size of a message, body or line, in bytes
           $ref: '#/components/schemas/Count'
     UnsupportedMediaTypeProblem:
       type: object
@@ -3103,7 +3150,7 @@ components:
         title: { type: string, examples: [The log has another length] }
         status: { const: 412 }
         length:
-          description: How many messages the log has
+          description: The actual length of the log
           $ref: '#/components/schemas/Count'
     PreconditionFailedProblem:
       type: object
@@ -3128,7 +3175,7 @@ components:
         title: { type: string, examples: [The idempotency key belongs to another message] }
         status: { const: 422 }
         seq:
-          description: The seq of the other message
+          description: The seq of the message that has this key
           $ref: '#/components/schemas/Position'
     HeadersTooLargeProblem:
       type: object
@@ -3162,11 +3209,11 @@ components:
         title: { type: string, examples: [This node does not show that message yet] }
         status: { const: 503 }
         length:
-          description: The seq of the last message that the node shows
+          description: The seq of the last message that is visible on this node
           $ref: '#/components/schemas/Count'
         minSeq: { $ref: '#/components/schemas/Position' }
         committed:
-          description: Up to where it knows them to be committed; only with `readConcern=majority`
+          description: The committed length as known to this node; only with `readConcern=majority`
           $ref: '#/components/schemas/Count'
     NoAnswerProblem:
       type: object
@@ -3212,7 +3259,7 @@ components:
         title: { type: string, examples: [No master is known] }
         status: { const: 503 }
         reason:
-          description: Why this node was not elected when it stood last, or null
+          description: Why this node's last campaign failed, or null
           type: [string, 'null']
     MaybeAppendedProblem:
       type: object
@@ -3224,7 +3271,7 @@ components:
         status: { const: 504 }
         appended: { const: unknown }
         key:
-          description: The `Idempotency-Key` to repeat it with; that of the client, if it has sent one
+          description: The `Idempotency-Key` to retry with; the client's own key if it sent one
           $ref: '#/components/schemas/Name'
     OverloadedProblem:
       type: object
@@ -3235,10 +3282,11 @@ components:
         title: { type: string, examples: [Too much is waiting] }
         status: { const: 503 }
         limit:
-          description: The largest number of waiting clients, or of bytes
+          description: The maximum number of waiting clients, or of bytes
           $ref: '#/components/schemas/Count'
         appended:
-          description: An earlier request with this `Idempotency-Key` has appended it; only this one cannot wait
+          description: >-
+            An earlier request with this `Idempotency-Key` appended the message; only this request's wait was rejected
           const: true
     RecoveringProblem:
       type: object
@@ -3249,7 +3297,7 @@ components:
         title: { type: string, examples: [The master is recovering its log] }
         status: { const: 503 }
         reason:
-          description: Why the log has not been found yet, or null
+          description: Why the master has not recovered the log yet, or null
           type: [string, 'null']
     FencedProblem:
       type: object
@@ -3272,7 +3320,7 @@ components:
         required: { $ref: '#/components/schemas/Position' }
         available: { $ref: '#/components/schemas/Position' }
         missing:
-          description: The secondaries that are not available
+          description: The unavailable secondaries
           $ref: '#/components/schemas/Nodes'
     ShuttingDownProblem:
       type: object
