@@ -138,7 +138,7 @@ paths:
                   - $ref: '#/components/schemas/WExceedsClusterProblem'
               example:
                 type: /problems/w-exceeds-cluster
-                title: The write concern asks for more nodes than there are
+                title: The write concern exceeds the cluster size
                 status: 400
                 detail: 'w must be at most 3: the cluster has 3 nodes, the master included'
                 n: 3
@@ -204,10 +204,10 @@ paths:
                 readOnly:
                   value:
                     type: /problems/read-only
-                    title: 'Read-only: a quorum is missing'
+                    title: 'Read-only: no quorum'
                     status: 503
                     detail: >-
-                      appends need 2 available nodes, the master included; there are 1; missing: s1, s2
+                      appends need 2 available nodes, the master included; available: 1; missing: s1, s2
                     required: 2
                     available: 1
                     missing: [s1, s2]
@@ -217,7 +217,7 @@ paths:
                     type: /problems/shutting-down
                     title: The node is shutting down
                     status: 503
-                    detail: the message is stored, but this node stops before the write concern holds
+                    detail: the message is stored, but this node is shutting down before the write concern is met
                     seq: 3
                     epoch: 1
                     w: 3
@@ -239,10 +239,11 @@ paths:
               schema: { $ref: '#/components/schemas/MaybeAppendedProblem' }
               example:
                 type: /problems/maybe-appended
-                title: 'It may have been appended: repeat it with this key'
+                title: 'The append may have succeeded: retry it with this key'
                 status: 504
                 detail: >-
-                  this node knows of no master; repeat the append with `key` as its Idempotency-Key, and the log has it once
+                  this node knows of no master; retry the append with `key` as its Idempotency-Key, and it will be
+                  stored exactly once
                 appended: unknown
                 key: 1b9d6bcd-bbfd-4b2d-9b5d-ab8dfbbd4bed
                 requestId: 6b1f0c2d-12
@@ -364,9 +365,9 @@ paths:
                   - $ref: '#/components/schemas/ShuttingDownProblem'
               example:
                 type: /problems/not-caught-up
-                title: This node does not show that message yet
+                title: This node has not caught up
                 status: 503
-                detail: this node shows 2 messages, not yet seq 3; try again, or another node
+                detail: this node has 2 messages, not yet seq 3; try again, or another node
                 length: 2
                 minSeq: 3
                 requestId: 6b1f0c2d-4
@@ -619,7 +620,7 @@ paths:
                     length: 3
                     committed: 3
                     complete: true
-                    reason: 1 of 2 required complete members have answered; not a
+                    reason: '1 of 2 required complete members have responded; missing: a'
                     held: 0
                     discarded: 0
             text/event-stream:
@@ -975,7 +976,7 @@ paths:
                 type: /problems/gap
                 title: The frame is too far ahead
                 status: 409
-                detail: this node shows 4 messages, and the frame is too far ahead to hold
+                detail: this node has 4 messages, and the frame is too far ahead to buffer
                 length: 4
                 requestId: 6b1f0c2d-5
         '413': { $ref: '#/components/responses/ContentTooLarge' }
@@ -1087,9 +1088,9 @@ paths:
                   - $ref: '#/components/schemas/NoMasterProblem'
               example:
                 type: /problems/handover-failed
-                title: The master has not changed
+                title: The leadership transfer failed
                 status: 503
-                detail: b is not complete, or has not all messages
+                detail: b is not complete or not in sync
                 requestId: 6b1f0c2d-7
         default: { $ref: '#/components/responses/AnyRequest' }
 
@@ -1134,7 +1135,7 @@ paths:
               schema: { $ref: '#/components/schemas/NotRecoveredProblem' }
               example:
                 type: /problems/not-recovered
-                title: This node has not taken over
+                title: The forced recovery failed
                 status: 503
                 detail: 'there is a master: b'
                 requestId: 6b1f0c2d-8
@@ -1221,9 +1222,9 @@ paths:
                   - $ref: '#/components/schemas/TooFewMembersProblem'
               example:
                 type: /problems/reader-behind
-                title: The reader has not caught up
+                title: The read replica has not caught up
                 status: 409
-                detail: the reader has 40 of the 5000 messages that are committed
+                detail: the read replica has 40 of the 5000 committed messages
                 length: 40
                 needed: 5000
                 requestId: 6b1f0c2d-11
@@ -1869,7 +1870,7 @@ components:
             type: /problems/not-acceptable
             title: No acceptable media type can be produced
             status: 406
-            detail: this can only be had as application/json
+            detail: this resource is only available as application/json
             available: [application/json]
             requestId: 6b1f0c2d-6
     BadRequest:
@@ -1949,7 +1950,7 @@ components:
           schema: { $ref: '#/components/schemas/TrimmedProblem' }
           example:
             type: /problems/trimmed
-            title: The message is not kept any more
+            title: The message has been trimmed
             status: 410
             detail: this log begins at seq 5001; older messages are trimmed
             start: 5001
@@ -2003,7 +2004,7 @@ components:
             type: /problems/not-master
             title: This node is not the master
             status: 421
-            detail: ask the master, which is b at http://b:8080
+            detail: send this request to the master, which is b at http://b:8080
             master: { id: b, url: 'http://b:8080', epoch: 5 }
             requestId: 6b1f0c2d-9
     Changed:
@@ -2840,7 +2841,7 @@ components:
       required: [n]
       properties:
         type: { const: /problems/w-exceeds-cluster }
-        title: { type: string, examples: [The write concern asks for more nodes than there are] }
+        title: { type: string, examples: [The write concern exceeds the cluster size] }
         status: { const: 400 }
         n:
           description: The number of nodes
@@ -2860,14 +2861,14 @@ components:
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/foreign-page }
-        title: { type: string, examples: [A web page of another site may not do this] }
+        title: { type: string, examples: [Cross-site request forbidden] }
         status: { const: 403 }
     NotFoundProblem:
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/not-found }
-        title: { type: string, examples: [There is nothing here] }
+        title: { type: string, examples: [Not found] }
         status: { const: 404 }
     NoSuchMessageProblem:
       type: object
@@ -2875,7 +2876,7 @@ components:
       required: [length]
       properties:
         type: { const: /problems/not-found }
-        title: { type: string, examples: [There is nothing here] }
+        title: { type: string, examples: [Not found] }
         status: { const: 404 }
         length:
           description: The seq of the last message that is visible on this node
@@ -2888,7 +2889,7 @@ components:
       required: [start]
       properties:
         type: { const: /problems/trimmed }
-        title: { type: string, examples: [The message is not kept any more] }
+        title: { type: string, examples: [The message has been trimmed] }
         status: { const: 410 }
         start:
           description: The seq of the first retained message
@@ -2933,7 +2934,7 @@ components:
       required: [seq, length]
       properties:
         type: { const: /problems/diverged }
-        title: { type: string, examples: [Another message has this position] }
+        title: { type: string, examples: [The logs conflict at this position] }
         status: { const: 409 }
         seq:
           description: The first seq at which the messages differ
@@ -2956,7 +2957,7 @@ components:
       required: [epoch]
       properties:
         type: { const: /problems/stale-epoch }
-        title: { type: string, examples: [A newer master has written here] }
+        title: { type: string, examples: [The epoch is stale] }
         status: { const: 409 }
         epoch:
           description: The highest epoch that the node has seen
@@ -2967,7 +2968,7 @@ components:
       required: [logId]
       properties:
         type: { const: /problems/log-mismatch }
-        title: { type: string, examples: [This node holds another log] }
+        title: { type: string, examples: [This node stores a different log] }
         status: { const: 409 }
         logId:
           description: The id of this node's log
@@ -2989,7 +2990,7 @@ components:
       required: [members]
       properties:
         type: { const: /problems/members-mismatch }
-        title: { type: string, examples: [The lists of members differ] }
+        title: { type: string, examples: [The member lists differ] }
         status: { const: 409 }
         members:
           description: This node's members, in the format of `MEMBERS`
@@ -3011,14 +3012,14 @@ components:
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/fixed-members }
-        title: { type: string, examples: [The members of this cluster are configured] }
+        title: { type: string, examples: [The membership of this cluster is static] }
         status: { const: 409 }
     ChangeUnderWayProblem:
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/change-under-way }
-        title: { type: string, examples: [Another change of the members is under way] }
+        title: { type: string, examples: [Another membership change is in progress] }
         status: { const: 409 }
     IsMasterProblem:
       description: Transfer leadership before removing this member
@@ -3048,7 +3049,7 @@ components:
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/name-taken }
-        title: { type: string, examples: [Another node has this name] }
+        title: { type: string, examples: [The node id is already in use] }
         status: { const: 409 }
     NotReachableProblem:
       type: object
@@ -3056,7 +3057,7 @@ components:
       required: [id, url]
       properties:
         type: { const: /problems/not-reachable }
-        title: { type: string, examples: [The master cannot reach the reader] }
+        title: { type: string, examples: [The master cannot reach the read replica] }
         status: { const: 409 }
         id: { $ref: '#/components/schemas/Name' }
         url:
@@ -3069,7 +3070,7 @@ components:
       required: [length, needed]
       properties:
         type: { const: /problems/reader-behind }
-        title: { type: string, examples: [The reader has not caught up] }
+        title: { type: string, examples: [The read replica has not caught up] }
         status: { const: 409 }
         length:
           description: The number of messages that the read replica has stored
@@ -3095,7 +3096,7 @@ components:
       required: [id]
       properties:
         type: { const: /problems/no-such-reader }
-        title: { type: string, examples: [There is no such reader] }
+        title: { type: string, examples: [No such read replica] }
         status: { const: 404 }
         id:
           description: The requested name
@@ -3147,7 +3148,7 @@ components:
       required: [length]
       properties:
         type: { const: /problems/length-differs }
-        title: { type: string, examples: [The log has another length] }
+        title: { type: string, examples: [The log does not have the expected length] }
         status: { const: 412 }
         length:
           description: The actual length of the log
@@ -3157,7 +3158,7 @@ components:
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/precondition-failed }
-        title: { type: string, examples: [A condition of the request is not met] }
+        title: { type: string, examples: [A precondition of the request is not met] }
         status: { const: 412 }
     OutOfOrderProblem:
       type: object
@@ -3189,7 +3190,7 @@ components:
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/internal-error }
-        title: { type: string, examples: [Something went wrong inside] }
+        title: { type: string, examples: [Internal error] }
         status: { const: 500 }
     InjectedFaultProblem:
       type: object
@@ -3206,7 +3207,7 @@ components:
       required: [length, minSeq]
       properties:
         type: { const: /problems/not-caught-up }
-        title: { type: string, examples: [This node does not show that message yet] }
+        title: { type: string, examples: [This node has not caught up] }
         status: { const: 503 }
         length:
           description: The seq of the last message that is visible on this node
@@ -3220,7 +3221,7 @@ components:
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/no-answer }
-        title: { type: string, examples: [The secondary does not answer] }
+        title: { type: string, examples: [The secondary does not respond] }
         status: { const: 503 }
     NotReadyProblem:
       type: object
@@ -3241,14 +3242,14 @@ components:
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/handover-failed }
-        title: { type: string, examples: [The master has not changed] }
+        title: { type: string, examples: [The leadership transfer failed] }
         status: { const: 503 }
     NotRecoveredProblem:
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/not-recovered }
-        title: { type: string, examples: [This node has not taken over] }
+        title: { type: string, examples: [The forced recovery failed] }
         status: { const: 503 }
     NoMasterProblem:
       type: object
@@ -3267,7 +3268,7 @@ components:
       required: [appended, key]
       properties:
         type: { const: /problems/maybe-appended }
-        title: { type: string, examples: ['It may have been appended: repeat it with this key'] }
+        title: { type: string, examples: ['The append may have succeeded: retry it with this key'] }
         status: { const: 504 }
         appended: { const: unknown }
         key:
@@ -3279,7 +3280,7 @@ components:
       required: [limit]
       properties:
         type: { const: /problems/overloaded }
-        title: { type: string, examples: [Too much is waiting] }
+        title: { type: string, examples: [The node is overloaded] }
         status: { const: 503 }
         limit:
           description: The maximum number of waiting clients, or of bytes
@@ -3315,7 +3316,7 @@ components:
       required: [required, available, missing]
       properties:
         type: { const: /problems/read-only }
-        title: { type: string, examples: ['Read-only: a quorum is missing'] }
+        title: { type: string, examples: ['Read-only: no quorum'] }
         status: { const: 503 }
         required: { $ref: '#/components/schemas/Position' }
         available: { $ref: '#/components/schemas/Position' }
