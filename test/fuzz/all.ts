@@ -1,4 +1,6 @@
-/** All properties, in the order of the layers: functions, environment, requests, frames, peers. */
+/**
+ * All fuzz properties, ordered by layer: parsers, environment, requests, raw bytes, frames, peers.
+ */
 
 import { byteProperties } from './bytes.ts';
 import { environmentProperties } from './environment.ts';
@@ -17,7 +19,7 @@ export const PROPERTIES: readonly Property[] = [
   ...peerProperties,
 ];
 
-/** How many of `runs` cases a property has. */
+/** The number of cases that a property gets out of a total of `runs`. */
 export function casesOf({ share }: Property, runs: number): number {
   return Math.max(1, Math.round(share * runs));
 }

@@ -1,17 +1,20 @@
-/** What is generated for every endpoint: JSON, numbers and texts at the edges, half-valid objects, bytes. */
+/**
+ * Generators shared by all properties: JSON, edge-case numbers and strings, nearly valid objects
+ * and mutated bytes.
+ */
 import fc from 'fast-check';
 
-/** One of these, each as often as its weight says. */
+/** Picks from the choices in proportion to their weights. */
 export function weighted<Value>(...choices: [weight: number, arbitrary: fc.Arbitrary<Value>][]) {
   return fc.oneof(...choices.map(([weight, arbitrary]) => ({ weight, arbitrary })));
 }
 
-/** The usual value, so many times as often as one of the others. */
+/** Generates `usual` `weight` times as often as all of `others` together. */
 export function mostly<Value>(weight: number, usual: Value, ...others: Value[]) {
   return weighted([weight, fc.constant(usual)], [1, fc.constantFrom(...others)]);
 }
 
-/** Numbers at the edges of checks. */
+/** Numbers at the boundaries of validation rules. */
 export const number = fc.oneof(
   fc.constantFrom(0, -0, 1, 2, 3, -1, 1.5, 255, 256, 1e21, -1e308, Number.MAX_SAFE_INTEGER),
   fc.constantFrom(2 ** 31 - 1, 2 ** 31, 2 ** 32, 2 ** 53, 2 ** 53 + 2, Number.MIN_VALUE),
@@ -19,7 +22,7 @@ export const number = fc.oneof(
   fc.double({ noNaN: true, noDefaultInfinity: true }),
 );
 
-/** Texts of every kind of character, with lone surrogates, control characters and quotes. */
+/** Arbitrary strings, including lone surrogates, control characters and quotes. */
 export const text = fc.oneof(
   fc.string({ maxLength: 20 }),
   fc.string({ unit: 'binary', maxLength: 20 }),
@@ -48,8 +51,8 @@ export const deepJson = fc
   });
 
 /**
- * A valid object with some fields missing, of another type, or added: such inputs get
- * furthest into a parser before they are refused.
+ * A valid object with some fields removed, added or given the wrong type. Such inputs get furthest
+ * into a parser before they are rejected.
  */
 export function halfValid(good: Record<string, fc.Arbitrary<unknown>>): fc.Arbitrary<object> {
   const fields = Object.fromEntries(
@@ -64,12 +67,12 @@ export function halfValid(good: Record<string, fc.Arbitrary<unknown>>): fc.Arbit
     )
     .map(([object, missing, more]) => {
       const entries = Object.entries(object).filter(([name]) => name !== missing);
-      // Not by assignment: `__proto__` must become a field as JSON.parse makes it one.
+      // No assignment here: `__proto__` must become an own property, as it does in JSON.parse.
       return Object.fromEntries(more === null ? entries : [...entries, more]);
     });
 }
 
-/** Bytes that break HTTP, JSON and lines in the wrong place. */
+/** Fragments that break HTTP, JSON or NDJSON when inserted in the wrong place. */
 const SPLINTERS = [
   ['\r\n', '\n', '\r', '\0', ' ', '\t', ':', '%00', '%', '\xff'],
   ['{', '}', '[', ']', '"', '\\', ','],

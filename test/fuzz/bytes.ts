@@ -1,4 +1,4 @@
-/** Bytes on a socket: good requests with bytes flipped, cut, doubled or put in between. */
+/** Fuzzes raw HTTP: valid requests with bytes replaced, deleted, duplicated or inserted. */
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import fc from 'fast-check';
@@ -30,7 +30,7 @@ const SECONDARY_REQUESTS = [
   get('/heartbeat') + get('/messages'),
 ];
 
-/** Sends the bytes and ends the connection; returns all that comes back. */
+/** Sends the bytes, half-closes the connection, and returns everything received. */
 function talk(port: number, bytes: Buffer): Promise<string> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
@@ -43,7 +43,7 @@ function talk(port: number, bytes: Buffer): Promise<string> {
   });
 }
 
-/** The answers in what came back, the last of them perhaps cut off. */
+/** Splits the received bytes into responses. The last response may be truncated. */
 function answersIn(received: string): Received[] {
   const answers: Received[] = [];
   let rest = received.replaceAll('HTTP/1.1 100 Continue\r\n\r\n', '');
@@ -66,14 +66,17 @@ function answersIn(received: string): Received[] {
   return answers;
 }
 
-/** The statuses of the contract that a client can meet; 500 is not one of them. */
+/** The statuses that a malformed request may get. 500 is never acceptable. */
 const STATUSES = [
   [200, 201, 202, 204, 304],
   [400, 401, 404, 405, 406, 408, 409, 413, 415, 417, 422, 431],
   [503, 507],
 ].flat();
 
-/** Checks what holds for every answer: nobody knows which request it is to, and so how it is described. */
+/**
+ * Checks only the rules common to all responses. The mutated request is unknown, so the response
+ * cannot be matched to an operation in openapi.yaml.
+ */
 function checkAnswer({ status, headers, body }: Received): void {
   assert(STATUSES.includes(status), `status ${status}: ${body}`);
   if (status === 503) assert(headers['retry-after'] !== undefined);

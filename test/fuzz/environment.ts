@@ -1,6 +1,6 @@
 /**
- * The environment: with any content, a node starts or names every problem, each in one line that
- * begins with the variable, and never shows a token.
+ * Fuzzes the configuration. Any environment either parses, or yields one line per problem that
+ * starts with the variable's name and never reveals a token.
  */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
@@ -12,7 +12,7 @@ import { type Property, pure } from './property.ts';
 
 const TOKEN = 'never-to-be-shown-anywhere';
 
-/** Values of a variable that are valid, or nearly so. */
+/** Valid and nearly valid values, by variable. */
 const VALUES: Readonly<Record<string, readonly string[]>> = {
   HOST: ['127.0.0.1', '::1', 'localhost', '0.0.0.0', '300.1.1.1', 'no such', 'http://x'],
   PORT: ['0', '8080', '65535', '65536', '6000', '-1', '-0', '080', '1e3', '0x50', ' 0 '],
@@ -40,7 +40,7 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
   MASTER_URL: ['http://m:8080', 'https://m/', 'ftp://m', 'http://m/"', 'http://m/log'],
 };
 
-/** Those of all other variables: numbers and words. */
+/** The values for all other variables: numbers and keywords. */
 const OTHERS =
   '0 1 3 50 10000 -5 1.5 2147483648 9007199254740993 Infinity soon true on never DEBUG json'.split(
     ' ',
@@ -57,7 +57,7 @@ const variable = (name: string) =>
     [1, fc.oneof(text, number.map(String))],
   );
 
-/** Some of the variables, most of them not set. */
+/** An environment that sets at most six variables. */
 const environment = fc
   .subarray(NAMES, { maxLength: 6 })
   .chain((names) => fc.record(Object.fromEntries(names.map((name) => [name, variable(name)]))));
@@ -87,7 +87,7 @@ function checkEnvironment(environment: Record<string, string>): void {
     const { port, host, nodeId } = read(environment, false);
     assert(Number.isSafeInteger(port) && !Object.is(port, -0) && port >= 0 && port < 65_536);
     assert(host !== '' && nodeId !== '');
-    // Valid values give the same settings again, and no setting exceeds what a timer or a sum can hold.
+    // Parsing is deterministic, and every numeric setting is finite and non-negative.
     assert.deepEqual(read(environment, false), read(environment, false));
     const flat = JSON.stringify(read(environment, false), (_, value) => {
       assert(typeof value !== 'number' || (Number.isFinite(value) && value >= 0), String(value));

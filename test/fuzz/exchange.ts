@@ -1,4 +1,6 @@
-/** One request on a persistent connection. */
+/**
+ * Sends one request on a keep-alive connection, and validates the response against openapi.yaml.
+ */
 
 import { once } from 'node:events';
 import http from 'node:http';
@@ -17,13 +19,16 @@ export interface Received {
   readonly body: string;
 }
 
-/** How long an answer may take, in ms; generous, because machines are slow at times. */
+/** Generous, because test machines are sometimes slow. */
 const ANSWER_MS = 20_000;
 
-/** Sends a request by node's client, which, unlike `fetch`, accepts any method, and a body with each. */
+/**
+ * Sends a request with `node:http`, which, unlike `fetch`, allows any method, and a body with any
+ * method.
+ */
 export async function exchange(agent: http.Agent, port: number, sent: Sent): Promise<Received> {
   const { method, path, body } = sent;
-  // By itself it sends no Content-Length for methods that usually have no body.
+  // `node:http` omits Content-Length for methods that usually have no body.
   const length = body === null ? {} : { 'content-length': Buffer.byteLength(body) };
   const headers = { ...sent.headers, ...length };
   const hold = responseValidator(port);

@@ -1,6 +1,6 @@
 /**
- * Frames to a real secondary, most of them nearly right, cut into pieces anywhere. A refused request
- * changes nothing; an ack has exactly the length that the node shows.
+ * Sends nearly valid frames to a real secondary. A rejected request must change nothing, and the
+ * last ack must report exactly the node's visible length.
  */
 import assert from 'node:assert/strict';
 import http from 'node:http';
@@ -12,7 +12,7 @@ import { exchange } from './exchange.ts';
 import { type Property, processes } from './property.ts';
 import { stopSound } from './requests.ts';
 
-/** The plan of a frame; its numbers are relative to what the node shows then. */
+/** A recipe for a frame. Its numbers are relative to the node's state when the frame is sent. */
 interface Plan {
   readonly ahead: number;
   readonly count: number;
@@ -22,7 +22,7 @@ interface Plan {
   readonly broken: string | null;
 }
 
-/** One of the values in a text of JSON, with a space between two. */
+/** Picks from a space-separated list of JSON values. */
 const oneOf = (text: string) => fc.constantFrom(...text.split(' ').map((one) => JSON.parse(one)));
 
 const changes = halfValid({

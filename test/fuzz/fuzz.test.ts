@@ -1,4 +1,6 @@
-/** A few cases of every property, in each run of the tests; `make fuzz` runs many more. */
+/**
+ * Runs a few cases of every fuzz property as part of the test suite. `make fuzz` runs many more.
+ */
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { describe, it } from 'node:test';

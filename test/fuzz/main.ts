@@ -1,4 +1,7 @@
-/** `make fuzz`: runs every property with its share of RUNS cases; SEED=... generates the same cases again. */
+/**
+ * `make fuzz`: runs every property with its share of RUNS cases. The same SEED generates the same
+ * cases.
+ */
 import { randomInt } from 'node:crypto';
 import { integerIn, stop } from '../support/settings.ts';
 import { casesOf, PROPERTIES } from './all.ts';

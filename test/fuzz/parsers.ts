@@ -1,6 +1,7 @@
 /**
- * The parsers of bytes, headers, queries and peers' answers. They throw nothing but
- * problems, accept exactly what they should, coerce nothing, and return what was sent.
+ * Fuzzes the parsers of bodies, headers, queries and peer replies. A parser must throw only
+ * `HttpProblem`, accept exactly the valid inputs, coerce nothing, and return the values that were
+ * sent.
  */
 import assert from 'node:assert/strict';
 import { IncomingMessage } from 'node:http';
@@ -27,7 +28,10 @@ import { type Property, pure } from './property.ts';
 
 const MESSAGE_BYTES_MAX = 30;
 
-/** The result of `work`; null if it refuses with a problem of these statuses. Throws any other error. */
+/**
+ * Returns the result of `work`, or null if it throws a problem with one of these statuses. Any
+ * other error fails the test.
+ */
 function tried<Value>(work: () => Value, ...statuses: number[]): { value: Value } | null {
   try {
     return { value: work() };
@@ -206,7 +210,7 @@ export const parserProperties: readonly Property[] = [
       const parsed = tried(() => parseJson(bytes), 400);
       if (parsed === null) return;
       const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-      // As text, because deeply nested values cannot be compared.
+      // Compare as strings, because deepEqual cannot handle deeply nested values.
       assert.equal(JSON.stringify(parsed.value), JSON.stringify(JSON.parse(text)));
     },
   ),

@@ -1,7 +1,7 @@
 /**
- * Answers of peers: a fake secondary that answers anything to heartbeats and frames. The master
- * incarnations, does not grow, serves w=1 meanwhile, believes nothing that cannot be true, and is at peace
- * with the peer as soon as it speaks sense.
+ * Fuzzes peer responses: a fake secondary responds to heartbeats and frames with garbage. The
+ * master must keep running with bounded memory, keep serving w=1, ignore impossible acks, and
+ * resume replication as soon as the secondary responds correctly.
  */
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
@@ -15,14 +15,17 @@ import { deepJson, halfValid, json, mutated, number, text } from './arbitraries.
 import { type Property, processes } from './property.ts';
 import { stopSound } from './requests.ts';
 
-/** How much a master may grow during false answers, in MiB. */
+/** The maximum growth of the master's resident memory over the whole run, in MiB. */
 const GROWTH_MEBIBYTES_MAX = 150;
 
 interface Answer {
   readonly status: number;
   readonly headers: Record<string, string>;
   readonly pieces: readonly (string | Uint8Array)[];
-  /** What follows: the end, nothing, a reset, or the last piece for as long as it is taken. */
+  /**
+   * What follows the pieces: `end`, `silence`, a TCP `reset`, or the last piece repeated
+   * (`endless`). `bare` sends the pieces without an HTTP head.
+   */
   readonly ending: string;
 }
 
@@ -69,11 +72,11 @@ const answer: fc.Arbitrary<Answer> = fc.record({
   ending: fc.constantFrom('end', 'end', 'silence', 'reset', 'endless', 'bare'),
 });
 
-/** Sends the answer; an endless one goes on until it is no longer read. */
+/** Sends the response. An endless response continues until the master stops reading. */
 function give({ status, headers, pieces, ending }: Answer, res: ServerResponse): void {
   if (res.destroyed || res.writableEnded) return;
   if (ending === 'bare') {
-    // This is not HTTP.
+    // Write directly to the socket, so that the response is not valid HTTP.
     for (const piece of pieces) res.socket?.write(piece);
     res.socket?.end();
     return;
@@ -88,7 +91,7 @@ function give({ status, headers, pieces, ending }: Answer, res: ServerResponse):
 function goOn(res: ServerResponse, piece: string | Uint8Array): void {
   const bytes = Buffer.from(piece);
   const large = Buffer.concat(Array<Buffer>(Math.ceil(65_536 / (bytes.length + 1))).fill(bytes));
-  // Not all in one turn, or the fake would serve no other request.
+  // Limit the writes per event loop turn, so that the fake can still serve other requests.
   for (let i = 0; i < 8 && !res.destroyed && large.length > 0; i += 1) {
     if (res.write(large)) continue;
     res.once('drain', () => goOn(res, piece));
@@ -130,11 +133,11 @@ async function start() {
     length += 1;
     const isAsked = () => {
       const hasStream = fake.streams + fake.frames.length > streams;
-      // A stream is opened only to an incarnation that answered, and a false answer may not count.
+      // The master opens a stream only after a valid heartbeat reply, so eventually send one.
       if (!hasStream && fake.heartbeats > heartbeats + 5) beat = null;
       return fake.heartbeats > heartbeats && hasStream;
     };
-    // After several false answers the next attempt may wait for its backoff or time-out.
+    // After several invalid responses, the next attempt may wait for a backoff or a timeout.
     await waitFor('the peer to be asked', isAsked);
     const { secondaries, length: shown } = await health(master);
     assert.equal(shown, length);

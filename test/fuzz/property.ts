@@ -1,6 +1,6 @@
 /**
- * A property and its part of all generated cases. `make fuzz` runs 100,000 cases over all of them,
- * `npm test` a few; a failure prints the seed, and the same seed generates the same cases.
+ * A fuzz property and its share of the generated cases. `make fuzz` runs 100,000 cases across all
+ * properties, and `npm test` a few. A failure prints the seed, which reproduces the same cases.
  */
 import fc from 'fast-check';
 
@@ -11,14 +11,14 @@ export interface Cases {
 
 export interface Property {
   readonly name: string;
-  /** Its share of all cases, 0..1. */
+  /** The property's share of all cases, from 0 to 1. */
   readonly share: number;
   readonly run: (cases: Cases) => Promise<void>;
 }
 
 type Check<Value> = (value: Value) => void | Promise<void>;
 
-/** A property of functions in this process. */
+/** A property of pure functions, checked in this process. */
 export function pure<Value>(
   name: string,
   share: number,
@@ -34,7 +34,10 @@ export function pure<Value>(
   return { name, share, run };
 }
 
-/** A property of processes: `start` returns `check` for one case, and `stop`, which ends them. */
+/**
+ * A property of node processes. `start` launches them, and returns `check` for one case and `stop`
+ * to shut them down.
+ */
 export function processes<Value>(
   name: string,
   share: number,
@@ -44,7 +47,7 @@ export function processes<Value>(
   const run = async ({ count, seed }: Cases) => {
     const { check, stop } = await start();
     try {
-      // Not shrunk, because the cases before may be part of the cause.
+      // No shrinking, because state left by earlier cases may be part of the cause.
       await fc.assert(
         fc.asyncProperty(arbitrary, async (value) => check(value)),
         { numRuns: count, seed, endOnFailure: true, includeErrorInReport: true },

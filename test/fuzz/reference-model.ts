@@ -1,6 +1,6 @@
 /**
- * A reference model of the contract: which statuses a request may get, one for each thing that is wrong
- * with it, and the media type of its answer.
+ * A reference model of the HTTP API. It predicts the media type of a response, and the statuses
+ * that a request may get: one for each defect of the request.
  */
 import { DOCUMENT } from '../openapi/document.ts';
 import type { Sent } from './exchange.ts';
@@ -22,14 +22,14 @@ export const SECONDARY_PATHS = [...PATHS, '/heartbeat', '/faults', '/replicate']
 const [JSON_TYPE, LINES] = ['application/json', 'application/x-ndjson'];
 export const EVENTS = 'text/event-stream';
 const [HTML, TEXT] = ['text/html', 'text/plain'];
-/** The media types of routes, the preferred one first; default JSON. */
+/** The media types of each route, the preferred type first. Other routes return JSON. */
 export const TYPES: Readonly<Record<string, readonly string[]>> = {
   'GET /messages': [JSON_TYPE, LINES, EVENTS],
   'GET /health': [JSON_TYPE, EVENTS],
   'GET /metrics': [TEXT],
   'GET /': [HTML],
 };
-/** `Accept`, and the quality of each type in it, and of all others. */
+/** `Accept` values, each with the quality that it gives to the listed types and to all `others`. */
 export const ACCEPTS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   '*/*': { others: 1 },
   'text/html': { [HTML]: 1 },
@@ -45,7 +45,7 @@ export const ACCEPTS: Readonly<Record<string, Readonly<Record<string, number>>>>
   'application/x-ndjson;level=1, text/plain;q=1.0': { [LINES]: 1, [TEXT]: 1 },
 };
 
-/** A body of which one message would be lost. */
+/** A body with a duplicate field. Accepting it would lose one of the two messages. */
 export const GIVEN_TWICE = '{"message":"a","message":"b"}';
 
 export interface Input extends Sent {
@@ -68,13 +68,16 @@ function wrongQuery({ query }: Input, known: readonly string[]): boolean {
   return names.some((name) => !known.includes(name)) || new Set(names).size < names.length;
 }
 
-/** The model does not know what is committed at some moment. */
+/**
+ * Only `local` is generated as a valid value, because the model does not track the committed
+ * length.
+ */
 function wrongConcern({ query }: Input): boolean {
   const concern = query.find(([name]) => name === 'readConcern')?.[1] ?? 'local';
   return decoded(concern).toLowerCase() !== 'local';
 }
 
-/** The media type of the answer; null if `Accept` permits none. */
+/** The media type of the response; null if `Accept` allows none. */
 export function typeOf({ route, method, headers }: Input): string | null {
   const types = TYPES[`${method === 'HEAD' ? 'GET' : method} ${route}`] ?? [JSON_TYPE];
   const liked = ACCEPTS[headers.accept ?? '*/*'] as Readonly<Record<string, number>>;
@@ -83,10 +86,10 @@ export function typeOf({ route, method, headers }: Input): string | null {
   return best === 0 ? null : (types.find((type) => quality(type) === best) as string);
 }
 
-/** The id of an event of a log that no node has. */
+/** An event id from a log that no node has. */
 export const FOREIGN_ID = '3-otherLog.1.other.1.0.';
 
-/** Where a tail begins; null if the `Last-Event-ID` is none. */
+/** The seq at which a tail starts; null if `Last-Event-ID` is invalid. */
 export function tailStart({ headers, query }: Input): number | null {
   const last = headers['last-event-id']?.trim() ?? '';
   if (last === '') return Number(decoded(query.find(([name]) => name === 'from')?.[1] ?? '1'));
@@ -101,10 +104,13 @@ function wrongType({ headers }: Input): boolean {
   );
 }
 
-/** Who gives a time that is none would wait for ever. */
+/** An invalid `wait` is rejected, because ignoring it could block the client forever. */
 const wrongWait = ({ headers }: Input) => headers.prefer === 'wait=x';
 
-/** How many messages a body asks to append; or the statuses it may be refused with. */
+/**
+ * Returns the message count and `w` of a valid append body, or the statuses that an invalid body
+ * may get.
+ */
 function readAppend(body: Sent['body']): { count: number; w: unknown } | number[] {
   let value: unknown;
   try {
@@ -138,7 +144,7 @@ function expectedAppend(input: Input): number[] {
   if (Array.isArray(body)) wrong.push(...body);
   if (wrong.length > 0) return wrong;
   const isUnmet = input.headers['if-none-match'] === '*';
-  // A repeat under its key is a repeat, whatever has changed since.
+  // A retry with a known idempotency key is a duplicate, whatever its preconditions.
   if (isUnmet) return key === undefined ? [412] : [200, 202, 412, 422];
   return key === undefined ? [201, 202] : [200, 201, 202, 422];
 }
@@ -169,20 +175,20 @@ function expectedList(input: Input, length: number): number[] {
   return headers['if-none-match'] === '*' && !isTail ? [304] : [200];
 }
 
-/** The page of a node, or the description of the API: an answer that never changes. */
+/** The statuses of a static resource: the web UI or the OpenAPI document. */
 function expectedFixed(input: Input): number[] {
   if (wrongQuery(input, [])) return [400];
   return input.headers['if-none-match'] === '*' ? [304] : [200];
 }
 
-/** Faults of a secondary, passed on by the master. */
+/** The statuses of a faults request that the master forwards to a secondary. */
 function expectedFaults(input: Input, isPut: boolean): number[] {
   if (decoded(input.parameter) !== 's1') return [404, 400, 415];
   if (isPut) return [200, 400, 415];
   return [wrongQuery(input, []) ? 400 : 200];
 }
 
-/** The methods of a route; none if there is no such route. */
+/** The methods of a route; empty if the route does not exist. */
 function methodsOf({ route, parameter }: Input, isMaster: boolean): string[] {
   const isEmpty = route.includes('{}') && (parameter === '' || parameter.includes('/'));
   const paths = Object.entries(DOCUMENT.paths);
@@ -195,7 +201,7 @@ function methodsOf({ route, parameter }: Input, isMaster: boolean): string[] {
   return own.map(([method]) => method.toUpperCase());
 }
 
-/** The statuses it may get from a node that shows `length` messages. */
+/** The statuses that the request may get from a node with `length` visible messages. */
 export function expected(input: Input, isMaster: boolean, length: number): number[] {
   const { route, method } = input;
   const kind = method === 'HEAD' ? 'GET' : method;
@@ -203,10 +209,10 @@ export function expected(input: Input, isMaster: boolean, length: number): numbe
   if (methods.length === 0) return [404];
   if (!methods.includes(kind)) return [405];
   const isRead = kind === 'GET';
-  // Only the log has entity tags to compare with.
+  // Among the writable routes, only `/messages` has entity tags to compare.
   const isUnknown = route !== '/messages' && input.headers['if-none-match'] !== undefined;
   if (!isRead && isUnknown) return [406, 412];
-  // No master ever reaches this node, so it has no log to export.
+  // No master ever contacts this node, so it has no log to export.
   if (route === '/replicate') return isRead ? [406, 400, 404] : [406, 415, 400];
   if (typeOf(input) === null) return [406];
   switch (route) {
@@ -214,7 +220,7 @@ export function expected(input: Input, isMaster: boolean, length: number): numbe
     case '/openapi.json':
       return expectedFixed(input);
     case '/messages':
-      // No case has the parameter that it needs.
+      // No generated case has the required `before` parameter.
       if (kind === 'DELETE') return [400];
       return kind === 'POST' ? expectedAppend(input) : expectedList(input, length);
     case '/messages/{}':

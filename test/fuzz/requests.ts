@@ -1,6 +1,6 @@
 /**
- * Whole requests to real nodes. A reference model of the contract says which answers a request may get; what is
- * refused appends nothing.
+ * Sends generated requests to real nodes. The reference model predicts the allowed statuses, and a
+ * rejected request must append nothing.
  */
 import assert from 'node:assert/strict';
 import http, { type IncomingHttpHeaders } from 'node:http';
@@ -56,7 +56,7 @@ const body = weighted<string | Uint8Array>(
   [1, fc.uint8Array({ maxLength: 20 })],
 );
 
-/** A header: mostly this value, and sometimes one of the others; null for none. */
+/** A header value: usually the first value, sometimes one of the others. Null omits the header. */
 const header = (...values: [usual: string | null, ...others: (string | null)[]]) =>
   mostly(6, ...values);
 
@@ -101,7 +101,7 @@ const headers = fc.record({
   'x-noise': header(null, 'x'.repeat(3000), ''),
 });
 
-/** Waits at a barrier are short, so that there is time for more cases. */
+/** Bounds the wait of a `minSeq` read, which leaves time for more cases. */
 function shortWait(query: Input['query'], prefer: string | null): { prefer?: string } {
   const isBounded = /wait="?\d|respond-async/.test(prefer ?? '');
   return isBounded || !query.some(([name]) => name === 'minSeq') ? {} : { prefer: 'wait=0' };
@@ -156,14 +156,17 @@ const input = (paths: readonly string[]): fc.Arbitrary<Input> =>
       };
     });
 
-/** The number of appended messages by an answer. */
+/** The number of newly appended messages that a response reports. */
 export function appendedBy({ status, body }: Received): number {
   if (status !== 201 && status !== 202) return 0;
   const receipt = JSON.parse(body);
   return receipt.duplicate === true || receipt.message !== undefined ? 0 : (receipt.count ?? 1);
 }
 
-/** Checks after a run that the nodes are alive, logged no defect, and stop as they should. */
+/**
+ * Stops the nodes after a run, and checks that they were alive, logged no internal error and exit
+ * with code 0.
+ */
 export async function stopSound(...nodes: NodeProcess[]): Promise<void> {
   for (const node of nodes) assert.equal((await request(`${node.url}/livez`)).status, 200);
   for (const node of nodes) assert.equal(await node.stop(), 0);
@@ -173,7 +176,7 @@ export async function stopSound(...nodes: NodeProcess[]): Promise<void> {
   }
 }
 
-/** The beginning of a stream of events, which has no end. */
+/** Reads only the head and, if one is due, the first event of an endless event stream. */
 async function glimpse(node: NodeProcess, input: Input, start: number, hasEvent: boolean) {
   const reader = new EventReader(node.url + input.path, input.headers);
   try {
@@ -196,7 +199,7 @@ function checkFirstEvent({ route, headers }: Input, event: ServerEvent, start: n
   );
 }
 
-/** The headers that go with every answer. */
+/** Checks `Vary`, `Content-Type` and `X-Request-Id`. */
 function checkHeaders(input: Input, { status, headers, body }: Received): void {
   const isNegotiated = status !== 404 && status !== 405;
   const types = TYPES[`${input.method === 'HEAD' ? 'GET' : input.method} ${input.route}`] ?? [];
@@ -227,7 +230,7 @@ function checker(node: NodeProcess, isMaster: boolean, disturbed: NodeProcess) {
     assert(allowed.includes(answer.status), `${answer.status}, not ${allowed}: ${answer.body}`);
     checkHeaders(input, answer);
     if (method === 'POST') length += appendedBy(answer);
-    // Later requests would wait in vain behind the faults that this one has set.
+    // Clear the faults that this request has set, or they would block later requests.
     if (method === 'PUT' && answer.status === 200) await setFaults(disturbed, NO_FAULTS);
     assert.equal((await health(node)).length, length, 'what is refused appends nothing');
   };

@@ -1,4 +1,7 @@
-/** `openapi.yaml` is valid, agrees with the sources about routes and problems, and is served. */
+/**
+ * `openapi.yaml` is valid, matches the routes and problems in the sources, and is served by every
+ * node.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +25,7 @@ import { generated } from './source.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
-/** All operations, in a form in which routes and document can be compared. */
+/** The operations with this tag, formatted for comparison with the implemented routes. */
 function described(node: string): string[] {
   return Object.entries(DOCUMENT.paths).flatMap(([path, item]) =>
     Object.entries(item)
@@ -80,7 +83,7 @@ describe('openapi.yaml', () => {
     for (const place of parts) assert(targets.has(place), place);
   });
 
-  /** All that this part of the operations leads to, with its place. */
+  /** All objects reachable from this part of the operations, with their pointers. */
   const reachedFrom = (part: 'requestBody' | 'responses') => {
     const found = new Map<Pointer, Schema>();
     const follow = (place: Pointer) => {
@@ -104,7 +107,8 @@ describe('openapi.yaml', () => {
     const answers = reachedFrom('responses');
     assert(answers.length > 1000, `${answers.length}`);
     assert.deepEqual(answers.filter(([, schema]) => isClosed(schema)).map(nameOf), []);
-    // With more members an answer may be as two schemas say; only the types of events exclude each other.
+    // With added fields a response may match two schemas, so only the mutually exclusive event
+    // types may use `oneOf`.
     const choices = answers.filter(([, { oneOf }]) => oneOf !== undefined);
     assert.deepEqual(choices.map(nameOf), ['LogEvent']);
 
@@ -179,7 +183,7 @@ describe('openapi.yaml', () => {
         : [[name, [properties.status.const, properties.title.examples[0]]] as const];
     });
     const sorted = (problems: object) => Object.entries(problems).sort();
-    // One problem may have two schemas: with the members of one place, and without them.
+    // A problem may have two schemas, with and without route-specific fields.
     assert.deepEqual(sorted(Object.fromEntries(constants)), sorted(PROBLEMS));
     for (const [name, said] of constants) {
       assert.deepEqual(said, [...PROBLEMS[name as keyof typeof PROBLEMS]], name);
@@ -196,7 +200,7 @@ describe('the query parameters of openapi.yaml', () => {
     let count = 0;
     for (const [path, item] of Object.entries(DOCUMENT.paths)) {
       for (const [method, { tags, parameters = [] }] of Object.entries(item)) {
-        // Messages between nodes may have further members, for later versions.
+        // These internal requests allow unknown fields, for forward compatibility.
         const isOpen = path === '/heartbeat' || `${method} ${path}` === 'post /replicate';
         if (tags === undefined || isOpen) continue;
         count += 1;

@@ -1,11 +1,11 @@
 /**
- * The description of the API, as nodes serve it, and the places in it that describe an answer. Only
- * what the checks need of OpenAPI is known here.
+ * The OpenAPI document that nodes serve, and helpers to find the parts that describe a response.
+ * Models only as much of OpenAPI as the checks need.
  */
 import { readFileSync } from 'node:fs';
 import { DESCRIPTION_FILE } from '../../src/lib/api/openapi.ts';
 
-/** A place in the document (RFC 6901), as a fragment of a URI. */
+/** A JSON Pointer (RFC 6901) into the document, as a URI fragment. */
 export type Pointer = `#/${string}`;
 
 export interface Operation {
@@ -20,18 +20,18 @@ export interface Document {
   readonly openapi: string;
   readonly info: { readonly version: string };
   readonly paths: Readonly<Record<string, PathItem>>;
-  /** The answers to a path or a method that is not in `paths`. */
+  /** The responses to a path or method that is not in `paths`. */
   readonly 'x-otherwise': Operation;
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
-// biome-ignore lint/suspicious/noExplicitAny: a schema has members of every shape
+// biome-ignore lint/suspicious/noExplicitAny: schemas have fields of any shape
 export type Schema = any;
 
-/** The document that nodes serve; a test compares it with its source. */
+/** The document that nodes serve. A test checks that it matches `openapi.yaml`. */
 export const DOCUMENT: Document = JSON.parse(readFileSync(DESCRIPTION_FILE, 'utf8'));
 
-/** Every object below a value, with its place. */
+/** Yields every object in `value`, recursively, with its pointer. */
 export function* objects(
   value: unknown,
   pointer = '#',
@@ -43,7 +43,10 @@ export function* objects(
   }
 }
 
-/** Which fields of an answer come only together with others, by schema. Clients must not count on that. */
+/**
+ * Response fields that occur only together with other fields, by schema. This is not promised to
+ * clients.
+ */
 const TOGETHER: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   Unheld: {
     appended: ['epoch', 'acked', 'pending'],
@@ -72,8 +75,9 @@ const TOGETHER: Readonly<Record<string, Readonly<Record<string, readonly string[
 };
 
 /**
- * The document as this version keeps to it. For clients an answer may have new fields; here each must be described. So
- * every object is closed that is not a part of another one, unless it says itself what else it may have.
+ * A strict copy of the document, for checking this version. Clients must allow new response fields,
+ * but the tests require every field to be documented. So every object schema is closed, unless
+ * another schema includes it through `allOf` or it sets `additionalProperties` itself.
  */
 export function closed(): Document {
   const document = structuredClone(DOCUMENT);
@@ -90,7 +94,7 @@ export function closed(): Document {
   return document;
 }
 
-/** One step of a pointer. */
+/** Escapes one segment of a pointer. */
 export function step(name: string): string {
   return encodeURIComponent(name.replaceAll('~', '~0').replaceAll('/', '~1'));
 }
@@ -100,10 +104,10 @@ interface Place {
   readonly pointer: Pointer;
 }
 
-/** What was looked up before: each event of a stream asks for the same places. */
+/** Caches lookups, because every event of a stream needs the same pointers. */
 const places = new Map<Pointer, Place>();
 
-/** The value at a place, and its real place: references are followed. */
+/** Resolves a pointer, following `$ref`s. Returns the value and its final pointer. */
 export function lookUp(pointer: Pointer): Place {
   const place = places.get(pointer) ?? find(pointer);
   places.set(pointer, place);
@@ -120,12 +124,12 @@ function find(pointer: Pointer): Place {
   return typeof $ref === 'string' ? lookUp($ref as Pointer) : { value, pointer };
 }
 
-/** Paths with a parameter, as patterns. */
+/** The paths that have a parameter, with a pattern that matches each. */
 const PATTERNS = Object.keys(DOCUMENT.paths)
   .filter((path) => path.includes('{'))
   .map((path) => [path, new RegExp(`^${path.replace(/\{\w+\}/, '[^/]+')}$`)] as const);
 
-/** The place of the operation for a method and a path, or that of all others. */
+/** The pointer to the operation for a method and path, or to `x-otherwise` if there is none. */
 export function operationAt(method: string, path: string): Pointer {
   const known = path in DOCUMENT.paths && !path.includes('{');
   const pattern = known ? path : PATTERNS.find(([, regexp]) => regexp.test(path))?.[0];

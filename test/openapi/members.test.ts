@@ -1,4 +1,4 @@
-/** Every answer of a member is as it is described: `request` holds each against the description. */
+/** The responses of members match openapi.yaml. `request` validates every response against it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
@@ -17,15 +17,15 @@ import { newDirectory } from '../support/directory.ts';
 import { type Member, startMembers } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
 
-/** No election happens by itself, however busy the machine is. */
+/** A timeout long enough that no election starts spontaneously, even on a busy machine. */
 const CALM = { ELECTION_TIMEOUT_MS: 15_000 };
 
-/** Asks for a change of the members. */
+/** Requests a membership change. */
 function change(method: 'PUT' | 'DELETE', { url }: HasUrl, id: string, prefer = '') {
   return request(`${url}/members/${id}`, { method, headers: prefer === '' ? {} : { prefer } });
 }
 
-/** The names of the members and of the readers in an answer. */
+/** The sorted, concatenated ids of the members and of the read replicas in a response. */
 function idsOf({ members, readers }: Record<string, { readonly id: string }[]>): string[] {
   return [members, readers].map((nodes = []) => {
     const ids = nodes.map(({ id }) => id);
@@ -83,7 +83,7 @@ describe('a member', () => {
     const members = await startMembers(t);
     const master = await members.waitUntilHealthy();
     const [left, other] = members.others(master) as [Member, Member];
-    // They hang, so that each attempt of a candidate takes a while.
+    // Paused nodes do not respond, so each campaign lasts long enough to observe.
     for (const node of [master, other]) node.pause();
     const seen = await waitFor('a candidate', async () => {
       const body = await health(left);
@@ -161,7 +161,7 @@ describe('members that come and go', () => {
 
   it('announce themselves as described', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1 });
-    // A secondary leads it to the master.
+    // The secondary refers the read replica to the master.
     const reader = await startSecondary(t, { NODE_ID: 'r', JOIN: s1.url });
     await waitFor('it to join', () => reader.events('joined')[0]);
     await waitFor('it to have the log', async () => (await health(reader)).logId);

@@ -1,4 +1,7 @@
-/** The check of answers against the description can fail, and is made for every answer of a real node. */
+/**
+ * The response validator rejects responses that violate openapi.yaml, and runs on every response of
+ * a real node.
+ */
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
@@ -160,7 +163,7 @@ describe('an answer', () => {
   }
 });
 
-/** A server whose answers are not as described. */
+/** Starts a server whose responses violate openapi.yaml. */
 function serveStrange(t: TestContext): Promise<number> {
   const server = http.createServer((req, res) => {
     const isEvents = req.headers.accept === 'text/event-stream';
@@ -190,7 +193,7 @@ describe('every answer of a real node', () => {
       realPorts.add(port);
       t.after(() => realPorts.delete(port));
       await assert.rejects(ask(port), /health/);
-      // This process was meant to find one, so it must not fail.
+      // Remove the expected violation, so that it does not fail this process.
       assert.equal(schemaViolations.splice(0).length, 1);
     });
   }

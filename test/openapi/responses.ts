@@ -1,30 +1,31 @@
 /**
- * Checks an answer against `openapi.yaml`: a status, a header, a media type or a member that is not
- * described there fails, and so does one that is described and missing. Schemas are compiled when an
- * answer first needs them.
+ * Validates a response against `openapi.yaml`. An undocumented status, header, media type or field
+ * fails, and so does a missing required one. Schemas are compiled on first use.
  */
 import assert from 'node:assert/strict';
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import { closed, DOCUMENT, lookUp, operationAt, type Pointer, step } from './document.ts';
 
-/** The head of an answer, and its request. */
+/** The head of a response, with the method and target of its request. */
 export interface Answered {
   readonly method: string;
   /** Path and query of the request. */
   readonly target: string;
   readonly status: number;
-  /** Names in lower case, and values. */
+  /** Header names are in lower case. */
   readonly headers: Iterable<readonly [name: string, value: string]>;
 }
 
-/** Headers of the connection or of the framing of a body, which HTTP itself defines. */
+/** Connection and framing headers, which HTTP itself defines. */
 const FRAMING = ['date', 'connection', 'keep-alive', 'content-length', 'transfer-encoding'];
 
-/** With these and with `Vary: Origin` any answer permits a page of another node to read it. */
+/**
+ * Any response may have these and `Vary: Origin`, so that the web UI of another node can read it.
+ */
 const PERMITTING = ['access-control-allow-origin', 'access-control-expose-headers'];
 
 const ajv = new Ajv2020({ strict: true, strictRequired: false, allowUnionTypes: true });
-// The schemas are in a document that is no schema itself; its top level has no keywords.
+// The document contains schemas but is not a schema itself, so Ajv must ignore its top-level keys.
 ajv.addVocabulary(Object.keys(DOCUMENT));
 ajv.addSchema(closed(), 'openapi');
 const compiled = new Map<Pointer, ValidateFunction>();
@@ -37,16 +38,19 @@ interface HeaderDescription {
 
 interface ResponseDescription {
   readonly pointer: Pointer;
-  /** By name in lower case. */
+  /** Keyed by lower-case name. */
   readonly headers: ReadonlyMap<string, HeaderDescription>;
-  /** The places of the media types, by name. */
+  /** The pointer to each media type, keyed by name. */
   readonly content: ReadonlyMap<string, Pointer>;
 }
 
-/** Cached places, by status and operation. */
+/** Cached response descriptions, keyed by status and operation. */
 const responses = new Map<string, ResponseDescription>();
 
-/** Fails unless a value matches the schema at a place; `what` names it in the failure. */
+/**
+ * Asserts that a value matches the schema at a pointer. `label` names the value in the failure
+ * message.
+ */
 export function checkValue(schema: Pointer, value: unknown, what: string): void {
   const validate = compiled.get(schema) ?? ajv.compile({ $ref: `openapi${schema}` });
   compiled.set(schema, validate);
@@ -55,7 +59,7 @@ export function checkValue(schema: Pointer, value: unknown, what: string): void 
   assert.fail(`${what} is not as ${schema} says: ${why}: ${JSON.stringify(value)?.slice(0, 500)}`);
 }
 
-/** Fails unless this answer, with its whole body, is as described. */
+/** Asserts that a response, with its complete body, matches the document. */
 export function checkResponse(answered: Answered, body: string): void {
   const name = nameOf(answered);
   const mediaType = checkHead(answered);
@@ -64,7 +68,7 @@ export function checkResponse(answered: Answered, body: string): void {
     return;
   }
   const value = checkContent(mediaType, body, name);
-  // Lines of no entries are no lines.
+  // An NDJSON response without entries is empty.
   const isEmpty = body === '' && mediaType.includes('x-ndjson');
   assert(
     isEmpty || body.endsWith('\n'),
@@ -75,8 +79,8 @@ export function checkResponse(answered: Answered, body: string): void {
 }
 
 /**
- * Fails unless status and headers are as described. Returns the place of its media type; null if the
- * answer has no body.
+ * Asserts that the status and headers match the document. Returns the pointer to the media type, or
+ * null if the response has no body.
  */
 export function checkHead(answered: Answered): Pointer | null {
   const name = nameOf(answered);
@@ -115,7 +119,10 @@ export function checkHead(answered: Answered): Pointer | null {
   return mediaType;
 }
 
-/** Fails unless the whole body is as its media type is described; returns the value of JSON. */
+/**
+ * Asserts that a complete body matches its media type. Returns the parsed value if the body is
+ * JSON.
+ */
 export function checkContent(mediaType: Pointer, body: string, name: string): unknown {
   const isJson = /~1(problem%2B)?json$/.test(mediaType);
   const value = isJson ? parsed(body, name) : body;
@@ -132,14 +139,14 @@ export function checkContent(mediaType: Pointer, body: string, name: string): un
   return value;
 }
 
-/** The items of a text, each of which ends with `end`. */
+/** Splits a body into items, each of which must end with `end`. */
 function partsOf(body: string, end: string, name: string): string[] {
   const parts = body.split(end);
   assert.equal(parts.pop(), '', `the last part of ${name} is whole`);
   return parts;
 }
 
-/** Fails unless one event, without the empty line behind it, is as its media type is described. */
+/** Asserts that one event, without its terminating blank line, matches its media type. */
 export function checkEvent(mediaType: Pointer, block: string, name: string): void {
   const what = `an event of ${name}`;
   const lines = block.split('\n').filter((line) => !line.startsWith(':'));
@@ -149,7 +156,7 @@ export function checkEvent(mediaType: Pointer, block: string, name: string): voi
     assert(field !== undefined && value !== undefined, `${what} has a line '${line}'`);
     return [field, value] as const;
   });
-  // Before its own id the first event may have that of where the events begin.
+  // The first event may carry the id of the tail's start position before its own id.
   const [[first] = [], [second] = []] = fields;
   const own = first === 'id' && second === 'id' ? fields.slice(1) : fields;
   const event = Object.fromEntries(own);
@@ -162,7 +169,7 @@ export function checkEvent(mediaType: Pointer, block: string, name: string): voi
   checkValue(`${mediaType}/schema`, data, `the data of ${what}`);
 }
 
-/** The place that describes events of this type. */
+/** The pointer to the schema for this type of event. */
 function itemOf(mediaType: Pointer, event: Record<string, unknown>, what: string): Pointer {
   const { pointer, value } = lookUp(`${mediaType}/x-item-schema`);
   const items = ((value.oneOf as unknown[] | undefined) ?? []).map((_, index) =>
@@ -177,7 +184,7 @@ function itemOf(mediaType: Pointer, event: Record<string, unknown>, what: string
   return item.pointer;
 }
 
-/** The name of an answer in failures. */
+/** Names a response in failure messages. */
 export function nameOf({ method, target, status }: Answered): string {
   return `${status} to ${method} ${target.slice(0, 100)}`;
 }

@@ -2,7 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 
-/** The text of the generated file: one line, because people do not read it. Nodes serve it indented. */
+/**
+ * The content of the generated file: a single line, because only programs read it. Nodes serve it
+ * indented.
+ */
 export function generated(): string {
   const source = readFileSync(new URL('../../openapi.yaml', import.meta.url), 'utf8');
   return `${JSON.stringify(parse(source))}\n`;
