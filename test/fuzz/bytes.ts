@@ -35,7 +35,9 @@ function talk(port: number, bytes: Buffer): Promise<string> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     const socket = connect({ port, host: '127.0.0.1', timeout: 20_000 });
-    socket.on('timeout', () => reject(new Error('the connection is neither answered nor closed')));
+    socket.on('timeout', () =>
+      reject(new Error('the node neither responded nor closed the connection')),
+    );
     socket.on('data', (chunk) => chunks.push(chunk));
     socket.on('error', () => {});
     socket.on('close', () => resolve(Buffer.concat(chunks).toString('latin1')));
@@ -49,7 +51,7 @@ function answersIn(received: string): Received[] {
   let rest = received.replaceAll('HTTP/1.1 100 Continue\r\n\r\n', '');
   while (rest !== '') {
     const head = /^HTTP\/1\.1 (\d{3}) [^\r]*\r\n((?:[^\r\n]+\r\n)*)\r\n/.exec(rest);
-    assert(head !== null, `not an answer: ${rest.slice(0, 200)}`);
+    assert(head !== null, `not an HTTP response: ${rest.slice(0, 200)}`);
     const lines = (head[2] as string).trimEnd().split('\r\n');
     const headers = Object.fromEntries(
       lines.map((line) => [
@@ -98,19 +100,28 @@ function checker(node: NodeProcess, isMaster: boolean) {
     const now = (await health(node)).length;
     if (isMaster && !isHead) {
       const receipts = answers.reduce((sum, answer) => sum + appendedBy(answer), 0);
-      assert.equal(now, length + receipts, 'exactly what was confirmed is appended');
+      assert.equal(
+        now,
+        length + receipts,
+        'the log must grow by exactly the acknowledged messages',
+      );
     }
     length = now;
   };
 }
 
 export const byteProperties: readonly Property[] = [
-  processes('bytes to a master', 0.06, mutated(fc.constantFrom(...MASTER_REQUESTS)), async () => {
-    const master = await startMaster(null, []);
-    return { check: checker(master, true), stop: () => stopSound(master) };
-  }),
   processes(
-    'bytes to a secondary',
+    'raw requests to a master',
+    0.06,
+    mutated(fc.constantFrom(...MASTER_REQUESTS)),
+    async () => {
+      const master = await startMaster(null, []);
+      return { check: checker(master, true), stop: () => stopSound(master) };
+    },
+  ),
+  processes(
+    'raw requests to a secondary',
     0.03,
     mutated(fc.constantFrom(...SECONDARY_REQUESTS)),
     async () => {

@@ -69,7 +69,7 @@ function problemsOf(read: () => object): readonly string[] {
     read();
     return [];
   } catch (error) {
-    assert(error instanceof ConfigError, `not a problem of the configuration: ${error}`);
+    assert(error instanceof ConfigError, `expected a ConfigError, got ${error}`);
     assert(error.problems.length > 0);
     return error.problems;
   }
@@ -95,7 +95,7 @@ function checkEnvironment(environment: Record<string, string>): void {
     });
     assert(!flat.includes('null,null'));
   }
-  assert(performance.now() - begin < 1000, 'it takes long');
+  assert(performance.now() - begin < 1000, 'parsing took 1 s or longer');
 }
 
 export const environmentProperties: readonly Property[] = [

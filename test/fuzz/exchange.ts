@@ -34,7 +34,7 @@ export async function exchange(agent: http.Agent, port: number, sent: Sent): Pro
   const hold = responseValidator(port);
   const options = { agent, port, host: '127.0.0.1', method, path, headers, timeout: ANSWER_MS };
   const req = http.request(options).end(body ?? undefined);
-  req.on('timeout', () => req.destroy(new Error(`no answer to ${method} ${path}`)));
+  req.on('timeout', () => req.destroy(new Error(`no response to ${method} ${path}`)));
   const [res] = (await once(req, 'response')) as [http.IncomingMessage];
   req.on('error', (error) => res.destroy(error));
   const text = Buffer.concat(await res.toArray()).toString();

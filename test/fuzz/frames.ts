@@ -98,7 +98,7 @@ function checker(node: NodeProcess) {
     const after = await shown(node);
     if (answer.status !== 200) {
       assert([400, 409, 413].includes(answer.status), `status ${answer.status}`);
-      assert.deepEqual(after, before, 'what is refused changes nothing');
+      assert.deepEqual(after, before, 'a rejected request must change nothing');
       return;
     }
     const acks = answer.body.trimEnd().split('\n');
@@ -107,14 +107,14 @@ function checker(node: NodeProcess) {
     for (const ack of acks.map((line) => JSON.parse(line))) {
       assert(Number.isSafeInteger(ack.length) && typeof ack.bootId === 'string');
     }
-    assert.equal(last.length, after.length, 'an ack is a statement of fact');
+    assert.equal(last.length, after.length, 'the last ack must report the visible length');
     assert.equal(last.epoch, after.epoch);
   };
 }
 
 export const frameProperties: readonly Property[] = [
   processes(
-    'frames of a secondary',
+    'frames to a secondary',
     0.07,
     fc.tuple(fc.array(plan, { minLength: 1, maxLength: 3 }), fc.constantFrom('\n', '\r\n', '\n\n')),
     async () => {

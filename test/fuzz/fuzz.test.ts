@@ -9,11 +9,11 @@ import { casesOf, PROPERTIES } from './all.ts';
 
 const RUNS = isInDepth ? 2000 : 500;
 
-describe('every endpoint, with generated inputs', () => {
+describe('fuzzing', () => {
   const seed = Number(process.env.SEED || randomInt(2 ** 31));
   for (const property of PROPERTIES) {
     const count = casesOf(property, RUNS);
-    it(`holds against ${count} ${property.name}`, async () => {
+    it(`finds no failure in ${count} ${property.name}`, async () => {
       await property.run({ count, seed }).catch((error: Error) => {
         error.message += `\nreplay: make fuzz SEED=${seed} RUNS=${RUNS} ONLY='${property.name}'`;
         throw error;
@@ -21,7 +21,7 @@ describe('every endpoint, with generated inputs', () => {
     });
   }
 
-  it('is 100,000 cases in `make fuzz`', () => {
+  it('splits the 100,000 cases of `make fuzz` among the properties', () => {
     const cases = PROPERTIES.reduce((sum, property) => sum + casesOf(property, 100_000), 0);
     assert(Math.abs(cases - 100_000) <= PROPERTIES.length, `${cases}`);
   });

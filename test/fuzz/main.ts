@@ -12,7 +12,7 @@ const only = process.env.ONLY ?? '';
 const chosen = PROPERTIES.filter(({ name }) => name.includes(only));
 if (chosen.length === 0) {
   stop(
-    `no property has '${only}' in its name; there are:\n${PROPERTIES.map(({ name }) => `  ${name}`).join('\n')}`,
+    `no property has '${only}' in its name; the properties are:\n${PROPERTIES.map(({ name }) => `  ${name}`).join('\n')}`,
   );
 }
 

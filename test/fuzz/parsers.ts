@@ -36,7 +36,7 @@ function tried<Value>(work: () => Value, ...statuses: number[]): { value: Value 
   try {
     return { value: work() };
   } catch (error) {
-    assert(error instanceof HttpProblem, `not a problem: ${error}`);
+    assert(error instanceof HttpProblem, `expected an HttpProblem, got ${error}`);
     assert(statuses.includes(error.status), `status ${error.status}`);
     assert.equal(JSON.parse(error.body('r1')).status, error.status);
     return null;
@@ -199,7 +199,7 @@ function checkQuery(query: string): void {
 const SHARE = 0.6;
 export const parserProperties: readonly Property[] = [
   pure(
-    'bytes as JSON',
+    'JSON documents',
     SHARE * 0.2,
     fc.oneof(
       mutated(json.map((value) => JSON.stringify(value))),
@@ -214,7 +214,7 @@ export const parserProperties: readonly Property[] = [
       assert.equal(JSON.stringify(parsed.value), JSON.stringify(JSON.parse(text)));
     },
   ),
-  pure('bodies of appends', SHARE * 0.4, append, checkAppend),
+  pure('append bodies', SHARE * 0.4, append, checkAppend),
   pure(
     'acks and heartbeats',
     SHARE * 0.1,

@@ -129,7 +129,7 @@ async function start() {
     const begin = performance.now();
     const appended = await append(master, { message: 'm', w: 1 }, {}, AbortSignal.timeout(20_000));
     assert.equal(appended.status, 201);
-    assert(performance.now() - begin < 10_000, 'w=1 waits for nobody');
+    assert(performance.now() - begin < 10_000, 'a w=1 append must not wait for the secondary');
     length += 1;
     const isAsked = () => {
       const hasStream = fake.streams + fake.frames.length > streams;
@@ -138,7 +138,7 @@ async function start() {
       return fake.heartbeats > heartbeats && hasStream;
     };
     // After several invalid responses, the next attempt may wait for a backoff or a timeout.
-    await waitFor('the peer to be asked', isAsked);
+    await waitFor('a heartbeat and a frame to reach the secondary', isAsked);
     const { secondaries, length: shown } = await health(master);
     assert.equal(shown, length);
     assert(secondaries[0].length >= 0 && secondaries[0].length <= length);
@@ -158,7 +158,7 @@ async function start() {
 
 export const peerProperties: readonly Property[] = [
   processes(
-    'answers of a peer',
+    'peer responses',
     0.01,
     fc.tuple(fc.option(answer, { freq: 3 }), fc.option(answer, { freq: 6 })),
     start,

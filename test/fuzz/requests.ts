@@ -181,7 +181,7 @@ async function glimpse(node: NodeProcess, input: Input, start: number, hasEvent:
   const reader = new EventReader(node.url + input.path, input.headers);
   try {
     if (hasEvent) checkFirstEvent(input, (await reader.until(1)).events[0] as ServerEvent, start);
-    else await waitFor(`an answer to ${input.path}`, () => reader.status > 0);
+    else await waitFor(`a response to ${input.path}`, () => reader.status > 0);
     return { status: reader.status, headers: reader.headers as IncomingHttpHeaders, body: '' };
   } finally {
     reader.close();
@@ -227,12 +227,15 @@ function checker(node: NodeProcess, isMaster: boolean, disturbed: NodeProcess) {
     const answer = await (isStream
       ? glimpse(node, input, start, hasEvent)
       : exchange(agent, node.port, input));
-    assert(allowed.includes(answer.status), `${answer.status}, not ${allowed}: ${answer.body}`);
+    assert(
+      allowed.includes(answer.status),
+      `got ${answer.status}, expected one of ${allowed}: ${answer.body}`,
+    );
     checkHeaders(input, answer);
     if (method === 'POST') length += appendedBy(answer);
     // Clear the faults that this request has set, or they would block later requests.
     if (method === 'PUT' && answer.status === 200) await setFaults(disturbed, NO_FAULTS);
-    assert.equal((await health(node)).length, length, 'what is refused appends nothing');
+    assert.equal((await health(node)).length, length, 'a rejected request must append nothing');
   };
 }
 

@@ -53,12 +53,12 @@ function lineOf(method: string, path: string, tokens: string[], types: readonly 
 }
 
 describe('openapi.yaml', () => {
-  it('is what nodes serve', () => {
+  it('matches the generated JSON that nodes serve', () => {
     const isSame = readSourceFile(DESCRIPTION_FILE) === generated();
     assert(isSame, 'openapi.yaml has changed: run `npm run openapi`');
   });
 
-  it('is a valid description, of this version', async () => {
+  it('passes the linter and has the version of package.json', async () => {
     const config = await loadConfig({ configPath: join(ROOT, 'redocly.yaml') });
     const problems = await lint({ ref: join(ROOT, 'openapi.yaml'), config });
     const lines = problems.map((one) => `${one.location[0]?.pointer}: ${one.message}`);
@@ -67,13 +67,13 @@ describe('openapi.yaml', () => {
     assert.equal(DOCUMENT.info.version, own.version);
   });
 
-  it('refers to a schema by `allOf` where it says more, or generators of clients lose the rest', () => {
+  it('has no `$ref` with siblings other than `description`, which client generators would drop', () => {
     for (const [place, { $ref, description: _, ...more }] of objects(DOCUMENT)) {
       if (typeof $ref === 'string') assert.deepEqual(more, {}, place);
     }
   });
 
-  it('has no part that nothing refers to, and refers to nothing that is not there', () => {
+  it('has no unused components and no dangling references', () => {
     const all = [...objects(DOCUMENT)];
     const targets = new Set(all.map(([, value]) => value.$ref).filter(Boolean));
     for (const target of targets) assert.doesNotThrow(() => lookUp(target), target);
@@ -103,7 +103,7 @@ describe('openapi.yaml', () => {
     additionalProperties === false || unevaluatedProperties === false;
   const nameOf = ([place]: readonly [Pointer, Schema]) => place.split('/').at(-1);
 
-  it('lets answers have new fields in later versions, which no client of today refuses', () => {
+  it('allows unknown fields in responses, so that current clients accept later versions', () => {
     const answers = reachedFrom('responses');
     assert(answers.length > 1000, `${answers.length}`);
     assert.deepEqual(answers.filter(([, schema]) => isClosed(schema)).map(nameOf), []);
@@ -134,7 +134,7 @@ describe('openapi.yaml', () => {
     assert(count > 25, `${count}`);
   });
 
-  it('describes what nodes are sent as closed, but for what other nodes send', () => {
+  it('forbids unknown fields in request bodies, except in those that nodes send to each other', () => {
     const open = reachedFrom('requestBody').filter(([place, schema]) => {
       const isWhole = schema.type === 'object' && schema.properties !== undefined;
       return isWhole && !isClosed(schema) && place !== '#/components/schemas/FaultSettings';
@@ -143,7 +143,7 @@ describe('openapi.yaml', () => {
     assert.deepEqual(open.map(nameOf).sort(), names);
   });
 
-  it('has examples that are as it says', () => {
+  it('has examples that match their schemas', () => {
     let count = 0;
     for (const [place, value] of objects(DOCUMENT)) {
       if (value.schema === undefined) continue;
@@ -167,7 +167,7 @@ describe('openapi.yaml', () => {
     ['a member', ['master', 'secondary', 'member'], { master: MASTER, masterLength }],
   ] as const;
   for (const [kind, tags, options] of kinds) {
-    it(`has the routes of ${kind}, and no others`, () => {
+    it(`lists exactly the routes of ${kind}`, () => {
       const node = { nodeId: 'a', faultInjection: true, ...options };
       const routes = nodeRoutes({} as NodePort, node);
       const all = new Set(tags.flatMap(described));
@@ -175,7 +175,7 @@ describe('openapi.yaml', () => {
     });
   }
 
-  it('has every problem with its status and title, and no others', () => {
+  it('lists exactly the implemented problems, with their statuses and titles', () => {
     const constants = Object.values(DOCUMENT.components.schemas).flatMap(({ properties }) => {
       const [, name] = /^\/problems\/(.*)$/.exec(properties?.type?.const) ?? [];
       return name === undefined
@@ -192,7 +192,7 @@ describe('openapi.yaml', () => {
 });
 
 describe('the query parameters of openapi.yaml', () => {
-  it('are those that nodes know', async (t) => {
+  it('are exactly those that nodes accept', async (t) => {
     const own = { FAULT_INJECTION: true };
     const { master, secondaries } = await startCluster(t, { count: 1, master: own });
     const [member] = (await startMembers(t)).list;
@@ -219,7 +219,7 @@ describe('the query parameters of openapi.yaml', () => {
 });
 
 describe('GET /openapi.json', () => {
-  it('is the same on every node, without a token, and sent once', async (t) => {
+  it('returns the same document on every node without a token, and 304 for a matching ETag', async (t) => {
     const environment = { API_TOKEN: 'sesame', CLUSTER_TOKEN: 'open'.repeat(4) };
     const own = { master: environment, secondary: environment };
     const { master, secondaries } = await startCluster(t, { count: 1, ...own });

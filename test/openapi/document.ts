@@ -119,7 +119,7 @@ function find(pointer: Pointer): Place {
   for (const name of pointer.slice(2).split('/').map(decodeURIComponent)) {
     value = value?.[name.replaceAll('~1', '/').replaceAll('~0', '~')];
   }
-  if (value === undefined) throw new Error(`the description has no ${pointer}`);
+  if (value === undefined) throw new Error(`the OpenAPI document has no ${pointer}`);
   const { $ref } = value;
   return typeof $ref === 'string' ? lookUp($ref as Pointer) : { value, pointer };
 }

@@ -34,7 +34,7 @@ function idsOf({ members, readers }: Record<string, { readonly id: string }[]>):
 }
 
 describe('a member', () => {
-  it('answers clients as described, in each role', async (t) => {
+  it('responds to clients as documented, in every role', async (t) => {
     const [, master, other, last] = await startElected(t, CALM);
     await assertStatus('201 ok', append(master, { message: 'a' }));
     for (const node of [master, other, last]) {
@@ -52,7 +52,7 @@ describe('a member', () => {
     assert.equal(refused.master.url, master.url);
   });
 
-  it('answers operators and other members as described', async (t) => {
+  it('responds to administrative and internal requests as documented', async (t) => {
     const [, master, other] = await startElected(t, CALM);
     await assertStatus('200 ok', request(`${master.url}/read-index?waitMs=5000`));
     await assertStatus('400 bad-range', request(`${master.url}/read-index?waitMs=0`));
@@ -79,7 +79,7 @@ describe('a member', () => {
     assert.equal(moved.master, nodeId);
   });
 
-  it('says as described that there is no master', async (t) => {
+  it('returns the documented 503 problems while there is no master', async (t) => {
     const members = await startMembers(t);
     const master = await members.waitUntilHealthy();
     const [left, other] = members.others(master) as [Member, Member];
@@ -105,15 +105,15 @@ describe('a member', () => {
   });
 });
 
-describe('members that come and go', () => {
-  it('are told and changed as described', async (t) => {
+describe('the membership routes', () => {
+  it('list, promote and demote nodes with the documented responses', async (t) => {
     const [, master, other, last] = await startElected(t, CALM);
     const directory = newDirectory(t);
     const disk = { FAULT_INJECTION: true, DATA_DIR: directory };
     const reader = await startSecondary(t, { ...CALM, ...disk, NODE_ID: 'd', JOIN: other.url });
     const fleeting = await startSecondary(t, { ...CALM, NODE_ID: 'r', JOIN: master.url });
     for (const node of [master, other, last, reader, fleeting]) {
-      await waitFor(`${node.url} to know all`, async () => {
+      await waitFor(`${node.url} to list all members and read replicas`, async () => {
         const known = await assertStatus('200 ok', request(`${node.url}/members`));
         return isDeepStrictEqual(idsOf(known), ['abc', 'dr']);
       });
@@ -149,22 +149,28 @@ describe('members that come and go', () => {
     const isUnderWay = async () => {
       return (await change('DELETE', master, 'nobody')).body.type === '/problems/change-under-way';
     };
-    await waitFor('the change to be under way', isUnderWay);
+    await waitFor('the change to be in progress', isUnderWay);
     left.abort();
     await assert.rejects(waiting);
-    await waitFor('it to end with its client', async () => !(await isUnderWay()));
+    await waitFor(
+      'the change to end after its client disconnected',
+      async () => !(await isUnderWay()),
+    );
 
     other.pause();
-    await waitFor('it to be missed', async () => (await health(master)).quorum.available === 2);
+    await waitFor(
+      'the master to count the paused member as unavailable',
+      async () => (await health(master)).quorum.available === 2,
+    );
     await assertStatus('409 too-few-members', change('DELETE', master, last.id));
   });
 
-  it('announce themselves as described', async (t) => {
+  it('register read replicas with the documented responses', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1 });
     // The secondary refers the read replica to the master.
     const reader = await startSecondary(t, { NODE_ID: 'r', JOIN: s1.url });
-    await waitFor('it to join', () => reader.events('joined')[0]);
-    await waitFor('it to have the log', async () => (await health(reader)).logId);
+    await waitFor('the read replica to join', () => reader.events('joined')[0]);
+    await waitFor('the read replica to have the log', async () => (await health(reader)).logId);
     const known = await assertStatus('200 ok', request(`${master.url}/members`));
     assert.deepEqual(known.members, [{ id: 'master' }, { id: 's1', url: s1.url }]);
     assert.deepEqual(known.readers, [{ id: 'r', url: reader.url }]);

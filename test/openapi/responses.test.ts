@@ -105,59 +105,107 @@ function check({ headers, body, ...asked }: Answer): void {
 }
 
 const DOCTORED: readonly [what: string, answer: Answer, why: RegExp][] = [
-  ['an unknown member', withBody(APPENDED, { ...receipt, took: 5 }), /unevaluated/],
-  ['a member of another type', withBody(APPENDED, { ...receipt, seq: '3' }), /seq must be integer/],
-  ['no member that must be there', withBody(APPENDED, { ...receipt, acked: undefined }), /'acked'/],
-  ['a node that counts twice', withBody(APPENDED, { ...receipt, acked: ['a', 'a'] }), /duplicate/],
-  ['a repeat told as new', withBody(APPENDED, { ...receipt, duplicate: true }), /unevaluated/],
-  ['no JSON', { ...APPENDED, body: '<html>' }, /no JSON/],
-  ['no body', { ...APPENDED, body: '' }, /no JSON/],
-  ['no line end', { ...APPENDED, body: JSON.stringify(receipt) }, /line end/],
+  ['an unknown field', withBody(APPENDED, { ...receipt, took: 5 }), /unevaluated/],
+  [
+    'a field of the wrong type',
+    withBody(APPENDED, { ...receipt, seq: '3' }),
+    /seq must be integer/,
+  ],
+  ['a missing required field', withBody(APPENDED, { ...receipt, acked: undefined }), /'acked'/],
+  [
+    'a node listed twice in `acked`',
+    withBody(APPENDED, { ...receipt, acked: ['a', 'a'] }),
+    /duplicate/,
+  ],
+  ['`duplicate` in a 201', withBody(APPENDED, { ...receipt, duplicate: true }), /unevaluated/],
+  ['a body that is not JSON', { ...APPENDED, body: '<html>' }, /invalid JSON/],
+  ['an empty body', { ...APPENDED, body: '' }, /invalid JSON/],
+  ['no trailing newline', { ...APPENDED, body: JSON.stringify(receipt) }, /end with a newline/],
   ['a missing header', withHeaders(APPENDED, { location: null }), /lacks the header location/],
   ['an unknown header', withHeaders(APPENDED, { server: 'x' }), /'server'/],
-  ['a header of another form', withHeaders(APPENDED, { location: '/3' }), /location .*pattern/],
-  ['no number in a header', withHeaders(LINES, { 'log-length': '1.0' }), /must be integer/],
-  ['another media type', withHeaders(APPENDED, { 'content-type': 'text/html' }), /text\/html/],
-  ['no media type', withHeaders(APPENDED, { 'content-type': null }), /may not be undefined/],
-  ['a charset', withHeaders(LINES, { 'content-type': 'application/x-ndjson; a=b' }), /may not be/],
-  ['an unknown status', { ...APPENDED, status: 204 }, /lacks|describe|is not as/],
-  ['a status of another operation', { ...LINES, status: 202 }, /lacks|describe|is not as/],
-  ['a status of no operation', { ...REFUSED, target: '/nowhere' }, /describe/],
-  ['a status that is not its own', { ...REFUSED, target: '/readyz', status: 500 }, /describe/],
-  ['a problem of another place', { ...REFUSED, target: '/readyz' }, /must match/],
-  ['a problem without a member', withBody(REFUSED, { ...problem, minSeq: undefined }), /minSeq/],
+  ['a malformed header', withHeaders(APPENDED, { location: '/3' }), /location .*pattern/],
+  [
+    'a non-integer in an integer header',
+    withHeaders(LINES, { 'log-length': '1.0' }),
+    /must be integer/,
+  ],
+  ['the wrong media type', withHeaders(APPENDED, { 'content-type': 'text/html' }), /text\/html/],
+  [
+    'no media type',
+    withHeaders(APPENDED, { 'content-type': null }),
+    /undocumented media type undefined/,
+  ],
+  [
+    'a media type parameter',
+    withHeaders(LINES, { 'content-type': 'application/x-ndjson; a=b' }),
+    /undocumented media type/,
+  ],
+  ['an undocumented status', { ...APPENDED, status: 204 }, /lacks|describe|violates/],
+  ['a status of another operation', { ...LINES, status: 202 }, /lacks|describe|violates/],
+  ['a 503 for an unknown path', { ...REFUSED, target: '/nowhere' }, /describe/],
+  [
+    'a status that differs from its problem',
+    { ...REFUSED, target: '/readyz', status: 500 },
+    /describe/,
+  ],
+  ['a problem of another route', { ...REFUSED, target: '/readyz' }, /must match/],
+  [
+    'a problem that lacks a required field',
+    withBody(REFUSED, { ...problem, minSeq: undefined }),
+    /minSeq/,
+  ],
   ['an unknown problem', withBody(REFUSED, { ...problem, type: '/problems/none' }), /type/],
-  ['a stack', withBody(REFUSED, { ...problem, stack: 'at x' }), /unevaluated/],
-  ['a 503 that does not say when', withHeaders(REFUSED, { 'retry-after': null }), /retry-after/],
-  ['a problem with a status of its own', withBody({ ...NOWHERE, status: 410 }, notFound), /must/],
-  ['another line', { ...LINES, body: `${ENTRY}\n{"seq":2}\n` }, /a line .*'message'/],
-  ['half a line', { ...LINES, body: `${ENTRY}\n{"seq"` }, /whole/],
-  ['an empty line', { ...LINES, body: `${ENTRY}\n\n` }, /no JSON/],
+  ['a stack trace', withBody(REFUSED, { ...problem, stack: 'at x' }), /unevaluated/],
+  ['a 503 without Retry-After', withHeaders(REFUSED, { 'retry-after': null }), /retry-after/],
+  [
+    'an incomplete problem with a different status',
+    withBody({ ...NOWHERE, status: 410 }, notFound),
+    /must/,
+  ],
+  [
+    'an NDJSON line that violates its schema',
+    { ...LINES, body: `${ENTRY}\n{"seq":2}\n` },
+    /a line .*'message'/,
+  ],
+  ['a truncated line', { ...LINES, body: `${ENTRY}\n{"seq"` }, /is truncated/],
+  ['an empty line', { ...LINES, body: `${ENTRY}\n\n` }, /invalid JSON/],
   ['an event without an id', { ...EVENTS, body: `data: ${ENTRY}\n\n` }, /'id'/],
-  ['an event of another field', { ...EVENTS, body: `retry: 1\n${EVENTS.body}` }, /unevaluated/],
+  [
+    'an event with an unknown field',
+    { ...EVENTS, body: `retry: 1\n${EVENTS.body}` },
+    /unevaluated/,
+  ],
   [
     'an event with three ids',
     { ...EVENTS, body: `id: 0\nid: 0\n${EVENTS.body}` },
-    /each field once/,
+    /repeats a field/,
   ],
-  ['an event of other data', { ...EVENTS, body: 'id: 1\ndata: {"seq":1}\n\n' }, /'message'/],
-  ['an event of another type', { ...EVENTS, body: RESET.replace('reset', 'begin') }, /no type/],
-  ['another reset', { ...EVENTS, body: RESET.replace('cut', 'whim') }, /reason must be equal/],
-  ['half an event', { ...EVENTS, body: `id: 1\ndata: ${ENTRY}` }, /whole/],
-  ['no event', { ...EVENTS, body: 'hello\n\n' }, /has a line 'hello'/],
-  ['HEAD with a body', { ...HEAD, body: '[]' }, /no body/],
-  ['304 with a type', { ...LINES, status: 304, body: '' }, /etag|content-type/],
+  ['an event with invalid data', { ...EVENTS, body: 'id: 1\ndata: {"seq":1}\n\n' }, /'message'/],
+  [
+    'an event of an unknown type',
+    { ...EVENTS, body: RESET.replace('reset', 'begin') },
+    /does not list/,
+  ],
+  [
+    'a reset with an unknown reason',
+    { ...EVENTS, body: RESET.replace('cut', 'whim') },
+    /reason must be equal/,
+  ],
+  ['a truncated event', { ...EVENTS, body: `id: 1\ndata: ${ENTRY}` }, /is truncated/],
+  ['a line that is not an event field', { ...EVENTS, body: 'hello\n\n' }, /malformed line 'hello'/],
+  ['a body for HEAD', { ...HEAD, body: '[]' }, /no body/],
+  ['a Content-Type in a 304', { ...LINES, status: 304, body: '' }, /etag|content-type/],
 ];
 
-describe('an answer', () => {
-  it('may be as it is described', () => {
+describe('the response validator', () => {
+  it('accepts responses that match openapi.yaml', () => {
     for (const answer of [APPENDED, REFUSED, LINES, EVENTS, NOWHERE, HEAD]) check(answer);
     check({ ...EVENTS, body: `id: 0\n${EVENTS.body}` });
     check(withHeaders(LINES, { vary: 'Accept', 'preference-applied': 'wait=5' }));
   });
 
   for (const [what, answer, why] of DOCTORED) {
-    it(`may not have ${what}`, () => {
+    it(`rejects a response with ${what}`, () => {
       assert.throws(() => check(answer), { name: 'AssertionError', message: why });
     });
   }
@@ -175,19 +223,19 @@ function serveStrange(t: TestContext): Promise<number> {
   return listen(t, server);
 }
 
-describe('every answer of a real node', () => {
+describe('response validation', () => {
   const sent = { method: 'GET', path: '/health', headers: {}, body: null };
   const read = async (port: number, headers = {}) =>
     (await validatingFetch(fetch)(`http://127.0.0.1:${port}/health`, { headers })).text();
   const ways: readonly [string, (port: number) => Promise<unknown>][] = [
     ['request', (port) => request(`http://127.0.0.1:${port}/health`)],
     ['exchange', (port) => exchange(new http.Agent(), port, sent)],
-    ['the fetch of a client', (port) => read(port)],
-    ['the fetch of one that reads events', (port) => read(port, { accept: 'text/event-stream' })],
+    ['validatingFetch', (port) => read(port)],
+    ['validatingFetch for an event stream', (port) => read(port, { accept: 'text/event-stream' })],
     ['EventReader', (port) => new EventReader(`http://127.0.0.1:${port}/health`).until(1)],
   ];
   for (const [name, ask] of ways) {
-    it(`is held against the description by ${name}, but not that of a fake`, async (t) => {
+    it(`runs in ${name} for real nodes, but not for fakes`, async (t) => {
       const port = await serveStrange(t);
       await ask(port);
       realPorts.add(port);

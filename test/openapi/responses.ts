@@ -56,7 +56,7 @@ export function checkValue(schema: Pointer, value: unknown, what: string): void 
   compiled.set(schema, validate);
   if (validate(value)) return;
   const why = ajv.errorsText(validate.errors, { dataVar: '' });
-  assert.fail(`${what} is not as ${schema} says: ${why}: ${JSON.stringify(value)?.slice(0, 500)}`);
+  assert.fail(`${what} violates ${schema}: ${why}: ${JSON.stringify(value)?.slice(0, 500)}`);
 }
 
 /** Asserts that a response, with its complete body, matches the document. */
@@ -64,7 +64,7 @@ export function checkResponse(answered: Answered, body: string): void {
   const name = nameOf(answered);
   const mediaType = checkHead(answered);
   if (answered.method === 'HEAD' || mediaType === null) {
-    assert.equal(body, '', `${name} has no body`);
+    assert.equal(body, '', `${name} should have no body`);
     return;
   }
   const value = checkContent(mediaType, body, name);
@@ -72,10 +72,14 @@ export function checkResponse(answered: Answered, body: string): void {
   const isEmpty = body === '' && mediaType.includes('x-ndjson');
   assert(
     isEmpty || body.endsWith('\n'),
-    `${name} ends with a line end, or a prompt would stand behind it`,
+    `${name} should end with a newline, or the shell prompt follows on the same line`,
   );
   if (answered.status < 400) return;
-  assert.equal((value as { status: number }).status, answered.status, `${name} tells its status`);
+  assert.equal(
+    (value as { status: number }).status,
+    answered.status,
+    `${name} should repeat its status in the body`,
+  );
 }
 
 /**
@@ -90,7 +94,7 @@ export function checkHead(answered: Answered): Pointer | null {
     if (!FRAMING.includes(header)) sent.set(header, value);
   if (sent.has('access-control-allow-origin')) {
     const vary = sent.get('vary')?.split(', ') ?? [];
-    assert(vary.includes('Origin'), `${name} permits one page, and varies for others`);
+    assert(vary.includes('Origin'), `${name} allows an origin but lacks Vary: Origin`);
     const others = vary.filter((one) => one !== 'Origin');
     if (others.length === 0) sent.delete('vary');
     else sent.set('vary', others.join(', '));
@@ -108,13 +112,13 @@ export function checkHead(answered: Answered): Pointer | null {
   sent.delete('content-type');
   assert.deepEqual([...sent.keys()], [], `${name} has headers that ${pointer} does not describe`);
   if (content.size === 0) {
-    assert.equal(type, undefined, `${name} has no body, and so no type`);
+    assert.equal(type, undefined, `${name} has no body, so it should have no Content-Type`);
     return null;
   }
   const mediaType = content.get(type ?? '');
   assert(
     mediaType !== undefined,
-    `${name} may not be ${type}; ${pointer} has ${[...content.keys()]}`,
+    `${name} has the undocumented media type ${type}; ${pointer} has ${[...content.keys()]}`,
   );
   return mediaType;
 }
@@ -142,7 +146,7 @@ export function checkContent(mediaType: Pointer, body: string, name: string): un
 /** Splits a body into items, each of which must end with `end`. */
 function partsOf(body: string, end: string, name: string): string[] {
   const parts = body.split(end);
-  assert.equal(parts.pop(), '', `the last part of ${name} is whole`);
+  assert.equal(parts.pop(), '', `the last item of ${name} is truncated`);
   return parts;
 }
 
@@ -153,14 +157,14 @@ export function checkEvent(mediaType: Pointer, block: string, name: string): voi
   if (lines.length === 0) return;
   const fields = lines.map((line) => {
     const [, field, value] = /^(\w+): (.*)$/.exec(line) ?? [];
-    assert(field !== undefined && value !== undefined, `${what} has a line '${line}'`);
+    assert(field !== undefined && value !== undefined, `${what} has the malformed line '${line}'`);
     return [field, value] as const;
   });
   // The first event may carry the id of the tail's start position before its own id.
   const [[first] = [], [second] = []] = fields;
   const own = first === 'id' && second === 'id' ? fields.slice(1) : fields;
   const event = Object.fromEntries(own);
-  assert.equal(Object.keys(event).length, own.length, `${what} has each field once`);
+  assert.equal(Object.keys(event).length, own.length, `${what} repeats a field`);
   const item = itemOf(mediaType, event, what);
   checkValue(item, event, what);
   if (event.data === undefined) return;
@@ -180,7 +184,10 @@ function itemOf(mediaType: Pointer, event: Record<string, unknown>, what: string
     const hasData = properties.data !== undefined;
     return properties.event?.const === event.event && hasData === (event.data !== undefined);
   });
-  assert(item !== undefined, `${what} is of no type that ${pointer} describes: ${event.event}`);
+  assert(
+    item !== undefined,
+    `${what} has an event type that ${pointer} does not list: ${event.event}`,
+  );
   return item.pointer;
 }
 
@@ -193,7 +200,7 @@ function parsed(text: string, what: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    assert.fail(`no JSON in ${what}: ${text.slice(0, 500)}`);
+    assert.fail(`invalid JSON in ${what}: ${text.slice(0, 500)}`);
   }
 }
 
