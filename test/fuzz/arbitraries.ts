@@ -73,7 +73,7 @@ export function halfValid(good: Record<string, fc.Arbitrary<unknown>>): fc.Arbit
 }
 
 /** Fragments that break HTTP, JSON or NDJSON when inserted in the wrong place. */
-const SPLINTERS = [
+const FRAGMENTS = [
   ['\r\n', '\n', '\r', '\0', ' ', '\t', ':', '%00', '%', '\xff'],
   ['{', '}', '[', ']', '"', '\\', ','],
   ['Content-Length: 5\r\n', 'Content-Length: 99999999999999999999\r\n', 'Content-Length: -1\r\n'],
@@ -90,7 +90,7 @@ const mutation: fc.Arbitrary<Mutation> = fc
     at: fc.double({ min: 0, max: 1, noNaN: true }),
     length: fc.integer({ min: 1, max: 30 }),
     byte: fc.integer({ min: 0, max: 255 }),
-    splinter: fc.constantFrom(...SPLINTERS),
+    splinter: fc.constantFrom(...FRAGMENTS),
   })
   .map(({ kind, at, length, byte, splinter }) => (bytes) => {
     const start = Math.floor(at * bytes.length);

@@ -9,7 +9,7 @@ import { rawAppend } from '../support/raw.ts';
 import { mutated } from './arbitraries.ts';
 import type { Received } from './exchange.ts';
 import { type Property, processes } from './property.ts';
-import { appendedBy, stopSound } from './requests.ts';
+import { appendedBy, stopAndCheck } from './requests.ts';
 
 const chunked = (path: string, type: string, pieces: readonly string[]) =>
   `POST ${path} HTTP/1.1\r\nHost: x\r\nContent-Type: ${type}\r\nTransfer-Encoding: chunked\r\n\r\n` +
@@ -31,7 +31,7 @@ const SECONDARY_REQUESTS = [
 ];
 
 /** Sends the bytes, half-closes the connection, and returns everything received. */
-function talk(port: number, bytes: Buffer): Promise<string> {
+function sendRaw(port: number, bytes: Buffer): Promise<string> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     const socket = connect({ port, host: '127.0.0.1', timeout: 20_000 });
@@ -46,8 +46,8 @@ function talk(port: number, bytes: Buffer): Promise<string> {
 }
 
 /** Splits the received bytes into responses. The last response may be truncated. */
-function answersIn(received: string): Received[] {
-  const answers: Received[] = [];
+function parseResponses(received: string): Received[] {
+  const responses: Received[] = [];
   let rest = received.replaceAll('HTTP/1.1 100 Continue\r\n\r\n', '');
   while (rest !== '') {
     const head = /^HTTP\/1\.1 (\d{3}) [^\r]*\r\n((?:[^\r\n]+\r\n)*)\r\n/.exec(rest);
@@ -63,9 +63,9 @@ function answersIn(received: string): Received[] {
     const length = headers['content-length'];
     const body = length === undefined ? rest : rest.slice(0, Number(length));
     rest = length === undefined ? '' : rest.slice(Number(length));
-    answers.push({ status: Number(head[1]), headers, body });
+    responses.push({ status: Number(head[1]), headers, body });
   }
-  return answers;
+  return responses;
 }
 
 /** The statuses that a malformed request may get. 500 is never acceptable. */
@@ -79,7 +79,7 @@ const STATUSES = [
  * Checks only the rules common to all responses. The mutated request is unknown, so the response
  * cannot be matched to an operation in openapi.yaml.
  */
-function checkAnswer({ status, headers, body }: Received): void {
+function checkAnyResponse({ status, headers, body }: Received): void {
   assert(STATUSES.includes(status), `status ${status}: ${body}`);
   if (status === 503) assert(headers['retry-after'] !== undefined);
   if (status === 405) assert(headers.allow !== undefined);
@@ -94,12 +94,12 @@ function checkAnswer({ status, headers, body }: Received): void {
 function checker(node: NodeProcess, isMaster: boolean) {
   let length = 0;
   return async (bytes: Buffer) => {
-    const answers = answersIn(await talk(node.port, bytes));
+    const responses = parseResponses(await sendRaw(node.port, bytes));
     const isHead = bytes.includes('HEAD');
-    for (const answer of answers) if (!isHead) checkAnswer(answer);
+    for (const response of responses) if (!isHead) checkAnyResponse(response);
     const now = (await health(node)).length;
     if (isMaster && !isHead) {
-      const receipts = answers.reduce((sum, answer) => sum + appendedBy(answer), 0);
+      const receipts = responses.reduce((sum, response) => sum + appendedBy(response), 0);
       assert.equal(
         now,
         length + receipts,
@@ -117,7 +117,7 @@ export const byteProperties: readonly Property[] = [
     mutated(fc.constantFrom(...MASTER_REQUESTS)),
     async () => {
       const master = await startMaster(null, []);
-      return { check: checker(master, true), stop: () => stopSound(master) };
+      return { check: checker(master, true), stop: () => stopAndCheck(master) };
     },
   ),
   processes(
@@ -126,7 +126,7 @@ export const byteProperties: readonly Property[] = [
     mutated(fc.constantFrom(...SECONDARY_REQUESTS)),
     async () => {
       const node = await startSecondary(null);
-      return { check: checker(node, false), stop: () => stopSound(node) };
+      return { check: checker(node, false), stop: () => stopAndCheck(node) };
     },
   ),
 ];

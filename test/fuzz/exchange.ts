@@ -20,7 +20,7 @@ export interface Received {
 }
 
 /** Generous, because test machines are sometimes slow. */
-const ANSWER_MS = 20_000;
+const RESPONSE_TIMEOUT_MS = 20_000;
 
 /**
  * Sends a request with `node:http`, which, unlike `fetch`, allows any method, and a body with any
@@ -31,14 +31,22 @@ export async function exchange(agent: http.Agent, port: number, sent: Sent): Pro
   // `node:http` omits Content-Length for methods that usually have no body.
   const length = body === null ? {} : { 'content-length': Buffer.byteLength(body) };
   const headers = { ...sent.headers, ...length };
-  const hold = responseValidator(port);
-  const options = { agent, port, host: '127.0.0.1', method, path, headers, timeout: ANSWER_MS };
+  const validate = responseValidator(port);
+  const options = {
+    agent,
+    port,
+    host: '127.0.0.1',
+    method,
+    path,
+    headers,
+    timeout: RESPONSE_TIMEOUT_MS,
+  };
   const req = http.request(options).end(body ?? undefined);
   req.on('timeout', () => req.destroy(new Error(`no response to ${method} ${path}`)));
   const [res] = (await once(req, 'response')) as [http.IncomingMessage];
   req.on('error', (error) => res.destroy(error));
   const text = Buffer.concat(await res.toArray()).toString();
   const status = res.statusCode ?? 0;
-  hold({ method, target: path, status, headers: headersOf(res) }, text);
+  validate({ method, target: path, status, headers: headersOf(res) }, text);
   return { status, headers: res.headers, body: text };
 }

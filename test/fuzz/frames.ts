@@ -10,20 +10,20 @@ import { type NodeProcess, startSecondary } from '../support/cluster.ts';
 import { halfValid, json, mostly, mutated, text } from './arbitraries.ts';
 import { exchange } from './exchange.ts';
 import { type Property, processes } from './property.ts';
-import { stopSound } from './requests.ts';
+import { stopAndCheck } from './requests.ts';
 
 /** A recipe for a frame. Its numbers are relative to the node's state when the frame is sent. */
-interface Plan {
+interface FramePlan {
   readonly ahead: number;
   readonly count: number;
   readonly epochStep: number;
-  readonly isOwnText: boolean;
+  readonly isConflicting: boolean;
   readonly changes: Record<string, unknown>;
   readonly broken: string | null;
 }
 
 /** Picks from a space-separated list of JSON values. */
-const oneOf = (text: string) => fc.constantFrom(...text.split(' ').map((one) => JSON.parse(one)));
+const oneOf = (text: string) => fc.constantFrom(...text.split(' ').map((item) => JSON.parse(item)));
 
 const changes = halfValid({
   epochs: oneOf('[[1,1]] [] [[1,2]] [[2,1],[1,5]] "x" [[1]] [[1,1e99]]'),
@@ -45,11 +45,11 @@ const changes = halfValid({
   messages: fc.oneof(json, fc.array(text, { maxLength: 3 })),
 });
 
-const plan: fc.Arbitrary<Plan> = fc.record({
+const plan: fc.Arbitrary<FramePlan> = fc.record({
   ahead: mostly(8, 0, -1, -3, 1, 2, 5, 9_990, 10_001, 2 ** 40),
   count: fc.integer({ min: 0, max: 3 }),
   epochStep: mostly(60, 0, 1, -1),
-  isOwnText: mostly(20, false, true),
+  isConflicting: mostly(20, false, true),
   changes: fc
     .tuple(changes, fc.array(fc.nat(9), { maxLength: 2 }), fc.nat(9))
     .map(([all, picks, dice]) => {
@@ -65,23 +65,23 @@ const plan: fc.Arbitrary<Plan> = fc.record({
   ),
 });
 
-interface Shown {
+interface LogState {
   readonly length: number;
   readonly epoch: number;
   readonly etag: string;
 }
 
-async function shown(node: NodeProcess): Promise<Shown> {
+async function logState(node: NodeProcess): Promise<LogState> {
   const { length, epoch } = await health(node);
   const head = await request(`${node.url}/messages`, { method: 'HEAD' });
   return { length, epoch, etag: head.headers.get('etag') as string };
 }
 
-function lineOf(plan: Plan, { length, epoch }: Shown): string {
+function lineOf(plan: FramePlan, { length, epoch }: LogState): string {
   if (plan.broken !== null) return plan.broken;
   const from = Math.max(1, length + 1 + plan.ahead);
   const messages = Array.from({ length: plan.count }, (_, i) =>
-    plan.isOwnText ? `own ${from}` : `m${from + i}`,
+    plan.isConflicting ? `own ${from}` : `m${from + i}`,
   );
   const frame = { logId: 'L', epoch: Math.max(1, epoch + plan.epochStep), from, messages };
   return JSON.stringify({ ...frame, ...plan.changes });
@@ -89,19 +89,19 @@ function lineOf(plan: Plan, { length, epoch }: Shown): string {
 
 function checker(node: NodeProcess) {
   const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
-  return async ([plans, separator]: [Plan[], string]) => {
-    const before = await shown(node);
+  return async ([plans, separator]: [FramePlan[], string]) => {
+    const before = await logState(node);
     const body = plans.map((plan) => lineOf(plan, before)).join(separator);
     const headers = { 'content-type': 'application/x-ndjson' };
     const sent = { method: 'POST', path: '/replicate', headers, body: Buffer.from(body, 'utf8') };
-    const answer = await exchange(agent, node.port, sent);
-    const after = await shown(node);
-    if (answer.status !== 200) {
-      assert([400, 409, 413].includes(answer.status), `status ${answer.status}`);
+    const response = await exchange(agent, node.port, sent);
+    const after = await logState(node);
+    if (response.status !== 200) {
+      assert([400, 409, 413].includes(response.status), `status ${response.status}`);
       assert.deepEqual(after, before, 'a rejected request must change nothing');
       return;
     }
-    const acks = answer.body.trimEnd().split('\n');
+    const acks = response.body.trimEnd().split('\n');
     assert(acks.length <= plans.length + body.split('\n').length);
     const last = JSON.parse(acks.at(-1) as string);
     for (const ack of acks.map((line) => JSON.parse(line))) {
@@ -119,7 +119,7 @@ export const frameProperties: readonly Property[] = [
     fc.tuple(fc.array(plan, { minLength: 1, maxLength: 3 }), fc.constantFrom('\n', '\r\n', '\n\n')),
     async () => {
       const node = await startSecondary(null);
-      return { check: checker(node), stop: () => stopSound(node) };
+      return { check: checker(node), stop: () => stopAndCheck(node) };
     },
   ),
 ];

@@ -32,7 +32,7 @@ const MESSAGE_BYTES_MAX = 30;
  * Returns the result of `work`, or null if it throws a problem with one of these statuses. Any
  * other error fails the test.
  */
-function tried<Value>(work: () => Value, ...statuses: number[]): { value: Value } | null {
+function tryParse<Value>(work: () => Value, ...statuses: number[]): { value: Value } | null {
   try {
     return { value: work() };
   } catch (error) {
@@ -74,7 +74,7 @@ const append = fc.oneof(
 );
 
 function checkAppend(body: unknown): void {
-  const parsed = tried(
+  const parsed = tryParse(
     () => parseAppend(JSON.parse(JSON.stringify(body)), MESSAGE_BYTES_MAX),
     400,
     413,
@@ -83,14 +83,14 @@ function checkAppend(body: unknown): void {
   const isObject = typeof sent === 'object' && sent !== null && !Array.isArray(sent);
   const has = (name: string) => isObject && Object.hasOwn(sent, name);
   const list = has('message') ? [sent.message] : has('messages') ? sent.messages : null;
-  const isGood =
+  const isValid =
     Object.keys(sent ?? {}).every((name) => ['message', 'messages', 'w'].includes(name)) &&
     has('message') !== has('messages') &&
     Array.isArray(list) &&
     list.length > 0 &&
     list.every(isMessage) &&
     (!has('w') || isW(sent.w));
-  assert.equal(parsed !== null, isGood);
+  assert.equal(parsed !== null, isValid);
   if (parsed === null) return;
   const { messages, isBatch } = parsed.value;
   assert.deepEqual(JSON.parse(`[${textOf(messages.bytes).slice(0, -1)}]`), list);
@@ -100,7 +100,7 @@ function checkAppend(body: unknown): void {
 }
 
 const position = fc.integer({ min: 1, max: 20 });
-const statement = {
+const replyFields = {
   nodeId: fc.constantFrom('s1', '漢'),
   bootId: fc.constantFrom('B', 'x'.repeat(256)),
   logId: fc.constantFrom('L', null),
@@ -108,18 +108,18 @@ const statement = {
   length: fc.oneof(position, number),
 };
 
-function checkAnswers(line: Buffer): void {
+function checkReplies(line: Buffer): void {
   const ack = parseAck(line);
   const heartbeat = parseHeartbeat(line);
   if (ack === null && heartbeat === null) return;
   const sent = JSON.parse(new TextDecoder().decode(line));
-  for (const answer of [ack, heartbeat]) {
-    if (answer === null) continue;
-    const { bootId, logId, epoch, length } = answer;
-    const told = [sent.bootId, sent.logId, sent.epoch, sent.length];
-    assert.deepEqual([bootId, logId, epoch, length], told);
+  for (const reply of [ack, heartbeat]) {
+    if (reply === null) continue;
+    const { bootId, logId, epoch, length } = reply;
+    const sentValues = [sent.bootId, sent.logId, sent.epoch, sent.length];
+    assert.deepEqual([bootId, logId, epoch, length], sentValues);
     assert(isName(bootId) && isCount(epoch) && isCount(length));
-    assert(isName(logId) || (logId === null && answer === heartbeat));
+    assert(isName(logId) || (logId === null && reply === heartbeat));
   }
 }
 
@@ -138,20 +138,20 @@ const headerText = fc.oneof(
 );
 
 function checkHeaders(header: string): void {
-  const preference = tried(() => parsePrefer(header), 400)?.value ?? null;
+  const preference = tryParse(() => parsePrefer(header), 400)?.value ?? null;
   if (preference !== null) {
     assert(Number.isSafeInteger(preference.waitMs) && preference.waitMs >= 0);
     assert.deepEqual(parsePrefer(preference.applied), preference);
   }
-  const start = tried(() => parseEventId(header), 400)?.value;
+  const start = tryParse(() => parseEventId(header), 400)?.value;
   if (typeof start === 'object') assert(start.firstSeq >= 1 && start.firstSeq <= start.seq);
   else if (start !== undefined) assert(Number.isSafeInteger(start) && start >= 1);
   const types = ['application/json', 'text/event-stream', null];
   assert(types.includes(preferredType(header, ['application/json', 'text/event-stream'])));
   assert.equal(typeof matchesEtag(header, '"L.1.1-2"'), 'boolean');
-  tried(() => requireContentType(request({ 'content-type': header }), 'application/json'), 415);
+  tryParse(() => requireContentType(request({ 'content-type': header }), 'application/json'), 415);
   const read = (value: string) => parseIdempotencyKey(request({ 'idempotency-key': value }));
-  const key = tried(() => read(header), 400)?.value;
+  const key = tryParse(() => read(header), 400)?.value;
   if (key === undefined) return;
   assert.match(key ?? '', /^[\x20-\x7e]{1,255}$/);
   const quoted = `"${key?.replace(/["\\]/g, '\\$&')}"`;
@@ -180,19 +180,19 @@ const time = fc
   .map((parts) => parts.join(''));
 
 function checkTime(text: string): void {
-  const read = tried(() => timeParameter(new Map([['since', text]]), 'since'), 400);
+  const read = tryParse(() => timeParameter(new Map([['since', text]]), 'since'), 400);
   if (read !== null) assert(Number.isFinite(read.value), text);
 }
 
 function checkQuery(query: string): void {
-  const values = tried(() => parseQuery(query, ['from', 'limit']), 400)?.value;
+  const values = tryParse(() => parseQuery(query, ['from', 'limit']), 400)?.value;
   if (values !== undefined) {
     assert.deepEqual([...new URLSearchParams(query)], [...values]);
     assert([...values.keys()].every((name) => name === 'from' || name === 'limit'));
   }
   const at = parsePosition(query);
   if (at !== null) assert.equal(String(at), query);
-  const parsed = tried(() => parseWText(query), 400)?.value;
+  const parsed = tryParse(() => parseWText(query), 400)?.value;
   if (typeof parsed === 'number') assert.match(query, /^[0-9]{1,15}$/);
 }
 
@@ -207,7 +207,7 @@ export const parserProperties: readonly Property[] = [
       fc.uint8Array().map((bytes) => Buffer.from(bytes)),
     ),
     (bytes) => {
-      const parsed = tried(() => parseJson(bytes), 400);
+      const parsed = tryParse(() => parseJson(bytes), 400);
       if (parsed === null) return;
       const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
       // Compare as strings, because deepEqual cannot handle deeply nested values.
@@ -219,10 +219,10 @@ export const parserProperties: readonly Property[] = [
     'acks and heartbeats',
     SHARE * 0.1,
     fc.oneof(
-      halfValid(statement).map(bytesOf),
-      mutated(halfValid(statement).map((value) => JSON.stringify(value))),
+      halfValid(replyFields).map(bytesOf),
+      mutated(halfValid(replyFields).map((value) => JSON.stringify(value))),
     ),
-    checkAnswers,
+    checkReplies,
   ),
   pure(
     'write concerns and faults',
@@ -237,8 +237,8 @@ export const parserProperties: readonly Property[] = [
     ),
     (value) => {
       const sent = JSON.parse(JSON.stringify(value));
-      assert.equal(tried(() => parseW(sent), 400)?.value, isW(sent) ? sent : undefined);
-      const faults = tried(() => parseFaults(sent), 400)?.value;
+      assert.equal(tryParse(() => parseW(sent), 400)?.value, isW(sent) ? sent : undefined);
+      const faults = tryParse(() => parseFaults(sent), 400)?.value;
       if (faults !== undefined) assert.deepEqual(faults, sent);
     },
   ),

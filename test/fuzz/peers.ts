@@ -13,12 +13,12 @@ import { residentMebibytes } from '../support/usage.ts';
 import { waitFor } from '../support/wait.ts';
 import { deepJson, halfValid, json, mutated, number, text } from './arbitraries.ts';
 import { type Property, processes } from './property.ts';
-import { stopSound } from './requests.ts';
+import { stopAndCheck } from './requests.ts';
 
 /** The maximum growth of the master's resident memory over the whole run, in MiB. */
 const GROWTH_MEBIBYTES_MAX = 150;
 
-interface Answer {
+interface FakeResponse {
   readonly status: number;
   readonly headers: Record<string, string>;
   readonly pieces: readonly (string | Uint8Array)[];
@@ -29,7 +29,7 @@ interface Answer {
   readonly ending: string;
 }
 
-const statement = halfValid({
+const replyLine = halfValid({
   nodeId: fc.oneof(fc.constant('fake'), text),
   bootId: fc.oneof(fc.constantFrom('incarnation-1', 'incarnation-2'), text),
   logId: fc.oneof(fc.constantFrom('L', null), text),
@@ -40,8 +40,8 @@ const statement = halfValid({
 }).map((value) => `${JSON.stringify(value)}\n`);
 
 const piece = fc.oneof(
-  statement,
-  mutated(statement),
+  replyLine,
+  mutated(replyLine),
   deepJson,
   fc.uint8Array({ maxLength: 50 }),
   fc.constantFrom(
@@ -54,7 +54,7 @@ const piece = fc.oneof(
   json.map((value) => JSON.stringify(value)),
 );
 
-const answer: fc.Arbitrary<Answer> = fc.record({
+const fakeResponse: fc.Arbitrary<FakeResponse> = fc.record({
   status: fc.oneof(
     fc.constant(200),
     fc.constantFrom(201, 204, 206, 304, 307, 400, 401, 409, 500, 503, 599),
@@ -73,7 +73,10 @@ const answer: fc.Arbitrary<Answer> = fc.record({
 });
 
 /** Sends the response. An endless response continues until the master stops reading. */
-function give({ status, headers, pieces, ending }: Answer, res: ServerResponse): void {
+function sendResponse(
+  { status, headers, pieces, ending }: FakeResponse,
+  res: ServerResponse,
+): void {
   if (res.destroyed || res.writableEnded) return;
   if (ending === 'bare') {
     // Write directly to the socket, so that the response is not valid HTTP.
@@ -85,28 +88,30 @@ function give({ status, headers, pieces, ending }: Answer, res: ServerResponse):
   for (const piece of pieces) res.write(piece);
   if (ending === 'end') res.end();
   else if (ending === 'reset') res.socket?.resetAndDestroy();
-  else if (ending === 'endless') goOn(res, pieces.at(-1) ?? '\n');
+  else if (ending === 'endless') writeForever(res, pieces.at(-1) ?? '\n');
 }
 
-function goOn(res: ServerResponse, piece: string | Uint8Array): void {
+function writeForever(res: ServerResponse, piece: string | Uint8Array): void {
   const bytes = Buffer.from(piece);
   const large = Buffer.concat(Array<Buffer>(Math.ceil(65_536 / (bytes.length + 1))).fill(bytes));
   // Limit the writes per event loop turn, so that the fake can still serve other requests.
   for (let i = 0; i < 8 && !res.destroyed && large.length > 0; i += 1) {
     if (res.write(large)) continue;
-    res.once('drain', () => goOn(res, piece));
+    res.once('drain', () => writeForever(res, piece));
     return;
   }
 }
 
 async function start() {
-  let [beat, ack]: [Answer | null, Answer | null] = [null, null];
+  let [heartbeatResponse, ack]: [FakeResponse | null, FakeResponse | null] = [null, null];
   const fake = new FakeSecondary({
     heartbeat: (res, _, headers) =>
-      beat === null ? HONEST.heartbeat(res, fake, headers) : give(beat, res),
+      heartbeatResponse === null
+        ? HONEST.heartbeat(res, fake, headers)
+        : sendResponse(heartbeatResponse, res),
     frame: (frame: SeenFrame, res: ServerResponse) => {
       if (ack === null) HONEST.frame(frame, res, fake);
-      else give(ack, res);
+      else sendResponse(ack, res);
     },
   });
   const close = await fake.open();
@@ -122,8 +127,8 @@ async function start() {
   await waitFor('the master to be ok', async () => (await health(master)).status === 'ok');
   const before = await residentMebibytes(master);
   let length = 0;
-  const check = async (answers: [Answer | null, Answer | null]) => {
-    [beat, ack] = answers;
+  const check = async (responses: [FakeResponse | null, FakeResponse | null]) => {
+    [heartbeatResponse, ack] = responses;
     fake.frames.length = 0;
     const { heartbeats, streams } = fake;
     const begin = performance.now();
@@ -131,26 +136,31 @@ async function start() {
     assert.equal(appended.status, 201);
     assert(performance.now() - begin < 10_000, 'a w=1 append must not wait for the secondary');
     length += 1;
-    const isAsked = () => {
+    const wasContacted = () => {
       const hasStream = fake.streams + fake.frames.length > streams;
       // The master opens a stream only after a valid heartbeat reply, so eventually send one.
-      if (!hasStream && fake.heartbeats > heartbeats + 5) beat = null;
+      if (!hasStream && fake.heartbeats > heartbeats + 5) heartbeatResponse = null;
       return fake.heartbeats > heartbeats && hasStream;
     };
     // After several invalid responses, the next attempt may wait for a backoff or a timeout.
-    await waitFor('a heartbeat and a frame to reach the secondary', isAsked);
-    const { secondaries, length: shown } = await health(master);
-    assert.equal(shown, length);
+    await waitFor('a heartbeat and a frame to reach the secondary', wasContacted);
+    const { secondaries, length: masterLength } = await health(master);
+    assert.equal(masterLength, length);
     assert(secondaries[0].length >= 0 && secondaries[0].length <= length);
   };
   const stop = async () => {
-    [beat, ack] = [null, null];
+    [heartbeatResponse, ack] = [null, null];
     fake.bootId = 'an-honest-incarnation';
     const grown = (await residentMebibytes(master)) - before;
-    const held = await append(master, { message: 'last', w: 2 }, {}, AbortSignal.timeout(20_000));
-    assert.equal(held.status, 201);
+    const replicated = await append(
+      master,
+      { message: 'last', w: 2 },
+      {},
+      AbortSignal.timeout(20_000),
+    );
+    assert.equal(replicated.status, 201);
     close();
-    await stopSound(master);
+    await stopAndCheck(master);
     assert(grown < GROWTH_MEBIBYTES_MAX, `the master grew by ${grown} MiB`);
   };
   return { check, stop };
@@ -160,7 +170,7 @@ export const peerProperties: readonly Property[] = [
   processes(
     'peer responses',
     0.01,
-    fc.tuple(fc.option(answer, { freq: 3 }), fc.option(answer, { freq: 6 })),
+    fc.tuple(fc.option(fakeResponse, { freq: 3 }), fc.option(fakeResponse, { freq: 6 })),
     start,
   ),
 ];

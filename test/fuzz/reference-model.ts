@@ -46,7 +46,7 @@ export const ACCEPTS: Readonly<Record<string, Readonly<Record<string, number>>>>
 };
 
 /** A body with a duplicate field. Accepting it would lose one of the two messages. */
-export const GIVEN_TWICE = '{"message":"a","message":"b"}';
+export const DUPLICATE_FIELD_BODY = '{"message":"a","message":"b"}';
 
 export interface Input extends Sent {
   readonly route: string;
@@ -57,11 +57,11 @@ export interface Input extends Sent {
 const isPosition = (value: string) =>
   /^[1-9]\d*$/.test(value) && Number.isSafeInteger(Number(value));
 const decoded = (value: string) => decodeURIComponent(value.replaceAll('+', ' '));
-const isGoodW = (value: unknown) =>
+const isValidW = (value: unknown) =>
   /^(all|majority)$/i.test(typeof value === 'string' ? value : '') ||
   (Number.isSafeInteger(value) && Number(value) >= 1);
 
-function wrongQuery({ query }: Input, known: readonly string[]): boolean {
+function hasInvalidQuery({ query }: Input, known: readonly string[]): boolean {
   const names = query
     .map(([name]) => name)
     .filter((name, i) => name !== '' || query[i]?.[1] !== undefined);
@@ -72,7 +72,7 @@ function wrongQuery({ query }: Input, known: readonly string[]): boolean {
  * Only `local` is generated as a valid value, because the model does not track the committed
  * length.
  */
-function wrongConcern({ query }: Input): boolean {
+function hasInvalidReadConcern({ query }: Input): boolean {
   const concern = query.find(([name]) => name === 'readConcern')?.[1] ?? 'local';
   return decoded(concern).toLowerCase() !== 'local';
 }
@@ -80,8 +80,8 @@ function wrongConcern({ query }: Input): boolean {
 /** The media type of the response; null if `Accept` allows none. */
 export function typeOf({ route, method, headers }: Input): string | null {
   const types = TYPES[`${method === 'HEAD' ? 'GET' : method} ${route}`] ?? [JSON_TYPE];
-  const liked = ACCEPTS[headers.accept ?? '*/*'] as Readonly<Record<string, number>>;
-  const quality = (type: string) => liked[type] ?? liked.others ?? 0;
+  const qualities = ACCEPTS[headers.accept ?? '*/*'] as Readonly<Record<string, number>>;
+  const quality = (type: string) => qualities[type] ?? qualities.others ?? 0;
   const best = Math.max(...types.map(quality));
   return best === 0 ? null : (types.find((type) => quality(type) === best) as string);
 }
@@ -97,7 +97,7 @@ export function tailStart({ headers, query }: Input): number | null {
   return /^\d$/.test(last) ? Number(last) + 1 : null;
 }
 
-function wrongType({ headers }: Input): boolean {
+function hasInvalidContentType({ headers }: Input): boolean {
   const type = headers['content-type'] ?? '';
   return (
     !/^application\/json(; charset=utf-8)?$/.test(type) || headers['content-encoding'] === 'gzip'
@@ -105,7 +105,7 @@ function wrongType({ headers }: Input): boolean {
 }
 
 /** An invalid `wait` is rejected, because ignoring it could block the client forever. */
-const wrongWait = ({ headers }: Input) => headers.prefer === 'wait=x';
+const hasInvalidWait = ({ headers }: Input) => headers.prefer === 'wait=x';
 
 /**
  * Returns the message count and `w` of a valid append body, or the statuses that an invalid body
@@ -119,7 +119,7 @@ function readAppend(body: Sent['body']): { count: number; w: unknown } | number[
     return [400];
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return [400];
-  if (body === GIVEN_TWICE) return [400];
+  if (body === DUPLICATE_FIELD_BODY) return [400];
   const fields = value as Record<string, unknown>;
   const has = (name: string) => Object.hasOwn(fields, name);
   const list = has('message') ? [fields.message] : fields.messages;
@@ -127,22 +127,22 @@ function readAppend(body: Sent['body']): { count: number; w: unknown } | number[
     return [400];
   if (has('message') === has('messages') || !Array.isArray(list) || list.length === 0) return [400];
   if (!list.every((item) => typeof item === 'string' && item.isWellFormed())) return [400, 413];
-  if (has('w') && !isGoodW(fields.w)) return [400, 413];
+  if (has('w') && !isValidW(fields.w)) return [400, 413];
   if (list.some((item) => Buffer.byteLength(item) > MESSAGE_BYTES_MAX)) return [413];
   if (typeof fields.w === 'number' && fields.w > NODES) return [400];
   return { count: list.length, w: fields.w };
 }
 
 function expectedAppend(input: Input): number[] {
-  const wrong: number[] = [];
-  if (wrongQuery(input, [])) wrong.push(400);
-  if (wrongType(input)) wrong.push(415);
+  const errorStatuses: number[] = [];
+  if (hasInvalidQuery(input, [])) errorStatuses.push(400);
+  if (hasInvalidContentType(input)) errorStatuses.push(415);
   const key = input.headers['idempotency-key'];
-  if (key !== undefined && !/^("k1"|k\d)$/.test(key)) wrong.push(400);
-  if (wrongWait(input)) wrong.push(400);
+  if (key !== undefined && !/^("k1"|k\d)$/.test(key)) errorStatuses.push(400);
+  if (hasInvalidWait(input)) errorStatuses.push(400);
   const body = readAppend(input.body);
-  if (Array.isArray(body)) wrong.push(...body);
-  if (wrong.length > 0) return wrong;
+  if (Array.isArray(body)) errorStatuses.push(...body);
+  if (errorStatuses.length > 0) return errorStatuses;
   const isUnmet = input.headers['if-none-match'] === '*';
   // A retry with a known idempotency key is a duplicate, whatever its preconditions.
   if (isUnmet) return key === undefined ? [412] : [200, 202, 412, 422];
@@ -150,22 +150,23 @@ function expectedAppend(input: Input): number[] {
 }
 
 function expectedEntry(input: Input, isMaster: boolean, length: number): number[] {
-  const wrong: number[] = [];
-  if (wrongQuery(input, isMaster ? ['w', 'readConcern'] : ['readConcern'])) wrong.push(400);
-  if (wrongConcern(input)) wrong.push(400);
+  const errorStatuses: number[] = [];
+  if (hasInvalidQuery(input, isMaster ? ['w', 'readConcern'] : ['readConcern']))
+    errorStatuses.push(400);
+  if (hasInvalidReadConcern(input)) errorStatuses.push(400);
   const text = decoded(input.query.find(([name]) => name === 'w')?.[1] ?? '1');
   const w = /^\d{1,15}$/.test(text) ? Number(text) : text;
-  if (!isGoodW(w) || (typeof w === 'number' && w > NODES)) wrong.push(400);
+  if (!isValidW(w) || (typeof w === 'number' && w > NODES)) errorStatuses.push(400);
   const isAwaited = isMaster && input.query.some(([name]) => name === 'w');
-  if (isAwaited && wrongWait(input)) wrong.push(400);
-  if (!isPosition(input.parameter) || Number(input.parameter) > length) wrong.push(404);
-  return wrong.length > 0 ? wrong : [200, 202];
+  if (isAwaited && hasInvalidWait(input)) errorStatuses.push(400);
+  if (!isPosition(input.parameter) || Number(input.parameter) > length) errorStatuses.push(404);
+  return errorStatuses.length > 0 ? errorStatuses : [200, 202];
 }
 
 function expectedList(input: Input, length: number): number[] {
   const { query, headers } = input;
-  if (wrongQuery(input, ['from', 'limit', 'minSeq', 'readConcern'])) return [400];
-  if (wrongConcern(input)) return [400];
+  if (hasInvalidQuery(input, ['from', 'limit', 'minSeq', 'readConcern'])) return [400];
+  if (hasInvalidReadConcern(input)) return [400];
   const numbers = query.filter(([name]) => name !== 'readConcern');
   if (numbers.some(([, value]) => !isPosition(decoded(value)))) return [400];
   const isTail = typeOf(input) === EVENTS;
@@ -176,8 +177,8 @@ function expectedList(input: Input, length: number): number[] {
 }
 
 /** The statuses of a static resource: the web UI or the OpenAPI document. */
-function expectedFixed(input: Input): number[] {
-  if (wrongQuery(input, [])) return [400];
+function expectedStatic(input: Input): number[] {
+  if (hasInvalidQuery(input, [])) return [400];
   return input.headers['if-none-match'] === '*' ? [304] : [200];
 }
 
@@ -185,7 +186,7 @@ function expectedFixed(input: Input): number[] {
 function expectedFaults(input: Input, isPut: boolean): number[] {
   if (decoded(input.parameter) !== 's1') return [404, 400, 415];
   if (isPut) return [200, 400, 415];
-  return [wrongQuery(input, []) ? 400 : 200];
+  return [hasInvalidQuery(input, []) ? 400 : 200];
 }
 
 /** The methods of a route; empty if the route does not exist. */
@@ -195,14 +196,14 @@ function methodsOf({ route, parameter }: Input, isMaster: boolean): string[] {
   const item = paths.find(([path]) => path.replace(/\{\w+\}/, '{}') === route)?.[1];
   if (item === undefined || isEmpty) return [];
   const operations = Object.entries(item);
-  const own = operations.filter(([, { tags }]) =>
+  const served = operations.filter(([, { tags }]) =>
     tags?.includes(isMaster ? 'master' : 'secondary'),
   );
-  return own.map(([method]) => method.toUpperCase());
+  return served.map(([method]) => method.toUpperCase());
 }
 
 /** The statuses that the request may get from a node with `length` visible messages. */
-export function expected(input: Input, isMaster: boolean, length: number): number[] {
+export function expectedStatuses(input: Input, isMaster: boolean, length: number): number[] {
   const { route, method } = input;
   const kind = method === 'HEAD' ? 'GET' : method;
   const methods = methodsOf(input, isMaster);
@@ -218,7 +219,7 @@ export function expected(input: Input, isMaster: boolean, length: number): numbe
   switch (route) {
     case '/':
     case '/openapi.json':
-      return expectedFixed(input);
+      return expectedStatic(input);
     case '/messages':
       // No generated case has the required `before` parameter.
       if (kind === 'DELETE') return [400];
@@ -231,7 +232,7 @@ export function expected(input: Input, isMaster: boolean, length: number): numbe
       return expectedFaults(input, kind === 'PUT');
     default:
       if (kind === 'PUT') return [200, 400, 415];
-      if (wrongQuery(input, [])) return [400];
+      if (hasInvalidQuery(input, [])) return [400];
       return route === '/readyz' ? [200, 503] : [200];
   }
 }

@@ -14,10 +14,10 @@ import { exchange, type Received } from './exchange.ts';
 import { type Property, processes } from './property.ts';
 import {
   ACCEPTS,
+  DUPLICATE_FIELD_BODY,
   EVENTS,
-  expected,
+  expectedStatuses,
   FOREIGN_ID,
-  GIVEN_TWICE,
   type Input,
   MASTER_PATHS,
   MESSAGE_BYTES_MAX,
@@ -52,7 +52,7 @@ const body = weighted<string | Uint8Array>(
   [8, appendBody.map((value) => JSON.stringify(value))],
   [2, faultsBody.map((value) => JSON.stringify(value))],
   [1, deepJson],
-  [1, fc.constantFrom('', '{', 'hello', '\ufeff{"message":"bom"}', GIVEN_TWICE)],
+  [1, fc.constantFrom('', '{', 'hello', '\ufeff{"message":"bom"}', DUPLICATE_FIELD_BODY)],
   [1, fc.uint8Array({ maxLength: 20 })],
 );
 
@@ -123,13 +123,13 @@ const parameterPair = weighted<[name: string, value: string]>(
     ),
   ],
 );
-const STRANGE_PATHS = ['/', '/message', '/messages/', '/messages/1/2', '//', '/replicate2', '/%00'];
+const UNUSUAL_PATHS = ['/', '/message', '/messages/', '/messages/1/2', '//', '/replicate2', '/%00'];
 const RARE_METHODS = 'HEAD PUT DELETE PATCH OPTIONS TRACE PROPFIND SOURCE'.split(' ');
 
 const input = (paths: readonly string[]): fc.Arbitrary<Input> =>
   fc
     .record({
-      route: weighted([9, fc.constantFrom(...paths)], [1, fc.constantFrom(...STRANGE_PATHS)]),
+      route: weighted([9, fc.constantFrom(...paths)], [1, fc.constantFrom(...UNUSUAL_PATHS)]),
       method: weighted(
         [3, fc.constantFrom('GET', 'POST', 'POST')],
         [1, fc.constantFrom(...RARE_METHODS)],
@@ -167,7 +167,7 @@ export function appendedBy({ status, body }: Received): number {
  * Stops the nodes after a run, and checks that they were alive, logged no internal error and exit
  * with code 0.
  */
-export async function stopSound(...nodes: NodeProcess[]): Promise<void> {
+export async function stopAndCheck(...nodes: NodeProcess[]): Promise<void> {
   for (const node of nodes) assert.equal((await request(`${node.url}/livez`)).status, 200);
   for (const node of nodes) assert.equal(await node.stop(), 0);
   for (const node of nodes) {
@@ -177,7 +177,7 @@ export async function stopSound(...nodes: NodeProcess[]): Promise<void> {
 }
 
 /** Reads only the head and, if one is due, the first event of an endless event stream. */
-async function glimpse(node: NodeProcess, input: Input, start: number, hasEvent: boolean) {
+async function peekEventStream(node: NodeProcess, input: Input, start: number, hasEvent: boolean) {
   const reader = new EventReader(node.url + input.path, input.headers);
   try {
     if (hasEvent) checkFirstEvent(input, (await reader.until(1)).events[0] as ServerEvent, start);
@@ -191,10 +191,10 @@ async function glimpse(node: NodeProcess, input: Input, start: number, hasEvent:
 function checkFirstEvent({ route, headers }: Input, event: ServerEvent, start: number): void {
   if (route === '/health') return;
   const { seq, from, reason } = JSON.parse(event.data);
-  const said = [Number.parseInt(event.id, 10), event.type, seq ?? from, reason];
+  const actual = [Number.parseInt(event.id, 10), event.type, seq ?? from, reason];
   const isForeign = headers['last-event-id'] === FOREIGN_ID;
   assert.deepEqual(
-    said,
+    actual,
     isForeign ? [0, 'reset', 1, 'other-log'] : [start, 'message', start, undefined],
   );
 }
@@ -208,33 +208,33 @@ function checkHeaders(input: Input, { status, headers, body }: Received): void {
     assert.equal(headers['content-type']?.split(';')[0], typeOf(input));
   }
   if (status < 400) return;
-  const own = input.headers['x-request-id'] ?? '';
+  const sentId = input.headers['x-request-id'] ?? '';
   const id = headers['x-request-id'] as string;
-  if (/^[\x21-\x7e]{1,128}$/.test(own)) assert.equal(id, own);
+  if (/^[\x21-\x7e]{1,128}$/.test(sentId)) assert.equal(id, sentId);
   else assert.match(id, /^[0-9a-f]{8}-[0-9a-z]+$/);
   if (input.method !== 'HEAD') assert.equal(JSON.parse(body).requestId, id);
 }
 
-function checker(node: NodeProcess, isMaster: boolean, disturbed: NodeProcess) {
+function checker(node: NodeProcess, isMaster: boolean, faultyNode: NodeProcess) {
   const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
   let length = 0;
   return async (input: Input) => {
-    const allowed = expected(input, isMaster, length);
+    const allowed = expectedStatuses(input, isMaster, length);
     const { method, route } = input;
     const isStream = method === 'GET' && allowed.includes(200) && typeOf(input) === EVENTS;
     const start = tailStart(input) ?? 0;
     const hasEvent = route === '/health' || start <= length;
-    const answer = await (isStream
-      ? glimpse(node, input, start, hasEvent)
+    const response = await (isStream
+      ? peekEventStream(node, input, start, hasEvent)
       : exchange(agent, node.port, input));
     assert(
-      allowed.includes(answer.status),
-      `got ${answer.status}, expected one of ${allowed}: ${answer.body}`,
+      allowed.includes(response.status),
+      `got ${response.status}, expected one of ${allowed}: ${response.body}`,
     );
-    checkHeaders(input, answer);
-    if (method === 'POST') length += appendedBy(answer);
+    checkHeaders(input, response);
+    if (method === 'POST') length += appendedBy(response);
     // Clear the faults that this request has set, or they would block later requests.
-    if (method === 'PUT' && answer.status === 200) await setFaults(disturbed, NO_FAULTS);
+    if (method === 'PUT' && response.status === 200) await setFaults(faultyNode, NO_FAULTS);
     assert.equal((await health(node)).length, length, 'a rejected request must append nothing');
   };
 }
@@ -245,10 +245,10 @@ export const requestProperties: readonly Property[] = [
     const limits = { MAX_MESSAGE_BYTES: MESSAGE_BYTES_MAX, DEFAULT_W: 1, FAULT_INJECTION: true };
     const master = await startMaster(null, [s1.port], { ...FAST, ...limits });
     await waitFor('the cluster to be ok', async () => (await health(master)).status === 'ok');
-    return { check: checker(master, true, s1), stop: () => stopSound(master, s1) };
+    return { check: checker(master, true, s1), stop: () => stopAndCheck(master, s1) };
   }),
   processes('requests to a secondary', 0.04, input(SECONDARY_PATHS), async () => {
     const node = await startSecondary(null, { FAULT_INJECTION: true });
-    return { check: checker(node, false, node), stop: () => stopSound(node) };
+    return { check: checker(node, false, node), stop: () => stopAndCheck(node) };
   }),
 ];

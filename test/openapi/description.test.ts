@@ -19,52 +19,57 @@ import { MASTER } from '../lib/api/served-routes.ts';
 import { request } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 import { startMembers } from '../support/members.ts';
-import { DOCUMENT, lookUp, objects, type Pointer, type Schema, step } from './document.ts';
+import { DOCUMENT, escapeSegment, lookUp, objects, type Pointer, type Schema } from './document.ts';
 import { checkContent, checkValue } from './responses.ts';
-import { generated } from './source.ts';
+import { generateJson } from './source.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
 /** The operations with this tag, formatted for comparison with the implemented routes. */
-function described(node: string): string[] {
+function documentedRoutes(node: string): string[] {
   return Object.entries(DOCUMENT.paths).flatMap(([path, item]) =>
     Object.entries(item)
       .filter(([, { tags }]) => tags?.includes(node))
       .map(([method]) => {
-        const at: Pointer = `#/paths/${step(path)}/${method}`;
+        const at: Pointer = `#/paths/${escapeSegment(path)}/${method}`;
         const { value: operation } = lookUp(at);
         const tokens: string[] = (operation.security ?? []).flatMap(Object.keys);
         const types = Object.keys(lookUp(`${at}/responses/200`).value.content);
-        return lineOf(method, path.replace(/\{\w+\}/, '{}'), tokens, types);
+        return formatRoute(method, path.replace(/\{\w+\}/, '{}'), tokens, types);
       }),
   );
 }
 
-function inSource(routes: readonly Route[]): string[] {
+function implementedRoutes(routes: readonly Route[]): string[] {
   const tokens = { open: [], client: ['apiToken'], cluster: ['clusterToken'] };
   return routes.map(({ method, path, access, produces }) =>
-    lineOf(method, path, tokens[access], produces),
+    formatRoute(method, path, tokens[access], produces),
   );
 }
 
-function lineOf(method: string, path: string, tokens: string[], types: readonly string[]): string {
+function formatRoute(
+  method: string,
+  path: string,
+  tokens: string[],
+  types: readonly string[],
+): string {
   const plain = types.map((type) => type.replace(/;.*/, ''));
   return `${method.toUpperCase()} ${path} (${tokens}) -> ${plain}`;
 }
 
 describe('openapi.yaml', () => {
   it('matches the generated JSON that nodes serve', () => {
-    const isSame = readSourceFile(DESCRIPTION_FILE) === generated();
+    const isSame = readSourceFile(DESCRIPTION_FILE) === generateJson();
     assert(isSame, 'openapi.yaml has changed: run `npm run openapi`');
   });
 
   it('passes the linter and has the version of package.json', async () => {
     const config = await loadConfig({ configPath: join(ROOT, 'redocly.yaml') });
     const problems = await lint({ ref: join(ROOT, 'openapi.yaml'), config });
-    const lines = problems.map((one) => `${one.location[0]?.pointer}: ${one.message}`);
+    const lines = problems.map((problem) => `${problem.location[0]?.pointer}: ${problem.message}`);
     assert.deepEqual(lines, []);
-    const own = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
-    assert.equal(DOCUMENT.info.version, own.version);
+    const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
+    assert.equal(DOCUMENT.info.version, manifest.version);
   });
 
   it('has no `$ref` with siblings other than `description`, which client generators would drop', () => {
@@ -84,7 +89,7 @@ describe('openapi.yaml', () => {
   });
 
   /** All objects reachable from this part of the operations, with their pointers. */
-  const reachedFrom = (part: 'requestBody' | 'responses') => {
+  const reachableFrom = (part: 'requestBody' | 'responses') => {
     const found = new Map<Pointer, Schema>();
     const follow = (place: Pointer) => {
       const { pointer, value } = lookUp(place);
@@ -104,30 +109,30 @@ describe('openapi.yaml', () => {
   const nameOf = ([place]: readonly [Pointer, Schema]) => place.split('/').at(-1);
 
   it('allows unknown fields in responses, so that current clients accept later versions', () => {
-    const answers = reachedFrom('responses');
-    assert(answers.length > 1000, `${answers.length}`);
-    assert.deepEqual(answers.filter(([, schema]) => isClosed(schema)).map(nameOf), []);
+    const responseObjects = reachableFrom('responses');
+    assert(responseObjects.length > 1000, `${responseObjects.length}`);
+    assert.deepEqual(responseObjects.filter(([, schema]) => isClosed(schema)).map(nameOf), []);
     // With added fields a response may match two schemas, so only the mutually exclusive event
     // types may use `oneOf`.
-    const choices = answers.filter(([, { oneOf }]) => oneOf !== undefined);
+    const choices = responseObjects.filter(([, { oneOf }]) => oneOf !== undefined);
     assert.deepEqual(choices.map(nameOf), ['LogEvent']);
 
     const client = new Ajv2020({ strict: false });
     client.addSchema(DOCUMENT, 'served');
-    const later = (_: string, value: unknown) =>
+    const addField = (_: string, value: unknown) =>
       typeof value === 'object' && value !== null && !Array.isArray(value)
         ? { ...value, later: 1 }
         : value;
     let count = 0;
-    for (const [place, { schema, example, examples = {} }] of answers) {
+    for (const [place, { schema, example, examples = {} }] of responseObjects) {
       const named: { value: unknown }[] = schema === undefined ? [] : Object.values(examples);
-      for (const value of [example, ...named.map((one) => one.value)]) {
+      for (const value of [example, ...named.map((entry) => entry.value)]) {
         if (schema === undefined || typeof value !== 'object') continue;
         count += 1;
-        const isTaken = client.compile({ $ref: `served${place}/schema` });
+        const validate = client.compile({ $ref: `served${place}/schema` });
         assert(
-          isTaken(JSON.parse(JSON.stringify(value, later))),
-          client.errorsText(isTaken.errors),
+          validate(JSON.parse(JSON.stringify(value, addField))),
+          client.errorsText(validate.errors),
         );
       }
     }
@@ -135,9 +140,9 @@ describe('openapi.yaml', () => {
   });
 
   it('forbids unknown fields in request bodies, except in those that nodes send to each other', () => {
-    const open = reachedFrom('requestBody').filter(([place, schema]) => {
-      const isWhole = schema.type === 'object' && schema.properties !== undefined;
-      return isWhole && !isClosed(schema) && place !== '#/components/schemas/FaultSettings';
+    const open = reachableFrom('requestBody').filter(([place, schema]) => {
+      const isObjectSchema = schema.type === 'object' && schema.properties !== undefined;
+      return isObjectSchema && !isClosed(schema) && place !== '#/components/schemas/FaultSettings';
     });
     const names = ['Announcement', 'Frame', 'MemberList', 'items', 'x-item-schema'];
     assert.deepEqual(open.map(nameOf).sort(), names);
@@ -149,12 +154,12 @@ describe('openapi.yaml', () => {
       if (value.schema === undefined) continue;
       const { example, examples = {} } = value;
       const named: { value: unknown }[] = Object.values(examples);
-      const all = example === undefined ? named.map((one) => one.value) : [example];
-      for (const one of all) {
+      const all = example === undefined ? named.map((entry) => entry.value) : [example];
+      for (const sample of all) {
         count += 1;
-        const isText = value['x-item-schema'] !== undefined && typeof one === 'string';
-        if (isText) checkContent(place, one, place);
-        else checkValue(`${place}/schema`, one, place);
+        const isText = value['x-item-schema'] !== undefined && typeof sample === 'string';
+        if (isText) checkContent(place, sample, place);
+        else checkValue(`${place}/schema`, sample, place);
       }
     }
     assert(count > 25, `${count}`);
@@ -170,8 +175,8 @@ describe('openapi.yaml', () => {
     it(`lists exactly the routes of ${kind}`, () => {
       const node = { nodeId: 'a', faultInjection: true, ...options };
       const routes = nodeRoutes({} as NodePort, node);
-      const all = new Set(tags.flatMap(described));
-      assert.deepEqual([...all].sort(), inSource(routes).sort());
+      const all = new Set(tags.flatMap(documentedRoutes));
+      assert.deepEqual([...all].sort(), implementedRoutes(routes).sort());
     });
   }
 
@@ -185,16 +190,16 @@ describe('openapi.yaml', () => {
     const sorted = (problems: object) => Object.entries(problems).sort();
     // A problem may have two schemas, with and without route-specific fields.
     assert.deepEqual(sorted(Object.fromEntries(constants)), sorted(PROBLEMS));
-    for (const [name, said] of constants) {
-      assert.deepEqual(said, [...PROBLEMS[name as keyof typeof PROBLEMS]], name);
+    for (const [name, documented] of constants) {
+      assert.deepEqual(documented, [...PROBLEMS[name as keyof typeof PROBLEMS]], name);
     }
   });
 });
 
 describe('the query parameters of openapi.yaml', () => {
   it('are exactly those that nodes accept', async (t) => {
-    const own = { FAULT_INJECTION: true };
-    const { master, secondaries } = await startCluster(t, { count: 1, master: own });
+    const settings = { FAULT_INJECTION: true };
+    const { master, secondaries } = await startCluster(t, { count: 1, master: settings });
     const [member] = (await startMembers(t)).list;
     const byTag = { master, secondary: secondaries[0], member };
     let count = 0;
@@ -204,8 +209,10 @@ describe('the query parameters of openapi.yaml', () => {
         const isOpen = path === '/heartbeat' || `${method} ${path}` === 'post /replicate';
         if (tags === undefined || isOpen) continue;
         count += 1;
-        const all = parameters.map(({ $ref, ...own }) => ($ref ? lookUp($ref).value : own));
-        const names = all.filter((one) => one.in === 'query').map((one) => one.name);
+        const all = parameters.map(({ $ref, ...inline }) => ($ref ? lookUp($ref).value : inline));
+        const names = all
+          .filter((parameter) => parameter.in === 'query')
+          .map((parameter) => parameter.name);
         const { url } = byTag[tags[0] as keyof typeof byTag] as { url: string };
         const target = `${path.replace('{seq}', '1').replace('{id}', 's1')}?nothing=1`;
         const { body } = await request(url + target, { method: method.toUpperCase() });
@@ -221,8 +228,8 @@ describe('the query parameters of openapi.yaml', () => {
 describe('GET /openapi.json', () => {
   it('returns the same document on every node without a token, and 304 for a matching ETag', async (t) => {
     const environment = { API_TOKEN: 'sesame', CLUSTER_TOKEN: 'open'.repeat(4) };
-    const own = { master: environment, secondary: environment };
-    const { master, secondaries } = await startCluster(t, { count: 1, ...own });
+    const settings = { master: environment, secondary: environment };
+    const { master, secondaries } = await startCluster(t, { count: 1, ...settings });
     let headers = {};
     for (const { url } of [master, ...secondaries]) {
       const whole = await request(`${url}/openapi.json`);

@@ -39,7 +39,7 @@ export function* objects(
   if (typeof value !== 'object' || value === null) return;
   yield [pointer as Pointer, value];
   for (const [name, member] of Object.entries(value)) {
-    yield* objects(member, `${pointer}/${step(name)}`);
+    yield* objects(member, `${pointer}/${escapeSegment(name)}`);
   }
 }
 
@@ -47,7 +47,7 @@ export function* objects(
  * Response fields that occur only together with other fields, by schema. This is not promised to
  * clients.
  */
-const TOGETHER: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
+const DEPENDENT_FIELDS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   Unheld: {
     appended: ['epoch', 'acked', 'pending'],
     acked: ['appended'],
@@ -79,42 +79,44 @@ const TOGETHER: Readonly<Record<string, Readonly<Record<string, readonly string[
  * but the tests require every field to be documented. So every object schema is closed, unless
  * another schema includes it through `allOf` or it sets `additionalProperties` itself.
  */
-export function closed(): Document {
+export function strictDocument(): Document {
   const document = structuredClone(DOCUMENT);
   const all = [...objects(document)];
   const parts = all.flatMap(([, { allOf = [] }]) => allOf.map(({ $ref }: Schema) => $ref));
   for (const [place, schema] of all) {
-    const isWhole = schema.type === 'object' && (schema.properties ?? schema.allOf) !== undefined;
-    const isClosed = isWhole && !parts.includes(place) && schema.additionalProperties === undefined;
+    const isObjectSchema =
+      schema.type === 'object' && (schema.properties ?? schema.allOf) !== undefined;
+    const isClosed =
+      isObjectSchema && !parts.includes(place) && schema.additionalProperties === undefined;
     if (isClosed) schema.unevaluatedProperties = false;
   }
-  for (const [name, dependentRequired] of Object.entries(TOGETHER)) {
+  for (const [name, dependentRequired] of Object.entries(DEPENDENT_FIELDS)) {
     Object.assign(document.components.schemas[name], { dependentRequired });
   }
   return document;
 }
 
 /** Escapes one segment of a pointer. */
-export function step(name: string): string {
+export function escapeSegment(name: string): string {
   return encodeURIComponent(name.replaceAll('~', '~0').replaceAll('/', '~1'));
 }
 
-interface Place {
+interface Resolved {
   readonly value: Schema;
   readonly pointer: Pointer;
 }
 
 /** Caches lookups, because every event of a stream needs the same pointers. */
-const places = new Map<Pointer, Place>();
+const cache = new Map<Pointer, Resolved>();
 
 /** Resolves a pointer, following `$ref`s. Returns the value and its final pointer. */
-export function lookUp(pointer: Pointer): Place {
-  const place = places.get(pointer) ?? find(pointer);
-  places.set(pointer, place);
+export function lookUp(pointer: Pointer): Resolved {
+  const place = cache.get(pointer) ?? find(pointer);
+  cache.set(pointer, place);
   return place;
 }
 
-function find(pointer: Pointer): Place {
+function find(pointer: Pointer): Resolved {
   let value: Schema = DOCUMENT;
   for (const name of pointer.slice(2).split('/').map(decodeURIComponent)) {
     value = value?.[name.replaceAll('~1', '/').replaceAll('~0', '~')];
@@ -137,6 +139,6 @@ export function operationAt(method: string, path: string): Pointer {
   if (pattern === undefined || !['get', 'put', 'post', 'delete'].includes(name))
     return '#/x-otherwise';
   return name in (DOCUMENT.paths[pattern] as PathItem)
-    ? `#/paths/${step(pattern)}/${name}`
+    ? `#/paths/${escapeSegment(pattern)}/${name}`
     : '#/x-otherwise';
 }

@@ -18,10 +18,10 @@ import { type Member, startMembers } from '../support/members.ts';
 import { waitFor } from '../support/wait.ts';
 
 /** A timeout long enough that no election starts spontaneously, even on a busy machine. */
-const CALM = { ELECTION_TIMEOUT_MS: 15_000 };
+const NO_ELECTIONS = { ELECTION_TIMEOUT_MS: 15_000 };
 
 /** Requests a membership change. */
-function change(method: 'PUT' | 'DELETE', { url }: HasUrl, id: string, prefer = '') {
+function changeMember(method: 'PUT' | 'DELETE', { url }: HasUrl, id: string, prefer = '') {
   return request(`${url}/members/${id}`, { method, headers: prefer === '' ? {} : { prefer } });
 }
 
@@ -35,7 +35,7 @@ function idsOf({ members, readers }: Record<string, { readonly id: string }[]>):
 
 describe('a member', () => {
   it('responds to clients as documented, in every role', async (t) => {
-    const [, master, other, last] = await startElected(t, CALM);
+    const [, master, other, last] = await startElected(t, NO_ELECTIONS);
     await assertStatus('201 ok', append(master, { message: 'a' }));
     for (const node of [master, other, last]) {
       assert.equal((await health(node)).master.url, master.url);
@@ -47,31 +47,34 @@ describe('a member', () => {
       await assertStatus('400 bad-request', request(`${node.url}/readyz?role=secondary`));
     }
     assert.equal((await assertStatus('201 ok', append(other, { message: 'b' }))).seq, 2);
-    const passed = { 'replicated-log-passed-on': '1' };
-    const refused = await assertStatus('421 not-master', append(other, { message: 'c' }, passed));
-    assert.equal(refused.master.url, master.url);
+    const forwarded = { 'replicated-log-passed-on': '1' };
+    const rejected = await assertStatus(
+      '421 not-master',
+      append(other, { message: 'c' }, forwarded),
+    );
+    assert.equal(rejected.master.url, master.url);
   });
 
   it('responds to administrative and internal requests as documented', async (t) => {
-    const [, master, other] = await startElected(t, CALM);
+    const [, master, other] = await startElected(t, NO_ELECTIONS);
     await assertStatus('200 ok', request(`${master.url}/read-index?waitMs=5000`));
     await assertStatus('400 bad-range', request(`${master.url}/read-index?waitMs=0`));
     await assertStatus('421 not-master', request(`${other.url}/read-index`));
     await assertStatus('421 not-master', post(`${other.url}/handover`, {}));
-    const nobody = await assertStatus(
+    const unknownTarget = await assertStatus(
       '400 bad-request',
       post(`${master.url}/handover`, { to: 'd' }),
     );
-    assert.match(nobody.detail, /a, b, c/);
+    assert.match(unknownTarget.detail, /a, b, c/);
     await assertStatus('400 bad-request', post(`${other.url}/recovery`, {}));
     await assertStatus('503 not-recovered', post(`${other.url}/recovery`, { acceptLoss: true }));
 
     const { nodeId, bootId } = await health(other);
     const { members: digest } = (await request(`${master.url}/heartbeat`)).body;
     const member = { 'member-id': nodeId, 'member-boot-id': bootId };
-    const asks = { ...member, 'log-poll': 'true', 'log-candidate': 'true' };
+    const pollHeaders = { ...member, 'log-poll': 'true', 'log-candidate': 'true' };
     const poll = (list: string) =>
-      request(`${master.url}/heartbeat`, { headers: { ...asks, 'log-members': list } });
+      request(`${master.url}/heartbeat`, { headers: { ...pollHeaders, 'log-members': list } });
     assert.equal((await assertStatus('200 ok', poll(digest))).master.id, master.id);
     await assertStatus('409 members-mismatch', poll('another'));
 
@@ -95,24 +98,29 @@ describe('a member', () => {
       '503 not-linearizable',
       request(`${left.url}/messages?readConcern=linearizable`),
     );
-    const taken = await assertStatus(
+    const recovery = await assertStatus(
       '503 not-recovered',
       post(`${left.url}/recovery`, { acceptLoss: true }),
     );
-    assert.match(taken.detail, /start nodes without data as/);
-    await assertStatus('503 no-master', change('PUT', left, 'd'));
+    assert.match(recovery.detail, /start nodes without data as/);
+    await assertStatus('503 no-master', changeMember('PUT', left, 'd'));
     await assertStatus('200 ok', request(`${left.url}/members`));
   });
 });
 
 describe('the membership routes', () => {
   it('list, promote and demote nodes with the documented responses', async (t) => {
-    const [, master, other, last] = await startElected(t, CALM);
+    const [, master, other, last] = await startElected(t, NO_ELECTIONS);
     const directory = newDirectory(t);
     const disk = { FAULT_INJECTION: true, DATA_DIR: directory };
-    const reader = await startSecondary(t, { ...CALM, ...disk, NODE_ID: 'd', JOIN: other.url });
-    const fleeting = await startSecondary(t, { ...CALM, NODE_ID: 'r', JOIN: master.url });
-    for (const node of [master, other, last, reader, fleeting]) {
+    const reader = await startSecondary(t, {
+      ...NO_ELECTIONS,
+      ...disk,
+      NODE_ID: 'd',
+      JOIN: other.url,
+    });
+    const diskless = await startSecondary(t, { ...NO_ELECTIONS, NODE_ID: 'r', JOIN: master.url });
+    for (const node of [master, other, last, reader, diskless]) {
       await waitFor(`${node.url} to list all members and read replicas`, async () => {
         const known = await assertStatus('200 ok', request(`${node.url}/members`));
         return isDeepStrictEqual(idsOf(known), ['abc', 'dr']);
@@ -120,19 +128,19 @@ describe('the membership routes', () => {
     }
     assert.equal((await health(reader)).role, 'reader');
 
-    await assertStatus('421 not-master', change('PUT', other, 'd'));
-    await assertStatus('404 no-such-reader', change('PUT', master, 'e'));
-    await assertStatus('409 no-disk', change('PUT', master, 'r'));
-    await assertStatus('409 is-master', change('DELETE', master, master.id));
-    await assertStatus('400 bad-request', change('PUT', master, 'd', 'wait=soon'));
+    await assertStatus('421 not-master', changeMember('PUT', other, 'd'));
+    await assertStatus('404 no-such-reader', changeMember('PUT', master, 'e'));
+    await assertStatus('409 no-disk', changeMember('PUT', master, 'r'));
+    await assertStatus('409 is-master', changeMember('DELETE', master, master.id));
+    await assertStatus('400 bad-request', changeMember('PUT', master, 'd', 'wait=soon'));
     for (const preference of ['wait=0', 'wait=5', '']) {
-      const changed = await assertStatus('200 ok', change('PUT', master, 'd', preference));
+      const changed = await assertStatus('200 ok', changeMember('PUT', master, 'd', preference));
       assert.deepEqual(idsOf(changed), ['abcd', 'r']);
     }
     await assertStatus('201 ok', append(master, { message: 'a', w: 4 }));
     for (const id of ['d', 'd', 'nobody']) {
       assert.deepEqual(
-        idsOf(await assertStatus('200 ok', change('DELETE', master, id))),
+        idsOf(await assertStatus('200 ok', changeMember('DELETE', master, id))),
         ['abc', 'dr'],
         id,
       );
@@ -140,21 +148,26 @@ describe('the membership routes', () => {
 
     await setFaults(reader, { delayMs: 60_000 });
     await assertStatus('201 ok', append(master, { message: 'b', w: 3 }));
-    const behind = await assertStatus('409 reader-behind', change('PUT', master, 'd', 'wait=0'));
+    const behind = await assertStatus(
+      '409 reader-behind',
+      changeMember('PUT', master, 'd', 'wait=0'),
+    );
     assert.deepEqual([behind.length, behind.needed], [1, 2]);
 
     const left = new AbortController();
     const wait = { method: 'PUT', headers: { prefer: 'wait=600' }, signal: left.signal };
     const waiting = request(`${master.url}/members/d`, wait);
-    const isUnderWay = async () => {
-      return (await change('DELETE', master, 'nobody')).body.type === '/problems/change-under-way';
+    const isInProgress = async () => {
+      return (
+        (await changeMember('DELETE', master, 'nobody')).body.type === '/problems/change-under-way'
+      );
     };
-    await waitFor('the change to be in progress', isUnderWay);
+    await waitFor('the change to be in progress', isInProgress);
     left.abort();
     await assert.rejects(waiting);
     await waitFor(
       'the change to end after its client disconnected',
-      async () => !(await isUnderWay()),
+      async () => !(await isInProgress()),
     );
 
     other.pause();
@@ -162,7 +175,7 @@ describe('the membership routes', () => {
       'the master to count the paused member as unavailable',
       async () => (await health(master)).quorum.available === 2,
     );
-    await assertStatus('409 too-few-members', change('DELETE', master, last.id));
+    await assertStatus('409 too-few-members', changeMember('DELETE', master, last.id));
   });
 
   it('register read replicas with the documented responses', async (t) => {
@@ -175,19 +188,19 @@ describe('the membership routes', () => {
     assert.deepEqual(known.members, [{ id: 'master' }, { id: 's1', url: s1.url }]);
     assert.deepEqual(known.readers, [{ id: 'r', url: reader.url }]);
     for (const node of [master, s1, reader]) {
-      await assertStatus('409 fixed-members', change('PUT', node, 'r'));
+      await assertStatus('409 fixed-members', changeMember('PUT', node, 'r'));
     }
 
     const { bootId } = await health(reader);
     const announce = (body: object) => post(`${master.url}/readers`, body);
     await assertStatus('200 ok', announce({ id: 'r', bootId, port: reader.port }));
     const twin = await startSecondary(t, { NODE_ID: 'r' });
-    const own = { id: 'r', bootId: (await health(twin)).bootId, url: twin.url };
-    await assertStatus('409 name-taken', announce(own));
-    await assertStatus('409 not-reachable', announce({ ...own, id: 'r2' }));
+    const announcement = { id: 'r', bootId: (await health(twin)).bootId, url: twin.url };
+    await assertStatus('409 name-taken', announce(announcement));
+    await assertStatus('409 not-reachable', announce({ ...announcement, id: 'r2' }));
     await assertStatus('400 bad-request', announce({ id: 'r' }));
-    const elsewhere = await assertStatus('200 ok', post(`${s1.url}/readers`, own));
+    const elsewhere = await assertStatus('200 ok', post(`${s1.url}/readers`, announcement));
     assert.deepEqual(elsewhere.master.url, master.url);
-    await assertStatus('503 no-master', post(`${twin.url}/readers`, own));
+    await assertStatus('503 no-master', post(`${twin.url}/readers`, announcement));
   });
 });

@@ -13,7 +13,7 @@ import { realPorts, schemaViolations } from '../support/response-validation.ts';
 import { validatingFetch } from '../support/validating-fetch.ts';
 import { checkResponse } from './responses.ts';
 
-interface Answer {
+interface TestResponse {
   readonly method: string;
   readonly target: string;
   readonly status: number;
@@ -26,7 +26,7 @@ const JSON_TYPE = { 'content-type': 'application/json' };
 const ENTRY = '{"seq":1,"message":"a"}';
 
 const receipt = { seq: 3, epoch: 1, w: 2, acked: ['master', 's1'], pending: ['s2'] };
-const APPENDED: Answer = {
+const APPENDED: TestResponse = {
   method: 'POST',
   target: '/messages',
   status: 201,
@@ -49,7 +49,7 @@ const problem = {
   minSeq: 3,
   requestId: 'r1',
 };
-const REFUSED: Answer = {
+const REJECTED: TestResponse = {
   method: 'GET',
   target: '/messages?minSeq=3',
   status: 503,
@@ -61,7 +61,7 @@ const REFUSED: Answer = {
   body: jsonLine(problem),
 };
 
-const lines = (body: string, type = 'application/x-ndjson'): Answer => ({
+const lines = (body: string, type = 'application/x-ndjson'): TestResponse => ({
   method: 'GET',
   target: '/messages',
   status: 200,
@@ -81,7 +81,7 @@ const RESET = 'id: 0\nevent: reset\ndata: {"from":1,"logId":"L","reason":"cut"}\
 const EVENTS = lines(`id: 1\ndata: ${ENTRY}\n\n:\n\n${RESET}`, 'text/event-stream');
 
 const notFound = { type: '/problems/not-found', title: 'Not found', status: 404 };
-const NOWHERE: Answer = {
+const NOT_FOUND: TestResponse = {
   method: 'GET',
   target: '/nowhere/at/all',
   status: 404,
@@ -89,22 +89,25 @@ const NOWHERE: Answer = {
   body: jsonLine({ ...notFound, detail: 'there is none', requestId: 'r1' }),
 };
 
-const HEAD: Answer = { ...LINES, method: 'HEAD', body: '' };
+const HEAD: TestResponse = { ...LINES, method: 'HEAD', body: '' };
 
-/** The answer with other headers; one that is null is left out. */
-function withHeaders(answer: Answer, changes: Record<string, string | null>): Answer {
-  const all = Object.entries({ ...answer.headers, ...changes });
+/** Returns the response with changed headers. Null removes a header. */
+function withHeaders(response: TestResponse, changes: Record<string, string | null>): TestResponse {
+  const all = Object.entries({ ...response.headers, ...changes });
   const headers = Object.fromEntries(all.filter(([, value]) => value !== null));
-  return { ...answer, headers: headers as Record<string, string> };
+  return { ...response, headers: headers as Record<string, string> };
 }
 
-const withBody = (answer: Answer, body: object): Answer => ({ ...answer, body: jsonLine(body) });
+const withBody = (response: TestResponse, body: object): TestResponse => ({
+  ...response,
+  body: jsonLine(body),
+});
 
-function check({ headers, body, ...asked }: Answer): void {
-  checkResponse({ ...asked, headers: Object.entries(headers) }, body);
+function check({ headers, body, ...head }: TestResponse): void {
+  checkResponse({ ...head, headers: Object.entries(headers) }, body);
 }
 
-const DOCTORED: readonly [what: string, answer: Answer, why: RegExp][] = [
+const INVALID_RESPONSES: readonly [defect: string, response: TestResponse, error: RegExp][] = [
   ['an unknown field', withBody(APPENDED, { ...receipt, took: 5 }), /unevaluated/],
   [
     'a field of the wrong type',
@@ -142,24 +145,24 @@ const DOCTORED: readonly [what: string, answer: Answer, why: RegExp][] = [
   ],
   ['an undocumented status', { ...APPENDED, status: 204 }, /lacks|describe|violates/],
   ['a status of another operation', { ...LINES, status: 202 }, /lacks|describe|violates/],
-  ['a 503 for an unknown path', { ...REFUSED, target: '/nowhere' }, /describe/],
+  ['a 503 for an unknown path', { ...REJECTED, target: '/nowhere' }, /describe/],
   [
     'a status that differs from its problem',
-    { ...REFUSED, target: '/readyz', status: 500 },
+    { ...REJECTED, target: '/readyz', status: 500 },
     /describe/,
   ],
-  ['a problem of another route', { ...REFUSED, target: '/readyz' }, /must match/],
+  ['a problem of another route', { ...REJECTED, target: '/readyz' }, /must match/],
   [
     'a problem that lacks a required field',
-    withBody(REFUSED, { ...problem, minSeq: undefined }),
+    withBody(REJECTED, { ...problem, minSeq: undefined }),
     /minSeq/,
   ],
-  ['an unknown problem', withBody(REFUSED, { ...problem, type: '/problems/none' }), /type/],
-  ['a stack trace', withBody(REFUSED, { ...problem, stack: 'at x' }), /unevaluated/],
-  ['a 503 without Retry-After', withHeaders(REFUSED, { 'retry-after': null }), /retry-after/],
+  ['an unknown problem', withBody(REJECTED, { ...problem, type: '/problems/none' }), /type/],
+  ['a stack trace', withBody(REJECTED, { ...problem, stack: 'at x' }), /unevaluated/],
+  ['a 503 without Retry-After', withHeaders(REJECTED, { 'retry-after': null }), /retry-after/],
   [
     'an incomplete problem with a different status',
-    withBody({ ...NOWHERE, status: 410 }, notFound),
+    withBody({ ...NOT_FOUND, status: 410 }, notFound),
     /must/,
   ],
   [
@@ -199,20 +202,20 @@ const DOCTORED: readonly [what: string, answer: Answer, why: RegExp][] = [
 
 describe('the response validator', () => {
   it('accepts responses that match openapi.yaml', () => {
-    for (const answer of [APPENDED, REFUSED, LINES, EVENTS, NOWHERE, HEAD]) check(answer);
+    for (const response of [APPENDED, REJECTED, LINES, EVENTS, NOT_FOUND, HEAD]) check(response);
     check({ ...EVENTS, body: `id: 0\n${EVENTS.body}` });
     check(withHeaders(LINES, { vary: 'Accept', 'preference-applied': 'wait=5' }));
   });
 
-  for (const [what, answer, why] of DOCTORED) {
-    it(`rejects a response with ${what}`, () => {
-      assert.throws(() => check(answer), { name: 'AssertionError', message: why });
+  for (const [defect, response, expectedError] of INVALID_RESPONSES) {
+    it(`rejects a response with ${defect}`, () => {
+      assert.throws(() => check(response), { name: 'AssertionError', message: expectedError });
     });
   }
 });
 
 /** Starts a server whose responses violate openapi.yaml. */
-function serveStrange(t: TestContext): Promise<number> {
+function serveInvalidResponses(t: TestContext): Promise<number> {
   const server = http.createServer((req, res) => {
     const isEvents = req.headers.accept === 'text/event-stream';
     const type = isEvents ? 'text/event-stream' : 'application/json';
@@ -227,20 +230,20 @@ describe('response validation', () => {
   const sent = { method: 'GET', path: '/health', headers: {}, body: null };
   const read = async (port: number, headers = {}) =>
     (await validatingFetch(fetch)(`http://127.0.0.1:${port}/health`, { headers })).text();
-  const ways: readonly [string, (port: number) => Promise<unknown>][] = [
+  const clients: readonly [string, (port: number) => Promise<unknown>][] = [
     ['request', (port) => request(`http://127.0.0.1:${port}/health`)],
     ['exchange', (port) => exchange(new http.Agent(), port, sent)],
     ['validatingFetch', (port) => read(port)],
     ['validatingFetch for an event stream', (port) => read(port, { accept: 'text/event-stream' })],
     ['EventReader', (port) => new EventReader(`http://127.0.0.1:${port}/health`).until(1)],
   ];
-  for (const [name, ask] of ways) {
+  for (const [name, send] of clients) {
     it(`runs in ${name} for real nodes, but not for fakes`, async (t) => {
-      const port = await serveStrange(t);
-      await ask(port);
+      const port = await serveInvalidResponses(t);
+      await send(port);
       realPorts.add(port);
       t.after(() => realPorts.delete(port));
-      await assert.rejects(ask(port), /health/);
+      await assert.rejects(send(port), /health/);
       // Remove the expected violation, so that it does not fail this process.
       assert.equal(schemaViolations.splice(0).length, 1);
     });

@@ -4,7 +4,14 @@
  */
 import assert from 'node:assert/strict';
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
-import { closed, DOCUMENT, lookUp, operationAt, type Pointer, step } from './document.ts';
+import {
+  DOCUMENT,
+  escapeSegment,
+  lookUp,
+  operationAt,
+  type Pointer,
+  strictDocument,
+} from './document.ts';
 
 /** The head of a response, with the method and target of its request. */
 export interface Answered {
@@ -17,17 +24,23 @@ export interface Answered {
 }
 
 /** Connection and framing headers, which HTTP itself defines. */
-const FRAMING = ['date', 'connection', 'keep-alive', 'content-length', 'transfer-encoding'];
+const TRANSPORT_HEADERS = [
+  'date',
+  'connection',
+  'keep-alive',
+  'content-length',
+  'transfer-encoding',
+];
 
 /**
  * Any response may have these and `Vary: Origin`, so that the web UI of another node can read it.
  */
-const PERMITTING = ['access-control-allow-origin', 'access-control-expose-headers'];
+const CORS_HEADERS = ['access-control-allow-origin', 'access-control-expose-headers'];
 
 const ajv = new Ajv2020({ strict: true, strictRequired: false, allowUnionTypes: true });
 // The document contains schemas but is not a schema itself, so Ajv must ignore its top-level keys.
 ajv.addVocabulary(Object.keys(DOCUMENT));
-ajv.addSchema(closed(), 'openapi');
+ajv.addSchema(strictDocument(), 'openapi');
 const compiled = new Map<Pointer, ValidateFunction>();
 
 interface HeaderDescription {
@@ -51,19 +64,19 @@ const responses = new Map<string, ResponseDescription>();
  * Asserts that a value matches the schema at a pointer. `label` names the value in the failure
  * message.
  */
-export function checkValue(schema: Pointer, value: unknown, what: string): void {
+export function checkValue(schema: Pointer, value: unknown, label: string): void {
   const validate = compiled.get(schema) ?? ajv.compile({ $ref: `openapi${schema}` });
   compiled.set(schema, validate);
   if (validate(value)) return;
-  const why = ajv.errorsText(validate.errors, { dataVar: '' });
-  assert.fail(`${what} violates ${schema}: ${why}: ${JSON.stringify(value)?.slice(0, 500)}`);
+  const errors = ajv.errorsText(validate.errors, { dataVar: '' });
+  assert.fail(`${label} violates ${schema}: ${errors}: ${JSON.stringify(value)?.slice(0, 500)}`);
 }
 
 /** Asserts that a response, with its complete body, matches the document. */
-export function checkResponse(answered: Answered, body: string): void {
-  const name = nameOf(answered);
-  const mediaType = checkHead(answered);
-  if (answered.method === 'HEAD' || mediaType === null) {
+export function checkResponse(head: Answered, body: string): void {
+  const name = nameOf(head);
+  const mediaType = checkHead(head);
+  if (head.method === 'HEAD' || mediaType === null) {
     assert.equal(body, '', `${name} should have no body`);
     return;
   }
@@ -74,10 +87,10 @@ export function checkResponse(answered: Answered, body: string): void {
     isEmpty || body.endsWith('\n'),
     `${name} should end with a newline, or the shell prompt follows on the same line`,
   );
-  if (answered.status < 400) return;
+  if (head.status < 400) return;
   assert.equal(
     (value as { status: number }).status,
-    answered.status,
+    head.status,
     `${name} should repeat its status in the body`,
   );
 }
@@ -86,19 +99,19 @@ export function checkResponse(answered: Answered, body: string): void {
  * Asserts that the status and headers match the document. Returns the pointer to the media type, or
  * null if the response has no body.
  */
-export function checkHead(answered: Answered): Pointer | null {
-  const name = nameOf(answered);
-  const { pointer, headers, content } = describedResponse(answered);
+export function checkHead(head: Answered): Pointer | null {
+  const name = nameOf(head);
+  const { pointer, headers, content } = findResponseDescription(head);
   const sent = new Map<string, string>();
-  for (const [header, value] of answered.headers)
-    if (!FRAMING.includes(header)) sent.set(header, value);
+  for (const [header, value] of head.headers)
+    if (!TRANSPORT_HEADERS.includes(header)) sent.set(header, value);
   if (sent.has('access-control-allow-origin')) {
     const vary = sent.get('vary')?.split(', ') ?? [];
     assert(vary.includes('Origin'), `${name} allows an origin but lacks Vary: Origin`);
-    const others = vary.filter((one) => one !== 'Origin');
+    const others = vary.filter((field) => field !== 'Origin');
     if (others.length === 0) sent.delete('vary');
     else sent.set('vary', others.join(', '));
-    for (const header of PERMITTING) sent.delete(header);
+    for (const header of CORS_HEADERS) sent.delete(header);
   }
   for (const [header, { isRequired, isInteger, schema }] of headers) {
     const text = sent.get(header);
@@ -129,7 +142,7 @@ export function checkHead(answered: Answered): Pointer | null {
  */
 export function checkContent(mediaType: Pointer, body: string, name: string): unknown {
   const isJson = /~1(problem%2B)?json$/.test(mediaType);
-  const value = isJson ? parsed(body, name) : body;
+  const value = isJson ? parseJson(body, name) : body;
   if (mediaType.endsWith('event-stream')) {
     for (const block of partsOf(body, '\n\n', name)) checkEvent(mediaType, block, name);
     return value;
@@ -137,7 +150,7 @@ export function checkContent(mediaType: Pointer, body: string, name: string): un
   checkValue(`${mediaType}/schema`, value, `the body of ${name}`);
   if (mediaType.includes('x-ndjson')) {
     for (const line of partsOf(body, '\n', name)) {
-      checkValue(`${mediaType}/x-item-schema`, parsed(line, name), `a line of ${name}`);
+      checkValue(`${mediaType}/x-item-schema`, parseJson(line, name), `a line of ${name}`);
     }
   }
   return value;
@@ -152,29 +165,29 @@ function partsOf(body: string, end: string, name: string): string[] {
 
 /** Asserts that one event, without its terminating blank line, matches its media type. */
 export function checkEvent(mediaType: Pointer, block: string, name: string): void {
-  const what = `an event of ${name}`;
+  const label = `an event of ${name}`;
   const lines = block.split('\n').filter((line) => !line.startsWith(':'));
   if (lines.length === 0) return;
   const fields = lines.map((line) => {
     const [, field, value] = /^(\w+): (.*)$/.exec(line) ?? [];
-    assert(field !== undefined && value !== undefined, `${what} has the malformed line '${line}'`);
+    assert(field !== undefined && value !== undefined, `${label} has the malformed line '${line}'`);
     return [field, value] as const;
   });
   // The first event may carry the id of the tail's start position before its own id.
   const [[first] = [], [second] = []] = fields;
-  const own = first === 'id' && second === 'id' ? fields.slice(1) : fields;
-  const event = Object.fromEntries(own);
-  assert.equal(Object.keys(event).length, own.length, `${what} repeats a field`);
-  const item = itemOf(mediaType, event, what);
-  checkValue(item, event, what);
+  const ownFields = first === 'id' && second === 'id' ? fields.slice(1) : fields;
+  const event = Object.fromEntries(ownFields);
+  assert.equal(Object.keys(event).length, ownFields.length, `${label} repeats a field`);
+  const item = itemOf(mediaType, event, label);
+  checkValue(item, event, label);
   if (event.data === undefined) return;
-  const data = parsed(event.data, what);
-  checkValue(`${item}/properties/data/contentSchema`, data, `the data of ${what}`);
-  checkValue(`${mediaType}/schema`, data, `the data of ${what}`);
+  const data = parseJson(event.data, label);
+  checkValue(`${item}/properties/data/contentSchema`, data, `the data of ${label}`);
+  checkValue(`${mediaType}/schema`, data, `the data of ${label}`);
 }
 
 /** The pointer to the schema for this type of event. */
-function itemOf(mediaType: Pointer, event: Record<string, unknown>, what: string): Pointer {
+function itemOf(mediaType: Pointer, event: Record<string, unknown>, label: string): Pointer {
   const { pointer, value } = lookUp(`${mediaType}/x-item-schema`);
   const items = ((value.oneOf as unknown[] | undefined) ?? []).map((_, index) =>
     lookUp(`${pointer}/oneOf/${index}`),
@@ -186,7 +199,7 @@ function itemOf(mediaType: Pointer, event: Record<string, unknown>, what: string
   });
   assert(
     item !== undefined,
-    `${what} has an event type that ${pointer} does not list: ${event.event}`,
+    `${label} has an event type that ${pointer} does not list: ${event.event}`,
   );
   return item.pointer;
 }
@@ -196,16 +209,16 @@ export function nameOf({ method, target, status }: Answered): string {
   return `${status} to ${method} ${target.slice(0, 100)}`;
 }
 
-function parsed(text: string, what: string): unknown {
+function parseJson(text: string, label: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    assert.fail(`invalid JSON in ${what}: ${text.slice(0, 500)}`);
+    assert.fail(`invalid JSON in ${label}: ${text.slice(0, 500)}`);
   }
 }
 
-function describedResponse(answered: Answered): ResponseDescription {
-  const { method, target, status } = answered;
+function findResponseDescription(head: Answered): ResponseDescription {
+  const { method, target, status } = head;
   const path = target.replace(/^https?:\/\/[^/?]*/i, '').replace(/\?.*$/s, '') || '/';
   const operation = operationAt(method, path);
   const key = `${status} ${operation}`;
@@ -222,14 +235,14 @@ function describedResponse(answered: Answered): ResponseDescription {
 function readResponse(place: Pointer): ResponseDescription {
   const { value, pointer } = lookUp(place);
   const headers = Object.keys(value.headers ?? {}).map((name) => {
-    const header = lookUp(`${pointer}/headers/${step(name)}`);
+    const header = lookUp(`${pointer}/headers/${escapeSegment(name)}`);
     const schema = lookUp(`${header.pointer}/schema`);
     const isRequired = header.value.required === true;
     const isInteger = schema.value.type === 'integer';
     return [name.toLowerCase(), { isRequired, isInteger, schema: schema.pointer }] as const;
   });
   const content = Object.keys(value.content ?? {}).map((type) => {
-    return [type, `${pointer}/content/${step(type)}`] as const;
+    return [type, `${pointer}/content/${escapeSegment(type)}`] as const;
   });
   return { pointer, headers: new Map(headers), content: new Map(content) };
 }
