@@ -128,7 +128,7 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'Appends wait until a leadership transfer ends':
       'test/processes/elections-handover.test.ts: returns 503 if the target hangs; appends wait meanwhile and then succeed',
     'Members respond as `openapi.yaml` describes, in every role':
-      'test/openapi/members.test.ts: answers clients as described, in each role',
+      'test/openapi/members.test.ts: responds to clients as documented, in every role',
   },
   'docs/recovery.md#how-members-change': {
     'A new disk counts once it has the voter slot of the lost disk; then another disk may be lost':

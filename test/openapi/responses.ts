@@ -14,7 +14,7 @@ import {
 } from './document.ts';
 
 /** The head of a response, with the method and target of its request. */
-export interface Answered {
+export interface ResponseHead {
   readonly method: string;
   /** Path and query of the request. */
   readonly target: string;
@@ -73,7 +73,7 @@ export function checkValue(schema: Pointer, value: unknown, label: string): void
 }
 
 /** Asserts that a response, with its complete body, matches the document. */
-export function checkResponse(head: Answered, body: string): void {
+export function checkResponse(head: ResponseHead, body: string): void {
   const name = nameOf(head);
   const mediaType = checkHead(head);
   if (head.method === 'HEAD' || mediaType === null) {
@@ -99,7 +99,7 @@ export function checkResponse(head: Answered, body: string): void {
  * Asserts that the status and headers match the document. Returns the pointer to the media type, or
  * null if the response has no body.
  */
-export function checkHead(head: Answered): Pointer | null {
+export function checkHead(head: ResponseHead): Pointer | null {
   const name = nameOf(head);
   const { pointer, headers, content } = findResponseDescription(head);
   const sent = new Map<string, string>();
@@ -205,7 +205,7 @@ function itemOf(mediaType: Pointer, event: Record<string, unknown>, label: strin
 }
 
 /** Names a response in failure messages. */
-export function nameOf({ method, target, status }: Answered): string {
+export function nameOf({ method, target, status }: ResponseHead): string {
   return `${status} to ${method} ${target.slice(0, 100)}`;
 }
 
@@ -217,7 +217,7 @@ function parseJson(text: string, label: string): unknown {
   }
 }
 
-function findResponseDescription(head: Answered): ResponseDescription {
+function findResponseDescription(head: ResponseHead): ResponseDescription {
   const { method, target, status } = head;
   const path = target.replace(/^https?:\/\/[^/?]*/i, '').replace(/\?.*$/s, '') || '/';
   const operation = operationAt(method, path);

@@ -6,11 +6,11 @@
 import type { IncomingMessage } from 'node:http';
 import type { Pointer } from '../openapi/document.ts';
 import {
-  type Answered,
   checkEvent,
   checkHead,
   checkResponse,
   nameOf,
+  type ResponseHead,
 } from '../openapi/responses.ts';
 
 /** The ports that real nodes listen on. */
@@ -25,7 +25,7 @@ process.on('exit', () => {
 });
 
 /** A validator for complete responses from this port; a no-op unless a real node listens there. */
-export function responseValidator(port: number): (head: Answered, body: string) => void {
+export function responseValidator(port: number): (head: ResponseHead, body: string) => void {
   if (!realPorts.has(port)) return () => {};
   return (head, body) => recording(() => checkResponse(head, body));
 }
@@ -33,7 +33,7 @@ export function responseValidator(port: number): (head: Answered, body: string) 
 /**
  * Like `responseValidator`, for an event stream: validates the head and returns an event validator.
  */
-export function eventValidator(port: number): (head: Answered) => (block: string) => void {
+export function eventValidator(port: number): (head: ResponseHead) => (block: string) => void {
   if (!realPorts.has(port)) return () => () => {};
   return (head) => {
     const mediaType = recording(() => checkHead(head)) as Pointer;
