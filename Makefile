@@ -1,10 +1,10 @@
-# The project's commands. `make help` prints them.
+# The project's commands. `make help` lists them.
 BUN_VERSION := 1.4.5
 BUN = $(shell command -v bun || npx -y -p bun@$(BUN_VERSION) -c 'command -v bun')
 
-# The names of the variables that were typed behind the target. None in a sub-make, which cannot distinguish its own
-# from those that it inherits from the command line of its parent.
-typed = $(if $(filter 0,$(MAKELEVEL)),$(strip $(foreach name,$(.VARIABLES),$(if $(findstring command,$(origin $(name))),$(name)))))
+# The names of the variables that are set on the command line. Empty in a sub-make, which cannot distinguish its own
+# variables from those inherited from its parent's command line.
+command_line_variables = $(if $(filter 0,$(MAKELEVEL)),$(strip $(foreach name,$(.VARIABLES),$(if $(findstring command,$(origin $(name))),$(name)))))
 
 .PHONY: help up down start stop logs ps acceptance failover-check membership-check streams-check test test-all coverage promises simulate worlds mutants fuzz chaos \
 	lint typecheck swarm swarm-down swarm-check bench bench-quick bench-report image package bun print-bun clean
@@ -13,7 +13,7 @@ help: ## print this list
 	@sed -n 's/^\([a-z-]*\):.*## /  make \1	/p' Makefile | expand -t 22
 
 up: ## start three nodes on ports 8080 to 8082, in Docker or as local processes; MORE_SECONDARIES=2: five; PORT_BASE=9080: other ports; FAILOVER=1: they elect their master; READERS=2: more to read from; STREAMS=1: Durable Streams on 8090; WHERE=docker|local
-	@deploy/cluster.sh up $(typed)
+	@deploy/cluster.sh up $(command_line_variables)
 
 down: ## stop them
 	@deploy/cluster.sh down

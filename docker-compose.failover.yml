@@ -1,27 +1,29 @@
-# Three equal members that elect their master, on disk, as a demonstration: `make up FAILOVER=1`, or
-# `docker compose -f docker-compose.failover.yml up`. docker-compose.yml explains what is the same there.
+# Demo cluster with automatic failover: three members that store the log on disk and elect a master. Start it with `make
+# up FAILOVER=1` or `docker compose -f docker-compose.failover.yml up`. Settings shared with docker-compose.yml are
+# explained there.
 x-node: &node
   build: .
   pull_policy: build
-  # That of the image. An older one does not have it, and would ignore CLUSTER_TOKEN_FILE in silence.
+  # Same as the image's entrypoint. An older image lacks this file and fails to start, instead of silently ignoring
+  # CLUSTER_TOKEN_FILE.
   entrypoint: [node, deploy/image/entrypoint.ts]
   init: true
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
-  # A master that stops hands over first (3 s at most), and then answers its waiting clients (5 s at most).
+  # On shutdown a master transfers leadership (up to 3 s), then drains pending requests (up to 5 s).
   stop_grace_period: 15s
   networks: [nodes]
-  # A node that was not started has no name: that is known at once, and no other name server is asked.
+  # A node that is not running has no DNS record. This makes the lookup fail fast, without querying other DNS servers.
   dns_opt: ["ndots:1"]
   logging: { driver: json-file, options: { max-size: 10m, max-file: "3" } }
   command: [master]
 
 x-environment: &environment
-  # The same on every member. Who is the master is not configured.
+  # Identical on every member. The master is elected, not configured.
   MEMBERS: a=http://a:8080,b=http://b:8081,c=http://c:8082
-  # For commands in a container: `docker compose -f docker-compose.failover.yml exec a replicated-log health`.
+  # For the CLI in a container: `docker compose -f docker-compose.failover.yml exec a replicated-log health`.
   REPLICATED_LOG_NODES: http://a:8080,http://b:8081,http://c:8082
   CLUSTER_TOKEN: ${CLUSTER_TOKEN:-}
   CLUSTER_TOKEN_FILE: /cluster/token
@@ -94,7 +96,8 @@ services:
       FAULT_REORDER: ${C_FAULT_REORDER:-false}
       FAULT_SEED: ${C_FAULT_SEED:-}
 
-  # See docker-compose.yml. With a name and a disk of its own a reader can become a member (docs/operations.md).
+  # Read replicas; see docker-compose.yml. A replica with its own name and disk can be promoted to a member
+  # (docs/operations.md).
   reader:
     <<: *node
     command: [secondary]
@@ -107,7 +110,7 @@ services:
       PORT: 8083
       JOIN: http://a:8080
 
-  # Serves the Durable Streams protocol from this log: `STREAMS=1 docker compose up` (docs/streams.md).
+  # The streams gateway, which serves the Durable Streams protocol: `STREAMS=1 docker compose up` (docs/streams.md).
   streams:
     <<: *node
     command: [streams]
@@ -121,7 +124,7 @@ services:
       STREAMS_READ_TOKEN:
       STREAMS_CORS:
 
-# Compose takes a name of one letter for a drive.
+# Compose would parse a one-letter volume name as a Windows drive.
 volumes:
   data-a:
   data-b:

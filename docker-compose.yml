@@ -1,37 +1,40 @@
-# A master and two secondaries, as a demonstration: `docker compose up`, or `make up`, which also waits for them and says
-# what to type. Settings come from the environment and from .env. deploy/more-secondaries.sh adds s3 and so on.
+# Demo cluster: a master and two secondaries. Start it with `docker compose up`, or with `make up`, which also waits
+# until it is ready and prints an example request. Settings come from the environment and .env.
+# deploy/more-secondaries.sh adds s3 and so on.
 x-node: &node
-  # Each time, since an image of older sources would be used otherwise; and for each service one of its own: Compose marks it
-  # with the name of the service, so that a shared one would differ after each build, and all nodes were replaced.
+  # Build on every `up`, so that a stale image is never used. Each service has its own image: Compose labels an image
+  # with the service name, so a shared image would change with every build, and all containers would be recreated.
   build: .
   pull_policy: build
-  # That of the image. An older one does not have it, and would ignore ON_DISK and CLUSTER_TOKEN_FILE in silence.
+  # Same as the image's entrypoint. An older image lacks this file and fails to start, instead of silently ignoring
+  # ON_DISK and CLUSTER_TOKEN_FILE.
   entrypoint: [node, deploy/image/entrypoint.ts]
   init: true
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
-  # Longer than the 5 s in which a stopping node still answers its waiting clients.
+  # Longer than the 5 s that a node spends draining pending requests on shutdown.
   stop_grace_period: 10s
   networks: [nodes]
-  # A node that was not started has no name: that is known at once, and no other name server is asked.
+  # A node that is not running has no DNS record. This makes the lookup fail fast, without querying other DNS servers.
   dns_opt: ["ndots:1"]
-  # The nodes log every message, and run until they are stopped.
+  # The nodes log every message, so the logs need rotation.
   logging: { driver: json-file, options: { max-size: 10m, max-file: "3" } }
 
 x-environment: &environment
-  # The secret between nodes. If there is none, the nodes make one, which is in the volume `cluster`.
+  # Authenticates requests between nodes. If it is unset, the nodes generate a token and share it in the `cluster`
+  # volume.
   CLUSTER_TOKEN: ${CLUSTER_TOKEN:-}
   CLUSTER_TOKEN_FILE: /cluster/token
   API_TOKEN: ${API_TOKEN:-}
-  # At `debug` a message can be followed from node to node.
+  # At `debug` level, a message can be traced from node to node.
   LOG_LEVEL: ${LOG_LEVEL:-debug}
   LOG_FORMAT: ${LOG_FORMAT:-pretty}
   STARTED_BY: ${STARTED_BY:-compose}
-  # For commands in a container: `docker compose exec s1 replicated-log append Hello`.
+  # For the CLI in a container: `docker compose exec s1 replicated-log append Hello`.
   REPLICATED_LOG_NODES: http://master:8080,http://s1:8081,http://s2:8082
-  # If DATA_DIR is set, the logs are on disk, in the volumes (deploy/image/entrypoint.ts).
+  # If DATA_DIR is set, each node stores its log in its volume (deploy/image/entrypoint.ts).
   ON_DISK: ${DATA_DIR:-}
   FSYNC: ${FSYNC:-always}
   FAULT_INJECTION: ${FAULT_INJECTION:-true}
@@ -51,14 +54,14 @@ services:
       SECONDARIES: s1=http://s1:8081,s2=http://s2:8082
       DEFAULT_W: ${DEFAULT_W:-all}
       QUORUM_APPEND: ${QUORUM_APPEND:-true}
-      # These are passed on if they are set.
+      # Variables without a value are passed through if they are set.
       MAX_MESSAGE_BYTES:
       MAX_LOG_BYTES:
       MAX_WAITING:
       RETAIN_MESSAGES:
       RETAIN_BYTES:
       RETAIN_MS:
-      # A container that was removed does not come back under its name.
+      # Forget unreachable read replicas soon: a removed container never returns under the same name.
       READER_GONE_MS: ${READER_GONE_MS:-60000}
       HEARTBEAT_INTERVAL_MS:
       HEARTBEAT_TIMEOUT_MS:
@@ -101,8 +104,8 @@ services:
       FAULT_REORDER: ${S2_FAULT_REORDER:-false}
       FAULT_SEED: ${S2_FAULT_SEED:-}
 
-  # Nodes that have the log, serve reads and count for nothing: `docker compose up --scale reader=3`. Each joins by itself,
-  # keeps nothing, and has a free port of this machine, which `docker compose ps` shows.
+  # Read replicas, which count for no quorum: `docker compose up --scale reader=3`. Each joins automatically, stores the
+  # log in memory only, and is published on a free host port (see `docker compose ps`).
   reader:
     <<: *node
     command: [secondary]
@@ -115,7 +118,7 @@ services:
       ON_DISK: ""
       JOIN: http://master:8080
 
-  # Serves the Durable Streams protocol from this log: `STREAMS=1 docker compose up` (docs/streams.md).
+  # The streams gateway, which serves the Durable Streams protocol: `STREAMS=1 docker compose up` (docs/streams.md).
   streams:
     <<: *node
     command: [streams]

@@ -1,5 +1,5 @@
-# The rules for openapi.yaml. A test applies them, as `npx @redocly/cli lint openapi.yaml` does.
+# Lint rules for openapi.yaml. A test applies them, like `npx @redocly/cli lint openapi.yaml`.
 extends: [recommended]
 rules:
-  # It does not see what `x-item-schema` refers to; a test of ours does.
+  # Redocly does not follow references in `x-item-schema`, so one of our tests checks for unused components.
   no-unused-components: off

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Builds the image IMAGE (replicated-log by default). Its labels say what it was built from: the version in
-# package.json, the commit (`-dirty` if files have changed since), and the address of the repository if it is on the web.
+# Builds the image IMAGE (default: replicated-log). Its labels record the version in package.json, the commit (with
+# `-dirty` if there are uncommitted changes), and the repository URL if it uses https.
 set -eu
 cd "$(dirname "$0")/.."
 image=${IMAGE:-replicated-log}
@@ -9,15 +9,15 @@ label() { [ -z "$2" ] || echo "--label=org.opencontainers.image.$1=$2"; }
 
 version=$(sed -n 's/^  "version": "\(.*\)",$/\1/p' package.json)
 revision=$(git describe --always --abbrev=40 --exclude='*' --dirty 2>/dev/null || true)
-# Without the user and the password that the URL may have.
+# Strip any credentials from the URL.
 source=$(git remote get-url origin 2>/dev/null | sed -n 's#^https://\([^/]*@\)\{0,1\}#https://#p')
-# A swarm names a node once it is healthy, so the image has this looked at each second until then. Docker before 25 does not
-# build with that option.
+# A swarm task gets its DNS record only once it is healthy, so check every second during startup. Docker before 25 (API
+# 1.44) fails to build with this option.
 case $(docker version --format '{{.Server.APIVersion}}') in
   1.4[4-9] | 1.[5-9][0-9]) option='--start-interval=1s ' ;;
   *) option= ;;
 esac
-# A file, since `docker build` would leave behind its copy of a text from stdin.
+# Use a temporary file: `docker build` leaves behind its copy of a Dockerfile read from stdin.
 dockerfile=$(mktemp)
 trap 'rm "$dockerfile"' EXIT
 sed "s/^HEALTHCHECK /&$option/" Dockerfile >"$dockerfile"

@@ -1,5 +1,5 @@
-# Two more nodes with disks, d and e, for docker-compose.failover.yml. They join as readers, and `replicated-log members add`
-# makes them members:
+# Adds two nodes with disks, d and e, to docker-compose.failover.yml. They join as read replicas, and `replicated-log
+# members add` promotes them:
 #   docker compose -f docker-compose.failover.yml -f deploy/more-members.yml up -d
 services:
   d:

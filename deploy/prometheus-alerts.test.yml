@@ -1,4 +1,4 @@
-# Each alert fires when it should, and not before: `promtool test rules deploy/prometheus-alerts.test.yml`.
+# Checks that each alert fires when it should, and not earlier: `promtool test rules deploy/prometheus-alerts.test.yml`.
 rule_files: [prometheus-alerts.yml]
 evaluation_interval: 10s
 tests:
@@ -16,7 +16,7 @@ tests:
               summary: "m:8080 does not answer"
               description: "Prometheus gets no metrics from m:8080."
               runbook: docs/operations.md#node-down
-  # As Prometheus' Helm chart has it: all pods in one job, each asked once a minute.
+  # The defaults of the Prometheus Helm chart: all pods in one job, scraped once a minute.
   - name: ReplicatedLogNodeDown among other pods
     interval: 1m
     input_series:
@@ -25,12 +25,12 @@ tests:
       # One scrape fails.
       - { series: 'replicated_log_info{job="kubernetes-pods",instance="10.0.0.2:8080"}', values: "1x4 _ 1x120" }
       - { series: 'up{job="kubernetes-pods",instance="10.0.0.2:8080"}', values: "1x4 0 1x120" }
-      # Removed for good; somebody else's pod gets its address.
+      # The pod is deleted, and an unrelated pod reuses its address.
       - { series: 'replicated_log_info{job="kubernetes-pods",instance="10.0.0.3:8080"}', values: "1x4 stale" }
       - { series: 'up{job="kubernetes-pods",instance="10.0.0.3:8080"}', values: "1x4 0 stale _x10 0x100" }
-      # It has never answered.
+      # A node that was never scraped successfully.
       - { series: 'up{job="kubernetes-pods",instance="10.0.0.4:8080",app_kubernetes_io_name="replicated-log"}', values: "_x50 0x80" }
-      # Other people's.
+      # Unrelated targets.
       - { series: 'up{job="kubernetes-pods",instance="10.0.0.5:8080"}', values: "1x4 0x120" }
       - { series: 'up{job="node-exporter",instance="10.0.0.6:9100"}', values: "0x130" }
       - { series: 'up{job="shop",instance="10.0.0.7:8080"}', values: "0x130" }
@@ -226,7 +226,7 @@ tests:
     interval: 10s
     input_series:
       - { series: 'replicated_log_discarded_entries_total{instance="m:8080"}', values: "0x30 3x60" }
-      # Cut off before the first scrape; it is told for 15 minutes.
+      # Truncated before the first scrape; the alert fires for 15 minutes.
       - { series: 'replicated_log_discarded_entries_total{instance="s:8081"}', values: "_x90 7x200" }
     alert_rule_test:
       - alertname: ReplicatedLogEntriesDiscarded

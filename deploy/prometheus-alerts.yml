@@ -1,12 +1,13 @@
-# The alerts. Each has a section in docs/operations.md, and a test in prometheus-alerts.test.yml.
+# Alert rules. Each alert has a runbook in docs/operations.md and a test in prometheus-alerts.test.yml.
 groups:
   - name: replicated-log
     rules:
-      # `up` does not say which targets are nodes, and jobs have any name. So a target is one once it has answered as a node,
-      # until Prometheus has it no more.
+      # `up` does not identify which targets are nodes, and job names are arbitrary. So a target counts as a node from
+      # its first `replicated_log_info` sample until Prometheus drops the target.
       - record: replicated_log:node
         expr: group by (job, instance) (replicated_log_info) or replicated_log:node and on (job, instance) up
-      # Also a pod that has never answered, by its label; and while no node has answered at all, whoever has a port of nodes.
+      # Also matches pods that were never scraped successfully, by label. Until any node has been scraped, it also
+      # matches targets on ports 8080 to 8089 in jobs that are entirely down.
       - alert: ReplicatedLogNodeDown
         expr: |
           up == 0 and on (job, instance) replicated_log:node
@@ -107,7 +108,7 @@ groups:
           description: "The client that waits longest at {{ $labels.instance }} has waited for {{ $value | humanizeDuration }}."
           runbook: docs/operations.md#wait-too-long
       - alert: ReplicatedLogEntriesDiscarded
-        # `increase` does not count the first value of a new series, which a node has soon after its start.
+        # `increase` ignores the first sample of a new series, which matters when a node truncates right after startup.
         expr: increase(replicated_log_discarded_entries_total[15m]) > 0 or (replicated_log_discarded_entries_total > 0 unless replicated_log_discarded_entries_total offset 15m)
         for: 0s
         labels: { severity: warning }

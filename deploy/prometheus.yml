@@ -1,6 +1,6 @@
-# How Prometheus finds the nodes, and which alerts it evaluates:
+# Scrape configuration and alert rules:
 #   prometheus --config.file=deploy/prometheus.yml
-# If API_TOKEN is set, write it into a file and remove the '#' before `authorization`.
+# If API_TOKEN is set, write it to a file and uncomment `authorization`.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s
@@ -12,12 +12,12 @@ scrape_configs:
     # authorization: { credentials_file: /etc/prometheus/api-token }
     static_configs:
       - targets: ["127.0.0.1:8080", "127.0.0.1:8081", "127.0.0.1:8082"]
-    # In the network of a swarm's stack, use its names; on Kubernetes, the pods:
+    # Inside a swarm stack's network, use DNS discovery; on Kubernetes, use pod discovery:
     # dns_sd_configs: [{ names: [tasks.master], type: A, port: 8080 }]
     # kubernetes_sd_configs:
     #   - role: pod
     #     selectors: [{ role: pod, label: "app.kubernetes.io/name=replicated-log" }]
     relabel_configs:
-      # By this the alerts know a node that has never answered.
+      # This label lets the alerts identify a node that has never been scraped successfully.
       - { target_label: app_kubernetes_io_name, replacement: replicated-log }
       # - { source_labels: [__meta_kubernetes_pod_container_port_name], regex: http, action: keep }

@@ -1,7 +1,10 @@
 #!/bin/sh
-# Checks that a swarm restarts a killed master without loss, and scales; then, that members which elect their master
-# replace one that is killed, are updated one by one without loss, and become more. On own ports and under an own name; removes what
-# it created, also the swarm, if it created one.
+# End-to-end check on a Docker swarm. With a fixed master: a killed master is restarted without data loss, and the
+# cluster scales. With failover: a killed master is replaced, a rolling update loses nothing, and a member is added.
+# Uses its own ports and stack name, and removes everything that it created.
+#
+# Warning: if the engine is not in a swarm, this script creates one and leaves it at the end. Leaving a swarm makes
+# Docker drop the DNS records of all other containers on that engine.
 set -eu
 cd "$(dirname "$0")/.."
 export STACK=replog-check MASTER_PORT=10180 S1_PORT=10181 S2_PORT=10182 MORE_SECONDARIES=1 DATA_DIR= API_TOKEN=
@@ -9,50 +12,50 @@ export A_PORT=$MASTER_PORT B_PORT=$S1_PORT C_PORT=$S2_PORT READER_PORT=10183
 CLUSTER_TOKEN=$(od -An -N24 -tx1 /dev/urandom | tr -d ' \n')
 export CLUSTER_TOKEN
 master=http://127.0.0.1:$MASTER_PORT
-began_swarm=
+created_swarm=
 
 say() { printf '%s\n' "$*"; }
 containers() { docker ps --quiet --filter "label=com.docker.stack.namespace=$STACK" "$@"; }
 container_of() { containers --filter "label=com.docker.swarm.service.name=${STACK}_$1"; }
 master_container() { container_of master; }
-ask() { curl --silent --fail --max-time 20 "$@"; }
-append() { ask "$master/messages" -H 'content-type: application/json' -d "{\"message\":\"$1\",\"w\":$2}"; }
+request() { curl --silent --fail --max-time 20 "$@"; }
+append() { request "$master/messages" -H 'content-type: application/json' -d "{\"message\":\"$1\",\"w\":$2}"; }
 
-# wait_until WHAT COMMAND...: waits for a minute at most, then prints the state of the swarm.
+# wait_until LABEL COMMAND...: retries the command for about a minute. On timeout, prints the stack's state and exits.
 wait_until() {
-  what=$1; shift; tries=0
+  label=$1; shift; tries=0
   until "$@" >/dev/null 2>&1; do
     tries=$((tries + 1))
     if [ "$tries" -ge 240 ]; then
-      say "a minute has gone, and not: $what" >&2
+      say "a minute has gone, and not: $label" >&2
       docker stack ps --no-trunc "$STACK" >&2 || true
       docker service logs --tail 20 "${STACK}_master" >&2 || true
       exit 1
     fi
     sleep 0.25
   done
-  say "  $what"
+  say "  $label"
 }
-is_degraded() { ask "$master/health" | grep -q '"status":"degraded"'; }
-is_ok() { ask "$master/health" | grep -q "\"status\":\"ok\".*\"nodes\":$1"; }
+is_degraded() { request "$master/health" | grep -q '"status":"degraded"'; }
+is_ok() { request "$master/health" | grep -q "\"status\":\"ok\".*\"nodes\":$1"; }
 is_another_master() { [ -n "$(master_container)" ] && [ "$(master_container)" != "$killed" ]; }
-is_gone() { [ -z "$(containers --all)" ]; }
-is_unlinked() { [ -z "$(docker network ls --quiet --filter "label=com.docker.stack.namespace=$STACK")" ]; }
-same_log() { [ "$(ask "$1/messages")" = "$(ask "$master/messages")" ]; }
+is_stack_removed() { [ -z "$(containers --all)" ]; }
+is_network_removed() { [ -z "$(docker network ls --quiet --filter "label=com.docker.stack.namespace=$STACK")" ]; }
+same_log() { [ "$(request "$1/messages")" = "$(request "$master/messages")" ]; }
 
 clean_up() {
   code=$?
   trap - EXIT
   deploy/swarm.sh down >/dev/null 2>&1 || true
-  wait_until 'everything is taken away' is_gone
-  [ -z "$began_swarm" ] || docker swarm leave --force >/dev/null
+  wait_until 'everything is taken away' is_stack_removed
+  [ -z "$created_swarm" ] || docker swarm leave --force >/dev/null
   docker volume ls --quiet --filter name="$STACK" | xargs -r docker volume rm >/dev/null 2>&1 || true
   exit "$code"
 }
 
 if [ "$(docker info --format '{{.Swarm.LocalNodeState}}')" = inactive ]; then
   docker swarm init --advertise-addr 127.0.0.1 >/dev/null
-  began_swarm=yes
+  created_swarm=yes
 fi
 trap clean_up EXIT
 trap 'exit 130' INT TERM
@@ -63,7 +66,7 @@ wait_until 'the cluster is ok' is_ok 4
 
 say 'twenty messages with w=2'
 for number in $(seq 20); do append "message $number" 2 >/dev/null; done
-before=$(ask "$master/messages")
+before=$(request "$master/messages")
 append 'before the kill' 2
 before="${before%]},\"before the kill\"]"
 
@@ -72,7 +75,7 @@ say "docker kill ${killed} (the master)"
 docker kill "$killed" >/dev/null
 wait_until 'the swarm has started another master' is_another_master
 wait_until 'the cluster is ok' is_ok 4
-after=$(ask "$master/messages")
+after=$(request "$master/messages")
 [ "$after" = "$before" ] || { say "lost: $before became $after" >&2; exit 1; }
 say '  all 21 messages are there'
 append 'after the kill' 4
@@ -80,7 +83,7 @@ append 'after the kill' 4
 say 'another setting for all nodes'
 LOG_LEVEL=warn deploy/swarm.sh up >/dev/null
 wait_until 'the cluster is ok' is_ok 4
-[ "$(ask "$master/messages")" = "${before%]},\"after the kill\"]" ] || { say 'the log in memory is lost' >&2; exit 1; }
+[ "$(request "$master/messages")" = "${before%]},\"after the kill\"]" ] || { say 'the log in memory is lost' >&2; exit 1; }
 say '  all 22 messages are there'
 
 say 'one more secondary: MORE_SECONDARIES=2'
@@ -91,27 +94,27 @@ for port in "$S1_PORT" "$S2_PORT"; do wait_until "the log at port $port is that 
 
 say 'instead: members a, b and c, which elect their master'
 deploy/swarm.sh down >/dev/null
-wait_until 'everything is taken away' is_gone
-wait_until 'the network is gone' is_unlinked
+wait_until 'everything is taken away' is_stack_removed
+wait_until 'the network is gone' is_network_removed
 export FAILOVER=1 MORE_SECONDARIES=0
 deploy/swarm.sh up >/dev/null
-# Where the master is, by its port.
+# Sets `master` to the URL of the current master.
 find_master() {
   for port in "$A_PORT" "$B_PORT" "$C_PORT"; do
     master=http://127.0.0.1:$port
-    if ask "$master/readyz?role=master" >/dev/null 2>&1; then return 0; fi
+    if request "$master/readyz?role=master" >/dev/null 2>&1; then return 0; fi
   done
   return 1
 }
 members_are_ok() { find_master && is_ok 3 && [ "$(complete_members)" = 3 ]; }
 complete_members() {
-  for port in "$A_PORT" "$B_PORT" "$C_PORT"; do ask "http://127.0.0.1:$port/health"; done |
+  for port in "$A_PORT" "$B_PORT" "$C_PORT"; do request "http://127.0.0.1:$port/health"; done |
     grep -c '"committed":[0-9]*,"complete":true'
 }
-name_of_master() { ask "$master/health" | sed 's/.*"nodeId":"\([abc]\)".*/\1/'; }
+name_of_master() { request "$master/health" | sed 's/.*"nodeId":"\([abc]\)".*/\1/'; }
 wait_until 'all are there, and one is the master' members_are_ok
 for number in $(seq 20); do append "message $number" 3 >/dev/null; done
-before=$(ask "$master/messages")
+before=$(request "$master/messages")
 name=$(name_of_master)
 say "docker kill of $name (the master)"
 docker kill "$(container_of "$name")" >/dev/null
@@ -124,7 +127,7 @@ for node in a b c; do
   docker service update --quiet --force "${STACK}_$node" >/dev/null
   wait_until 'all are there, and one is the master' members_are_ok
 done
-after=$(ask "$master/messages")
+after=$(request "$master/messages")
 [ "$after" = "${before%]},\"after the kill\"]" ] || { say "lost: $before became $after" >&2; exit 1; }
 say 'a reader, which becomes a member'
 docker service scale --detach "${STACK}_reader=1" >/dev/null

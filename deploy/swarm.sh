@@ -1,15 +1,15 @@
 #!/bin/sh
-# The cluster as a stack of a Docker swarm: docker-compose.yml and swarm.yml, as one file; with FAILOVER=1 members that
-# elect their master: docker-compose.failover.yml and swarm-failover.yml.
+# Deploys the cluster as a Docker swarm stack, merged from docker-compose.yml and swarm.yml, or with FAILOVER=1 from
+# docker-compose.failover.yml and swarm-failover.yml.
 #   swarm.sh up | down | config
 # Settings come from the environment, then from .env: MORE_SECONDARIES, CLUSTER_TOKEN, DATA_DIR, MASTER_PORT, ...
-# IMAGE names an image that all machines can pull; without it one is built for this machine alone.
+# IMAGE names an image that all hosts can pull. Without it, an image is built on this host only.
 set -eu
 cd "$(dirname "$0")/.."
 . deploy/words.sh
 stack=${STACK:-replog}
 files='-f docker-compose.yml -f deploy/swarm.yml'
-# In the order in which they are updated, and where to ask for the master.
+# The nodes in update order, and the URLs at which to look for the master.
 nodes='s1 s2 master'
 urls=http://master:8080
 read_yes_or_no FAILOVER
@@ -19,11 +19,11 @@ if [ -n "$FAILOVER" ]; then
   urls='http://a:8080 http://b:8081 http://c:8082'
 fi
 
-# `docker stack deploy` reads neither .env nor every feature of compose files, so compose resolves them. Its output has
-# ports as text, which a stack refuses, and settings that only compose knows.
+# `docker stack deploy` does not read .env and supports only part of the Compose format, so Compose resolves the files.
+# Its output is then fixed up: a stack rejects quoted ports and Compose-only keys.
 #   config [SERVICE...]
 config() {
-  [ -z "$FAILOVER" ] || refuse_secondaries
+  [ -z "$FAILOVER" ] || reject_more_secondaries
   [ -n "${CLUSTER_TOKEN:-}" ] || deploy/cluster.sh token
   docker compose --project-name "$stack" $files config "$@" |
     sed -e '/^name:/d' -e '/^ *pull_policy:/d' -e '/^ *dns_opt:/d' -e '/^ *- ndots:1$/d' -e 's/published: "\([0-9]*\)"/published: \1/'
@@ -31,9 +31,10 @@ config() {
 
 up() {
   [ -n "${IMAGE:-}" ] || deploy/image.sh
-  settings=$(config) # An assignment of its own, so that a failure ends the script.
-  # The swarm would restart all nodes at once: a log in memory would be gone, and members would have no majority.
-  case $(docker service inspect "${stack}_master" 2>/dev/null || true) in *DATA_DIR=/data*) ;; *) update_one_by_one ;; esac
+  settings=$(config) # A separate assignment, so that `set -e` catches a failure.
+  # The swarm would restart all nodes at once, which loses an in-memory log and costs a failover cluster its quorum.
+  # Only a fixed master with DATA_DIR skips the rolling update.
+  case $(docker service inspect "${stack}_master" 2>/dev/null || true) in *DATA_DIR=/data*) ;; *) rolling_update ;; esac
   printf '%s\n' "$settings" | deploy --prune
 }
 
@@ -42,33 +43,35 @@ deploy() {
     --with-registry-auth --compose-file - "$@" "$stack"
 }
 
-# First those that do not run, which may be why others wait; then each when all nodes have the log, the master last. Those
-# in `more` follow with the rest, since the master must know their number before.
-update_one_by_one() {
+# Rolling update. Nodes that are not running go first, because the others may be waiting for them. Each running node is
+# then updated once all nodes have caught up, a fixed master last. The `more` service is left to the final deploy,
+# because the master must know the new number of secondaries first.
+rolling_update() {
   running=
   for node in $nodes; do
     case $(state_of "$node") in Running*) running="$running $node" ;; '') ;; *) config "$node" | deploy ;; esac
   done
   for node in $running; do
     say "Waiting until all nodes have the log, to update $node"
-    wait_for_the_log
+    wait_until_caught_up
     config "$node" | deploy
-    # The swarm replaces it at once, unless nothing has changed.
+    # Give the swarm time to replace the task. If nothing has changed, the old task keeps running.
     sleep 2
     until case $(state_of "$node") in Running*) ;; *) false ;; esac; do sleep 0.5; done
   done
 }
 state_of() { docker service ps --filter desired-state=running --format '{{.CurrentState}}' "${stack}_$1" 2>/dev/null || true; }
 
-# Nobody else can ask on every swarm: a task that ends when the master says that all nodes are well, and have the log.
-wait_for_the_log() {
+# Blocks until the master reports that all nodes are healthy and complete (have caught up). The check runs as a job on
+# the stack's network, the only place from which the nodes are reachable on every swarm.
+wait_until_caught_up() {
   docker service rm "${stack}_ready" >/dev/null 2>&1 || true
   docker service create --quiet --name "${stack}_ready" --mode replicated-job --no-healthcheck --network "${stack}_nodes" \
     --no-resolve-image --with-registry-auth "$(say "$settings" | sed -n '/^ *image: /{s///p;q;}')" --input-type=module -e '
-    const look = (url) => fetch(`${url}/health`).then((answer) => answer.json()).catch(() => ({}));
-    const isWhole = ({ status, secondaries }) => status === "ok" && secondaries?.every(({ complete }) => complete);
+    const getHealth = (url) => fetch(`${url}/health`).then((response) => response.json()).catch(() => ({}));
+    const isCaughtUp = ({ status, secondaries }) => status === "ok" && secondaries?.every(({ complete }) => complete);
     const urls = process.argv.slice(1);
-    while (!(await Promise.all(urls.map(look))).some(isWhole)) await new Promise((resolve) => setTimeout(resolve, 500));' \
+    while (!(await Promise.all(urls.map(getHealth))).some(isCaughtUp)) await new Promise((resolve) => setTimeout(resolve, 500));' \
     $urls >/dev/null
   docker service rm "${stack}_ready" >/dev/null
 }

@@ -1,12 +1,13 @@
-# TLS for docker-compose.yml: `TLS_DIR=certs make up`. The folder has tls.crt, tls.key and ca.crt (docs/operations.md).
+# TLS for docker-compose.yml: `TLS_DIR=certs make up`. The directory contains tls.crt, tls.key and ca.crt
+# (docs/operations.md).
 x-node: &node
-  # A folder and not its files, so that the nodes see new ones.
+  # Mount the directory, not the files, so that the nodes see renewed certificates.
   volumes: [{ type: bind, source: "${TLS_DIR}", target: /tls, read_only: true }]
 
 x-environment: &environment
   TLS_CERT_FILE: /tls/tls.crt
   TLS_KEY_FILE: /tls/tls.key
-  # Whom this node trusts when it calls others.
+  # The CA that this node trusts when it connects to other nodes.
   NODE_EXTRA_CA_CERTS: /tls/ca.crt
   REPLICATED_LOG_NODES: https://master:8080,https://s1:8081,https://s2:8082
 

@@ -1,8 +1,8 @@
-# What the scripts here say, and how they read settings.
+# Shared shell helpers for printing messages and validating settings.
 say() { printf '%s\n' "$*"; }
 fail() { say "$*" >&2; exit 1; }
 
-# Makes a variable 1 or empty, from what people write for yes and no.
+# Normalizes the named boolean variable to 1 or empty.
 read_yes_or_no() {
   eval "value=\${$1:-}"
   case $(say "$value" | tr '[:upper:]' '[:lower:]') in
@@ -12,21 +12,21 @@ read_yes_or_no() {
   esac
 }
 
-# Refuses a name that is nearly one of these, or a plain word for one: it would change nothing in silence.
+# Fails if NAME is a likely typo or synonym of a known variable, which would otherwise be silently ignored.
 #   require_known NAME KNOWN...
 require_known() {
   typed=$1
   shift
   case $typed in
-    SECONDARIES | NODES) meant=MORE_SECONDARIES ;;
-    PORT) meant=PORT_BASE ;;
-    *) meant=$(printf '%s\n' "$@" | awk -v typed="$typed" -f deploy/nearest.awk) ;;
+    SECONDARIES | NODES) suggestion=MORE_SECONDARIES ;;
+    PORT) suggestion=PORT_BASE ;;
+    *) suggestion=$(printf '%s\n' "$@" | awk -v typed="$typed" -f deploy/nearest.awk) ;;
   esac
-  [ -z "$meant" ] || fail "$typed changes nothing here; did you mean $meant?"
+  [ -z "$suggestion" ] || fail "$typed changes nothing here; did you mean $suggestion?"
 }
 
-# Members that elect their master have no secondaries, so a number of them would be ignored.
-refuse_secondaries() {
+# A failover cluster has no fixed secondaries, so MORE_SECONDARIES would be silently ignored.
+reject_more_secondaries() {
   [ "${MORE_SECONDARIES:-0}" = 0 ] || fail 'FAILOVER=1 starts three members and no secondaries: leave out MORE_SECONDARIES.
 How to add members: docs/operations.md'
 }

@@ -1,4 +1,5 @@
-# Draining machines evicts one node at a time, the master included, each when the one before is ready: it has the log then.
+# A drain evicts one node at a time, including the master. The next eviction waits until the previous node is ready
+# (caught up).
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -7,6 +8,6 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels: { app.kubernetes.io/name: replicated-log }
-    # Readers may go at any time.
+    # Read replicas can be evicted at any time.
     matchExpressions:
       - { key: app.kubernetes.io/component, operator: NotIn, values: [reader] }

@@ -1,10 +1,10 @@
-# A master and its secondaries: `kubectl apply -k deploy/kubernetes`. The image, the number of secondaries and
-# whether there are disks are set here; docs/operations.md has the rest.
+# A fixed master and its secondaries: `kubectl apply -k deploy/kubernetes`. This file sets the image, the number of
+# secondaries, and whether the logs are on disk. See docs/operations.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [master.yaml, secondary.yaml, failover/reader.yaml, network.yaml, disruption.yaml]
 
-# Scale by this line. The replacement below passes the number of secondaries to the master; readers join by themselves.
+# Scale here. The replacement below passes the number of secondaries to the master; read replicas join automatically.
 replicas: [{ name: secondary, count: 2 }, { name: reader, count: 0 }]
 
 patches:
@@ -14,8 +14,8 @@ patches:
         path: /spec/template/spec/containers/0/env/1/value
         value: http://master:8080
 
-# Remove the '#' to store the logs on disk (DATA_DIR), in a PersistentVolumeClaim for each node, and to make the nodes
-# speak https; or leave one of the two out. Readers have no name that a certificate could have, and cannot join with `tls`.
+# Uncomment to enable either or both components. `disk` stores each log in a PersistentVolumeClaim (DATA_DIR), and `tls`
+# enables HTTPS. Read replicas cannot join with `tls`: they have no DNS name to put in a certificate.
 # components: [disk, tls]
 
 images: [{ name: replicated-log, newTag: latest }]
@@ -23,7 +23,7 @@ images: [{ name: replicated-log, newTag: latest }]
 labels:
   - pairs: { app.kubernetes.io/part-of: replicated-log }
 
-# Create the file once, see docs/operations.md. Its content is part of the name of the Secret, so that a changed token
+# Create tokens.env once (docs/operations.md). The Secret's name includes a hash of its content, so changing a token
 # restarts all nodes.
 secretGenerator:
   - name: tokens

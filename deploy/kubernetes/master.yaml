@@ -4,7 +4,7 @@ metadata:
   name: master
 spec:
   selector: { app.kubernetes.io/name: replicated-log, app.kubernetes.io/component: master }
-  # While read-only or recovering it answers reads, and tells appends the reason.
+  # A read-only or recovering master stays reachable: it serves reads, and rejects appends with the reason.
   publishNotReadyAddresses: true
   ports: [{ name: http, port: 8080, targetPort: http }]
 ---
@@ -14,9 +14,9 @@ metadata:
   name: master
 spec:
   serviceName: master
-  # Never two masters: a StatefulSet creates the next pod only when it knows that the one before is gone.
+  # At most one master: a StatefulSet creates the replacement pod only after the old pod has terminated.
   replicas: 1
-  # Else a pod that never became ready would stay as it is when its template is mended.
+  # With OrderedReady, a pod that never became ready would not be replaced after its template is fixed.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app.kubernetes.io/name: replicated-log, app.kubernetes.io/component: master }
@@ -27,7 +27,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # Longer than the 5 s in which a stopping node still answers its waiting clients.
+      # Longer than the 5 s that a node spends draining pending requests on shutdown.
       terminationGracePeriodSeconds: 10
       securityContext:
         runAsNonRoot: true
@@ -44,13 +44,13 @@ spec:
       containers:
         - name: node
           image: replicated-log
-          # Also `latest`, so that an image that was built here needs no registry.
+          # Even for the `latest` tag, so that a locally built image needs no registry.
           imagePullPolicy: IfNotPresent
           args: [master]
           ports: [{ name: http, containerPort: 8080 }]
           envFrom: [{ secretRef: { name: tokens } }]
           env:
-            # The first variable: the component `tls` makes it https.
+            # Must be the first variable: the `tls` component patches it to https by index.
             - { name: SCHEME, value: http }
             - { name: PORT, value: "8080" }
             - name: NODE_ID
@@ -60,13 +60,13 @@ spec:
               value: secondary-{1..$(SECONDARY_COUNT)}=$(SCHEME)://secondary-{1..$(SECONDARY_COUNT)}.secondaries:8081
             # For `kubectl exec master-0 -- replicated-log health`.
             - { name: REPLICATED_LOG_NODES, value: "$(SCHEME)://master:8080" }
-            # A pod of a Deployment does not come back under its name.
+            # Forget unreachable read replicas soon: a Deployment's pod never returns under the same name.
             - { name: READER_GONE_MS, value: "60000" }
-            # Together with the memory that SECURITY.md lists beside the log, this fits the memory limit below.
+            # The log plus the overhead listed in SECURITY.md fits the memory limit below.
             - { name: MAX_LOG_BYTES, value: "536870912" }
-          # A large log on a slow disk takes long to open; nothing answers before.
+          # Opening a large log on a slow disk takes minutes, and the node does not respond until it is open.
           startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, failureThreshold: 900 }
-          # A master that cannot append is not ready, but it is live: a restart would not help.
+          # A master that cannot accept appends is not ready, but still live: a restart would not help.
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 5, timeoutSeconds: 3 }
           readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 2, timeoutSeconds: 2 }
           volumeMounts: []

@@ -1,5 +1,5 @@
-# Allowed connections: clients (pods labelled replicated-log/client: "true") and the namespace "monitoring" to every
-# node; the master to the others, and they to the master.
+# Clients (pods labelled replicated-log/client: "true") and the "monitoring" namespace can connect to every node. The
+# master can connect to the other nodes, and they can connect to the master.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -26,7 +26,7 @@ spec:
       to:
         - podSelector:
             matchLabels: { app.kubernetes.io/name: replicated-log, app.kubernetes.io/component: reader }
-    # DNS, wherever it is: in some clusters it is no pod, or listens on 5353.
+    # DNS to any destination: in some clusters the resolver is not a pod, or listens on port 5353.
     - ports: [{ port: 53, protocol: UDP }, { port: 53 }, { port: 5353, protocol: UDP }, { port: 5353 }]
 ---
 apiVersion: networking.k8s.io/v1
@@ -45,7 +45,7 @@ spec:
         - podSelector: { matchLabels: { replicated-log/client: "true" } }
         - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } }
   egress:
-    # For the command in its pod: `kubectl exec secondary-1 -- replicated-log health`.
+    # For the CLI in the pod: `kubectl exec secondary-1 -- replicated-log health`.
     - ports: [{ port: 8080 }]
       to: [{ podSelector: *master }]
     # DNS, as above.

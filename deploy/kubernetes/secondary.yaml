@@ -1,4 +1,4 @@
-# Gives every secondary its name: secondary-1.secondaries, secondary-2.secondaries, ...
+# Headless Service that gives each secondary a DNS name: secondary-1.secondaries, secondary-2.secondaries and so on.
 apiVersion: v1
 kind: Service
 metadata:
@@ -6,11 +6,11 @@ metadata:
 spec:
   clusterIP: None
   selector: { app.kubernetes.io/name: replicated-log, app.kubernetes.io/component: secondary }
-  # A secondary is ready when it has the log, which the master sends to this name.
+  # A secondary is ready only when it has caught up, and the master needs this name to replicate to it.
   publishNotReadyAddresses: true
   ports: [{ name: http, port: 8081, targetPort: http }]
 ---
-# For clients that read from any secondary or reader.
+# For clients that read from any secondary or read replica.
 apiVersion: v1
 kind: Service
 metadata:
@@ -27,10 +27,10 @@ spec:
   serviceName: secondaries
   replicas: 2
   ordinals: { start: 1 }
-  # All at once: without a quorum the master reaches none, so none would become ready.
+  # Start all pods together: without a quorum the master does not replicate, so the first pod would never become ready.
   podManagementPolicy: Parallel
-  # An update continues when the secondary before is ready, which means that it has the log; and after so many seconds, in
-  # which a new version that soon ends shows it.
+  # A rollout continues once the previous secondary has been ready (caught up) for this long, which catches a version
+  # that crashes soon after startup.
   minReadySeconds: 10
   selector:
     matchLabels: { app.kubernetes.io/name: replicated-log, app.kubernetes.io/component: secondary }
@@ -41,7 +41,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # Longer than `preStop` and the 5 s in which a stopping node still answers its waiting clients.
+      # Longer than `preStop` plus the 5 s that a node spends draining pending requests on shutdown.
       terminationGracePeriodSeconds: 15
       securityContext:
         runAsNonRoot: true
@@ -58,22 +58,22 @@ spec:
       containers:
         - name: node
           image: replicated-log
-          # Also `latest`, so that an image that was built here needs no registry.
+          # Even for the `latest` tag, so that a locally built image needs no registry.
           imagePullPolicy: IfNotPresent
           args: [secondary]
           ports: [{ name: http, containerPort: 8081 }]
           envFrom: [{ secretRef: { name: tokens } }]
           env:
-            # The first variable: the component `tls` makes it https.
+            # Must be the first variable: the `tls` component patches it to https by index.
             - { name: SCHEME, value: http }
             - { name: PORT, value: "8081" }
             - name: NODE_ID
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             # For `kubectl exec secondary-1 -- replicated-log health`: the master knows the other secondaries.
             - { name: REPLICATED_LOG_NODES, value: "$(SCHEME)://master:8080,$(SCHEME)://$(NODE_ID).secondaries:8081" }
-          # It gets new connections until all machines know that it ends.
+          # Keep serving until the endpoint removal has propagated; new connections arrive until then.
           lifecycle: { preStop: { sleep: { seconds: 5 } } }
-          # A large log on a slow disk takes long to open; nothing answers before.
+          # Opening a large log on a slow disk takes minutes, and the node does not respond until it is open.
           startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, failureThreshold: 900 }
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 5, timeoutSeconds: 3 }
           readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 2, timeoutSeconds: 2 }

@@ -1,3 +1,3 @@
 #!/bin/sh
-# Builds dist/ for scripts that call this file; build.mjs says what is in it.
+# Builds dist/. A wrapper for scripts that call this path; see build.mjs.
 exec node "$(dirname "$0")/build.mjs"

@@ -1,4 +1,4 @@
-# The logs on disk: a PersistentVolumeClaim for each node, which outlives its pod.
+# Stores the logs on disk. Each node gets a PersistentVolumeClaim, which outlives its pod.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,5 +1,5 @@
-# Draining machines evicts one member at a time, each when the one before is ready, which means that it has the log; a master
-# hands over first.
+# A drain evicts one member at a time. The next eviction waits until the previous member is ready (caught up). An
+# evicted master transfers leadership first.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

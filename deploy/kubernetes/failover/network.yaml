@@ -1,5 +1,5 @@
-# Allowed connections: clients (pods labelled replicated-log/client: "true") and the namespace "monitoring" to every node;
-# nodes, members and readers, to each other.
+# Clients (pods labelled replicated-log/client: "true") and the "monitoring" namespace can connect to every node.
+# Members and read replicas can connect to each other.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -20,5 +20,5 @@ spec:
     - ports: [{ port: 8080 }]
       to:
         - podSelector: *nodes
-    # DNS, wherever it is: in some clusters it is no pod, or listens on 5353.
+    # DNS to any destination: in some clusters the resolver is not a pod, or listens on port 5353.
     - ports: [{ port: 53, protocol: UDP }, { port: 53 }, { port: 5353, protocol: UDP }, { port: 5353 }]

@@ -1,4 +1,4 @@
-# Gives every member its name: node-0.nodes, node-1.nodes and so on.
+# Headless Service that gives each member a DNS name: node-0.nodes, node-1.nodes and so on.
 apiVersion: v1
 kind: Service
 metadata:
@@ -6,11 +6,11 @@ metadata:
 spec:
   clusterIP: None
   selector: { app.kubernetes.io/name: replicated-log, app.kubernetes.io/component: node }
-  # A member is ready when it has the log. Members need the names before, to elect a master, and to get the log from it.
+  # A member is ready only when it has caught up. The names must resolve earlier, for elections and replication.
   publishNotReadyAddresses: true
   ports: [{ name: http, port: 8080, targetPort: http }]
 ---
-# For clients: any member reads, and passes appends on to the master.
+# For clients: every member serves reads and forwards appends to the master.
 apiVersion: v1
 kind: Service
 metadata:
@@ -19,7 +19,7 @@ spec:
   selector: { app.kubernetes.io/name: replicated-log, app.kubernetes.io/component: node }
   ports: [{ name: http, port: 8080, targetPort: http }]
 ---
-# The same, for nodes that join.
+# Selects the same pods, for nodes that join the cluster (JOIN).
 apiVersion: v1
 kind: Service
 metadata:
@@ -28,7 +28,7 @@ spec:
   selector: { app.kubernetes.io/name: replicated-log, app.kubernetes.io/component: node }
   ports: [{ name: http, port: 8080, targetPort: http }]
 ---
-# For clients that read from any reader.
+# For clients that read from any read replica.
 apiVersion: v1
 kind: Service
 metadata:
@@ -44,10 +44,10 @@ metadata:
 spec:
   serviceName: nodes
   replicas: 3
-  # All at once: a log is begun when all members answer.
+  # Start all pods together: a new log is created only when all members respond.
   podManagementPolicy: Parallel
-  # One after the other: the master hands over when it is told to stop. An update continues when the member before is ready,
-  # which means that it has the log; and after so many seconds, in which a new version that soon ends shows it.
+  # Update one member at a time; the master transfers leadership on SIGTERM. The rollout continues once the previous
+  # member has been ready (caught up) for minReadySeconds, which catches a version that crashes soon after startup.
   updateStrategy: { type: RollingUpdate }
   minReadySeconds: 10
   selector:
@@ -59,7 +59,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # After `preStop` a master hands over (3 s at most), and then answers its waiting clients (5 s at most).
+      # After `preStop`, a master transfers leadership (up to 3 s), then drains pending requests (up to 5 s).
       terminationGracePeriodSeconds: 20
       securityContext:
         runAsNonRoot: true
@@ -67,7 +67,7 @@ spec:
         runAsGroup: 1000
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
-      # Two members on one machine are lost together.
+      # Two members on the same host would fail together.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -77,7 +77,7 @@ spec:
       containers:
         - name: node
           image: replicated-log
-          # Also `latest`, so that an image that was built here needs no registry.
+          # Even for the `latest` tag, so that a locally built image needs no registry.
           imagePullPolicy: IfNotPresent
           args: [master]
           ports: [{ name: http, containerPort: 8080 }]
@@ -86,24 +86,24 @@ spec:
             - { name: PORT, value: "8080" }
             - name: NODE_ID
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            # Those that begin the log. Later pods join, and are called by their names as well.
+            # The initial members. Additional pods join through JOIN, and advertise their own DNS names.
             - { name: MEMBERS, value: "node-{0..2}=http://node-{0..2}.nodes:8080" }
             - { name: JOIN, value: "http://members:8080" }
             - { name: ADVERTISE_URL, value: "http://$(NODE_ID).nodes:8080" }
-            # A pod of a Deployment does not come back under its name.
+            # Forget unreachable read replicas soon: a Deployment's pod never returns under the same name.
             - { name: READER_GONE_MS, value: "60000" }
             # For `kubectl exec node-0 -- replicated-log members`.
             - name: REPLICATED_LOG_NODES
               value: http://node-0.nodes:8080,http://node-1.nodes:8080,http://node-2.nodes:8080,http://node-3.nodes:8080,http://node-4.nodes:8080
             - { name: DATA_DIR, value: /data }
-            # Together with the memory that SECURITY.md lists beside the log, this fits the memory limit below.
+            # The log plus the overhead listed in SECURITY.md fits the memory limit below.
             - { name: MAX_LOG_BYTES, value: "536870912" }
-          # It gets new connections until all machines know that it ends.
+          # Keep serving until the endpoint removal has propagated; new connections arrive until then.
           lifecycle: { preStop: { sleep: { seconds: 5 } } }
-          # A large log on a slow disk takes long to open; nothing answers before.
+          # Opening a large log on a slow disk takes minutes, and the node does not respond until it is open.
           startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, failureThreshold: 900 }
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 5, timeoutSeconds: 3 }
-          # Of every member, master or not: an update waits for it.
+          # Independent of the member's role, because a rolling update waits for every pod to be ready.
           readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 2, timeoutSeconds: 2 }
           volumeMounts: [{ name: data, mountPath: /data }]
           resources:

@@ -1,5 +1,5 @@
-# Nodes that have the log, serve reads, and count for nothing, of both kinds of cluster. Each joins by itself, keeps nothing,
-# and may go at any time.
+# Read replicas, for both the fixed-master and the failover cluster. Each joins automatically, stores the log in memory
+# only, counts for no quorum, and can be removed at any time.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -23,7 +23,7 @@ spec:
       containers:
         - name: node
           image: replicated-log
-          # Also `latest`, so that an image that was built here needs no registry.
+          # Even for the `latest` tag, so that a locally built image needs no registry.
           imagePullPolicy: IfNotPresent
           args: [secondary]
           ports: [{ name: http, containerPort: 8080 }]
@@ -35,7 +35,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             # For `kubectl exec deployment/reader -- replicated-log health`.
             - { name: REPLICATED_LOG_NODES, value: $(JOIN) }
-          # It gets new connections until all machines know that it ends.
+          # Keep serving until the endpoint removal has propagated; new connections arrive until then.
           lifecycle: { preStop: { sleep: { seconds: 5 } } }
           startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, failureThreshold: 30 }
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 5, timeoutSeconds: 3 }
