@@ -12,78 +12,78 @@ command_line_variables = $(if $(filter 0,$(MAKELEVEL)),$(strip $(foreach name,$(
 help: ## print this list
 	@sed -n 's/^\([a-z-]*\):.*## /  make \1	/p' Makefile | expand -t 22
 
-up: ## start three nodes on ports 8080 to 8082, in Docker or as local processes; MORE_SECONDARIES=2: five; PORT_BASE=9080: other ports; FAILOVER=1: they elect their master; READERS=2: more to read from; STREAMS=1: Durable Streams on 8090; WHERE=docker|local
+up: ## start three nodes on ports 8080 to 8082, in Docker or as local processes; MORE_SECONDARIES=2: five nodes; PORT_BASE=9080: other ports; FAILOVER=1: automatic failover; READERS=2: add read replicas; STREAMS=1: Durable Streams gateway on 8090; WHERE=docker|local
 	@deploy/cluster.sh up $(command_line_variables)
 
-down: ## stop them
+down: ## stop the cluster
 	@deploy/cluster.sh down
 
-start: ## start one node again, and wait until it answers: make start NODE=s2
+start: ## start a stopped node and wait until it listens: make start NODE=s2
 	@deploy/cluster.sh start $(NODE)
 
 stop: ## stop one node: make stop NODE=s2
 	@deploy/cluster.sh stop $(NODE)
 
-logs: ## show their logs; FOLLOW=1 keeps following
+logs: ## show the logs of all nodes; FOLLOW=1 follows them
 	@deploy/cluster.sh logs
 
-ps: ## show which nodes run
+ps: ## show which nodes are running
 	@deploy/cluster.sh ps
 
-acceptance: node_modules ## run the self-check on a new cluster, in Docker if it is there; WHERE=docker|local
+acceptance: node_modules ## run the self-check on a new cluster, in Docker if available; WHERE=docker|local
 	@npm run --silent acceptance
 
-failover-check: node_modules ## hurt members that elect their master, and check what a client was told; WHERE=docker|local
+failover-check: node_modules ## test failover on real nodes, and check that acknowledged writes survive; WHERE=docker|local
 	@npm run --silent failover-check
 
-membership-check: node_modules ## let nodes join, become members and replace lost ones, and check what a client was told; WHERE=docker|local
+membership-check: node_modules ## test joining, promoting and replacing nodes, and check that acknowledged writes survive; WHERE=docker|local
 	@npm run --silent membership-check
 
-streams-check: node_modules ## run the public suite of Durable Streams at a front end, while its master is killed
+streams-check: node_modules ## run the Durable Streams conformance suite against a gateway while the master is killed
 	@npm run --silent streams-check
 
-test: node_modules ## run the tests of what a change usually breaks, in three minutes
+test: node_modules ## run the fast tests (about two minutes)
 	@npm run --silent test
 
-test-all: node_modules ## run every test, in some ten minutes; fails below the required coverage, and reports it in coverage/index.html
+test-all: node_modules ## run all tests (about twenty minutes) and enforce the coverage thresholds; report in coverage/index.html
 	@npm run --silent test-all
 
 coverage: test-all
 
-promises: node_modules ## play what was written for earlier releases against this one: their tests, pages, programs and clients
+promises: node_modules ## check backward compatibility: run the tests, doc examples, programs and clients of earlier releases
 	@npm run --silent promises
 
-fuzz: node_modules ## run 100,000 generated cases against the parsers and the main routes; RUNS=..., SEED=... replays
+fuzz: node_modules ## run 100,000 generated cases against the parsers and the main routes; RUNS=... sets the count; SEED=... replays a run
 	@npm run --silent fuzz
 
-simulate: node_modules ## simulate clusters from seeds: SEEDS=10000 [FROM=1] [SECONDS=60]; print all events of one seed: SEED=42 TRACE=1; ELECTIONS=1 elects masters
+simulate: node_modules ## run the deterministic simulator: SEEDS=10000 [FROM=1] [SECONDS=60]; trace one seed: SEED=42 TRACE=1; ELECTIONS=1 enables failover
 	@npm run --silent simulate
 
-worlds: node_modules ## play three members that elect their master in every way within bounds: CANDIDACIES=2 RESTARTS=2 WIPES=1
+worlds: node_modules ## model-check elections among three members, within bounds: CANDIDACIES=2 RESTARTS=2 WIPES=1
 	@npm run --silent worlds
 
-chaos: node_modules ## inject faults into real nodes, and check that nothing is lost: SECONDS=60 SEED=7 MODE=memory|disk WHERE=docker; ELECTIONS=1 elects masters
+chaos: node_modules ## inject faults into real nodes, and check that nothing is lost: SECONDS=60 SEED=7 MODE=memory|disk WHERE=docker; ELECTIONS=1 enables failover
 	@npm run --silent chaos
 
-mutants: node_modules ## plant one bug at a time in the core, and check that the simulator finds it; ONLY=text selects some
+mutants: node_modules ## mutation testing: check that the simulator finds each bug planted in the core; ONLY=text filters by name
 	@npm run --silent mutants
 
-bench: node_modules ## measure, compared with a bare node:http server: ONLY="throughput disk"; PEERS=1 adds Redis, etcd and NATS; RUNTIME=...
+bench: node_modules ## run the benchmarks, with a bare node:http server as the baseline: ONLY="throughput disk"; PEERS=1 adds Redis, etcd and NATS; RUNTIME=...
 	@npm run --silent bench
 
-bench-quick: node_modules ## measure in two minutes, on less data
+bench-quick: node_modules ## run the benchmarks on less data (two minutes)
 	@QUICK=1 npm run --silent bench
 
-bench-report: node_modules ## print all tables of the newest results, and draw docs/benchmark.svg; FILES="..." for others
+bench-report: node_modules ## print the latest results and render docs/benchmark.svg; FILES="..." selects other result files
 	@npm run --silent bench:report -- $(FILES)
 
-image: ## build the image to publish, labelled with its version and commit; IMAGE=registry/replicated-log:2
+image: ## build the release image, labelled with its version and commit; IMAGE=registry/replicated-log:2
 	@deploy/image.sh
 
-package: node_modules ## make the package that npm installs: the command replicated-log and the client
+package: node_modules ## build the npm package: the replicated-log CLI and the client
 	@npm pack --silent
 
-lint: node_modules ## check format and lint rules
+lint: node_modules ## check formatting and lint rules
 	@npm run --silent lint
 
 typecheck: node_modules ## check types
@@ -92,10 +92,10 @@ typecheck: node_modules ## check types
 swarm: ## deploy to a Docker swarm (docker swarm init), scale or update it: make swarm MORE_SECONDARIES=2; or FAILOVER=1
 	@deploy/swarm.sh up
 
-swarm-down: ## remove the deployment from the swarm, but keep its volumes
+swarm-down: ## remove the stack from the swarm, but keep its volumes
 	@deploy/swarm.sh down
 
-swarm-check: ## check on a swarm: a killed master, scaling, members that elect another one; removes what it created
+swarm-check: ## test master restart, scaling and failover on a swarm, then clean up
 	@deploy/swarm-check.sh
 
 bun: node_modules ## run the self-check with Bun
@@ -104,7 +104,7 @@ bun: node_modules ## run the self-check with Bun
 print-bun:
 	@echo $(BUN)
 
-clean: ## stop the cluster, and remove all generated files and the volumes of its containers
+clean: ## stop the cluster, and remove all generated files and the cluster's Docker volumes
 	@deploy/cluster.sh forget
 	rm -rf node_modules tools/*/node_modules coverage dist replicated-log-*.tgz bench/results .cluster .env
 

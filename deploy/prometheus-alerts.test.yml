@@ -13,8 +13,8 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "critical", "job": "replicated-log", "instance": "m:8080"}
             exp_annotations:
-              summary: "m:8080 does not answer"
-              description: "Prometheus gets no metrics from m:8080."
+              summary: "m:8080 is down"
+              description: "Prometheus cannot scrape m:8080."
               runbook: docs/operations.md#node-down
   # The defaults of the Prometheus Helm chart: all pods in one job, scraped once a minute.
   - name: ReplicatedLogNodeDown among other pods
@@ -41,21 +41,21 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "critical", "job": "kubernetes-pods", "instance": "10.0.0.1:8080"}
             exp_annotations:
-              summary: "10.0.0.1:8080 does not answer"
-              description: "Prometheus gets no metrics from 10.0.0.1:8080."
+              summary: "10.0.0.1:8080 is down"
+              description: "Prometheus cannot scrape 10.0.0.1:8080."
               runbook: docs/operations.md#node-down
       - alertname: ReplicatedLogNodeDown
         eval_time: 2h
         exp_alerts:
           - exp_labels: {"severity": "critical", "job": "kubernetes-pods", "instance": "10.0.0.1:8080"}
             exp_annotations:
-              summary: "10.0.0.1:8080 does not answer"
-              description: "Prometheus gets no metrics from 10.0.0.1:8080."
+              summary: "10.0.0.1:8080 is down"
+              description: "Prometheus cannot scrape 10.0.0.1:8080."
               runbook: docs/operations.md#node-down
           - exp_labels: {"severity": "critical", "job": "kubernetes-pods", "instance": "10.0.0.4:8080", "app_kubernetes_io_name": "replicated-log"}
             exp_annotations:
-              summary: "10.0.0.4:8080 does not answer"
-              description: "Prometheus gets no metrics from 10.0.0.4:8080."
+              summary: "10.0.0.4:8080 is down"
+              description: "Prometheus cannot scrape 10.0.0.4:8080."
               runbook: docs/operations.md#node-down
   - name: ReplicatedLogReadOnly
     interval: 10s
@@ -68,8 +68,8 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "critical", "instance": "m:8080"}
             exp_annotations:
-              summary: "The master refuses appends"
-              description: "m:8080 is read-only: a majority of the nodes is not available, or another master has taken over."
+              summary: "The master is rejecting appends"
+              description: "m:8080 is read-only: it has lost its quorum, or a newer master has fenced it."
               runbook: docs/operations.md#read-only
   - name: ReplicatedLogRecovering
     interval: 10s
@@ -82,8 +82,8 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "critical", "status": "recovering", "instance": "m:8080"}
             exp_annotations:
-              summary: "The master does not finish its recovery"
-              description: "m:8080 has been recovering for a minute: too few secondaries say what they hold."
+              summary: "The master is stuck in recovery"
+              description: "m:8080 has been recovering for a minute: too few secondaries have reported the state of their logs."
               runbook: docs/operations.md#recovering
   - name: ReplicatedLogTwoMasters
     interval: 10s
@@ -97,8 +97,8 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "critical"}
             exp_annotations:
-              summary: "More than one master runs"
-              description: "2 masters answer. The older one is fenced, and read-only for good."
+              summary: "More than one master is running"
+              description: "2 nodes report the master role. The older master is fenced and permanently read-only."
               runbook: docs/operations.md#two-masters
   - name: ReplicatedLogNoMaster
     interval: 10s
@@ -112,8 +112,8 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "critical"}
             exp_annotations:
-              summary: "No member knows of a master"
-              description: "The members have elected no master: too few complete members reach each other. Appends get 503."
+              summary: "The cluster has no master"
+              description: "No master is elected: too few members with a complete log can reach each other. Appends fail with 503."
               runbook: docs/operations.md#no-master
       - { alertname: ReplicatedLogMasterUnknown, eval_time: 3m, exp_alerts: [] }
   - name: ReplicatedLogMasterUnknown
@@ -128,8 +128,8 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "warning", "instance": "b"}
             exp_annotations:
-              summary: "b knows of no master"
-              description: "Other members have a master, and b does not hear it."
+              summary: "b has no contact with the master"
+              description: "Other members have a master, but b is not receiving its heartbeats."
               runbook: docs/operations.md#master-unknown
       - { alertname: ReplicatedLogNoMaster, eval_time: 2m, exp_alerts: [] }
   - name: ReplicatedLogMasterFlapping
@@ -145,8 +145,8 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "warning"}
             exp_annotations:
-              summary: "The master changes again and again"
-              description: "About 15 masters were elected in 15 minutes, handovers not counted. Appends wait at each change."
+              summary: "The master is changing frequently"
+              description: "About 15 masters were elected in 15 minutes, excluding leadership transfers. Appends stall during each failover."
               runbook: docs/operations.md#master-flapping
   - name: ReplicatedLogHandoverFailed
     interval: 60s
@@ -160,8 +160,8 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "warning", "result": "failed", "instance": "a"}
             exp_annotations:
-              summary: "a could not hand over"
-              description: "a was the master and was told to hand over; no other member took over in time."
+              summary: "a failed to transfer leadership"
+              description: "a started a leadership transfer, but no other member became master in time."
               runbook: docs/operations.md#handover-failed
   - name: ReplicatedLogNoQuorumMargin
     interval: 10s
@@ -175,8 +175,8 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "warning", "instance": "m:8080"}
             exp_annotations:
-              summary: "One more lost node makes the log read-only"
-              description: "m:8080 sees 2 available nodes, as many as it needs."
+              summary: "One more node failure will make the log read-only"
+              description: "m:8080 sees 2 available nodes, the minimum for a quorum."
               runbook: docs/operations.md#no-quorum-margin
   - name: ReplicatedLogSecondaryUnhealthy
     interval: 10s
@@ -191,7 +191,7 @@ tests:
           - exp_labels: {"severity": "warning", "secondary": "s1", "status": "Unhealthy", "instance": "m:8080"}
             exp_annotations:
               summary: "Secondary s1 is Unhealthy"
-              description: "The master has not heard s1 for three minutes. Appends that want it wait."
+              description: "s1 has been missing heartbeats for three minutes. Appends whose write concern needs it are blocked."
               runbook: docs/operations.md#secondary-unhealthy
   - name: ReplicatedLogLagGrowing
     interval: 10s
@@ -205,8 +205,8 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "warning", "secondary": "s1", "instance": "m:8080"}
             exp_annotations:
-              summary: "Secondary s1 falls behind"
-              description: "The lag of s1 is more than 10 s and has grown for minutes, by 10 entries a second."
+              summary: "Secondary s1 is falling behind"
+              description: "The lag of s1 exceeds 10 s and has been growing for five minutes, at 10 entries per second."
               runbook: docs/operations.md#lag-growing
   - name: ReplicatedLogWaitTooLong
     interval: 10s
@@ -219,8 +219,8 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "warning", "instance": "m:8080"}
             exp_annotations:
-              summary: "A client waits for its write concern"
-              description: "The client that waits longest at m:8080 has waited for 3m 0s."
+              summary: "An append is blocked on its write concern"
+              description: "The oldest pending append on m:8080 has been waiting for 3m 0s."
               runbook: docs/operations.md#wait-too-long
   - name: ReplicatedLogEntriesDiscarded
     interval: 10s
@@ -234,8 +234,8 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "warning", "instance": "s:8081"}
             exp_annotations:
-              summary: "s:8081 has cut off entries"
-              description: "About 7 entries that others did not have were cut off. They were not acknowledged by others, or two masters have run."
+              summary: "s:8081 has truncated its log"
+              description: "About 7 entries were truncated because other nodes did not have them. Either no other node had acknowledged them, or two masters were running."
               runbook: docs/operations.md#entries-discarded
       - { alertname: ReplicatedLogEntriesDiscarded, eval_time: 45m, exp_alerts: [] }
       - { alertname: ReplicatedLogEntriesDiscarded, eval_time: 4m, exp_alerts: [] }
@@ -244,8 +244,8 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "warning", "instance": "m:8080"}
             exp_annotations:
-              summary: "m:8080 has cut off entries"
-              description: "About 3 entries that others did not have were cut off. They were not acknowledged by others, or two masters have run."
+              summary: "m:8080 has truncated its log"
+              description: "About 3 entries were truncated because other nodes did not have them. Either no other node had acknowledged them, or two masters were running."
               runbook: docs/operations.md#entries-discarded
   - name: ReplicatedLogEventLoopDelayed
     interval: 10s
@@ -258,6 +258,6 @@ tests:
         exp_alerts:
           - exp_labels: {"severity": "warning", "quantile": "0.99", "instance": "m:8080"}
             exp_annotations:
-              summary: "m:8080 is too busy"
-              description: "One in a hundred turns of m:8080 is late by 500ms: heartbeats may be missed."
+              summary: "m:8080 is overloaded"
+              description: "The p99 event loop delay of m:8080 is 500ms: heartbeats may be missed."
               runbook: docs/operations.md#event-loop-delayed

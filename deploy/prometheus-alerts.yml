@@ -16,72 +16,72 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: "Prometheus gets no metrics from {{ $labels.instance }}."
+          summary: "{{ $labels.instance }} is down"
+          description: "Prometheus cannot scrape {{ $labels.instance }}."
           runbook: docs/operations.md#node-down
       - alert: ReplicatedLogReadOnly
         expr: replicated_log_read_only == 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The master refuses appends"
-          description: "{{ $labels.instance }} is read-only: a majority of the nodes is not available, or another master has taken over."
+          summary: "The master is rejecting appends"
+          description: "{{ $labels.instance }} is read-only: it has lost its quorum, or a newer master has fenced it."
           runbook: docs/operations.md#read-only
       - alert: ReplicatedLogRecovering
         expr: replicated_log_status{status="recovering"} == 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The master does not finish its recovery"
-          description: "{{ $labels.instance }} has been recovering for a minute: too few secondaries say what they hold."
+          summary: "The master is stuck in recovery"
+          description: "{{ $labels.instance }} has been recovering for a minute: too few secondaries have reported the state of their logs."
           runbook: docs/operations.md#recovering
       - alert: ReplicatedLogTwoMasters
         expr: count(replicated_log_info{role="master"}) > 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "More than one master runs"
-          description: "{{ $value }} masters answer. The older one is fenced, and read-only for good."
+          summary: "More than one master is running"
+          description: "{{ $value }} nodes report the master role. The older master is fenced and permanently read-only."
           runbook: docs/operations.md#two-masters
       - alert: ReplicatedLogNoMaster
         expr: max(replicated_log_master_known) == 0
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "No member knows of a master"
-          description: "The members have elected no master: too few complete members reach each other. Appends get 503."
+          summary: "The cluster has no master"
+          description: "No master is elected: too few members with a complete log can reach each other. Appends fail with 503."
           runbook: docs/operations.md#no-master
       - alert: ReplicatedLogMasterUnknown
         expr: replicated_log_master_known == 0 unless on () (max(replicated_log_master_known) == 0)
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} knows of no master"
-          description: "Other members have a master, and {{ $labels.instance }} does not hear it."
+          summary: "{{ $labels.instance }} has no contact with the master"
+          description: "Other members have a master, but {{ $labels.instance }} is not receiving its heartbeats."
           runbook: docs/operations.md#master-unknown
       - alert: ReplicatedLogMasterFlapping
         expr: sum(increase(replicated_log_elections_total{result="won"}[15m])) - sum(increase(replicated_log_handovers_total{result="done"}[15m])) > 4
         for: 0s
         labels: { severity: warning }
         annotations:
-          summary: "The master changes again and again"
-          description: "About {{ $value | humanize }} masters were elected in 15 minutes, handovers not counted. Appends wait at each change."
+          summary: "The master is changing frequently"
+          description: "About {{ $value | humanize }} masters were elected in 15 minutes, excluding leadership transfers. Appends stall during each failover."
           runbook: docs/operations.md#master-flapping
       - alert: ReplicatedLogHandoverFailed
         expr: increase(replicated_log_handovers_total{result="failed"}[15m]) > 0 or (replicated_log_handovers_total{result="failed"} > 0 unless replicated_log_handovers_total offset 15m)
         for: 0s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} could not hand over"
-          description: "{{ $labels.instance }} was the master and was told to hand over; no other member took over in time."
+          summary: "{{ $labels.instance }} failed to transfer leadership"
+          description: "{{ $labels.instance }} started a leadership transfer, but no other member became master in time."
           runbook: docs/operations.md#handover-failed
       - alert: ReplicatedLogNoQuorumMargin
         expr: replicated_log_quorum_available == replicated_log_quorum_required and replicated_log_quorum_required > 1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "One more lost node makes the log read-only"
-          description: "{{ $labels.instance }} sees {{ $value }} available nodes, as many as it needs."
+          summary: "One more node failure will make the log read-only"
+          description: "{{ $labels.instance }} sees {{ $value }} available nodes, the minimum for a quorum."
           runbook: docs/operations.md#no-quorum-margin
       - alert: ReplicatedLogSecondaryUnhealthy
         expr: replicated_log_secondary_status{status="Unhealthy"} == 1
@@ -89,23 +89,23 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Secondary {{ $labels.secondary }} is Unhealthy"
-          description: "The master has not heard {{ $labels.secondary }} for three minutes. Appends that want it wait."
+          description: "{{ $labels.secondary }} has been missing heartbeats for three minutes. Appends whose write concern needs it are blocked."
           runbook: docs/operations.md#secondary-unhealthy
       - alert: ReplicatedLogLagGrowing
         expr: deriv(replicated_log_secondary_lag_entries[5m]) > 0 and replicated_log_secondary_lag_seconds > 10
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Secondary {{ $labels.secondary }} falls behind"
-          description: "The lag of {{ $labels.secondary }} is more than 10 s and has grown for minutes, by {{ $value | humanize }} entries a second."
+          summary: "Secondary {{ $labels.secondary }} is falling behind"
+          description: "The lag of {{ $labels.secondary }} exceeds 10 s and has been growing for five minutes, at {{ $value | humanize }} entries per second."
           runbook: docs/operations.md#lag-growing
       - alert: ReplicatedLogWaitTooLong
         expr: replicated_log_oldest_wait_seconds > 60
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "A client waits for its write concern"
-          description: "The client that waits longest at {{ $labels.instance }} has waited for {{ $value | humanizeDuration }}."
+          summary: "An append is blocked on its write concern"
+          description: "The oldest pending append on {{ $labels.instance }} has been waiting for {{ $value | humanizeDuration }}."
           runbook: docs/operations.md#wait-too-long
       - alert: ReplicatedLogEntriesDiscarded
         # `increase` ignores the first sample of a new series, which matters when a node truncates right after startup.
@@ -113,14 +113,14 @@ groups:
         for: 0s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has cut off entries"
-          description: "About {{ $value | humanize }} entries that others did not have were cut off. They were not acknowledged by others, or two masters have run."
+          summary: "{{ $labels.instance }} has truncated its log"
+          description: "About {{ $value | humanize }} entries were truncated because other nodes did not have them. Either no other node had acknowledged them, or two masters were running."
           runbook: docs/operations.md#entries-discarded
       - alert: ReplicatedLogEventLoopDelayed
         expr: nodejs_eventloop_delay_seconds{quantile="0.99"} > 0.25
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is too busy"
-          description: "One in a hundred turns of {{ $labels.instance }} is late by {{ $value | humanizeDuration }}: heartbeats may be missed."
+          summary: "{{ $labels.instance }} is overloaded"
+          description: "The p99 event loop delay of {{ $labels.instance }} is {{ $value | humanizeDuration }}: heartbeats may be missed."
           runbook: docs/operations.md#event-loop-delayed

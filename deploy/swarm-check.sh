@@ -27,7 +27,7 @@ wait_until() {
   until "$@" >/dev/null 2>&1; do
     tries=$((tries + 1))
     if [ "$tries" -ge 240 ]; then
-      say "a minute has gone, and not: $label" >&2
+      say "timed out after a minute waiting until: $label" >&2
       docker stack ps --no-trunc "$STACK" >&2 || true
       docker service logs --tail 20 "${STACK}_master" >&2 || true
       exit 1
@@ -47,7 +47,7 @@ clean_up() {
   code=$?
   trap - EXIT
   deploy/swarm.sh down >/dev/null 2>&1 || true
-  wait_until 'everything is taken away' is_stack_removed
+  wait_until 'all containers are removed' is_stack_removed
   [ -z "$created_swarm" ] || docker swarm leave --force >/dev/null
   docker volume ls --quiet --filter name="$STACK" | xargs -r docker volume rm >/dev/null 2>&1 || true
   exit "$code"
@@ -73,29 +73,29 @@ before="${before%]},\"before the kill\"]"
 killed=$(master_container)
 say "docker kill ${killed} (the master)"
 docker kill "$killed" >/dev/null
-wait_until 'the swarm has started another master' is_another_master
+wait_until 'the swarm has restarted the master' is_another_master
 wait_until 'the cluster is ok' is_ok 4
 after=$(request "$master/messages")
-[ "$after" = "$before" ] || { say "lost: $before became $after" >&2; exit 1; }
-say '  all 21 messages are there'
+[ "$after" = "$before" ] || { say "messages were lost: expected $before, got $after" >&2; exit 1; }
+say '  all 21 messages are present'
 append 'after the kill' 4
 
-say 'another setting for all nodes'
+say 'rolling update of a setting on all nodes'
 LOG_LEVEL=warn deploy/swarm.sh up >/dev/null
 wait_until 'the cluster is ok' is_ok 4
-[ "$(request "$master/messages")" = "${before%]},\"after the kill\"]" ] || { say 'the log in memory is lost' >&2; exit 1; }
-say '  all 22 messages are there'
+[ "$(request "$master/messages")" = "${before%]},\"after the kill\"]" ] || { say 'the update lost the in-memory log' >&2; exit 1; }
+say '  all 22 messages are present'
 
 say 'one more secondary: MORE_SECONDARIES=2'
 MORE_SECONDARIES=2 deploy/swarm.sh up >/dev/null
 wait_until 'the cluster is ok, with five nodes' is_ok 5
 append 'from five' 5
-for port in "$S1_PORT" "$S2_PORT"; do wait_until "the log at port $port is that of the master" same_log "http://127.0.0.1:$port"; done
+for port in "$S1_PORT" "$S2_PORT"; do wait_until "the log at port $port matches the master's" same_log "http://127.0.0.1:$port"; done
 
-say 'instead: members a, b and c, which elect their master'
+say 'a failover cluster with members a, b and c'
 deploy/swarm.sh down >/dev/null
-wait_until 'everything is taken away' is_stack_removed
-wait_until 'the network is gone' is_network_removed
+wait_until 'all containers are removed' is_stack_removed
+wait_until 'the network is removed' is_network_removed
 export FAILOVER=1 MORE_SECONDARIES=0
 deploy/swarm.sh up >/dev/null
 # Sets `master` to the URL of the current master.
@@ -112,31 +112,31 @@ complete_members() {
     grep -c '"committed":[0-9]*,"complete":true'
 }
 name_of_master() { request "$master/health" | sed 's/.*"nodeId":"\([abc]\)".*/\1/'; }
-wait_until 'all are there, and one is the master' members_are_ok
+wait_until 'all members are up and a master is elected' members_are_ok
 for number in $(seq 20); do append "message $number" 3 >/dev/null; done
 before=$(request "$master/messages")
 name=$(name_of_master)
-say "docker kill of $name (the master)"
+say "docker kill $name (the master)"
 docker kill "$(container_of "$name")" >/dev/null
 is_replaced() { find_master && [ "$(name_of_master)" != "$name" ]; }
-wait_until 'another one is the master' is_replaced
+wait_until 'another member is the master' is_replaced
 append 'after the kill' 2
-wait_until 'the swarm has started it again, and all are complete' members_are_ok
+wait_until 'the swarm has restarted the member, and all members have caught up' members_are_ok
 for node in a b c; do
-  say "an update of $node"
+  say "update $node"
   docker service update --quiet --force "${STACK}_$node" >/dev/null
-  wait_until 'all are there, and one is the master' members_are_ok
+  wait_until 'all members are up and a master is elected' members_are_ok
 done
 after=$(request "$master/messages")
-[ "$after" = "${before%]},\"after the kill\"]" ] || { say "lost: $before became $after" >&2; exit 1; }
-say 'a reader, which becomes a member'
+[ "$after" = "${before%]},\"after the kill\"]" ] || { say "messages were lost: expected $before, got $after" >&2; exit 1; }
+say 'add a read replica and promote it'
 docker service scale --detach "${STACK}_reader=1" >/dev/null
 is_member() { docker exec "$(container_of a)" replicated-log members add reader-1; }
 wait_until 'reader-1 is a member' is_member
 wait_until 'the cluster is ok, with four members' is_ok 4
-say 'docker kill of reader-1'
+say 'docker kill reader-1'
 docker kill "$(container_of reader)" >/dev/null
-wait_until 'it is missed' is_degraded
-wait_until 'the swarm has started it again, at another address' is_ok 4
+wait_until 'the cluster is degraded' is_degraded
+wait_until 'the swarm has restarted reader-1 at a new address' is_ok 4
 append 'from four' 4
 say 'passed: killed, restarted, nothing lost; scaled; killed, replaced, updated, nothing lost; one member more'

@@ -52,7 +52,7 @@ rolling_update() {
     case $(state_of "$node") in Running*) running="$running $node" ;; '') ;; *) config "$node" | deploy ;; esac
   done
   for node in $running; do
-    say "Waiting until all nodes have the log, to update $node"
+    say "Waiting for all nodes to catch up before updating $node"
     wait_until_caught_up
     config "$node" | deploy
     # Give the swarm time to replace the task. If nothing has changed, the old task keeps running.

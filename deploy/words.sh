@@ -22,13 +22,13 @@ require_known() {
     PORT) suggestion=PORT_BASE ;;
     *) suggestion=$(printf '%s\n' "$@" | awk -v typed="$typed" -f deploy/nearest.awk) ;;
   esac
-  [ -z "$suggestion" ] || fail "$typed changes nothing here; did you mean $suggestion?"
+  [ -z "$suggestion" ] || fail "$typed has no effect; did you mean $suggestion?"
 }
 
 # A failover cluster has no fixed secondaries, so MORE_SECONDARIES would be silently ignored.
 reject_more_secondaries() {
-  [ "${MORE_SECONDARIES:-0}" = 0 ] || fail 'FAILOVER=1 starts three members and no secondaries: leave out MORE_SECONDARIES.
-How to add members: docs/operations.md'
+  [ "${MORE_SECONDARIES:-0}" = 0 ] || fail 'FAILOVER=1 starts three members and no secondaries: omit MORE_SECONDARIES.
+To add members, see docs/operations.md'
 }
 
 require_number() {
