@@ -1,23 +1,27 @@
 /**
- * Reads a `.env` as Compose does, for what runs without Docker. The test compares the two.
- *   env-file.mjs NAME   prints the setting of this name: that of the environment, else of .env
+ * Parses a `.env` file the way Compose does, for clusters that run without Docker. A test compares
+ * the two parsers.
+ *   env-file.mjs NAME   prints the variable from the environment, or else from .env
  */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const NAME = String.raw`[ \t]*(?:export[ \t]+)?(?<name>[\w.-]+)[ \t]*`;
 const VALUE = String.raw`'(?<literal>(?:\\'|[^'])*)'[^\n]*|"(?<quoted>(?:\\[^]|[^"\\])*)"[^\n]*|(?<plain>(?!['"])[^\n]*)`;
-/** A line with a setting, or with anything else. A quoted value may go over several lines. */
+/** Matches an assignment, or any other line. A quoted value may span several lines. */
 const LINE = new RegExp(`^(?:${NAME}[=:][ \\t]*(?:${VALUE})|(?<other>[^\\n]*))(?:\\n|$)`, 'gm');
-/** What is put into a value: `$NAME`, `${NAME}`, `${NAME:-otherwise}` and the like, and `$$` for a dollar. */
+/**
+ * Interpolation: `$NAME`, `${NAME}`, `${NAME:-default}` and similar forms; `$$` is a literal `$`.
+ */
 const VARIABLE = String.raw`\$(?:(\$)|(\w+)|\{(\w+)(?:(:?)([-+?])([^}]*))?\})`;
-// In a plain value a backslash is itself: its first group finds nothing.
+// Unquoted values have no escapes. The first group never matches, and only aligns the group numbers
+// with IN_QUOTED.
 const IN_PLAIN = new RegExp(`(?!)()|${VARIABLE}`, 'g');
 const IN_QUOTED = new RegExp(String.raw`\\([nrt"$\\])|${VARIABLE}`, 'g');
 const ESCAPES = { n: '\n', r: '\r', t: '\t' };
 
 /**
- * The environment with what the file adds to it; a variable that is set there stays as it is.
+ * Returns the environment merged with the file's variables. The environment takes precedence.
  * @param {string} path @param {NodeJS.ProcessEnv} environment @returns {NodeJS.ProcessEnv}
  */
 export function withEnvFile(path, environment) {
@@ -26,7 +30,7 @@ export function withEnvFile(path, environment) {
   for (const { groups, index, input } of textOf(path).matchAll(LINE)) {
     const { name, literal, quoted, plain, other } = groups;
     if (name === undefined) {
-      // A name alone takes its value from the environment, where it is anyway.
+      // Skip blank lines, comments and bare names, which take their value from the environment.
       if (/^\s*(#.*|(export\s+)?[\w.-]+\s*)?$/.test(other)) continue;
       const line = input.slice(0, index).split('\n').length;
       throw new Error(`${path}, line ${line}: expected NAME=value`);
@@ -47,7 +51,7 @@ function textOf(path) {
     if (error.code === 'ENOENT') return '';
     throw error;
   }
-  // What `echo ... >.env` makes in Windows PowerShell; Compose refuses it, too.
+  // `echo ... >.env` in Windows PowerShell writes UTF-16, which Compose also rejects.
   if (bytes.includes(0)) throw new Error(`${path} is not UTF-8; save it as UTF-8`);
   return bytes
     .toString()

@@ -1,6 +1,7 @@
 /**
- * The cluster of `make up` as processes of this machine, in the background; cluster.sh calls this. For each node
- * .cluster/ has its pid and settings (NODE.json, which contains tokens) and its log (NODE.log).
+ * Runs the `make up` cluster as local background processes; called by cluster.sh. For each node,
+ * .cluster/ contains its pid and environment (NODE.json, which includes tokens) and its log
+ * (NODE.log).
  *   local.mjs up | down | ps | runs | start NODE | stop NODE
  */
 import { spawn } from 'node:child_process';
@@ -12,13 +13,13 @@ import { problemOf } from './ports.mjs';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const STATE = '.cluster';
-/** The header that clients need, if there is an API_TOKEN: for the commands that `ready.mjs` prints. */
+/** The Authorization header for the commands that `ready.mjs` prints, if API_TOKEN is set. */
 const AUTHORIZATION = `${STATE}/authorization`;
-/** A node that listens says so at once; a machine may be busy. */
+/** A node normally listens almost at once; this timeout allows for a busy machine. */
 const LISTENING_MS_MAX = 30_000;
-/** A master that hands over may take 3 s for it, and 5 s more for its waiting clients. */
+/** Covers a master's shutdown: up to 3 s to transfer leadership, and 5 s to drain requests. */
 const STOP_MS_MAX = 12_000;
-/** What is not set is as with Compose: a message can be followed in the logs, and memory is in huge pages, as in the image. */
+/** The same defaults as in Docker: debug logs that trace each message, and huge pages. */
 const DEFAULTS = {
   LOG_LEVEL: 'debug',
   LOG_FORMAT: 'pretty',
@@ -29,14 +30,14 @@ const DEFAULTS = {
 process.chdir(ROOT);
 const isFailover = fs.existsSync(`${STATE}/failover`);
 const [command, nodeName] = process.argv.slice(2);
-/** The environment and .env, which new nodes get. */
+/** The environment merged with .env, which new nodes inherit. */
 const settings = readSettings();
 const FIRST = isFailover
   ? ['a', 'b', 'c']
   : ['master', ...numbered('s', 2 + Number(settings.MORE_SECONDARIES || 0), 2)];
-/** Nodes that join the others. */
+/** The read replicas, which join the cluster. */
 const READERS = numbered('reader', Number(settings.READERS || 0), 0);
-/** The front end of streams, if there is one. */
+/** Whether this command starts the streams gateway. */
 const hasStreams = command === 'up' && settings.STREAMS === '1';
 const STREAMS = hasStreams || fs.existsSync(`${STATE}/streams.json`) ? ['streams'] : [];
 const NAMES = [...FIRST, ...READERS, ...STREAMS];
@@ -45,14 +46,17 @@ function readSettings() {
   try {
     return withEnvFile('.env', process.env);
   } catch (error) {
-    // What runs can be seen and stopped without it.
+    // Listing and stopping nodes must work even if .env is invalid.
     if (!['up', 'start'].includes(command)) return process.env;
     console.error(error.message);
     process.exit(1);
   }
 }
 
-/** s1, s2 and so on: those that are there, at `up` as many as are wanted, and always some. */
+/**
+ * Numbered node names (s1, s2, ...): at least `minimum`, all that have saved state, and for `up` at
+ * least `wanted`.
+ */
 function numbered(name, wanted, least) {
   const files = fs.existsSync(STATE) ? fs.readdirSync(STATE) : [];
   const pattern = new RegExp(`^${name}(\\d+)\\.json$`);
@@ -61,12 +65,12 @@ function numbered(name, wanted, least) {
   return Array.from({ length }, (_, at) => `${name}${at + 1}`);
 }
 
-// --- what is known of a node -----------------------------------------------------------------------
+// --- node state ------------------------------------------------------------------------------------
 
 const fileOf = (name) => `${STATE}/${name}.json`;
 const logOf = (name) => `${STATE}/${name}.log`;
 
-/** The pid and environment with which a node was started last; null if it was not since `down`. */
+/** The pid and environment of a node's last start; null if it has not been started since `down`. */
 function kept(name) {
   return fs.existsSync(fileOf(name)) ? JSON.parse(fs.readFileSync(fileOf(name), 'utf8')) : null;
 }
@@ -75,20 +79,20 @@ function keep(name, { pid, env }) {
   fs.writeFileSync(fileOf(name), JSON.stringify({ pid, env }), { mode: 0o600 });
 }
 
-/** The pid of a node that runs; null if it does not. */
+/** The pid of a node, or null if it is not running. */
 function pidOf(name) {
   const pid = kept(name)?.pid ?? null;
   try {
     process.kill(pid, 0);
     if (!fs.existsSync('/proc/self')) return pid;
-    // After a restart of the machine it may be somebody else's; and one that has ended may still have an entry.
+    // The pid may have been reused after a reboot, or may belong to a zombie.
     return fs.readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(ROOT) ? pid : null;
   } catch {
     return null;
   }
 }
 
-/** The port of a node: the one that it was started with, or that it would be. */
+/** The port that a node was started with, or else the port that it would get. */
 function portOf(name) {
   const own = settings[`${name.toUpperCase()}_PORT`];
   const base = Number(settings.PORT_BASE || 8080);
@@ -96,15 +100,18 @@ function portOf(name) {
   return Number(kept(name)?.env.PORT ?? (own || usual));
 }
 
-/** Whether the nodes speak https: with `TLS_DIR`, the folder of tls.crt, tls.key and ca.crt. */
+/** Whether the nodes use HTTPS. `TLS_DIR` is the directory with tls.crt, tls.key and ca.crt. */
 const isTls = () => Boolean((kept(NAMES[0])?.env ?? settings).TLS_DIR);
 const urlOf = (name) =>
   `http${isTls() && name !== 'streams' ? 's' : ''}://127.0.0.1:${portOf(name)}`;
 
-/** Where members keep their logs. Those at other ports are another cluster, which refuses the logs of this one. */
+/**
+ * The members' data directory. Its name includes the ports, because members on other ports form a
+ * different cluster, which would reject these logs.
+ */
 function memberData() {
   const folder = `${STATE}/data/${FIRST.map(portOf).join('-')}`;
-  // Earlier versions had one folder for all.
+  // Earlier versions used a single directory. Reuse it if its member list matches.
   const old = `${STATE}/data/${FIRST[0]}/members`;
   if (fs.existsSync(folder) || !fs.existsSync(old)) return folder;
   const members = FIRST.map((name) => `${name}=http://127.0.0.1:${portOf(name)}`).join(',');
@@ -128,7 +135,7 @@ function settingsOf(name) {
     delete env.SECONDARIES;
     env.JOIN = urlOf(FIRST[0]);
   }
-  // S1_FAULT_DELAY_MS is the FAULT_DELAY_MS of s1, and so on; only FAULT_INJECTION is the same for all.
+  // S1_FAULT_DELAY_MS becomes FAULT_DELAY_MS on s1, and so on. Only FAULT_INJECTION is shared.
   for (const variable of Object.keys(settings)) {
     const [, fault] = /^(?:[A-Z0-9]+_)?(FAULT_(?!INJECTION$)\w+)$/.exec(variable) ?? [];
     if (fault) env[fault] = settings[`${name.toUpperCase()}_${fault}`] ?? '';
@@ -144,7 +151,7 @@ function settingsOf(name) {
 
 // --- starting --------------------------------------------------------------------------------------
 
-/** The nodes that this command has started; they end with it if it fails. */
+/** The nodes that this command has started. They are killed if it fails. */
 const started = [];
 
 /** Starts a node in the background. Its process outlives this one. */
@@ -172,12 +179,12 @@ function launch(name) {
   return node;
 }
 
-/** What a node has logged since it was started. */
+/** A node's log output since this start. */
 function outputOf({ name, logStart }) {
   return fs.readFileSync(logOf(name)).subarray(logStart).toString();
 }
 
-/** Ends this command if a node that it has started has ended. */
+/** Fails if a node that this command started has exited. */
 function requireAlive() {
   for (const node of started) {
     const { exitCode, signalCode } = node.child;
@@ -186,7 +193,10 @@ function requireAlive() {
   }
 }
 
-/** Waits until all that were started listen. Only a node's own log tells: somebody else may answer at its port. */
+/**
+ * Waits until all started nodes are listening. Checks their logs rather than their ports, where
+ * another process could respond.
+ */
 async function untilListening() {
   const deadline = performance.now() + LISTENING_MS_MAX;
   while (!started.every((node) => /\blistening\b/.test(outputOf(node)))) {
@@ -196,7 +206,7 @@ async function untilListening() {
   }
 }
 
-/** Stops what this command has started, and ends it. */
+/** Prints the error, kills the nodes that this command started, and exits. */
 function fail(problem) {
   console.error(problem);
   for (const { name, child } of started) {
@@ -212,7 +222,7 @@ async function requireFreePorts(names) {
   if (problem !== null) fail(problem);
 }
 
-/** Waits until the cluster takes appends, and lets `ready.mjs` say where it is. */
+/** Runs `ready.mjs`, which waits until the cluster accepts appends and prints its addresses. */
 async function untilReady() {
   const { API_TOKEN: token } = kept(NAMES[0]).env;
   if (token) fs.writeFileSync(AUTHORIZATION, `authorization: Bearer ${token}\n`, { mode: 0o600 });
@@ -237,14 +247,14 @@ async function up() {
   const isNew = missing.length === NAMES.length;
   await requireFreePorts(missing);
   if (isNew) beginLogs();
-  // A master comes last: it looks for its secondaries at once.
+  // Start a fixed master last, because it contacts its secondaries immediately.
   for (const name of missing) if (name !== 'master') launch(name);
   if (missing.includes('master')) launch('master');
   await untilListening();
   await untilReady();
 }
 
-/** Begins the files of the nodes' logs anew. */
+/** Renames the previous cluster's log files to *.log.old. */
 function beginLogs() {
   const old = NAMES.map(logOf).filter((file) => fs.existsSync(file));
   for (const file of old) fs.renameSync(file, `${file}.old`);
@@ -297,7 +307,7 @@ function ps() {
 
 const COMMANDS = { up, down, start, stop, ps, runs };
 
-/** Exits with 1 if no node runs. */
+/** Sets exit code 1 if no node is running. */
 function runs() {
   process.exitCode = NAMES.some((name) => pidOf(name) !== null) ? 0 : 1;
 }

@@ -1,6 +1,7 @@
 /**
- * Bounds the log of a node that runs in the background: loaded into its process by local.mjs. What the process writes goes
- * to the end of its file, also after this has emptied it, so no line is lost.
+ * Limits the size of a background node's log file; local.mjs preloads this module into the node.
+ * The file is copied and then truncated. It is open in append mode, so the node continues at the
+ * new end and no line is lost.
  */
 import { copyFileSync, fstatSync, ftruncateSync } from 'node:fs';
 

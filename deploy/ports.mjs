@@ -1,16 +1,16 @@
 /**
- * Which ports of this machine are taken, and by whom.
- *   ports.mjs 8080 8081   prints a line for each that is taken, and exits with 1 if there is one
+ * Reports which local ports are in use, and by which process.
+ *   ports.mjs 8080 8081   prints a line for each port in use, and exits with 1 if there is any
  */
 import { once } from 'node:events';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
 
-/** How much of a command is shown. */
+/** The maximum length of a command line in the report. */
 const COMMAND_CHARS = 80;
 
-/** Which of these ports are taken, a line for each, and what to do; null if none is. */
+/** An error message with a line for each port in use, and the fix; null if all ports are free. */
 export async function problemOf(ports) {
   const lines = await Promise.all(
     ports.map(async (port) =>
@@ -31,7 +31,7 @@ async function isFree(port) {
   return isListening;
 }
 
-/** Who listens at a port, as far as it can be known: what it says of itself, and its process. */
+/** Describes the listener on a port: its node id if `/health` reports one, and its process. */
 async function holderOf(port) {
   const health = await fetch(`http://127.0.0.1:${port}/health`, {
     signal: AbortSignal.timeout(5000),
@@ -43,7 +43,10 @@ async function holderOf(port) {
   return node + (processAt(port) ?? `another process (see: lsof -i :${port})`);
 }
 
-/** The process that listens at a port: on Linux, and only if this user may see it. */
+/**
+ * Describes the process listening on a port. Null except on Linux, for processes that this user can
+ * inspect.
+ */
 function processAt(port) {
   const address = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   const sockets = ['/proc/net/tcp', '/proc/net/tcp6']
@@ -64,7 +67,7 @@ function processAt(port) {
   return `process ${pid} (${words.slice(0, COMMAND_CHARS)}) in ${folder}`;
 }
 
-/** What a look at /proc gives; a process may end meanwhile, or be none of this user's. */
+/** Reads from /proc, with a fallback: the process may have exited, or belong to another user. */
 function attempt(look, otherwise) {
   try {
     return look();

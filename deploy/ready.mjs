@@ -1,8 +1,10 @@
 /**
- * Waits until the nodes of `make up` are a cluster that takes appends, and says where they are. It runs on this machine,
- * or in a container of the cluster.
- *   ready.mjs NAME=PORT=URL ... [NAME=PORT ...]   the port on this machine, and the URL from where it runs; without one it
- *                                                 is a reader, which the master knows. `streams` is no node
+ * Waits until the `make up` cluster accepts appends, then prints its addresses and example
+ * commands. Runs on the host or in one of the cluster's containers.
+ *   ready.mjs NAME=PORT=URL ... [NAME=PORT ...]
+ * PORT is the port on the host, and URL is the address as seen from this script. An argument
+ * without a URL is a read replica, whose state comes from the master. The name `streams` denotes
+ * the streams gateway.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -25,7 +27,7 @@ async function healthOf({ name, url }) {
     .catch(() => ({}));
 }
 
-/** The health of the master when all is as it should be; before, why it is not, as far as a node says. */
+/** Returns the master's health if the cluster is ready, or else the reason why it is not. */
 async function look() {
   const all = await Promise.all(nodes.map(healthOf));
   const master = all.find((one) => one.secondaries && (one.role ?? 'master') === 'master');

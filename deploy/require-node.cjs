@@ -1,5 +1,6 @@
 /**
- * Ends a command at once if this Node is older than package.json asks for. Written so that every old Node can say it:
+ * Exits with an error if Node is older than package.json requires. Uses old syntax, so that any
+ * Node version can run it:
  *   node deploy/require-node.cjs, or node --require ./deploy/require-node.cjs FILE
  */
 var needed = require('../package.json').engines.node.replace('>=', '');

@@ -1,19 +1,19 @@
 /**
- * What the image runs: the command `replicated-log`. Arguments that are meant for node (options, or the path of a program)
- * go to node, as in the images of Node.
+ * The image's entrypoint, which runs the `replicated-log` CLI. As in the official Node images, a
+ * Node option or a script path as the first argument runs node instead.
  */
 import { fileURLToPath } from 'node:url';
 import { sharedToken } from './token.ts';
 
-/** Since Node 22.15, which the types here do not know. */
+/** `process.execve`, added in Node 22.15 and missing from our version of @types/node. */
 type Execve = (file: string, args: readonly string[], env: NodeJS.ProcessEnv) => never;
 
-/** Options of the command; all others are those of node. */
+/** The CLI's own options. Any other leading option is passed to node. */
 const OWN_OPTIONS = ['-h', '--help', '--version'];
 const EXIT_CONFIG = 78;
 
 const { CLUSTER_TOKEN: token, CLUSTER_TOKEN_FILE: tokenFile, ON_DISK: isOnDisk } = process.env;
-// docker-compose 1.29 cannot say "/data if DATA_DIR is set".
+// docker-compose 1.29 cannot express "/data if DATA_DIR is set".
 if (isOnDisk) process.env.DATA_DIR ||= '/data';
 if (!token && tokenFile) {
   try {
@@ -33,6 +33,6 @@ if (first === 'node' || isOption || isPath) {
   const args = first === 'node' ? rest : [first, ...rest];
   execve(process.execPath, ['node', ...args], process.env);
 }
-// So what it prints names a file that can be called.
+// The CLI derives its program name from argv[1], so the commands that it prints stay runnable.
 process.argv[1] = fileURLToPath(new URL('../../src/cli.ts', import.meta.url));
 await import('../../src/cli.ts');

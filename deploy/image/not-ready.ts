@@ -1,18 +1,19 @@
 /**
- * The second half of the health check in the Dockerfile: is a container healthy whose node answers, but is not ready? In a
- * swarm it is. There a task has no name until it is healthy, so that nobody could send it the log, and one that is not healthy
- * is replaced. Elsewhere it is healthy only while it is isolated: see isolated.ts.
+ * The second half of the Dockerfile's health check, for a node that responds but is not ready. A
+ * swarm task counts as healthy: it has no DNS record until it is healthy, so the master could never
+ * replicate to it, and the swarm would replace it. Any other container is healthy only while it is
+ * isolated (see isolated.ts).
  */
 import { getServers, promises } from 'node:dns';
 import { networkInterfaces } from 'node:os';
 import { staysIsolated } from './isolated.ts';
 
-/** The name server of Docker's own networks. */
+/** Docker's embedded DNS server, used on user-defined networks. */
 const NAME_SERVER = '127.0.0.11';
-/** `stack_s1.1.` and 25 characters more, in its network. */
+/** Matches the DNS name of a swarm task: `stack_s1.1.`, a 25-character id, then the network. */
 const NAME_OF_TASK = /\.\w+\.[a-z0-9]{25}\./;
 
-/** The names that Docker gives the addresses of this container. */
+/** The reverse DNS names of this container's addresses. */
 async function ownNames(): Promise<string[]> {
   const resolver = new promises.Resolver({ timeout: 1000, tries: 1 });
   const addresses = Object.values(networkInterfaces())
@@ -25,7 +26,7 @@ async function ownNames(): Promise<string[]> {
   return (await Promise.all(names)).flat();
 }
 
-/** A task has no name at first; every other container has one from its start. */
+/** A swarm task has no DNS name at first; any other container has one from the start. */
 async function isTaskOfSwarm(): Promise<boolean> {
   if (!getServers().includes(NAME_SERVER)) return false;
   const names = await ownNames();

@@ -1,13 +1,16 @@
-/** A token for the nodes of a cluster to which nobody has given one: they share a file, and the first one writes it. */
+/**
+ * Generates a cluster token if none is configured. The nodes share a file, and the first node to
+ * start creates it.
+ */
 import { randomBytes } from 'node:crypto';
 import { linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 
-/** The token in this file; a new one if there is none. All who ask at the same time get the same. */
+/** Returns the token in `file`, creating it if necessary. Concurrent callers get the same token. */
 export function sharedToken(file: string): string {
   const draft = `${file}.${randomBytes(8).toString('hex')}`;
   writeFileSync(draft, randomBytes(24).toString('hex'), { mode: 0o600 });
   try {
-    linkSync(draft, file); // It appears whole, and one alone can do it.
+    linkSync(draft, file); // Atomic, and fails if another node has created the file.
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
   } finally {

@@ -1,9 +1,10 @@
 /**
- * Builds dist/, which the package consists of: the command and the client as JavaScript, and the files that nodes serve.
- * Every file has the place that it has below src/, so a stack trace leads to the source. Beside them are the types of the
- * client, and the client once more as one file for what cannot `require` an ECMAScript module, such as Jest.
+ * Builds dist/, the contents of the npm package: the CLI and the client as JavaScript, and the
+ * static files that nodes serve. The layout mirrors src/, so stack traces lead to the source. It
+ * also contains the client's type declarations, and a CommonJS bundle of the client for tools that
+ * cannot `require` an ES module, such as Jest.
  *   build.mjs --for-pack     before `npm pack`; build.mjs --packed after it
- *   build.mjs --for-others   if npm installs from a git address, for which it runs `prepare` alone
+ *   build.mjs --for-others   from `prepare`, the only script that npm runs for a git URL
  */
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -11,11 +12,14 @@ import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** The project's own compiler. `npx` would fetch any package of that name where it is missing. */
+/** The local compiler. If it were missing, `npx tsc` would download an unrelated package. */
 const COMPILER = 'node_modules/typescript/bin/tsc';
-/** They are of a CommonJS module, since `import` and `require` can both use those. */
+/** The declarations are marked as CommonJS, which works for both `import` and `require`. */
 const TYPES = 'dist/types';
-/** With -g npm installs no development packages for a git address, and then links to a folder that it removes. */
+/**
+ * For a git URL, `npm install -g` skips dev dependencies, and links to a directory that it then
+ * deletes.
+ */
 const ADVICE = `In a clone, run npm ci first. With -g, from a git address, this works:
   npm install -g "$(npm pack --silent ADDRESS)"`;
 
@@ -26,7 +30,8 @@ else if (reason !== '--for-others' || isForOthers()) await build();
 if (reason === '--for-pack') renameScript('prepare', 'not-prepare');
 
 /**
- * While the package is packed it has no `prepare`: npm would warn all who install it of a script that it never runs.
+ * Hides or restores the `prepare` script. The packed package must not have one, or npm would warn
+ * users about an install script that it never runs.
  * @param {string} from @param {string} to
  */
 function renameScript(from, to) {
@@ -35,13 +40,16 @@ function renameScript(from, to) {
   fs.renameSync('package.json.new', 'package.json');
 }
 
-/** Whether this is not `npm ci` or `npm install` in a clone, whose tests and nodes need no package. */
+/**
+ * Whether npm is installing this package for use elsewhere. False for `npm ci` or `npm install` in
+ * a clone, where tests and nodes run without dist/.
+ */
 function isForOthers() {
-  // Images often install the packages before they copy the sources.
+  // Dockerfiles often install dependencies before they copy the sources.
   if (!fs.existsSync('src')) return false;
   const { INIT_CWD: caller = ROOT, npm_config_global: isGlobal } = process.env;
   if (isGlobal === 'true') return true;
-  // `npm --prefix CLONE ci --omit=dev` is called from elsewhere, too.
+  // `npm --prefix CLONE ci --omit=dev` also runs from outside the clone, but installs no compiler.
   return relative(ROOT, caller).startsWith('..') && fs.existsSync(COMPILER);
 }
 
@@ -69,7 +77,8 @@ async function build() {
 }
 
 /**
- * Removes the types that this file does not lead to, and lets imports end with .js, as older versions of TypeScript want it.
+ * Removes the declaration files that are not reachable from `entry`, and rewrites imports to end in
+ * .js, as older TypeScript versions require.
  * @param {string} entry
  */
 function keepTypesOf(entry) {
@@ -87,7 +96,7 @@ function keepTypesOf(entry) {
 }
 
 /**
- * Nodes leave them out of the page, so the package needs none.
+ * Strips comments from the web UI's scripts. Nodes serve them without comments anyway.
  * @param {string} folder
  */
 async function removeComments(folder) {

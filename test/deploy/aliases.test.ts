@@ -1,4 +1,4 @@
-/** Commands that have another name by now do what they did under the old one. */
+/** Renamed commands still work under their old names. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ describe('commands by their old names', () => {
   });
 
   it('npm run chaos:elections', () => {
-    // Only a fixed master may have its log in memory, so this ends before it begins.
+    // Failover requires a disk, so the script exits before it starts any node.
     const env = { ...process.env, MODE: 'memory' };
     const { stderr } = spawnSync('npm', ['run', 'chaos:elections'], { env, encoding: 'utf8' });
     assert.match(stderr, /^MODE must be disk or both; got 'memory'$/m);

@@ -1,4 +1,6 @@
-/** The clusters of `make up`, for tests: as local processes, apart from the one that may run in this checkout. */
+/**
+ * Runs `make up` clusters as local processes for tests, isolated from any cluster in this checkout.
+ */
 import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,22 +9,22 @@ import { promisify } from 'node:util';
 import { programOf } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
 
-/** What `ask` sends unless told otherwise; a shell would change most of it. */
+/** The default token of `request`. It is full of characters that a shell would interpret. */
 export const TOKEN = `it's"quoted"$HOME\\`;
 
-/** A copy of this checkout with state of its own, for which there is no Docker. */
+/** A temporary copy of this checkout with its own cluster state, in which Docker is unavailable. */
 export class Checkout {
   readonly path = fs.mkdtempSync(join(tmpdir(), 'checkout-'));
   readonly #ports: Record<string, string>;
 
-  /** @param ports by the name of the node */
+  /** @param ports the port of each node, by name */
   constructor(ports: ReadonlyMap<string, number> = new Map()) {
     const variables = [...ports].map(([node, port]) => [`${node.toUpperCase()}_PORT`, `${port}`]);
     this.#ports = Object.fromEntries(variables);
     for (const name of ['node_modules', 'package.json', 'Makefile']) {
       fs.symlinkSync(join(process.cwd(), name), join(this.path, name));
     }
-    // Nodes that are compiled already start several times as fast.
+    // Precompiled nodes start several times faster.
     fs.mkdirSync(join(this.path, 'compiled'));
     fs.symlinkSync('compiled', join(this.path, 'src'));
     for (const entry of ['master', 'secondary', 'cli'] as const) {
@@ -34,17 +36,17 @@ export class Checkout {
     fs.writeFileSync(join(this.path, 'bin/docker'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
   }
 
-  /** Runs the script; returns what it prints. */
+  /** Runs deploy/cluster.sh and returns its stdout. */
   async cluster(args: readonly string[], settings: Record<string, string> = {}): Promise<string> {
     const env = { ...this.env, ...settings };
     const command = promisify(execFile)('deploy/cluster.sh', args, { cwd: this.path, env });
     return (await command).stdout;
   }
 
-  /** The environment of its commands. */
+  /** The environment for commands in this checkout. */
   get env(): NodeJS.ProcessEnv {
     const { PATH, HOME } = process.env;
-    // Its nodes use another loader, whose coverage cannot be merged with that of the rest.
+    // These nodes use a different loader, whose coverage cannot be merged with the other tests'.
     return { HOME, NODE_V8_COVERAGE: '', PATH: `${join(this.path, 'bin')}:${PATH}` };
   }
 
@@ -66,7 +68,7 @@ export class Checkout {
     await this.cluster(['start', node], settings);
   }
 
-  /** Sends a request to a node, which may be starting. */
+  /** Sends a request to a node, and retries while the node is starting. */
   async ask(node: string, path: string, token: string | null = TOKEN, body?: object) {
     const headers = {
       ...(token === null ? {} : { authorization: `Bearer ${token}` }),

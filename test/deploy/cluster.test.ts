@@ -1,6 +1,7 @@
 /**
- * deploy/cluster.sh with local processes, in a copy of the checkout: it knows its own nodes, and a node that is stopped
- * and started again has its old configuration, whatever the environment is then.
+ * Tests deploy/cluster.sh with local processes, in a copy of the checkout. The script manages only
+ * its own nodes, and a restarted node keeps its original configuration regardless of the current
+ * environment.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -54,7 +55,7 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
 
     await suite.test('starts a stopped node as the one that it was', async () => {
       const before = (await cluster.ask('master', '/health')).body;
-      // No change of the environment may reach the nodes, neither missing variables nor new ones.
+      // Neither unset nor new variables may reach the restarted nodes.
       const others = {
         API_TOKEN: '',
         FAULT_DELAY_MS: '9',
@@ -86,7 +87,7 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
       const log = join(state, 's1.log');
       fs.appendFileSync(log, `${'x'.repeat(1023)}\n`.repeat(11 * 1024));
       await waitFor('the file to be small', () => fs.statSync(log).size < 1024 * 1024);
-      // The node may look while the file still grows, and keeps what is there then.
+      // The node may rotate the file while it is still being written, so the size is not exact.
       assert(fs.statSync(`${log}.old`).size > 10 * 1024 * 1024);
       await cluster.cluster(['stop', 's1']);
       assert.match(fs.readFileSync(log, 'utf8'), /stopping/);
@@ -96,7 +97,7 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
       const kept = () => fs.readdirSync(state).filter((name) => name.endsWith('.json'));
       assert.deepEqual(kept().sort(), ['master.json', 's1.json', 's2.json']);
       for (const name of kept()) assert.equal(fs.statSync(join(state, name)).mode & 0o777, 0o600);
-      // A missing node is started with its old configuration; the others run on.
+      // `up` starts the stopped node with its saved configuration, and leaves the others running.
       await cluster.up({ API_TOKEN: '' });
       assert.equal((await cluster.ask('s1', '/messages', null)).status, 401);
 
@@ -178,13 +179,13 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
 
   it('runs without Docker where that cannot build, unless it must not', async (t) => {
     const cluster = await checkout(t);
-    // An engine that answers, has no containers, and reaches no registry.
+    // A fake Docker engine that is up, has no containers, and cannot reach a registry.
     const docker = `case "$*" in *' build') echo 'no such host' >&2; exit 1; esac`;
     fs.writeFileSync(join(cluster.path, 'bin/docker'), `#!/bin/sh\n${docker}\n`);
     const refused = await failureOf(cluster.up({ WHERE: 'docker' }));
     assert.equal(refused.stderr, 'no such host\n');
     assert.match(await cluster.up({}), /^Docker cannot build the image; .*WHERE=docker$/m);
-    // Also when none of them runs they are no containers.
+    // The cluster stays local even when all of its nodes are stopped.
     for (const node of NODES) await cluster.cluster(['stop', node]);
     assert.match(await cluster.cluster(['start', 's2']), /^started s2$/m);
     await cluster.cluster(['down']);
@@ -235,7 +236,7 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     await cluster.up({ FAILOVER: '1', API_TOKEN: TOKEN, DATA_DIR });
     const masterAt = async (node: string): Promise<string | undefined> =>
       (await cluster.ask(node, '/health')).body.master?.id;
-    // Where nobody has a log the first one begins it, so the README can name its port.
+    // The first member becomes the master of a new cluster, so the docs can rely on its port.
     assert.equal(await masterAt('c'), 'a');
     const first = await cluster.ask('a', '/messages', TOKEN, { message: 'one' });
     assert.deepEqual([first.status, first.body.w], [201, 2]);
@@ -258,7 +259,7 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     await assert.rejects(other, /members that elect their master run here; stop them first/);
     assert.match(await cluster.cluster(['ps']), /^a {2}pid .*\nb {2}pid .*\nc {2}pid /);
     await cluster.cluster(['down']);
-    // Earlier versions kept the logs there.
+    // Earlier versions stored the logs in this directory by default.
     await cluster.up({ FAILOVER: '1' });
     assert.deepEqual(fs.readdirSync(join(cluster.path, DATA_DIR)).sort(), [...MEMBERS]);
     for (const node of MEMBERS) {

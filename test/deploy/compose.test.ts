@@ -1,6 +1,6 @@
 /**
- * The compose files give nodes every setting that they have, so that Docker obeys what local processes obey; and a swarm
- * takes what is made of them.
+ * The Compose files pass every setting to the nodes, so that Docker and local processes behave
+ * alike, and the stack generated from them is valid for a swarm.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -10,11 +10,14 @@ import { parse } from 'yaml';
 import { SETTINGS } from '../../src/lib/runtime/settings.ts';
 
 const VARIABLES = Object.entries(SETTINGS).map(([name, { nodes }]) => ({ name, nodes }));
-/** The image sets the first; TLS has a file of its own, DATA_DIR is a volume, and a container is reached where it calls from. */
+/**
+ * Settings handled elsewhere: the image sets HOST, TLS has its own file, DATA_DIR is a volume, and
+ * ADVERTISE_URL defaults to the container's source address.
+ */
 const ELSEWHERE = ['HOST', 'TLS_CERT_FILE', 'TLS_KEY_FILE', 'DATA_DIR', 'ADVERTISE_URL'];
 
 const servicesOf = (file: string) => parse(readFileSync(file, 'utf8'), { merge: true }).services;
-/** The names of the variables that a service gets. */
+/** The names of a service's environment variables. */
 const given = (file: string, service: string) => Object.keys(servicesOf(file)[service].environment);
 
 describe('the compose files', () => {
@@ -39,11 +42,12 @@ describe('the compose files', () => {
         names.filter((name) => services[name].build !== '.'),
         [],
       );
-      // What an older image does not have, so that it does not run without its disk and its token.
+      // An older image lacks the entrypoint, so it fails instead of running without its disk and
+      // token.
       const [, entrypoint = ''] =
         /^ENTRYPOINT (.*)$/m.exec(readFileSync('Dockerfile', 'utf8')) ?? [];
       for (const name of names) assert.deepEqual(services[name].entrypoint, JSON.parse(entrypoint));
-      // Compose gives one to each service that names none.
+      // A service without `image` gets its own image from Compose.
       const images = names.map((name) => services[name].image ?? name);
       assert.equal(new Set(images).size, names.length);
     });
@@ -114,7 +118,7 @@ describe('the compose files', () => {
     const { stdout } = spawnSync('deploy/swarm.sh', ['config'], { env, encoding: 'utf8' });
     const { master, s1 } = parse(stdout).services;
     assert.deepEqual(s1.deploy.placement.constraints, ['node.hostname==m2']);
-    // No machine has this name.
+    // No host is named "-", so this constraint matches every host.
     assert.deepEqual(master.deploy.placement.constraints, ['node.hostname!=-']);
   });
 
@@ -126,7 +130,8 @@ describe('the compose files', () => {
   });
 
   it('pass on every setting of a member', () => {
-    // Members have MEMBERS instead of the first two, always a quorum, and recover by election.
+    // Members use MEMBERS instead of the first two, always require a quorum, and recover by
+    // election.
     const other = ['SECONDARIES', 'MASTER_URL', 'QUORUM_APPEND', 'RECOVERY_TIMEOUT_MS'];
     const nodes = ['a', 'reader'].flatMap((name) => given('docker-compose.failover.yml', name));
     const known = [...nodes, ...ELSEWHERE, ...other];

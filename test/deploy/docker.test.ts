@@ -1,4 +1,4 @@
-/** The demonstration in Docker, started as people do it: by Compose alone, old or new, and then by `make`. */
+/** Tests the Docker demo as users start it: with Compose v1 or v2 alone, and with `make`. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -13,7 +13,7 @@ import { noTerminal, type } from './terminal.ts';
 const hasEngine = spawnSync('docker', ['info']).status === 0;
 const skip = hasEngine ? noTerminal : 'no Docker engine answers';
 const hasOldCompose = spawnSync('docker-compose', ['version']).stdout?.includes('version 1.');
-/** What the image and the commands need of a clone. */
+/** The files that the image build and the make targets need. */
 const FILES = [
   'src',
   'deploy',
@@ -25,7 +25,9 @@ const FILES = [
 ];
 const COMPOSE_FILES = ['docker-compose.yml', 'docker-compose.failover.yml'];
 
-/** A clone in a folder with a space, whose cluster has a name, ports and images of its own. */
+/**
+ * Creates a clone in a path with a space. Its cluster has its own project name, ports and images.
+ */
 async function clone(t: TestContext) {
   const cwd = fs.mkdtempSync(join(tmpdir(), 'a clone '));
   for (const name of FILES) fs.cpSync(name, join(cwd, name), { recursive: true });
@@ -59,7 +61,7 @@ async function clone(t: TestContext) {
   return { typed: (command: string) => type(command, { cwd, env }), nodes, cwd, image: own };
 }
 
-/** Appends a message with w=2, and reads it at the second node. */
+/** Appends a message with w=2, and waits until the second node serves it. */
 async function use(nodes: readonly string[], message: string): Promise<void> {
   const signal = AbortSignal.timeout(4 * DEADLINE_MS);
   const { acked } = await new ReplicatedLogClient({ nodes, signal }).append(message, { w: 2 });
@@ -67,7 +69,7 @@ async function use(nodes: readonly string[], message: string): Promise<void> {
   await shows(nodes[1], message);
 }
 
-/** Waits until a node, which may be starting, shows this message. */
+/** Waits until a node, which may still be starting, serves this message. */
 async function shows(url = '', message = ''): Promise<void> {
   const read = () => fetch(`${url}/messages`).then((answer) => answer.text());
   await waitFor(`${url} to show ${message}`, async () =>
@@ -75,7 +77,7 @@ async function shows(url = '', message = ''): Promise<void> {
   );
 }
 
-/** Whether a route that only nodes may use is closed to others. */
+/** Whether an internal route returns 401 without the cluster token. */
 async function isClosed(url = ''): Promise<boolean> {
   return (await fetch(`${url}/heartbeat`)).status === 401;
 }

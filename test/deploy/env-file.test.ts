@@ -1,4 +1,4 @@
-/** deploy/env-file.mjs reads `.env` as Compose does. */
+/** deploy/env-file.mjs parses `.env` the way Compose does. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -8,7 +8,7 @@ import { newDirectory } from '../support/directory.ts';
 
 const { withEnvFile } = await import(new URL('../../deploy/env-file.mjs', import.meta.url).href);
 
-/** Each line of a file, and the value that it gives to its variable. */
+/** Each line of a `.env` file, and the expected value of its variable. */
 const LINES: Readonly<Record<string, string>> = {
   'A=plain': 'plain',
   'B = spaced \t': 'spaced',
@@ -61,7 +61,7 @@ describe('deploy/env-file.mjs', () => {
     const args = ['compose', '--project-name', 'x', 'config', '--format', 'json'];
     const { stdout, stderr } = spawnSync('docker', args, { cwd: folder, env, encoding: 'utf8' });
     assert(stdout !== '', stderr);
-    const text = stdout.replaceAll('$$', '$'); // So Compose writes a dollar.
+    const text = stdout.replaceAll('$$', '$'); // Compose escapes `$` in its output.
     assert.deepEqual(JSON.parse(text).services.x.environment, EXPECTED);
   });
 

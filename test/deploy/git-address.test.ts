@@ -1,4 +1,4 @@
-/** The package from a git address, as npm builds it there: installed and used on a terminal. */
+/** Installs the package from a git URL, which makes npm build it, and uses it in a terminal. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { freePorts } from '../support/port.ts';
 import { waitFor } from '../support/wait.ts';
 import { noTerminal, type } from './terminal.ts';
 
-/** What is installed is the newest commit. */
+/** npm installs the latest commit, not the working tree. */
 const ADDRESS = `git+file://${ROOT.replace(/\/$/, '')}`;
 const skip = process.env.FROM_GIT
   ? noTerminal
@@ -29,7 +29,7 @@ describe('a git address', { skip }, () => {
     const demo = new CommandRun(t, [program, 'demo', '--port', `${port}`], {});
     await waitFor('the demo', () => demo.output.includes('Ctrl-C'));
     const receipt = await typed(`npx replicated-log append Hello --w 2 --nodes ${port}`);
-    assert.match(receipt, /seq 1 on master, s/); // npx draws before it.
+    assert.match(receipt, /seq 1 on master, s/); // Not anchored: npx prints a spinner first.
     await waitFor('the secondary to show it', async () => {
       const read = await typed(`npx replicated-log read --nodes ${port + 1}`);
       return read.includes('Hello');

@@ -1,4 +1,6 @@
-/** The image: what its labels say, and that every file that starts it names a command that it has. */
+/**
+ * Tests the image's labels and health check, and that every manifest starts an existing command.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -23,7 +25,8 @@ describe('the image', () => {
     const env = { HOME, PATH: `${checkout}:${PATH}`, IMAGE: 'log:2', API: '1.44' };
     const run = (program: string, ...args: string[]) =>
       execFileSync(program, args, { cwd: checkout, encoding: 'utf8', env });
-    // It says which version it is, and what it is to build.
+    // A fake docker that reports its API version, and prints the build arguments and HEALTHCHECK
+    // line.
     const docker = '[ "$1" = build ] || exec echo $API; echo "$@" >&3; grep ^HEALTHCHECK "$4" >&3';
     fs.writeFileSync(join(checkout, 'docker'), `#!/bin/sh\n${docker}\n`, { mode: 0o755 });
     for (const path of ['Dockerfile', 'package.json', 'deploy/image.sh']) {
@@ -49,7 +52,7 @@ describe('the image', () => {
     fs.appendFileSync(join(checkout, 'package.json'), '\n');
     assert(built()[0]?.endsWith(expected(`${commit}-dirty`)));
 
-    // Versions before 25 would build nothing.
+    // Docker before 25 fails to build with this option.
     const option = ' --start-interval=1s';
     assert(healthCheck.includes(option));
     for (const api of ['1.41', '1.43', '5.4.0']) {
@@ -72,7 +75,7 @@ describe('the image', () => {
     const PORT = String(await listen(t, server));
     const check = async () => (await new CommandRun(t, line, { PORT }).ended).code;
     assert.equal(await check(), 0);
-    // Outside of the image the second half of the check is missing.
+    // Outside the image, /app/deploy/image/not-ready.ts does not exist, so the check fails.
     status = 503;
     assert.equal(await check(), 1);
     server.close();

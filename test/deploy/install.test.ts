@@ -1,4 +1,4 @@
-/** `npm ci` where only a part of the clone is, as in the layers of an image; and the scripts that need no more than that. */
+/** `npm ci` and npm scripts work in a partial copy of the repository, such as an image layer. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -9,7 +9,7 @@ import { newDirectory } from '../support/directory.ts';
 
 const MANIFEST = ['package.json', 'package-lock.json'];
 
-/** A folder with these files and folders of this clone, in which commands are typed. */
+/** Copies these paths to a temporary directory, and returns a function that runs commands there. */
 function folderWith(t: TestContext, names: readonly string[]) {
   const path = newDirectory(t);
   for (const name of names) fs.cpSync(name, join(path, name), { recursive: true });
@@ -27,7 +27,7 @@ describe('a part of the clone', () => {
   for (const parts of [[], ['deploy']]) {
     it(`takes npm ci with ${[...MANIFEST, ...parts].join(', ')}`, (t) => {
       const { path, typed } = folderWith(t, [...MANIFEST, ...parts]);
-      // The packages for development would be fetched.
+      // Omit the dev dependencies, which would have to be downloaded.
       typed('npm ci --omit=dev --no-audit --no-fund');
       assert.equal(fs.existsSync(join(path, 'dist')), false, 'nothing is to be built');
     });

@@ -1,4 +1,7 @@
-/** deploy/kubernetes/failover: its parts fit together, and members accept its configuration. */
+/**
+ * The manifests in deploy/kubernetes/failover are consistent, and members accept their
+ * configuration.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readMemberConfig } from '../../src/lib/runtime/member-config.ts';
@@ -40,12 +43,12 @@ describe('deploy/kubernetes/failover', () => {
     const { podManagementPolicy, updateStrategy, minReadySeconds, template } = set.spec;
     assert.deepEqual([podManagementPolicy, updateStrategy.type], ['Parallel', 'RollingUpdate']);
     assert(minReadySeconds > 0);
-    // 3 s for the handover, 5 s for the clients that wait.
+    // 3 s to transfer leadership, and 5 s to drain pending requests.
     assert(template.spec.terminationGracePeriodSeconds > 8);
-    // An update waits for the readiness of each member, so it must not depend on who is the master.
+    // A rollout waits for each member to be ready, so readiness must not depend on the role.
     assert.deepEqual(node.readinessProbe.httpGet, { path: '/readyz', port: 'http' });
     assert.deepEqual(node.livenessProbe.httpGet, { path: '/livez', port: 'http' });
-    // A log of gigabytes is opened in minutes.
+    // Opening a log of several gigabytes takes minutes.
     assert(node.startupProbe.periodSeconds * node.startupProbe.failureThreshold >= 1800);
     const service = named('Service', set.spec.serviceName);
     assert.deepEqual(

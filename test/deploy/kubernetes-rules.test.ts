@@ -1,4 +1,7 @@
-/** What the schemas and the manuals of Kubernetes ask of every deployment, for all that deploy/kubernetes makes. */
+/**
+ * Checks every variant of deploy/kubernetes against the Kubernetes schemas and recommended
+ * practices.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -12,10 +15,10 @@ import {
 } from './kustomization.ts';
 import { checkFields, checkValues } from './schemas.ts';
 
-/** How long a node takes to stop: a master hands over first, then clients that wait are answered. */
+/** Shutdown time: a master first transfers leadership, then every node drains pending requests. */
 const HAND_OVER_SECONDS = 3;
 const WAITING_CLIENTS_SECONDS = 5;
-/** Of a pod that says nothing. */
+/** The default `terminationGracePeriodSeconds`. */
 const GRACE_SECONDS = 30;
 
 const DEPLOYMENTS = [

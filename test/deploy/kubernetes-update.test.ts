@@ -1,4 +1,6 @@
-/** What docs/upgrading.md types before today's deploy/kubernetes is applied over that of the last release. */
+/**
+ * Checks the documented kubectl commands for upgrading deploy/kubernetes from an earlier release.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -15,7 +17,7 @@ import {
   selects,
 } from './kustomization.ts';
 
-/** What the folder makes in a release. */
+/** The resources that the folder builds at this commit. */
 function builtBy(commit: string, folder: string): Resource[] {
   const to = newFolder();
   const archive = execFileSync('git', ['archive', commit, folder]);
@@ -23,7 +25,7 @@ function builtBy(commit: string, folder: string): Resource[] {
   return deploy(join(to, folder)).resources;
 }
 
-/** The words of the command in the page that begins so. */
+/** The remaining arguments of the documented command that starts with `prefix`. */
 function typed(begin: string): string[] {
   const lines = fs.readFileSync('docs/upgrading.md', 'utf8').split('\n');
   const line = lines.find((one) => one.trim().startsWith(begin));
@@ -34,7 +36,7 @@ function typed(begin: string): string[] {
 const named = (resources: Resource[], kind: string, name: string) =>
   resources.find((one) => one.kind === kind && one.metadata.name === name);
 
-/** What can be changed in a StatefulSet that exists. */
+/** The mutable fields of a StatefulSet's spec. */
 const CHANGEABLE = [
   'replicas',
   'ordinals',

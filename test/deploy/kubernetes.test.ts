@@ -1,4 +1,7 @@
-/** deploy/kubernetes with a fixed master: its parts fit together, and nodes accept its configuration. */
+/**
+ * The fixed-master manifests in deploy/kubernetes are consistent, and nodes accept their
+ * configuration.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readMasterConfig, readSecondaryConfig } from '../../src/lib/runtime/config.ts';
@@ -21,7 +24,7 @@ for (const [name, edit] of Object.entries(FIXED_MASTER)) {
   describe(`deploy/kubernetes, ${name}`, () => {
     it('gives every node an environment that it takes', (t) => {
       const { certFile, keyFile } = new Authority(t).issue();
-      // A certificate of this test is in place of that in the volume `tls`.
+      // Substitute a test certificate for the files in the `tls` volume.
       const files: Record<string, string> = { '/tls/tls.crt': certFile, '/tls/tls.key': keyFile };
       const given = (set: string, pod: string) => {
         const values = Object.entries(environmentOf(workload(set), pod));

@@ -1,6 +1,6 @@
 /**
- * Builds deploy/kubernetes as `kubectl kustomize` does, as far as that folder needs it. So it is checked also
- * without kubectl; with one, the tests compare the results.
+ * Implements the subset of `kubectl kustomize` that deploy/kubernetes uses, so that the manifests
+ * can be tested without kubectl. If kubectl is installed, the tests compare both results.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -8,11 +8,11 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { parse, parseAllDocuments } from 'yaml';
 
-// biome-ignore lint/suspicious/noExplicitAny: what YAML files say has any shape; the schemas judge it
+// biome-ignore lint/suspicious/noExplicitAny: parsed YAML is untyped; the schemas validate it
 export type Resource = any;
 
 const kubectl = spawnSync('kubectl', ['kustomize', '--help']);
-/** Why nothing is compared with kubectl, if so. */
+/** The reason to skip comparisons with kubectl; false if it is installed. */
 export const withoutKubectl = kubectl.status === 0 ? false : 'no kubectl is installed';
 
 interface Kustomization {
@@ -30,7 +30,7 @@ const copies = mkdtempSync(`${tmpdir()}/kubernetes-`);
 process.once('exit', () => rmSync(copies, { recursive: true }));
 export const newFolder = () => mkdtempSync(`${copies}/copy-`);
 
-/** deploy/kubernetes as operators would have edited it. */
+/** Typical edits that operators make to deploy/kubernetes/kustomization.yaml. */
 export const FIXED_MASTER = {
   'as it is': (text: string) => text,
   'with disks, and five secondaries': (text: string) =>
@@ -38,7 +38,7 @@ export const FIXED_MASTER = {
   'with disks and TLS': (text: string) => text.replace('# components:', 'components:'),
 };
 
-/** What a folder makes, with tokens and an edit of its kustomization.yaml. */
+/** Builds a copy of the folder, with a tokens.env and an edited kustomization.yaml. */
 export function deploy(source: string, edit = (text: string) => text) {
   const folder = newFolder();
   cpSync(source, folder, { recursive: true });
@@ -49,7 +49,9 @@ export function deploy(source: string, edit = (text: string) => text) {
   const all = (kind: string) => resources.filter((one) => one.kind === kind);
   const named = (kind: string, name: string) => all(kind).find((one) => one.metadata.name === name);
   const workloads = [...all('StatefulSet'), ...all('Deployment')];
-  /** The names of the workloads that a selector finds; that of a Service has labels alone. */
+  /**
+   * The names of the workloads that a selector matches. A Service's selector is a plain label map.
+   */
   const finds = (selector: Resource): string[] =>
     workloads
       .filter((one) => selects(selector, labelsOf(one)))
@@ -70,7 +72,7 @@ export function selects(selector: Resource, labels: Record<string, string>): boo
   );
 }
 
-/** The environment of the process in a pod of this name. */
+/** The container's environment in the pod with this name, with `$(NAME)` references expanded. */
 export function environmentOf(workload: Resource, pod: string): Record<string, string> {
   const values: Record<string, string> = { CLUSTER_TOKEN: '0123456789abcdef' };
   for (const { name, value, valueFrom } of containersOf(workload)[0].env) {
@@ -80,7 +82,7 @@ export function environmentOf(workload: Resource, pod: string): Record<string, s
   return values;
 }
 
-/** All objects that the folder builds; `tokens.env` must be in it. */
+/** Builds all resources of the folder, which must contain `tokens.env`. */
 function build(folder: string): Resource[] {
   const read = (path: string) => readFileSync(`${folder}/${path}`, 'utf8');
   const kustomization: Kustomization = parse(read('kustomization.yaml'));
@@ -135,10 +137,10 @@ function build(folder: string): Resource[] {
   return resources;
 }
 
-/** Checks that `kubectl kustomize` makes the same of the folder. */
+/** Asserts that `kubectl kustomize` builds the same resources. */
 export function checkBuild(folder: string, resources: readonly Resource[]): void {
   const { stdout, stderr } = spawnSync('kubectl', ['kustomize', folder], { encoding: 'utf8' });
-  // The name of the Secret ends in a digest of its content.
+  // Strip the content hash from the Secret's name.
   const text = stdout.replace(/\btokens-[a-z0-9]{10}\b/g, 'tokens');
   const theirs: Resource[] = parseAllDocuments(text).map((document) => document.toJS());
   assert.equal(theirs.length, resources.length, stderr);
@@ -154,7 +156,7 @@ export function containersOf(resource: Resource): Resource[] {
   return resource.spec?.template?.spec.containers ?? [];
 }
 
-/** The "add" and "replace" of a JSON patch (RFC 6902), which differ only where nothing is yet. */
+/** Applies a JSON Patch (RFC 6902) "add" or "replace", without checking that the target exists. */
 function add(resource: Resource, path: string, value: unknown): void {
   const steps = path
     .split('/')

@@ -1,4 +1,6 @@
-/** Alerts and dashboard: Prometheus accepts them, and they use only metrics that exist. */
+/**
+ * Prometheus accepts the alerts and the dashboard's queries, and they use only existing metrics.
+ */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -23,7 +25,7 @@ const dashboard: { panels: Panel[] } = JSON.parse(textOf('deploy/grafana-dashboa
 
 const allNames: ReadonlySet<string> = new Set([...METRIC_NAMES.all, ...METRIC_NAMES.ofMembers]);
 
-/** Every name in an expression that looks like one of a metric, without the end that a histogram's series have. */
+/** The metric names in a PromQL expression, without histogram suffixes. */
 const metricsIn = (expr: string) =>
   expr.match(/\b(?:replicated_log|process|nodejs)_[a-z_]+?(?=(?:_bucket|_sum|_count)?\b)/g) ?? [];
 
@@ -84,7 +86,7 @@ describe('the dashboard', () => {
   });
 
   it('shows nodes that are asked once a minute, in a job of any name', { skip }, (t) => {
-    // Grafana makes $__rate_interval of four scrapes.
+    // Grafana sets $__rate_interval to four scrape intervals.
     const queries = dashboard.panels.flatMap(({ targets }) =>
       targets.map(({ expr }) => expr.replaceAll('$__rate_interval', '4m')),
     );
@@ -93,7 +95,7 @@ describe('the dashboard', () => {
       (expr) => expr.match(/\b(replicated_log|process|nodejs)_\w+/g) ?? [],
     );
     const series = [...new Set(all)].map((name) => `${name}{${labels}}`);
-    // Other programs have such metrics as well.
+    // Unrelated processes export these metrics too.
     series.push('process_cpu_seconds_total{job="pods",instance="of-others:8080"}');
     series.push('process_resident_memory_bytes{job="pods",instance="of-others:8080"}');
     const test = {

@@ -1,4 +1,6 @@
-/** Whether objects are as Kubernetes wants them: values by its schemas, and no field that it does not know. */
+/**
+ * Validates Kubernetes resources: values must match the schemas, and unknown fields are rejected.
+ */
 import assert from 'node:assert/strict';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { compile } from '../compatibility/compiler.ts';
@@ -12,7 +14,9 @@ export async function checkValues(resources: readonly Resource[]): Promise<void>
   }
 }
 
-/** The schemas permit unknown fields; the types made from them do not. */
+/**
+ * Rejects unknown fields by type checking: the schemas allow them, but the generated types do not.
+ */
 export function checkFields(resources: readonly Resource[]): void {
   const lines = resources.map(
     (one, at) =>

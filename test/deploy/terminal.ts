@@ -1,14 +1,14 @@
-/** Commands as people type them: in a shell on a terminal. */
+/** Runs shell commands in a pseudo-terminal, as a user would. */
 import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 
-/** Why no terminal can be made here; false if one can. */
+/** The reason to skip tests that need a pseudo-terminal; false if one is available. */
 export const noTerminal =
   spawnSync('script', ['-qec', 'true', '/dev/null']).status === 0
     ? false
     : 'script of util-linux is not installed';
 
-/** Types a command on a terminal; returns what is seen there. Rejects if it fails. */
+/** Runs a command in a pseudo-terminal and returns its output. Rejects if the command fails. */
 export async function type(
   command: string,
   { cwd, env }: { readonly cwd: string; readonly env: NodeJS.ProcessEnv },
