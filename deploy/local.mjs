@@ -189,7 +189,7 @@ function requireAlive() {
   for (const node of started) {
     const { exitCode, signalCode } = node.child;
     if (exitCode === null && signalCode === null) continue;
-    fail(`${node.name} has ended with ${exitCode ?? signalCode}. Its log:\n${outputOf(node)}`);
+    fail(`${node.name} exited with ${exitCode ?? signalCode}. Its log:\n${outputOf(node)}`);
   }
 }
 
@@ -201,7 +201,8 @@ async function untilListening() {
   const deadline = performance.now() + LISTENING_MS_MAX;
   while (!started.every((node) => /\blistening\b/.test(outputOf(node)))) {
     requireAlive();
-    if (performance.now() > deadline) fail(`not all nodes listen after ${LISTENING_MS_MAX} ms`);
+    if (performance.now() > deadline)
+      fail(`some nodes are still not listening after ${LISTENING_MS_MAX} ms`);
     await sleep(20);
   }
 }
@@ -213,7 +214,7 @@ function fail(problem) {
     child.kill('SIGKILL');
     keep(name, { ...kept(name), pid: null });
   }
-  if (started.length > 0) console.error('What was started is stopped again.');
+  if (started.length > 0) console.error('Stopped the nodes that were just started.');
   process.exit(1);
 }
 
@@ -258,14 +259,14 @@ async function up() {
 function beginLogs() {
   const old = NAMES.map(logOf).filter((file) => fs.existsSync(file));
   for (const file of old) fs.renameSync(file, `${file}.old`);
-  const kept = old.length === 0 ? '' : ' (those of the last cluster: *.log.old)';
+  const kept = old.length === 0 ? '' : ' (previous logs: *.log.old)';
   console.log(`The nodes run as local processes and log to ${STATE}/*.log${kept}.`);
 }
 
 async function start(name) {
   const pid = pidOf(name);
   if (pid !== null) {
-    console.log(`${name} runs already: ${urlOf(name)}, pid ${pid}`);
+    console.log(`${name} is already running: ${urlOf(name)}, pid ${pid}`);
     return;
   }
   await requireFreePorts([name]);
@@ -277,13 +278,13 @@ async function start(name) {
 async function stop(name) {
   const pid = pidOf(name);
   if (pid === null) {
-    console.log(`${name} does not run`);
+    console.log(`${name} is not running`);
     return;
   }
   process.kill(pid, 'SIGTERM');
   const deadline = performance.now() + STOP_MS_MAX;
   while (pidOf(name) !== null) {
-    if (performance.now() > deadline) fail(`${name}, pid ${pid}, does not stop`);
+    if (performance.now() > deadline) fail(`${name}, pid ${pid}, did not stop in time`);
     await sleep(20);
   }
   keep(name, { ...kept(name), pid: null });

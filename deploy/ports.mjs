@@ -14,7 +14,7 @@ const COMMAND_CHARS = 80;
 export async function problemOf(ports) {
   const lines = await Promise.all(
     ports.map(async (port) =>
-      (await isFree(port)) ? [] : [`port ${port} is taken by ${await holderOf(port)}`],
+      (await isFree(port)) ? [] : [`port ${port} is in use by ${await holderOf(port)}`],
     ),
   );
   if (lines.flat().length === 0) return null;

@@ -34,13 +34,13 @@ async function look() {
   const isWhole = !all.some((one) => one.members && !one.complete);
   const joined = master?.readers?.filter(({ status }) => status === 'Healthy').length ?? 0;
   if (master?.status === 'ok' && isWhole && joined >= readers.length) {
-    const { status, detail = 'the streams do not answer' } = await (streams
+    const { status, detail = 'the streams gateway is not responding' } = await (streams
       ? healthOf(streams)
       : master);
     return status === 'ok' ? { master } : { reason: detail };
   }
   const reason = master?.reason ?? all.find((one) => one.reason)?.reason;
-  return { reason: reason ?? `${joined} of ${readers.length} readers have joined` };
+  return { reason: reason ?? `${joined} of ${readers.length} read replicas have joined` };
 }
 
 const since = performance.now();
@@ -49,7 +49,8 @@ for (;;) {
   const { master, reason } = await look();
   if (master !== undefined) {
     tell(master);
-    if (streams) console.log(`Streams are at http://127.0.0.1:${streams.port}: docs/streams.md`);
+    if (streams)
+      console.log(`The streams gateway is at http://127.0.0.1:${streams.port}: docs/streams.md`);
     break;
   }
   const now = performance.now();
@@ -70,23 +71,23 @@ function tell({ nodeId, epoch, length, members }) {
   const others = nodes.filter((node) => node !== master);
   if (length > 0)
     console.log(
-      `The log goes on: it has ${length} ${length === 1 ? 'message' : 'messages'} from before.`,
+      `Resuming the existing log with ${length} ${length === 1 ? 'message' : 'messages'}.`,
     );
   const { TLS_DIR, API_TOKEN } = process.env;
   const curl = TLS_DIR ? `curl --cacert '${TLS_DIR}/ca.crt'` : 'curl';
-  // The file has the token, which so stays off the screen.
+  // Read the header from a file, to keep the token off the screen.
   const token = API_TOKEN ? ' -H @.cluster/authorization' : '';
   const post = `${curl} -s ${urlOf(master)}/messages${token} -H 'content-type: application/json' -d`;
   if (members === undefined) {
     const where = [...others, ...readers].map(({ name, port }) => `${name} at :${port}`).join(', ');
-    console.log(`Ready: the master and its page are at ${urlOf(master)}, ${where}. Append a message:
+    console.log(`Ready: the master and its web UI are at ${urlOf(master)}, ${where}. Append a message:
   ${post} '{"message":"Hello","w":2}'`);
     return;
   }
   const where = named.map(({ name, port }) => `${name} at :${port}`).join(', ');
-  console.log(`Ready: ${where}. They have elected ${nodeId}, epoch ${epoch}; its page: ${urlOf(master)}
+  console.log(`Ready: ${where}. The master is ${nodeId}, epoch ${epoch}; web UI: ${urlOf(master)}
   append:            ${post} '{"message":"Hello"}'
-  stop the master:   make stop NODE=${nodeId}       (another one takes over; later: make start NODE=${nodeId})
-  who is it now:     ${curl} -s ${urlOf(others[0])}/health
-  watch it change:   ${curl} -sN ${urlOf(others[0])}/health -H 'accept: text/event-stream'`);
+  stop the master:   make stop NODE=${nodeId}       (triggers a failover; to restart it: make start NODE=${nodeId})
+  show the master:   ${curl} -s ${urlOf(others[0])}/health
+  watch failovers:   ${curl} -sN ${urlOf(others[0])}/health -H 'accept: text/event-stream'`);
 }

@@ -19,7 +19,7 @@ if (!token && tokenFile) {
   try {
     process.env.CLUSTER_TOKEN = sharedToken(tokenFile);
   } catch (error) {
-    const advice = 'set CLUSTER_TOKEN, or let this user write there';
+    const advice = 'set CLUSTER_TOKEN, or make the directory writable for this user';
     console.error(`configuration: CLUSTER_TOKEN_FILE: ${(error as Error).message}; ${advice}`);
     process.exit(EXIT_CONFIG);
   }

@@ -20,7 +20,7 @@ const TYPES = 'dist/types';
  * For a git URL, `npm install -g` skips dev dependencies, and links to a directory that it then
  * deletes.
  */
-const ADVICE = `In a clone, run npm ci first. With -g, from a git address, this works:
+const ADVICE = `In a clone, run npm ci first. To install globally from a git URL, run:
   npm install -g "$(npm pack --silent ADDRESS)"`;
 
 process.chdir(ROOT);
@@ -54,7 +54,7 @@ function isForOthers() {
 }
 
 async function build() {
-  if (!fs.existsSync(COMPILER)) fail(`the development packages are missing. ${ADVICE}`);
+  if (!fs.existsSync(COMPILER)) fail(`the dev dependencies are not installed. ${ADVICE}`);
   fs.rmSync('dist', { recursive: true, force: true });
   compile('deploy/package');
   compile('deploy/package/tsconfig.types.json');

@@ -4,8 +4,8 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 
-describe('commands by their old names', () => {
-  it('make coverage, npm run coverage', () => {
+describe('old command names', () => {
+  it('make coverage and npm run coverage are aliases of test-all', () => {
     const commandsOf = (target: string) =>
       spawnSync('make', ['--dry-run', target], { encoding: 'utf8' }).stdout;
     assert.match(commandsOf('coverage'), /test-all/);
@@ -14,7 +14,7 @@ describe('commands by their old names', () => {
     assert.equal(scripts.coverage, scripts['test-all']);
   });
 
-  it('npm run chaos:elections', () => {
+  it('npm run chaos:elections runs the chaos test with failover', () => {
     // Failover requires a disk, so the script exits before it starts any node.
     const env = { ...process.env, MODE: 'memory' };
     const { stderr } = spawnSync('npm', ['run', 'chaos:elections'], { env, encoding: 'utf8' });

@@ -74,7 +74,7 @@ export class Checkout {
       ...(token === null ? {} : { authorization: `Bearer ${token}` }),
       ...(body === undefined ? {} : { 'content-type': 'application/json' }),
     };
-    const answer = await waitFor(`${node} to answer`, () =>
+    const answer = await waitFor(`${node} to respond`, () =>
       fetch(`http://127.0.0.1:${this.portOf(node)}${path}`, {
         headers,
         ...(body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) }),

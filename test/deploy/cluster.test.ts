@@ -26,13 +26,13 @@ async function checkout(t: TestContext, nodes: readonly string[] = NODES): Promi
 
 async function failureOf(running: Promise<unknown>): Promise<{ stderr: string }> {
   return running.then(
-    () => assert.fail('it did not fail'),
+    () => assert.fail('expected the command to fail'),
     (error) => error as { stderr: string },
   );
 }
 
 describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
-  it('has one cluster, with its settings, from `up` to `down`', async (suite) => {
+  it('keeps a cluster and its settings from `up` until `down`', async (suite) => {
     const cluster = await checkout(suite);
     const state = join(cluster.path, '.cluster');
     const token = 'of-the-file-of-the-user';
@@ -43,8 +43,12 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     const own = { S1_FAULT_DELAY_MS: '3', S2_FAULT_DELAY_MS: '7', MAX_MESSAGE_BYTES: '123' };
     const printed = await cluster.up(own);
 
-    await suite.test('obeys .env as Compose does, and prints a command that works', async () => {
-      assert.equal(fs.readFileSync(file, 'utf8'), text, 'it has a token');
+    await suite.test('reads .env like Compose, and prints a working curl command', async () => {
+      assert.equal(
+        fs.readFileSync(file, 'utf8'),
+        text,
+        '.env already has a token, so it is unchanged',
+      );
       assert.deepEqual(fs.readdirSync(join(cluster.path, 'kept')).sort(), [...NODES]);
       assert(!printed.includes(TOKEN));
       const [pasted = ''] = printed.match(/curl .*/) ?? [];
@@ -53,7 +57,7 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
       assert.equal((await cluster.ask('s1', '/heartbeat', token)).status, 200);
     });
 
-    await suite.test('starts a stopped node as the one that it was', async () => {
+    await suite.test('restarts a node with its original settings and data', async () => {
       const before = (await cluster.ask('master', '/health')).body;
       // Neither unset nor new variables may reach the restarted nodes.
       const others = {
@@ -66,9 +70,13 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
       for (const node of NODES) {
         assert.equal((await cluster.ask(node, '/messages', null)).status, 401, `${node}: no token`);
         const read = await cluster.ask(node, '/messages');
-        assert.deepEqual([read.status, read.body], [200, ['Hello']], `${node} had it on its disk`);
+        assert.deepEqual(
+          [read.status, read.body],
+          [200, ['Hello']],
+          `${node} kept the message on disk`,
+        );
       }
-      await waitFor('all to be up', async () => {
+      await waitFor('all nodes to be up', async () => {
         return (await cluster.ask('master', '/health')).body.status === 'ok';
       });
       const after = (await cluster.ask('master', '/health')).body;
@@ -83,17 +91,17 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
       );
     });
 
-    await suite.test('bounds the log of a node', async () => {
+    await suite.test('rotates the log file of a node at 10 MiB', async () => {
       const log = join(state, 's1.log');
       fs.appendFileSync(log, `${'x'.repeat(1023)}\n`.repeat(11 * 1024));
-      await waitFor('the file to be small', () => fs.statSync(log).size < 1024 * 1024);
+      await waitFor('the log file to be rotated', () => fs.statSync(log).size < 1024 * 1024);
       // The node may rotate the file while it is still being written, so the size is not exact.
       assert(fs.statSync(`${log}.old`).size > 10 * 1024 * 1024);
       await cluster.cluster(['stop', 's1']);
       assert.match(fs.readFileSync(log, 'utf8'), /stopping/);
     });
 
-    await suite.test('keeps their settings for nobody else, and until `down`', async () => {
+    await suite.test('saves node settings with mode 0600, and removes them on `down`', async () => {
       const kept = () => fs.readdirSync(state).filter((name) => name.endsWith('.json'));
       assert.deepEqual(kept().sort(), ['master.json', 's1.json', 's2.json']);
       for (const name of kept()) assert.equal(fs.statSync(join(state, name)).mode & 0o777, 0o600);
@@ -111,7 +119,7 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     });
   });
 
-  it('starts nothing where one node cannot start, and says why', async (t) => {
+  it('leaves no node running if one cannot start, and prints the cause', async (t) => {
     const cluster = await checkout(t);
     const stranger = createServer((_, res) => res.end('a stranger'));
     stranger.listen(Number(cluster.portOf('s1')), '127.0.0.1');
@@ -119,18 +127,18 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     const nothing = NODES.map((node) => `${node}  not running\n`).join('');
     const taken = await failureOf(cluster.up({}));
     const holder = process.platform === 'linux' ? `process ${process.pid} \\(` : 'another process';
-    assert.match(taken.stderr, new RegExp(`^port ${cluster.portOf('s1')} is taken by ${holder}`));
+    assert.match(taken.stderr, new RegExp(`^port ${cluster.portOf('s1')} is in use by ${holder}`));
     assert.match(taken.stderr, /^Choose other ports: make up PORT_BASE=9080$/m);
-    assert.equal(taken.stderr.match(/is taken/g)?.length, 1);
+    assert.equal(taken.stderr.match(/is in use/g)?.length, 1);
     assert.equal(await cluster.cluster(['ps']), nothing);
 
     stranger.close();
     const { stderr } = await failureOf(cluster.up({ DEFAULT_W: '4' }));
-    assert.match(stderr, /^master has ended with 78\. Its log:\nconfiguration: DEFAULT_W must be /);
+    assert.match(stderr, /^master exited with 78\. Its log:\nconfiguration: DEFAULT_W must be /);
     assert.equal(await cluster.cluster(['ps']), nothing);
   });
 
-  it('has as many nodes as it is told, and never takes those of another checkout', async (t) => {
+  it('starts extra secondaries and read replicas, isolated from other checkouts', async (t) => {
     const cluster = await checkout(t, [...NODES, 's3', 'reader1', 'reader2']);
     const other = new Checkout();
     t.after(() => other.remove());
@@ -144,20 +152,20 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     const ports = others.map((id) => `${id} at :${cluster.portOf(id)}`);
     assert(printed.includes(`127.0.0.1:${PORT_BASE}, ${ports.join(', ')}. Append a message:\n`));
     const { stderr } = await failureOf(other.cluster(['up'], { PORT_BASE }));
-    assert.match(stderr, /^port \d+ is taken by node 'master' of another cluster/);
+    assert.match(stderr, /^port \d+ is in use by node 'master' of another cluster/);
     await other.cluster(['down']);
-    assert.match(await cluster.cluster(['start', 's1']), /^s1 runs already: /);
+    assert.match(await cluster.cluster(['start', 's1']), /^s1 is already running: /);
 
     const message = { message: 'a', w: 'all' };
     const { body } = await cluster.ask('master', '/messages', null, message);
     assert.deepEqual(
       [body.w, body.acked.toSorted()],
       [4, [...NODES, 's3']],
-      'nobody waits for readers',
+      'w=all excludes read replicas',
     );
     await cluster.restart('s3');
     await cluster.restart('reader2');
-    const read = await waitFor('reader2 to have it again', async () => {
+    const read = await waitFor('reader2 to catch up', async () => {
       const { body } = await cluster.ask('reader2', '/messages', null);
       return body.length > 0 && body;
     });
@@ -165,19 +173,23 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     const unknown = await failureOf(cluster.cluster(['stop', 'reader3']));
     assert.match(
       unknown.stderr,
-      /^no node 'reader3'; there are: master s1 s2 s3 reader1 reader2$/m,
+      /^unknown node 'reader3'; the nodes are: master s1 s2 s3 reader1 reader2$/m,
     );
     const fewer = await failureOf(cluster.cluster(['up'], { MORE_SECONDARIES: '0' }));
     assert.match(
       fewer.stderr,
-      /^3 secondaries run here; .*: make down && make up MORE_SECONDARIES=0$/m,
+      /^3 secondaries are running; .*: make down && make up MORE_SECONDARIES=0$/m,
     );
-    assert.match(await cluster.cluster(['up']), /^Ready: .* s3 at :/m, 'it is left as it is');
+    assert.match(
+      await cluster.cluster(['up']),
+      /^Ready: .* s3 at :/m,
+      'the running cluster is unchanged',
+    );
     await cluster.cluster(['down']);
     assert.equal((await cluster.cluster(['ps'])).split('\n').length, NODES.length + 1);
   });
 
-  it('runs without Docker where that cannot build, unless it must not', async (t) => {
+  it('falls back to local processes if the image build fails, unless WHERE=docker', async (t) => {
     const cluster = await checkout(t);
     // A fake Docker engine that is up, has no containers, and cannot reach a registry.
     const docker = `case "$*" in *' build') echo 'no such host' >&2; exit 1; esac`;
@@ -192,11 +204,11 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     assert.doesNotMatch(await cluster.up({ WHERE: 'local' }), /Docker/);
   });
 
-  it('takes what people write for yes and no, and refuses what would change nothing', async (t) => {
+  it('accepts FAILOVER=Yes, and rejects invalid values and misspelled variables', async (t) => {
     const cluster = await checkout(t, MEMBERS);
     const refused = [
       [{ FAILOVER: 'maybe' }, /^FAILOVER must be 1 \(or yes, true, on\) or 0 .*; got 'maybe'$/m],
-      [{ FAILOVER: '1', MORE_SECONDARIES: '2' }, /leave out MORE_SECONDARIES/],
+      [{ FAILOVER: '1', MORE_SECONDARIES: '2' }, /omit MORE_SECONDARIES/],
       [{ MORE_SECONDARIES: 'two' }, /^MORE_SECONDARIES must be a number; got 'two'$/m],
       [{ WHERE: 'here' }, /^WHERE must be docker or local; got 'here'$/m],
     ] as const;
@@ -208,15 +220,9 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
       const make = ['up', `${typed}=2`, 'READERS=1', 'BUN=bun'];
       const options = { cwd: cluster.path, env: cluster.env };
       const { stderr } = await failureOf(promisify(execFile)('make', make, options));
-      assert.match(
-        stderr,
-        new RegExp(`^${typed} changes nothing here; did you mean ${name}\\?$`, 'm'),
-      );
+      assert.match(stderr, new RegExp(`^${typed} has no effect; did you mean ${name}\\?$`, 'm'));
     }
-    assert.match(
-      await cluster.up({ FAILOVER: 'Yes', MORE_SECONDARIES: '0' }),
-      /They have elected a,/,
-    );
+    assert.match(await cluster.up({ FAILOVER: 'Yes', MORE_SECONDARIES: '0' }), /The master is a,/);
   });
 
   it('ignores unrelated variables that it inherits from a parent make', async (t) => {
@@ -230,7 +236,7 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     assert.equal((await cluster.ask('master', '/health')).body.secondaries.length, 2);
   });
 
-  it('with FAILOVER=1 starts members that elect their master, and elect another when it stops', async (t) => {
+  it('with FAILOVER=1 starts three members that fail over when the master stops', async (t) => {
     const cluster = await checkout(t, MEMBERS);
     const DATA_DIR = '.cluster/data';
     await cluster.up({ FAILOVER: '1', API_TOKEN: TOKEN, DATA_DIR });
@@ -253,10 +259,10 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
       const { length, master } = (await cluster.ask('a', '/health')).body;
       return length === 2 ? master?.id : undefined;
     });
-    assert.equal(known, next, 'a node that returns disturbs nobody');
+    assert.equal(known, next, 'a returning node does not trigger an election');
 
     const other = cluster.cluster(['up']);
-    await assert.rejects(other, /members that elect their master run here; stop them first/);
+    await assert.rejects(other, /a failover cluster is already running; stop it first/);
     assert.match(await cluster.cluster(['ps']), /^a {2}pid .*\nb {2}pid .*\nc {2}pid /);
     await cluster.cluster(['down']);
     // Earlier versions stored the logs in this directory by default.

@@ -25,7 +25,7 @@ describe('the compose files', () => {
     ['master', 'master'],
     ['s1', 'secondary'],
   ] as const) {
-    it(`pass on every setting of a ${kind}`, () => {
+    it(`pass through every setting of a ${kind}`, () => {
       const known = [...given('docker-compose.yml', service), ...ELSEWHERE];
       const needed = VARIABLES.filter((one) => [kind, 'both'].includes(one.nodes));
       assert(needed.length > 5);
@@ -35,7 +35,7 @@ describe('the compose files', () => {
   }
 
   for (const file of ['docker-compose.yml', 'docker-compose.failover.yml']) {
-    it(`build every node of ${file} by itself, into an image of its own`, () => {
+    it(`build every node of ${file} into a separate image`, () => {
       const services = servicesOf(file);
       const names = Object.keys(services);
       assert.deepEqual(
@@ -57,7 +57,7 @@ describe('the compose files', () => {
     ['docker-compose.yml', 'deploy/tls.yml'],
     ['docker-compose.failover.yml', 'deploy/tls-failover.yml'],
   ] as const) {
-    it(`tell the command in every container of ${file} where all nodes are`, () => {
+    it(`list all nodes in REPLICATED_LOG_NODES in every container of ${file}`, () => {
       const [plain, tls] = [file, tlsFile].map(servicesOf);
       const nodes = Object.keys(tls).map((name) => `${name}:${plain[name].environment.PORT}`);
       assert.equal(nodes.length, 3);
@@ -73,7 +73,7 @@ describe('the compose files', () => {
     });
   }
 
-  it('have as many more secondaries as are wanted, each like s2', () => {
+  it('can be extended with any number of secondaries, each a copy of s2', () => {
     const { stdout } = spawnSync('deploy/more-secondaries.sh', ['9'], { encoding: 'utf8' });
     const { services, volumes } = parse(stdout, { merge: true });
     const own = servicesOf('docker-compose.yml');
@@ -102,9 +102,9 @@ describe('the compose files', () => {
   });
 
   const hasDocker = spawnSync('docker', ['compose', 'version']).status === 0;
-  const skip = !hasDocker && 'no Compose is installed';
+  const skip = !hasDocker && 'Compose is not installed';
   for (const FAILOVER of ['0', '1']) {
-    it(`have nothing that a stack refuses, FAILOVER=${FAILOVER}`, { skip }, () => {
+    it(`produce a valid swarm stack with FAILOVER=${FAILOVER}`, { skip }, () => {
       const env = { ...process.env, FAILOVER, CLUSTER_TOKEN: '0123456789abcdef' };
       const command = 'deploy/swarm.sh config | docker stack config --compose-file -';
       const { status, stderr } = spawnSync('sh', ['-c', command], { env, encoding: 'utf8' });
@@ -112,7 +112,7 @@ describe('the compose files', () => {
     });
   }
 
-  it('bind a node to the machine that has its disk', { skip }, () => {
+  it('pin a swarm service to the host named in S1_MACHINE', { skip }, () => {
     const variables = { S1_MACHINE: 'm2', CLUSTER_TOKEN: '0123456789abcdef' };
     const env = { ...process.env, ...variables };
     const { stdout } = spawnSync('deploy/swarm.sh', ['config'], { env, encoding: 'utf8' });
@@ -122,14 +122,14 @@ describe('the compose files', () => {
     assert.deepEqual(master.deploy.placement.constraints, ['node.hostname!=-']);
   });
 
-  it('are no stack of members and secondaries', () => {
+  it('cannot be deployed to a swarm with both FAILOVER and MORE_SECONDARIES', () => {
     const env = { ...process.env, FAILOVER: 'yes', MORE_SECONDARIES: '2' };
     const { status, stderr } = spawnSync('deploy/swarm.sh', ['config'], { env, encoding: 'utf8' });
     assert.equal(status, 1);
-    assert.match(stderr, /leave out MORE_SECONDARIES/);
+    assert.match(stderr, /omit MORE_SECONDARIES/);
   });
 
-  it('pass on every setting of a member', () => {
+  it('pass through every setting of a member', () => {
     // Members use MEMBERS instead of the first two, always require a quorum, and recover by
     // election.
     const other = ['SECONDARIES', 'MASTER_URL', 'QUORUM_APPEND', 'RECOVERY_TIMEOUT_MS'];

@@ -11,7 +11,7 @@ import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { noTerminal, type } from './terminal.ts';
 
 const hasEngine = spawnSync('docker', ['info']).status === 0;
-const skip = hasEngine ? noTerminal : 'no Docker engine answers';
+const skip = hasEngine ? noTerminal : 'Docker is not available';
 const hasOldCompose = spawnSync('docker-compose', ['version']).stdout?.includes('version 1.');
 /** The files that the image build and the make targets need. */
 const FILES = [
@@ -82,25 +82,25 @@ async function isClosed(url = ''): Promise<boolean> {
   return (await fetch(`${url}/heartbeat`)).status === 401;
 }
 
-describe('the demonstration in Docker', { skip, timeout: 20 * DEADLINE_MS }, () => {
-  it('starts by `docker compose up`, and is the same cluster for make', async (t) => {
+describe('the Docker demo', { skip, timeout: 20 * DEADLINE_MS }, () => {
+  it('starts with `docker compose up`, and make manages the same cluster', async (t) => {
     const { typed, nodes, cwd } = await clone(t);
     await typed('docker compose up -d --wait');
     await use(nodes, 'Hello');
     assert(await isClosed(nodes[1]));
-    assert.match(await typed('make up'), /^The log goes on: it has 1 message from before\.$/m);
-    assert.equal(fs.existsSync(join(cwd, '.env')), false, 'one token is enough');
+    assert.match(await typed('make up'), /^Resuming the existing log with 1 message\.$/m);
+    assert.equal(fs.existsSync(join(cwd, '.env')), false, 'make up generates no second token');
     const lines = (await typed('make logs')).trim().split('\n');
     const times = lines.map((line) => line.slice(0, '12:34:56.789'.length));
     assert.deepEqual(times, times.toSorted());
     assert(
       lines.some((line) => /\bdebug s1 /.test(line)),
-      'a message can be followed',
+      'the logs include debug lines of s1',
     );
     await typed('make down');
   });
 
-  it('updates the node that is named, and replaces none that stays as it is', async (t) => {
+  it('rebuilds the named node, and does not recreate unchanged containers', async (t) => {
     const { typed, cwd } = await clone(t);
     const versionOf = async (node: string) =>
       (await typed(`docker compose exec -T ${node} replicated-log --version`)).trim();
@@ -121,7 +121,7 @@ describe('the demonstration in Docker', { skip, timeout: 20 * DEADLINE_MS }, () 
     }
   });
 
-  it('calls a node healthy once it has the log', async (t) => {
+  it('reports a container as healthy only once its node has caught up', async (t) => {
     const { typed, nodes } = await clone(t);
     await typed('docker compose up -d --wait');
     await use(nodes, 'Hello');
@@ -130,7 +130,7 @@ describe('the demonstration in Docker', { skip, timeout: 20 * DEADLINE_MS }, () 
     assert.deepEqual(await answer.json(), ['Hello']);
   });
 
-  it('has as many readers as it is told, each at a port of its own', async (t) => {
+  it('scales read replicas, each on its own host port', async (t) => {
     const { typed, nodes } = await clone(t);
     await typed('docker compose up -d --wait --scale reader=2');
     await use(nodes, 'Hello');
@@ -143,10 +143,10 @@ describe('the demonstration in Docker', { skip, timeout: 20 * DEADLINE_MS }, () 
     await typed('make down');
   });
 
-  it('serves streams if it is told to', async (t) => {
+  it('starts the streams gateway with STREAMS=yes', async (t) => {
     const { typed } = await clone(t);
     const printed = await typed(`make up STREAMS=yes STREAMS_PORT=${await freePorts(1)}`);
-    const url = `${/Streams are at (\S+):/.exec(printed)?.[1]}/chat`;
+    const url = `${/The streams gateway is at (\S+):/.exec(printed)?.[1]}/chat`;
     assert.equal((await fetch(url, { method: 'PUT', body: 'Hello' })).status, 201);
     await typed('make stop NODE=streams && make start NODE=streams');
     await waitFor('the stream', () =>
@@ -158,7 +158,7 @@ describe('the demonstration in Docker', { skip, timeout: 20 * DEADLINE_MS }, () 
     await typed('make down');
   });
 
-  it('has as many secondaries as it is told, also for Compose alone', async (t) => {
+  it('adds MORE_SECONDARIES, which plain Compose commands also see', async (t) => {
     const { typed, nodes } = await clone(t);
     const signal = AbortSignal.timeout(8 * DEADLINE_MS);
     assert.match(await typed('make up MORE_SECONDARIES=1'), /s2 at :\d+, s3 at :\d+\./);
@@ -171,7 +171,7 @@ describe('the demonstration in Docker', { skip, timeout: 20 * DEADLINE_MS }, () 
     await typed('make down');
   });
 
-  it('starts by docker-compose 1.29', { skip: !hasOldCompose && 'not installed' }, async (t) => {
+  it('starts with docker-compose 1.29', { skip: !hasOldCompose && 'not installed' }, async (t) => {
     const { typed, nodes } = await clone(t);
     await typed('DATA_DIR=data docker-compose up -d');
     await use(nodes, 'Hello');
@@ -181,7 +181,7 @@ describe('the demonstration in Docker', { skip, timeout: 20 * DEADLINE_MS }, () 
     await typed('docker-compose down --volumes --rmi local');
   });
 
-  it('starts members that elect their master, whom make knows', async (t) => {
+  it('starts a failover cluster with Compose, which make then detects', async (t) => {
     const { typed, nodes } = await clone(t);
     await typed('docker compose -f docker-compose.failover.yml up -d --wait');
     await use(nodes, 'Hello');
@@ -190,7 +190,7 @@ describe('the demonstration in Docker', { skip, timeout: 20 * DEADLINE_MS }, () 
     await typed('make down');
   });
 
-  it('makes more members of nodes that have a name and a disk', async (t) => {
+  it('promotes the read replicas of more-members.yml to members', async (t) => {
     const { typed, nodes } = await clone(t);
     const compose = 'docker compose -f docker-compose.failover.yml -f deploy/more-members.yml';
     await typed(`${compose} up -d --wait`);
@@ -204,7 +204,7 @@ describe('the demonstration in Docker', { skip, timeout: 20 * DEADLINE_MS }, () 
     await typed(`${compose} down --volumes --timeout 1`);
   });
 
-  it('has an image that passes on to node what is meant for it', async (t) => {
+  it('has an entrypoint that passes Node options and script paths to node', async (t) => {
     const { typed, image } = await clone(t);
     await typed(`docker build --quiet --tag ${image} .`);
     const run = async (args: string) => (await typed(`docker run --rm ${image} ${args}`)).trim();

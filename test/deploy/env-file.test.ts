@@ -42,7 +42,7 @@ function folderWith(t: TestContext, text: string | Buffer): string {
 describe('deploy/env-file.mjs', () => {
   for (const [kind, begin, end] of [
     ['', '# of Linux\n\n', '\n'],
-    [' with what Windows adds', '\ufeff', '\r\n'],
+    [' with a BOM and CRLF line endings', '\ufeff', '\r\n'],
   ] as const) {
     it(`reads a file${kind}`, (t) => {
       const folder = folderWith(t, `${begin}${Object.keys(LINES).join(end)}${end}`);
@@ -51,7 +51,9 @@ describe('deploy/env-file.mjs', () => {
   }
 
   const hasCompose = spawnSync('docker', ['compose', 'version']).status === 0;
-  it('expects what Compose makes of it', { skip: !hasCompose && 'no Compose' }, (t) => {
+  it('agrees with Compose on every test line', {
+    skip: !hasCompose && 'Compose is not installed',
+  }, (t) => {
     const folder = folderWith(t, Object.keys(LINES).join('\n'));
     const environment = Object.keys(EXPECTED).map((name) => [name, `\${${name}}`]);
     const x = { image: 'x', environment: Object.fromEntries(environment) };
@@ -65,7 +67,7 @@ describe('deploy/env-file.mjs', () => {
     assert.deepEqual(JSON.parse(text).services.x.environment, EXPECTED);
   });
 
-  it('names what it cannot read', (t) => {
+  it('rejects malformed lines and UTF-16, and ignores a missing file', (t) => {
     const read = (text: string | Buffer) => () =>
       withEnvFile(join(folderWith(t, text), '.env'), {});
     assert.throws(read('A=1\nB C=2\n'), /\.env, line 2: expected NAME=value$/);

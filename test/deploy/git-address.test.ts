@@ -12,12 +12,10 @@ import { noTerminal, type } from './terminal.ts';
 
 /** npm installs the latest commit, not the working tree. */
 const ADDRESS = `git+file://${ROOT.replace(/\/$/, '')}`;
-const skip = process.env.FROM_GIT
-  ? noTerminal
-  : 'npm fetches 100 packages for it: FROM_GIT=1 runs it';
+const skip = process.env.FROM_GIT ? noTerminal : 'downloads 100 packages; set FROM_GIT=1 to run it';
 
-describe('a git address', { skip }, () => {
-  it('installs the command and the client', async (t) => {
+describe('npm install from a git URL', { skip }, () => {
+  it('installs the CLI and the client', async (t) => {
     const cwd = newDirectory(t);
     fs.writeFileSync(join(cwd, 'package.json'), '{}');
     const { PATH, HOME } = process.env;
@@ -30,7 +28,7 @@ describe('a git address', { skip }, () => {
     await waitFor('the demo', () => demo.output.includes('Ctrl-C'));
     const receipt = await typed(`npx replicated-log append Hello --w 2 --nodes ${port}`);
     assert.match(receipt, /seq 1 on master, s/); // Not anchored: npx prints a spinner first.
-    await waitFor('the secondary to show it', async () => {
+    await waitFor('the secondary to serve the message', async () => {
       const read = await typed(`npx replicated-log read --nodes ${port + 1}`);
       return read.includes('Hello');
     });

@@ -19,7 +19,7 @@ import { freePorts } from '../support/port.ts';
 import { waitFor } from '../support/wait.ts';
 
 describe('the image', () => {
-  it('is labelled with its version, commit and repository, and not with a password', (t) => {
+  it('is labelled with its version, commit and repository URL, without credentials', (t) => {
     const checkout = newDirectory(t);
     const { HOME, PATH } = process.env;
     const env = { HOME, PATH: `${checkout}:${PATH}`, IMAGE: 'log:2', API: '1.44' };
@@ -65,7 +65,7 @@ describe('the image', () => {
     }
   });
 
-  it('is healthy when the node has the log, and ill when nothing answers', async (t) => {
+  it('is healthy when /readyz returns 200, and unhealthy when the node is down', async (t) => {
     const [, text = ''] = textOf('Dockerfile').match(/^HEALTHCHECK .*?CMD (\[.*?\])$/ms) ?? [];
     const line: string[] = JSON.parse(text.replaceAll('\\\n', ''));
     let status = 200;
@@ -106,7 +106,7 @@ describe('the image', () => {
       assert.equal(await healthCheck(t, node.port, join(newDirectory(t), 'missing')), 0);
     });
 
-    it('is unhealthy from the first contact of a master until it has the log', async (t) => {
+    it('is unhealthy from the first contact of a master until it has caught up', async (t) => {
       const node = await serveSecondary(t);
       const port = Number(new URL(node.url).port);
       const check = healthCheck(t, port);
@@ -145,7 +145,7 @@ describe('the image', () => {
     });
   });
 
-  it('has every command by which it is started', () => {
+  it('has every command that the Dockerfile and the manifests start', () => {
     const manifests = fs
       .readdirSync(join(ROOT, 'deploy'), { recursive: true, encoding: 'utf8' })
       .filter((path) => path.endsWith('.yml') || path.endsWith('.yaml'))

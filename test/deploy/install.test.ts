@@ -23,24 +23,24 @@ function folderWith(t: TestContext, names: readonly string[]) {
   return { path, typed };
 }
 
-describe('a part of the clone', () => {
+describe('a partial copy of the repository', () => {
   for (const parts of [[], ['deploy']]) {
-    it(`takes npm ci with ${[...MANIFEST, ...parts].join(', ')}`, (t) => {
+    it(`supports npm ci with only ${[...MANIFEST, ...parts].join(', ')}`, (t) => {
       const { path, typed } = folderWith(t, [...MANIFEST, ...parts]);
       // Omit the dev dependencies, which would have to be downloaded.
       typed('npm ci --omit=dev --no-audit --no-fund');
-      assert.equal(fs.existsSync(join(path, 'dist')), false, 'nothing is to be built');
+      assert.equal(fs.existsSync(join(path, 'dist')), false, 'dist/ is not built');
     });
   }
 
-  it('builds nothing without sources, wherever npm is called and whatever is installed', (t) => {
+  it('skips the build without src/, even with --prefix and dev dependencies', (t) => {
     const { path, typed } = folderWith(t, [...MANIFEST, 'deploy']);
     fs.symlinkSync(resolve('node_modules'), join(path, 'node_modules'));
     typed(`npm --prefix ${path} run prepare`, {}, tmpdir());
     assert.equal(fs.existsSync(join(path, 'dist')), false);
   });
 
-  it('runs scripts without deploy/', (t) => {
+  it('runs npm scripts without deploy/', (t) => {
     const { path, typed } = folderWith(t, ['package.json', 'src', 'test']);
     fs.symlinkSync(resolve('node_modules'), join(path, 'node_modules'));
     assert.match(typed('npm run simulate', { SEEDS: '1', FROM: '1' }), /\b1 passed, 0 failed/);

@@ -14,7 +14,7 @@ const [node] = containersOf(set);
 const configOf = (pod: string, of = set) => readMemberConfig(environmentOf(of, pod), false);
 
 describe('deploy/kubernetes/failover', () => {
-  it('gives every member the same list, and a name and a disk of its own', () => {
+  it('gives every member the same member list, and its own id and volume', () => {
     const { replicas, serviceName, volumeClaimTemplates } = set.spec;
     const pods = Array.from({ length: replicas }, (_, at) => `node-${at}`);
     const expected = pods.map((id) => ({ id, url: `http://${id}.${serviceName}:8080` }));
@@ -28,7 +28,7 @@ describe('deploy/kubernetes/failover', () => {
     ]);
   });
 
-  it('lets further pods join, and each be called where it is', () => {
+  it('lets additional pods join, and advertise their own DNS names', () => {
     const { serviceName, replicas } = set.spec;
     const { join, election, nodeId } = configOf(`node-${replicas}`);
     assert.equal(join?.advertised, `http://${nodeId}.${serviceName}:8080`);
@@ -39,7 +39,7 @@ describe('deploy/kubernetes/failover', () => {
     assert.deepEqual(named('Service', 'members').spec.selector, set.spec.selector.matchLabels);
   });
 
-  it('starts all members at once, and updates one after the other', () => {
+  it('starts members in parallel, and updates them one at a time', () => {
     const { podManagementPolicy, updateStrategy, minReadySeconds, template } = set.spec;
     assert.deepEqual([podManagementPolicy, updateStrategy.type], ['Parallel', 'RollingUpdate']);
     assert(minReadySeconds > 0);
@@ -57,7 +57,7 @@ describe('deploy/kubernetes/failover', () => {
     );
   });
 
-  it('has selectors that find pods, and ports that they listen on', () => {
+  it('has selectors and ports that match the pods', () => {
     for (const one of [set, reader]) {
       assert.deepEqual(containersOf(one)[0].ports, [{ name: 'http', containerPort: 8080 }]);
     }

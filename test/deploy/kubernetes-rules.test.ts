@@ -31,15 +31,15 @@ const DEPLOYMENTS = [
 
 for (const { how, folder, resources, all, named, workloads, finds } of DEPLOYMENTS) {
   describe(`deploy/kubernetes, ${how}`, () => {
-    it('is what kubectl makes of it', { skip: withoutKubectl }, () =>
+    it('matches the output of kubectl kustomize', { skip: withoutKubectl }, () =>
       checkBuild(folder, resources),
     );
 
-    it('has values as the schemas want them', () => checkValues(resources));
+    it('is valid against the Kubernetes schemas', () => checkValues(resources));
 
-    it('has no field that Kubernetes does not know', () => checkFields(resources));
+    it('has no unknown fields', () => checkFields(resources));
 
-    it('has workloads that find their own pods and their secret, and run without rights', () => {
+    it('has workloads that select their own pods, reference the Secret, and run unprivileged', () => {
       for (const one of workloads) {
         const [{ envFrom, securityContext }] = containersOf(one);
         assert.deepEqual(finds(one.spec.selector), [one.metadata.name]);
@@ -57,7 +57,7 @@ for (const { how, folder, resources, all, named, workloads, finds } of DEPLOYMEN
       }
     });
 
-    it('lets nodes ask the name server, whatever it is', () => {
+    it('allows DNS egress to any destination on ports 53 and 5353', () => {
       const asking = all('NetworkPolicy').filter(({ spec }) => spec.egress !== undefined);
       assert(asking.length > 0);
       for (const { metadata, spec } of asking) {
@@ -71,19 +71,19 @@ for (const { how, folder, resources, all, named, workloads, finds } of DEPLOYMEN
       }
     });
 
-    it('uses an image that the machine has, also `latest`', () => {
+    it('sets imagePullPolicy to IfNotPresent, so that local images work', () => {
       for (const { imagePullPolicy } of workloads.flatMap(containersOf)) {
         assert.equal(imagePullPolicy, 'IfNotPresent');
       }
     });
 
-    it('replaces pods that never became ready when their template is mended', () => {
+    it('replaces pods that never became ready when their template is fixed', () => {
       for (const { metadata, spec } of all('StatefulSet')) {
         assert.equal(spec.podManagementPolicy, 'Parallel', metadata.name);
       }
     });
 
-    it('lets a node answer until it gets no new connections, and then stop in peace', () => {
+    it('has a preStop delay, and a grace period that also covers the shutdown', () => {
       const balanced = all('Service').filter(
         ({ spec }) => spec.clusterIP !== 'None' && !spec.publishNotReadyAddresses,
       );
@@ -100,7 +100,7 @@ for (const { how, folder, resources, all, named, workloads, finds } of DEPLOYMEN
       }
     });
 
-    it('tells the command in each pod where the cluster is', () => {
+    it('points REPLICATED_LOG_NODES in each pod at existing Services', () => {
       for (const one of workloads) {
         for (const url of (environmentOf(one, 'pod-1').REPLICATED_LOG_NODES ?? '').split(',')) {
           const { hostname, port } = new URL(url);

@@ -47,8 +47,8 @@ const CHANGEABLE = [
   'minReadySeconds',
 ];
 
-describe('deploy/kubernetes over that of the last release', { skip: missingHistory }, () => {
-  it('says which StatefulSets cannot be changed into those of today', () => {
+describe('upgrading deploy/kubernetes from an earlier release', { skip: missingHistory }, () => {
+  it('deletes exactly the StatefulSets whose immutable fields have changed', () => {
     const kept = ({ spec }: Resource) =>
       Object.fromEntries(Object.entries(spec).filter(([field]) => !CHANGEABLE.includes(field)));
     const changed = new Set<string>();
@@ -64,7 +64,7 @@ describe('deploy/kubernetes over that of the last release', { skip: missingHisto
     assert.deepEqual([[...changed], option], [[name], '--cascade']);
   });
 
-  it('leads `readers` to its secondaries, and to no other node, once they have the label', () => {
+  it('labels the old pods so that the `readers` Service selects only secondaries', () => {
     const before = builtBy(RELEASED, 'deploy/kubernetes');
     const readers = deploy('deploy/kubernetes').named('Service', 'readers');
     const [key = '', value = '', label = '', given = ''] = typed('kubectl label pods -l');
@@ -75,7 +75,7 @@ describe('deploy/kubernetes over that of the last release', { skip: missingHisto
     }
   });
 
-  it('has members of the same name, and leaves behind what is deleted', () => {
+  it('sets the image of the right container, and deletes exactly the obsolete resources', () => {
     const before = builtBy(RELEASED, 'deploy/kubernetes/failover');
     const after = deploy('deploy/kubernetes/failover').resources;
     const [, set = '', container] = typed('kubectl set image').flatMap((word) => word.split('/'));

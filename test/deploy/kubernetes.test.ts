@@ -22,7 +22,7 @@ for (const [name, edit] of Object.entries(FIXED_MASTER)) {
   const isTls = name.includes('TLS');
 
   describe(`deploy/kubernetes, ${name}`, () => {
-    it('gives every node an environment that it takes', (t) => {
+    it('gives every node a valid configuration', (t) => {
       const { certFile, keyFile } = new Authority(t).issue();
       // Substitute a test certificate for the files in the `tls` volume.
       const files: Record<string, string> = { '/tls/tls.crt': certFile, '/tls/tls.key': keyFile };
@@ -43,14 +43,14 @@ for (const [name, edit] of Object.entries(FIXED_MASTER)) {
       }
     });
 
-    it('lets readers find the master', () => {
+    it('configures read replicas to join through the master', () => {
       const [{ ports }] = containersOf(workload('reader'));
       const { join, port } = readMemberConfig(environmentOf(workload('reader'), ''), false);
       assert.deepEqual(join, { urls: ['http://master:8080'], advertised: null });
       assert.deepEqual(ports, [{ name: 'http', containerPort: port }]);
     });
 
-    it('has selectors that find pods', () => {
+    it('has selectors that match the intended pods', () => {
       for (const { metadata, spec } of sets) {
         assert.deepEqual(finds(named('Service', spec.serviceName).spec.selector), [metadata.name]);
       }
@@ -65,7 +65,7 @@ for (const [name, edit] of Object.entries(FIXED_MASTER)) {
       assert.deepEqual(guarded, ['master', 'secondary', 'reader']);
     });
 
-    it('lets each node call whom it must, at its port, where it is admitted', () => {
+    it('allows the required connections between nodes, in both egress and ingress rules', () => {
       const calls = (caller: string) => {
         const { egress } = named('NetworkPolicy', caller).spec;
         const toPods = egress.filter(({ to }: Resource) => to?.[0].podSelector);
@@ -81,7 +81,7 @@ for (const [name, edit] of Object.entries(FIXED_MASTER)) {
       assert.deepEqual([calls('secondary'), calls('reader')], [['master'], ['master']]);
     });
 
-    it('probes, publishes and guards the port that each node listens on', () => {
+    it('uses the PORT of each node in its probes, Service and NetworkPolicy', () => {
       for (const { metadata, spec } of sets) {
         const { ports, env, startupProbe, livenessProbe, readinessProbe } =
           spec.template.spec.containers[0];
@@ -97,13 +97,13 @@ for (const [name, edit] of Object.entries(FIXED_MASTER)) {
       }
     });
 
-    it('has one master, which finds secondaries that are not ready', () => {
+    it('has one master, which can resolve secondaries that are not ready', () => {
       const { spec } = named('Service', workload('secondary').spec.serviceName);
       assert.deepEqual([spec.publishNotReadyAddresses, spec.clusterIP], [true, 'None']);
       assert.equal(workload('master').spec.replicas, 1);
     });
 
-    it('gives a node a disk if it has a DATA_DIR', () => {
+    it('gives a node a volume exactly if DATA_DIR is set', () => {
       for (const set of sets) {
         const [{ env, volumeMounts }] = containersOf(set);
         const dataDir = env.find(({ name }: Resource) => name === 'DATA_DIR')?.value;

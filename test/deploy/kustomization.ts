@@ -13,7 +13,7 @@ export type Resource = any;
 
 const kubectl = spawnSync('kubectl', ['kustomize', '--help']);
 /** The reason to skip comparisons with kubectl; false if it is installed. */
-export const withoutKubectl = kubectl.status === 0 ? false : 'no kubectl is installed';
+export const withoutKubectl = kubectl.status === 0 ? false : 'kubectl is not installed';
 
 interface Kustomization {
   readonly resources?: string[];
@@ -32,7 +32,7 @@ export const newFolder = () => mkdtempSync(`${copies}/copy-`);
 
 /** Typical edits that operators make to deploy/kubernetes/kustomization.yaml. */
 export const FIXED_MASTER = {
-  'as it is': (text: string) => text,
+  unmodified: (text: string) => text,
   'with disks, and five secondaries': (text: string) =>
     text.replace('# components: [disk, tls]', 'components: [disk]').replace('count: 2', 'count: 5'),
   'with disks and TLS': (text: string) => text.replace('# components:', 'components:'),

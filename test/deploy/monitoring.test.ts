@@ -41,24 +41,26 @@ function promtool(...args: string[]): void {
 }
 
 describe('the alerts', () => {
-  it('are good for promtool', { skip }, () => promtool('check', 'config', 'deploy/prometheus.yml'));
+  it('pass promtool check config', { skip }, () =>
+    promtool('check', 'config', 'deploy/prometheus.yml'),
+  );
 
   it('fire when they should', { skip }, () =>
     promtool('test', 'rules', 'deploy/prometheus-alerts.test.yml'),
   );
 
-  it('are each played by the tests of promtool', () => {
+  it('each have a promtool test', () => {
     const played = textOf('deploy/prometheus-alerts.test.yml');
     for (const { alert } of alerts) assert(played.includes(`- name: ${alert}\n`), alert);
   });
 
-  it('name only metrics that there are', () => {
+  it('use only existing metrics', () => {
     for (const { alert, expr } of alerts) {
       for (const name of metricsIn(expr)) assert(allNames.has(name), `${alert}: ${name}`);
     }
   });
 
-  it('say what, why, and where to read on', () => {
+  it('each have a summary, a description and an existing runbook', () => {
     const headings = textOf('docs/operations.md').match(/^#+ .*/gm) ?? [];
     const anchors = headings.map((line) => line.replace(/^#+ /, '').toLowerCase());
     for (const { alert, annotations } of alerts) {
@@ -73,7 +75,7 @@ describe('the alerts', () => {
 });
 
 describe('the dashboard', () => {
-  it('names only metrics that there are, and all of them', () => {
+  it('uses only existing metrics, and all of them except read_only', () => {
     const named = dashboard.panels.flatMap((panel) =>
       panel.targets.flatMap(({ expr }) => metricsIn(expr)),
     );
@@ -85,7 +87,7 @@ describe('the dashboard', () => {
     );
   });
 
-  it('shows nodes that are asked once a minute, in a job of any name', { skip }, (t) => {
+  it('works with a one-minute scrape interval and any job name', { skip }, (t) => {
     // Grafana sets $__rate_interval to four scrape intervals.
     const queries = dashboard.panels.flatMap(({ targets }) =>
       targets.map(({ expr }) => expr.replaceAll('$__rate_interval', '4m')),

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 export const noTerminal =
   spawnSync('script', ['-qec', 'true', '/dev/null']).status === 0
     ? false
-    : 'script of util-linux is not installed';
+    : 'script (util-linux) is not installed';
 
 /** Runs a command in a pseudo-terminal and returns its output. Rejects if the command fails. */
 export async function type(
