@@ -27,7 +27,7 @@ const ESCAPES = { n: '\n', r: '\r', t: '\t' };
 export function withEnvFile(path, environment) {
   const settings = {};
   const lookUp = (name) => environment[name] ?? settings[name];
-  for (const { groups, index, input } of textOf(path).matchAll(LINE)) {
+  for (const { groups, index, input } of readEnvFile(path).matchAll(LINE)) {
     const { name, literal, quoted, plain, other } = groups;
     if (name === undefined) {
       // Skip blank lines, comments and bare names, which take their value from the environment.
@@ -43,7 +43,7 @@ export function withEnvFile(path, environment) {
 }
 
 /** @param {string} path */
-function textOf(path) {
+function readEnvFile(path) {
   let bytes;
   try {
     bytes = readFileSync(path);
@@ -61,14 +61,14 @@ function textOf(path) {
 
 /** @param {string} text @param {RegExp} parts @param {(name: string) => string | undefined} lookUp */
 function expand(text, parts, lookUp) {
-  return text.replace(parts, (_, escaped, dollar, short, long, colon, sign, other) => {
+  return text.replace(parts, (_, escaped, dollar, short, long, colon, operator, other) => {
     if (escaped !== undefined) return ESCAPES[escaped] ?? escaped;
     if (dollar !== undefined) return dollar;
     const value = lookUp(short ?? long);
-    const isGiven = colon ? Boolean(value) : value !== undefined;
-    if (sign === '+') return isGiven ? other : '';
-    if (sign === '?' && !isGiven) throw new Error(`${long} is not set: ${other}`);
-    return isGiven ? value : (other ?? '');
+    const isSet = colon ? Boolean(value) : value !== undefined;
+    if (operator === '+') return isSet ? other : '';
+    if (operator === '?' && !isSet) throw new Error(`${long} is not set: ${other}`);
+    return isSet ? value : (other ?? '');
   });
 }
 

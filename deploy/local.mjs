@@ -9,16 +9,16 @@ import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { withEnvFile } from './env-file.mjs';
-import { problemOf } from './ports.mjs';
+import { describePortConflicts } from './ports.mjs';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const STATE = '.cluster';
 /** The Authorization header for the commands that `ready.mjs` prints, if API_TOKEN is set. */
 const AUTHORIZATION = `${STATE}/authorization`;
 /** A node normally listens almost at once; this timeout allows for a busy machine. */
-const LISTENING_MS_MAX = 30_000;
+const LISTEN_TIMEOUT_MS = 30_000;
 /** Covers a master's shutdown: up to 3 s to transfer leadership, and 5 s to drain requests. */
-const STOP_MS_MAX = 12_000;
+const STOP_TIMEOUT_MS = 12_000;
 /** The same defaults as in Docker: debug logs that trace each message, and huge pages. */
 const DEFAULTS = {
   LOG_LEVEL: 'debug',
@@ -32,7 +32,7 @@ const isFailover = fs.existsSync(`${STATE}/failover`);
 const [command, nodeName] = process.argv.slice(2);
 /** The environment merged with .env, which new nodes inherit. */
 const settings = readSettings();
-const FIRST = isFailover
+const VOTERS = isFailover
   ? ['a', 'b', 'c']
   : ['master', ...numbered('s', 2 + Number(settings.MORE_SECONDARIES || 0), 2)];
 /** The read replicas, which join the cluster. */
@@ -40,7 +40,7 @@ const READERS = numbered('reader', Number(settings.READERS || 0), 0);
 /** Whether this command starts the streams gateway. */
 const hasStreams = command === 'up' && settings.STREAMS === '1';
 const STREAMS = hasStreams || fs.existsSync(`${STATE}/streams.json`) ? ['streams'] : [];
-const NAMES = [...FIRST, ...READERS, ...STREAMS];
+const NAMES = [...VOTERS, ...READERS, ...STREAMS];
 
 function readSettings() {
   try {
@@ -57,12 +57,12 @@ function readSettings() {
  * Numbered node names (s1, s2, ...): at least `minimum`, all that have saved state, and for `up` at
  * least `wanted`.
  */
-function numbered(name, wanted, least) {
+function numbered(name, wanted, minimum) {
   const files = fs.existsSync(STATE) ? fs.readdirSync(STATE) : [];
   const pattern = new RegExp(`^${name}(\\d+)\\.json$`);
   const known = files.map((file) => Number(pattern.exec(file)?.[1] ?? 0));
-  const length = Math.max(least, command === 'up' ? wanted : 0, ...known);
-  return Array.from({ length }, (_, at) => `${name}${at + 1}`);
+  const length = Math.max(minimum, command === 'up' ? wanted : 0, ...known);
+  return Array.from({ length }, (_, index) => `${name}${index + 1}`);
 }
 
 // --- node state ------------------------------------------------------------------------------------
@@ -71,17 +71,17 @@ const fileOf = (name) => `${STATE}/${name}.json`;
 const logOf = (name) => `${STATE}/${name}.log`;
 
 /** The pid and environment of a node's last start; null if it has not been started since `down`. */
-function kept(name) {
+function savedState(name) {
   return fs.existsSync(fileOf(name)) ? JSON.parse(fs.readFileSync(fileOf(name), 'utf8')) : null;
 }
 
-function keep(name, { pid, env }) {
+function saveState(name, { pid, env }) {
   fs.writeFileSync(fileOf(name), JSON.stringify({ pid, env }), { mode: 0o600 });
 }
 
 /** The pid of a node, or null if it is not running. */
 function pidOf(name) {
-  const pid = kept(name)?.pid ?? null;
+  const pid = savedState(name)?.pid ?? null;
   try {
     process.kill(pid, 0);
     if (!fs.existsSync('/proc/self')) return pid;
@@ -94,14 +94,14 @@ function pidOf(name) {
 
 /** The port that a node was started with, or else the port that it would get. */
 function portOf(name) {
-  const own = settings[`${name.toUpperCase()}_PORT`];
+  const override = settings[`${name.toUpperCase()}_PORT`];
   const base = Number(settings.PORT_BASE || 8080);
-  const usual = base + (name === 'streams' ? 10 : NAMES.indexOf(name));
-  return Number(kept(name)?.env.PORT ?? (own || usual));
+  const defaultPort = base + (name === 'streams' ? 10 : NAMES.indexOf(name));
+  return Number(savedState(name)?.env.PORT ?? (override || defaultPort));
 }
 
 /** Whether the nodes use HTTPS. `TLS_DIR` is the directory with tls.crt, tls.key and ca.crt. */
-const isTls = () => Boolean((kept(NAMES[0])?.env ?? settings).TLS_DIR);
+const isTls = () => Boolean((savedState(NAMES[0])?.env ?? settings).TLS_DIR);
 const urlOf = (name) =>
   `http${isTls() && name !== 'streams' ? 's' : ''}://127.0.0.1:${portOf(name)}`;
 
@@ -109,12 +109,12 @@ const urlOf = (name) =>
  * The members' data directory. Its name includes the ports, because members on other ports form a
  * different cluster, which would reject these logs.
  */
-function memberData() {
-  const folder = `${STATE}/data/${FIRST.map(portOf).join('-')}`;
+function memberDataDir() {
+  const folder = `${STATE}/data/${VOTERS.map(portOf).join('-')}`;
   // Earlier versions used a single directory. Reuse it if its member list matches.
-  const old = `${STATE}/data/${FIRST[0]}/members`;
+  const old = `${STATE}/data/${VOTERS[0]}/members`;
   if (fs.existsSync(folder) || !fs.existsSync(old)) return folder;
-  const members = FIRST.map((name) => `${name}=http://127.0.0.1:${portOf(name)}`).join(',');
+  const members = VOTERS.map((name) => `${name}=http://127.0.0.1:${portOf(name)}`).join(',');
   return fs.readFileSync(old, 'utf8').trim() === members ? `${STATE}/data` : folder;
 }
 
@@ -122,18 +122,18 @@ function memberData() {
 function settingsOf(name) {
   const env = { ...settings };
   for (const [variable, value] of Object.entries(DEFAULTS)) env[variable] ||= value;
-  const list = FIRST.filter((one) => one !== 'master').map((one) => `${one}=${urlOf(one)}`);
+  const list = VOTERS.filter((id) => id !== 'master').map((id) => `${id}=${urlOf(id)}`);
   if (isFailover) {
     delete env.SECONDARIES;
     env.MEMBERS = list.join(',');
-    env.DATA_DIR ||= memberData();
+    env.DATA_DIR ||= memberDataDir();
   } else {
     env.SECONDARIES = list.join(',');
     env.MASTER_URL ||= urlOf('master');
   }
   if (READERS.includes(name)) {
     delete env.SECONDARIES;
-    env.JOIN = urlOf(FIRST[0]);
+    env.JOIN = urlOf(VOTERS[0]);
   }
   // S1_FAULT_DELAY_MS becomes FAULT_DELAY_MS on s1, and so on. Only FAULT_INJECTION is shared.
   for (const variable of Object.keys(settings)) {
@@ -157,11 +157,11 @@ const started = [];
 /** Starts a node in the background. Its process outlives this one. */
 function launch(name) {
   fs.mkdirSync(STATE, { recursive: true });
-  const env = kept(name)?.env ?? settingsOf(name);
+  const env = savedState(name)?.env ?? settingsOf(name);
   const log = fs.openSync(logOf(name), 'a');
   const program =
     name === 'streams'
-      ? [`${ROOT}src/cli.ts`, 'streams', '--port', env.PORT, '--nodes', FIRST.map(urlOf).join()]
+      ? [`${ROOT}src/cli.ts`, 'streams', '--port', env.PORT, '--nodes', VOTERS.map(urlOf).join()]
       : [`${ROOT}src/${name.startsWith('s') ? 'secondary' : 'master'}.ts`];
   // Node 22.18 and later read TypeScript by themselves.
   const loader = process.features.typescript ? [] : ['--import', 'tsx'];
@@ -172,7 +172,7 @@ function launch(name) {
     stdio: ['ignore', log, log],
   });
   child.unref();
-  keep(name, { pid: child.pid, env });
+  saveState(name, { pid: child.pid, env });
   const node = { name, child, logStart: fs.fstatSync(log).size };
   fs.closeSync(log);
   started.push(node);
@@ -198,11 +198,11 @@ function requireAlive() {
  * another process could respond.
  */
 async function untilListening() {
-  const deadline = performance.now() + LISTENING_MS_MAX;
+  const deadline = performance.now() + LISTEN_TIMEOUT_MS;
   while (!started.every((node) => /\blistening\b/.test(outputOf(node)))) {
     requireAlive();
     if (performance.now() > deadline)
-      fail(`some nodes are still not listening after ${LISTENING_MS_MAX} ms`);
+      fail(`some nodes are still not listening after ${LISTEN_TIMEOUT_MS} ms`);
     await sleep(20);
   }
 }
@@ -212,26 +212,26 @@ function fail(problem) {
   console.error(problem);
   for (const { name, child } of started) {
     child.kill('SIGKILL');
-    keep(name, { ...kept(name), pid: null });
+    saveState(name, { ...savedState(name), pid: null });
   }
   if (started.length > 0) console.error('Stopped the nodes that were just started.');
   process.exit(1);
 }
 
 async function requireFreePorts(names) {
-  const problem = await problemOf(names.map(portOf));
+  const problem = await describePortConflicts(names.map(portOf));
   if (problem !== null) fail(problem);
 }
 
 /** Runs `ready.mjs`, which waits until the cluster accepts appends and prints its addresses. */
 async function untilReady() {
-  const { API_TOKEN: token } = kept(NAMES[0]).env;
+  const { API_TOKEN: token } = savedState(NAMES[0]).env;
   if (token) fs.writeFileSync(AUTHORIZATION, `authorization: Bearer ${token}\n`, { mode: 0o600 });
-  const nodes = [...FIRST, ...STREAMS].map((name) => `${name}=${portOf(name)}=${urlOf(name)}`);
+  const nodes = [...VOTERS, ...STREAMS].map((name) => `${name}=${portOf(name)}=${urlOf(name)}`);
   const readers = READERS.map((name) => `${name}=${portOf(name)}`);
   const args = [fileURLToPath(new URL('ready.mjs', import.meta.url)), ...nodes, ...readers];
   const ready = spawn(process.execPath, args, {
-    env: kept(NAMES[0]).env,
+    env: savedState(NAMES[0]).env,
     stdio: ['ignore', 'inherit', 'inherit'],
   });
   while (ready.exitCode === null) {
@@ -247,7 +247,7 @@ async function up() {
   const missing = NAMES.filter((name) => pidOf(name) === null);
   const isNew = missing.length === NAMES.length;
   await requireFreePorts(missing);
-  if (isNew) beginLogs();
+  if (isNew) rotateLogs();
   // Start a fixed master last, because it contacts its secondaries immediately.
   for (const name of missing) if (name !== 'master') launch(name);
   if (missing.includes('master')) launch('master');
@@ -256,11 +256,11 @@ async function up() {
 }
 
 /** Renames the previous cluster's log files to *.log.old. */
-function beginLogs() {
+function rotateLogs() {
   const old = NAMES.map(logOf).filter((file) => fs.existsSync(file));
   for (const file of old) fs.renameSync(file, `${file}.old`);
-  const kept = old.length === 0 ? '' : ' (previous logs: *.log.old)';
-  console.log(`The nodes run as local processes and log to ${STATE}/*.log${kept}.`);
+  const hint = old.length === 0 ? '' : ' (previous logs: *.log.old)';
+  console.log(`The nodes run as local processes and log to ${STATE}/*.log${hint}.`);
 }
 
 async function start(name) {
@@ -282,12 +282,12 @@ async function stop(name) {
     return;
   }
   process.kill(pid, 'SIGTERM');
-  const deadline = performance.now() + STOP_MS_MAX;
+  const deadline = performance.now() + STOP_TIMEOUT_MS;
   while (pidOf(name) !== null) {
     if (performance.now() > deadline) fail(`${name}, pid ${pid}, did not stop in time`);
     await sleep(20);
   }
-  keep(name, { ...kept(name), pid: null });
+  saveState(name, { ...savedState(name), pid: null });
   console.log(`stopped ${name}`);
 }
 

@@ -5,12 +5,12 @@
  */
 import { copyFileSync, fstatSync, ftruncateSync } from 'node:fs';
 
-const BYTES_MAX = 10 * 1024 * 1024;
-const LOOK_MS = 1000;
+const MAX_BYTES = 10 * 1024 * 1024;
+const CHECK_INTERVAL_MS = 1000;
 const log = `.cluster/${process.env.NODE_ID}.log`;
 
 setInterval(() => {
-  if (fstatSync(1).size <= BYTES_MAX) return;
+  if (fstatSync(1).size <= MAX_BYTES) return;
   copyFileSync(log, `${log}.old`);
   ftruncateSync(1);
-}, LOOK_MS).unref();
+}, CHECK_INTERVAL_MS).unref();

@@ -11,10 +11,10 @@ import { fileURLToPath } from 'node:url';
 const COMMAND_CHARS = 80;
 
 /** An error message with a line for each port in use, and the fix; null if all ports are free. */
-export async function problemOf(ports) {
+export async function describePortConflicts(ports) {
   const lines = await Promise.all(
     ports.map(async (port) =>
-      (await isFree(port)) ? [] : [`port ${port} is in use by ${await holderOf(port)}`],
+      (await isFree(port)) ? [] : [`port ${port} is in use by ${await describeListener(port)}`],
     ),
   );
   if (lines.flat().length === 0) return null;
@@ -32,11 +32,11 @@ async function isFree(port) {
 }
 
 /** Describes the listener on a port: its node id if `/health` reports one, and its process. */
-async function holderOf(port) {
+async function describeListener(port) {
   const health = await fetch(`http://127.0.0.1:${port}/health`, {
     signal: AbortSignal.timeout(5000),
   }).then(
-    (answer) => answer.json().catch(() => null),
+    (response) => response.json().catch(() => null),
     () => null,
   );
   const node = health?.nodeId === undefined ? '' : `node '${health.nodeId}' of another cluster, `;
@@ -50,34 +50,34 @@ async function holderOf(port) {
 function processAt(port) {
   const address = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   const sockets = ['/proc/net/tcp', '/proc/net/tcp6']
-    .flatMap((table) => attempt(() => readFileSync(table, 'utf8').split('\n'), []))
+    .flatMap((table) => tryRead(() => readFileSync(table, 'utf8').split('\n'), []))
     .map((line) => line.trim().split(/\s+/))
     .filter(([, local = '', , state]) => local.endsWith(address) && state === '0A')
     .map((fields) => `socket:[${fields[9]}]`);
-  const pid = attempt(() => readdirSync('/proc'), []).find((name) => {
-    const files = attempt(() => readdirSync(`/proc/${name}/fd`), []);
+  const pid = tryRead(() => readdirSync('/proc'), []).find((name) => {
+    const files = tryRead(() => readdirSync(`/proc/${name}/fd`), []);
     return files.some((file) =>
-      sockets.includes(attempt(() => readlinkSync(`/proc/${name}/fd/${file}`), '')),
+      sockets.includes(tryRead(() => readlinkSync(`/proc/${name}/fd/${file}`), '')),
     );
   });
   if (pid === undefined) return null;
-  const command = attempt(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8'), '');
-  const folder = attempt(() => readlinkSync(`/proc/${pid}/cwd`), '?');
+  const command = tryRead(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8'), '');
+  const folder = tryRead(() => readlinkSync(`/proc/${pid}/cwd`), '?');
   const words = command.replace(/[\s\0]+/g, ' ').trim();
   return `process ${pid} (${words.slice(0, COMMAND_CHARS)}) in ${folder}`;
 }
 
 /** Reads from /proc, with a fallback: the process may have exited, or belong to another user. */
-function attempt(look, otherwise) {
+function tryRead(read, fallback) {
   try {
-    return look();
+    return read();
   } catch {
-    return otherwise;
+    return fallback;
   }
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const problem = await problemOf(process.argv.slice(2).map(Number));
+  const problem = await describePortConflicts(process.argv.slice(2).map(Number));
   if (problem !== null) {
     console.error(problem);
     process.exitCode = 1;

@@ -8,64 +8,64 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const READY_MS_MAX = 30_000;
-const SAY_WHY_EVERY_MS = 5000;
+const READY_TIMEOUT_MS = 30_000;
+const PROGRESS_INTERVAL_MS = 5000;
 
-const given = process.argv.slice(2).map((text) => {
+const targets = process.argv.slice(2).map((text) => {
   const [name, port, url] = text.split('=');
   return { name, port, url };
 });
-const streams = given.find(({ name }) => name === 'streams');
-const named = given.filter((one) => one !== streams);
-const nodes = named.filter(({ url }) => url);
-const readers = named.filter(({ url }) => !url);
+const streams = targets.find(({ name }) => name === 'streams');
+const allNodes = targets.filter((target) => target !== streams);
+const nodes = allNodes.filter(({ url }) => url);
+const readers = allNodes.filter(({ url }) => !url);
 
 async function healthOf({ name, url }) {
   const signal = AbortSignal.timeout(2000);
   return fetch(`${url}/${name === 'streams' ? 'readyz' : 'health'}`, { signal })
-    .then((answer) => answer.json())
+    .then((response) => response.json())
     .catch(() => ({}));
 }
 
 /** Returns the master's health if the cluster is ready, or else the reason why it is not. */
-async function look() {
+async function checkReady() {
   const all = await Promise.all(nodes.map(healthOf));
-  const master = all.find((one) => one.secondaries && (one.role ?? 'master') === 'master');
-  const isWhole = !all.some((one) => one.members && !one.complete);
+  const master = all.find((health) => health.secondaries && (health.role ?? 'master') === 'master');
+  const areMembersComplete = !all.some((health) => health.members && !health.complete);
   const joined = master?.readers?.filter(({ status }) => status === 'Healthy').length ?? 0;
-  if (master?.status === 'ok' && isWhole && joined >= readers.length) {
+  if (master?.status === 'ok' && areMembersComplete && joined >= readers.length) {
     const { status, detail = 'the streams gateway is not responding' } = await (streams
       ? healthOf(streams)
       : master);
     return status === 'ok' ? { master } : { reason: detail };
   }
-  const reason = master?.reason ?? all.find((one) => one.reason)?.reason;
+  const reason = master?.reason ?? all.find((health) => health.reason)?.reason;
   return { reason: reason ?? `${joined} of ${readers.length} read replicas have joined` };
 }
 
-const since = performance.now();
-let toldAt = since;
+const startedAt = performance.now();
+let reportedAt = startedAt;
 for (;;) {
-  const { master, reason } = await look();
+  const { master, reason } = await checkReady();
   if (master !== undefined) {
-    tell(master);
+    printSummary(master);
     if (streams)
       console.log(`The streams gateway is at http://127.0.0.1:${streams.port}: docs/streams.md`);
     break;
   }
   const now = performance.now();
-  if (now - toldAt > SAY_WHY_EVERY_MS) {
+  if (now - reportedAt > PROGRESS_INTERVAL_MS) {
     console.error(`Not ready yet: ${reason}.`);
-    toldAt = now;
+    reportedAt = now;
   }
-  if (now - since > READY_MS_MAX) {
-    console.error(`The cluster is not ready after ${READY_MS_MAX / 1000} s.`);
+  if (now - startedAt > READY_TIMEOUT_MS) {
+    console.error(`The cluster is not ready after ${READY_TIMEOUT_MS / 1000} s.`);
     process.exit(1);
   }
   await sleep(100);
 }
 
-function tell({ nodeId, epoch, length, members }) {
+function printSummary({ nodeId, epoch, length, members }) {
   const urlOf = ({ port, url }) => `${new URL(url).protocol}//127.0.0.1:${port}`;
   const master = nodes.find(({ name }) => name === nodeId);
   const others = nodes.filter((node) => node !== master);
@@ -84,7 +84,7 @@ function tell({ nodeId, epoch, length, members }) {
   ${post} '{"message":"Hello","w":2}'`);
     return;
   }
-  const where = named.map(({ name, port }) => `${name} at :${port}`).join(', ');
+  const where = allNodes.map(({ name, port }) => `${name} at :${port}`).join(', ');
   console.log(`Ready: ${where}. The master is ${nodeId}, epoch ${epoch}; web UI: ${urlOf(master)}
   append:            ${post} '{"message":"Hello"}'
   stop the master:   make stop NODE=${nodeId}       (triggers a failover; to restart it: make start NODE=${nodeId})

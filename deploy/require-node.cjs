@@ -4,9 +4,9 @@
  *   node deploy/require-node.cjs, or node --require ./deploy/require-node.cjs FILE
  */
 var needed = require('../package.json').engines.node.replace('>=', '');
-var least = needed.split('.').map(Number);
-var own = process.versions.node.split('.').map(Number);
-if (own[0] < least[0] || (own[0] === least[0] && own[1] < least[1])) {
+var minimum = needed.split('.').map(Number);
+var current = process.versions.node.split('.').map(Number);
+if (current[0] < minimum[0] || (current[0] === minimum[0] && current[1] < minimum[1])) {
   console.error(
     'replicated-log needs Node ' +
       needed +

@@ -9,7 +9,7 @@ import { sharedToken } from './token.ts';
 type Execve = (file: string, args: readonly string[], env: NodeJS.ProcessEnv) => never;
 
 /** The CLI's own options. Any other leading option is passed to node. */
-const OWN_OPTIONS = ['-h', '--help', '--version'];
+const CLI_OPTIONS = ['-h', '--help', '--version'];
 const EXIT_CONFIG = 78;
 
 const { CLUSTER_TOKEN: token, CLUSTER_TOKEN_FILE: tokenFile, ON_DISK: isOnDisk } = process.env;
@@ -26,7 +26,7 @@ if (!token && tokenFile) {
 }
 
 const [first = '', ...rest] = process.argv.slice(2);
-const isOption = first.startsWith('-') && !OWN_OPTIONS.includes(first);
+const isOption = first.startsWith('-') && !CLI_OPTIONS.includes(first);
 const isPath = /\/|\.[cm]?[jt]s$/.test(first);
 if (first === 'node' || isOption || isPath) {
   const { execve } = process as unknown as { execve: Execve };

@@ -9,9 +9,9 @@ import { networkInterfaces } from 'node:os';
 import { staysIsolated } from './isolated.ts';
 
 /** Docker's embedded DNS server, used on user-defined networks. */
-const NAME_SERVER = '127.0.0.11';
+const DOCKER_DNS = '127.0.0.11';
 /** Matches the DNS name of a swarm task: `stack_s1.1.`, a 25-character id, then the network. */
-const NAME_OF_TASK = /\.\w+\.[a-z0-9]{25}\./;
+const TASK_NAME = /\.\w+\.[a-z0-9]{25}\./;
 
 /** The reverse DNS names of this container's addresses. */
 async function ownNames(): Promise<string[]> {
@@ -27,10 +27,10 @@ async function ownNames(): Promise<string[]> {
 }
 
 /** A swarm task has no DNS name at first; any other container has one from the start. */
-async function isTaskOfSwarm(): Promise<boolean> {
-  if (!getServers().includes(NAME_SERVER)) return false;
+async function isSwarmTask(): Promise<boolean> {
+  if (!getServers().includes(DOCKER_DNS)) return false;
   const names = await ownNames();
-  return names.length === 0 || names.some((name) => NAME_OF_TASK.test(name));
+  return names.length === 0 || names.some((name) => TASK_NAME.test(name));
 }
 
-process.exit((await isTaskOfSwarm()) || (await staysIsolated()) ? 0 : 1);
+process.exit((await isSwarmTask()) || (await staysIsolated()) ? 0 : 1);

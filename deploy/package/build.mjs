@@ -24,10 +24,10 @@ const ADVICE = `In a clone, run npm ci first. To install globally from a git URL
   npm install -g "$(npm pack --silent ADDRESS)"`;
 
 process.chdir(ROOT);
-const reason = process.argv.at(-1);
-if (reason === '--packed') renameScript('not-prepare', 'prepare');
-else if (reason !== '--for-others' || isForOthers()) await build();
-if (reason === '--for-pack') renameScript('prepare', 'not-prepare');
+const mode = process.argv.at(-1);
+if (mode === '--packed') renameScript('not-prepare', 'prepare');
+else if (mode !== '--for-others' || isInstallForConsumer()) await build();
+if (mode === '--for-pack') renameScript('prepare', 'not-prepare');
 
 /**
  * Hides or restores the `prepare` script. The packed package must not have one, or npm would warn
@@ -44,7 +44,7 @@ function renameScript(from, to) {
  * Whether npm is installing this package for use elsewhere. False for `npm ci` or `npm install` in
  * a clone, where tests and nodes run without dist/.
  */
-function isForOthers() {
+function isInstallForConsumer() {
   // Dockerfiles often install dependencies before they copy the sources.
   if (!fs.existsSync('src')) return false;
   const { INIT_CWD: caller = ROOT, npm_config_global: isGlobal } = process.env;
@@ -58,7 +58,7 @@ async function build() {
   fs.rmSync('dist', { recursive: true, force: true });
   compile('deploy/package');
   compile('deploy/package/tsconfig.types.json');
-  keepTypesOf(join(TYPES, 'client.d.ts'));
+  pruneDeclarations(join(TYPES, 'client.d.ts'));
   fs.writeFileSync(join(TYPES, 'package.json'), '{ "type": "commonjs" }\n');
   fs.cpSync('src/lib/api/openapi.json', 'dist/lib/api/openapi.json');
   const isServed = (/** @type {string} */ path) => !/\.(json|ts)$/.test(path);
@@ -81,17 +81,17 @@ async function build() {
  * .js, as older TypeScript versions require.
  * @param {string} entry
  */
-function keepTypesOf(entry) {
-  const kept = new Set([entry]);
-  for (const path of kept) {
+function pruneDeclarations(entry) {
+  const reachable = new Set([entry]);
+  for (const path of reachable) {
     const text = fs.readFileSync(path, 'utf8');
     const imports = [...text.matchAll(/(?:from |import\()'(\.[^']+)\.ts'/g)];
-    for (const [, name] of imports) kept.add(join(dirname(path), `${name}.d.ts`));
+    for (const [, name] of imports) reachable.add(join(dirname(path), `${name}.d.ts`));
     fs.writeFileSync(path, text.replace(/(from |import\()'(\.[^']+)\.ts'/g, "$1'$2.js'"));
   }
   for (const name of fs.readdirSync(TYPES, { recursive: true })) {
     const path = join(TYPES, name);
-    if (fs.statSync(path).isFile() && !kept.has(path)) fs.rmSync(path);
+    if (fs.statSync(path).isFile() && !reachable.has(path)) fs.rmSync(path);
   }
 }
 

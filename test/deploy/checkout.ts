@@ -69,18 +69,18 @@ export class Checkout {
   }
 
   /** Sends a request to a node, and retries while the node is starting. */
-  async ask(node: string, path: string, token: string | null = TOKEN, body?: object) {
+  async request(node: string, path: string, token: string | null = TOKEN, body?: object) {
     const headers = {
       ...(token === null ? {} : { authorization: `Bearer ${token}` }),
       ...(body === undefined ? {} : { 'content-type': 'application/json' }),
     };
-    const answer = await waitFor(`${node} to respond`, () =>
+    const response = await waitFor(`${node} to respond`, () =>
       fetch(`http://127.0.0.1:${this.portOf(node)}${path}`, {
         headers,
         ...(body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) }),
       }).catch(() => null),
     );
     // biome-ignore lint/suspicious/noExplicitAny: bodies of every shape
-    return { status: answer.status, body: (await answer.json()) as any };
+    return { status: response.status, body: (await response.json()) as any };
   }
 }

@@ -19,9 +19,9 @@ const MEMBERS = ['a', 'b', 'c'] as const;
 
 async function checkout(t: TestContext, nodes: readonly string[] = NODES): Promise<Checkout> {
   const base = await freePorts(nodes.length);
-  const made = new Checkout(new Map(nodes.map((node, index) => [node, base + index])));
-  t.after(() => made.remove());
-  return made;
+  const created = new Checkout(new Map(nodes.map((node, index) => [node, base + index])));
+  t.after(() => created.remove());
+  return created;
 }
 
 async function failureOf(running: Promise<unknown>): Promise<{ stderr: string }> {
@@ -40,8 +40,12 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     const text = `\ufeffexport CLUSTER_TOKEN = "${token}" # ours\r\nAPI_TOKEN=${quoted}\r\nDATA_DIR=kept\r\n`;
     const file = join(cluster.path, '.env');
     fs.writeFileSync(file, text);
-    const own = { S1_FAULT_DELAY_MS: '3', S2_FAULT_DELAY_MS: '7', MAX_MESSAGE_BYTES: '123' };
-    const printed = await cluster.up(own);
+    const nodeSettings = {
+      S1_FAULT_DELAY_MS: '3',
+      S2_FAULT_DELAY_MS: '7',
+      MAX_MESSAGE_BYTES: '123',
+    };
+    const printed = await cluster.up(nodeSettings);
 
     await suite.test('reads .env like Compose, and prints a working curl command', async () => {
       assert.equal(
@@ -54,11 +58,11 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
       const [pasted = ''] = printed.match(/curl .*/) ?? [];
       const { stdout } = await promisify(execFile)('sh', ['-c', pasted], { cwd: cluster.path });
       assert.equal(JSON.parse(stdout).seq, 1);
-      assert.equal((await cluster.ask('s1', '/heartbeat', token)).status, 200);
+      assert.equal((await cluster.request('s1', '/heartbeat', token)).status, 200);
     });
 
     await suite.test('restarts a node with its original settings and data', async () => {
-      const before = (await cluster.ask('master', '/health')).body;
+      const before = (await cluster.request('master', '/health')).body;
       // Neither unset nor new variables may reach the restarted nodes.
       const others = {
         API_TOKEN: '',
@@ -68,8 +72,12 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
       };
       for (const node of NODES) await cluster.restart(node, others);
       for (const node of NODES) {
-        assert.equal((await cluster.ask(node, '/messages', null)).status, 401, `${node}: no token`);
-        const read = await cluster.ask(node, '/messages');
+        assert.equal(
+          (await cluster.request(node, '/messages', null)).status,
+          401,
+          `${node}: no token`,
+        );
+        const read = await cluster.request(node, '/messages');
         assert.deepEqual(
           [read.status, read.body],
           [200, ['Hello']],
@@ -77,14 +85,19 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
         );
       }
       await waitFor('all nodes to be up', async () => {
-        return (await cluster.ask('master', '/health')).body.status === 'ok';
+        return (await cluster.request('master', '/health')).body.status === 'ok';
       });
-      const after = (await cluster.ask('master', '/health')).body;
+      const after = (await cluster.request('master', '/health')).body;
       assert.deepEqual([after.logId, after.epoch], [before.logId, before.epoch + 1]);
       const large = { message: 'x'.repeat(124), w: 1 };
-      assert.equal((await cluster.ask('master', '/messages', TOKEN, large)).status, 413);
-      assert.equal((await cluster.ask('master', '/messages', TOKEN, { message: 'b' })).status, 201);
-      const delays = ['s1', 's2'].map(async (node) => (await cluster.ask(node, '/faults')).body);
+      assert.equal((await cluster.request('master', '/messages', TOKEN, large)).status, 413);
+      assert.equal(
+        (await cluster.request('master', '/messages', TOKEN, { message: 'b' })).status,
+        201,
+      );
+      const delays = ['s1', 's2'].map(
+        async (node) => (await cluster.request(node, '/faults')).body,
+      );
       assert.deepEqual(
         (await Promise.all(delays)).map(({ delayMs }) => delayMs),
         [3, 7],
@@ -102,18 +115,19 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     });
 
     await suite.test('saves node settings with mode 0600, and removes them on `down`', async () => {
-      const kept = () => fs.readdirSync(state).filter((name) => name.endsWith('.json'));
-      assert.deepEqual(kept().sort(), ['master.json', 's1.json', 's2.json']);
-      for (const name of kept()) assert.equal(fs.statSync(join(state, name)).mode & 0o777, 0o600);
+      const stateFiles = () => fs.readdirSync(state).filter((name) => name.endsWith('.json'));
+      assert.deepEqual(stateFiles().sort(), ['master.json', 's1.json', 's2.json']);
+      for (const name of stateFiles())
+        assert.equal(fs.statSync(join(state, name)).mode & 0o777, 0o600);
       // `up` starts the stopped node with its saved configuration, and leaves the others running.
       await cluster.up({ API_TOKEN: '' });
-      assert.equal((await cluster.ask('s1', '/messages', null)).status, 401);
+      assert.equal((await cluster.request('s1', '/messages', null)).status, 401);
 
       await cluster.cluster(['down']);
-      assert.deepEqual(kept(), []);
+      assert.deepEqual(stateFiles(), []);
       await cluster.up({ API_TOKEN: '' });
       for (const node of NODES) {
-        const read = await cluster.ask(node, '/messages', null);
+        const read = await cluster.request(node, '/messages', null);
         assert.deepEqual([read.status, read.body], [200, ['Hello', 'b']], 'the environment wins');
       }
     });
@@ -121,21 +135,21 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
 
   it('leaves no node running if one cannot start, and prints the cause', async (t) => {
     const cluster = await checkout(t);
-    const stranger = createServer((_, res) => res.end('a stranger'));
-    stranger.listen(Number(cluster.portOf('s1')), '127.0.0.1');
-    t.after(() => stranger.close());
-    const nothing = NODES.map((node) => `${node}  not running\n`).join('');
+    const otherServer = createServer((_, res) => res.end('a stranger'));
+    otherServer.listen(Number(cluster.portOf('s1')), '127.0.0.1');
+    t.after(() => otherServer.close());
+    const noneRunning = NODES.map((node) => `${node}  not running\n`).join('');
     const taken = await failureOf(cluster.up({}));
     const holder = process.platform === 'linux' ? `process ${process.pid} \\(` : 'another process';
     assert.match(taken.stderr, new RegExp(`^port ${cluster.portOf('s1')} is in use by ${holder}`));
     assert.match(taken.stderr, /^Choose other ports: make up PORT_BASE=9080$/m);
     assert.equal(taken.stderr.match(/is in use/g)?.length, 1);
-    assert.equal(await cluster.cluster(['ps']), nothing);
+    assert.equal(await cluster.cluster(['ps']), noneRunning);
 
-    stranger.close();
+    otherServer.close();
     const { stderr } = await failureOf(cluster.up({ DEFAULT_W: '4' }));
     assert.match(stderr, /^master exited with 78\. Its log:\nconfiguration: DEFAULT_W must be /);
-    assert.equal(await cluster.cluster(['ps']), nothing);
+    assert.equal(await cluster.cluster(['ps']), noneRunning);
   });
 
   it('starts extra secondaries and read replicas, isolated from other checkouts', async (t) => {
@@ -157,7 +171,7 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     assert.match(await cluster.cluster(['start', 's1']), /^s1 is already running: /);
 
     const message = { message: 'a', w: 'all' };
-    const { body } = await cluster.ask('master', '/messages', null, message);
+    const { body } = await cluster.request('master', '/messages', null, message);
     assert.deepEqual(
       [body.w, body.acked.toSorted()],
       [4, [...NODES, 's3']],
@@ -166,7 +180,7 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     await cluster.restart('s3');
     await cluster.restart('reader2');
     const read = await waitFor('reader2 to catch up', async () => {
-      const { body } = await cluster.ask('reader2', '/messages', null);
+      const { body } = await cluster.request('reader2', '/messages', null);
       return body.length > 0 && body;
     });
     assert.deepEqual(read, ['a']);
@@ -194,8 +208,8 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     // A fake Docker engine that is up, has no containers, and cannot reach a registry.
     const docker = `case "$*" in *' build') echo 'no such host' >&2; exit 1; esac`;
     fs.writeFileSync(join(cluster.path, 'bin/docker'), `#!/bin/sh\n${docker}\n`);
-    const refused = await failureOf(cluster.up({ WHERE: 'docker' }));
-    assert.equal(refused.stderr, 'no such host\n');
+    const rejected = await failureOf(cluster.up({ WHERE: 'docker' }));
+    assert.equal(rejected.stderr, 'no such host\n');
     assert.match(await cluster.up({}), /^Docker cannot build the image; .*WHERE=docker$/m);
     // The cluster stays local even when all of its nodes are stopped.
     for (const node of NODES) await cluster.cluster(['stop', node]);
@@ -206,17 +220,24 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
 
   it('accepts FAILOVER=Yes, and rejects invalid values and misspelled variables', async (t) => {
     const cluster = await checkout(t, MEMBERS);
-    const refused = [
+    const rejected = [
       [{ FAILOVER: 'maybe' }, /^FAILOVER must be 1 \(or yes, true, on\) or 0 .*; got 'maybe'$/m],
       [{ FAILOVER: '1', MORE_SECONDARIES: '2' }, /omit MORE_SECONDARIES/],
       [{ MORE_SECONDARIES: 'two' }, /^MORE_SECONDARIES must be a number; got 'two'$/m],
       [{ WHERE: 'here' }, /^WHERE must be docker or local; got 'here'$/m],
     ] as const;
-    for (const [settings, why] of refused) {
-      assert.match((await failureOf(cluster.up(settings))).stderr, why);
+    for (const [settings, message] of rejected) {
+      assert.match((await failureOf(cluster.up(settings))).stderr, message);
     }
-    const meant = { READER: 'READERS', MORE_SECONDARY: 'MORE_SECONDARIES', failover: 'FAILOVER' };
-    for (const [typed, name] of Object.entries({ ...meant, SECONDARIES: 'MORE_SECONDARIES' })) {
+    const suggestions = {
+      READER: 'READERS',
+      MORE_SECONDARY: 'MORE_SECONDARIES',
+      failover: 'FAILOVER',
+    };
+    for (const [typed, name] of Object.entries({
+      ...suggestions,
+      SECONDARIES: 'MORE_SECONDARIES',
+    })) {
       const make = ['up', `${typed}=2`, 'READERS=1', 'BUN=bun'];
       const options = { cwd: cluster.path, env: cluster.env };
       const { stderr } = await failureOf(promisify(execFile)('make', make, options));
@@ -233,7 +254,7 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     const options = { cwd: cluster.path, env: cluster.env };
     const { stdout } = await promisify(execFile)('make', make, options);
     assert.match(stdout, /^Ready: /m);
-    assert.equal((await cluster.ask('master', '/health')).body.secondaries.length, 2);
+    assert.equal((await cluster.request('master', '/health')).body.secondaries.length, 2);
   });
 
   it('with FAILOVER=1 starts three members that fail over when the master stops', async (t) => {
@@ -241,10 +262,10 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     const DATA_DIR = '.cluster/data';
     await cluster.up({ FAILOVER: '1', API_TOKEN: TOKEN, DATA_DIR });
     const masterAt = async (node: string): Promise<string | undefined> =>
-      (await cluster.ask(node, '/health')).body.master?.id;
+      (await cluster.request(node, '/health')).body.master?.id;
     // The first member becomes the master of a new cluster, so the docs can rely on its port.
     assert.equal(await masterAt('c'), 'a');
-    const first = await cluster.ask('a', '/messages', TOKEN, { message: 'one' });
+    const first = await cluster.request('a', '/messages', TOKEN, { message: 'one' });
     assert.deepEqual([first.status, first.body.w], [201, 2]);
 
     await cluster.cluster(['stop', 'a']);
@@ -252,11 +273,11 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
       const id = await masterAt('b');
       return id === 'a' ? undefined : id;
     });
-    const second = await cluster.ask(next, '/messages', TOKEN, { message: 'two' });
+    const second = await cluster.request(next, '/messages', TOKEN, { message: 'two' });
     assert.deepEqual([second.status, second.body.seq], [201, 2]);
     await cluster.cluster(['start', 'a']);
     const known = await waitFor('a to have caught up', async () => {
-      const { length, master } = (await cluster.ask('a', '/health')).body;
+      const { length, master } = (await cluster.request('a', '/health')).body;
       return length === 2 ? master?.id : undefined;
     });
     assert.equal(known, next, 'a returning node does not trigger an election');
@@ -269,7 +290,7 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
     await cluster.up({ FAILOVER: '1' });
     assert.deepEqual(fs.readdirSync(join(cluster.path, DATA_DIR)).sort(), [...MEMBERS]);
     for (const node of MEMBERS) {
-      assert.deepEqual((await cluster.ask(node, '/messages', null)).body, ['one', 'two'], node);
+      assert.deepEqual((await cluster.request(node, '/messages', null)).body, ['one', 'two'], node);
     }
   });
 });

@@ -18,7 +18,8 @@ const ELSEWHERE = ['HOST', 'TLS_CERT_FILE', 'TLS_KEY_FILE', 'DATA_DIR', 'ADVERTI
 
 const servicesOf = (file: string) => parse(readFileSync(file, 'utf8'), { merge: true }).services;
 /** The names of a service's environment variables. */
-const given = (file: string, service: string) => Object.keys(servicesOf(file)[service].environment);
+const variablesOf = (file: string, service: string) =>
+  Object.keys(servicesOf(file)[service].environment);
 
 describe('the compose files', () => {
   for (const [service, kind] of [
@@ -26,8 +27,8 @@ describe('the compose files', () => {
     ['s1', 'secondary'],
   ] as const) {
     it(`pass through every setting of a ${kind}`, () => {
-      const known = [...given('docker-compose.yml', service), ...ELSEWHERE];
-      const needed = VARIABLES.filter((one) => [kind, 'both'].includes(one.nodes));
+      const known = [...variablesOf('docker-compose.yml', service), ...ELSEWHERE];
+      const needed = VARIABLES.filter((variable) => [kind, 'both'].includes(variable.nodes));
       assert(needed.length > 5);
       const missing = needed.filter(({ name }) => !known.includes(name));
       assert.deepEqual(missing, []);
@@ -76,13 +77,13 @@ describe('the compose files', () => {
   it('can be extended with any number of secondaries, each a copy of s2', () => {
     const { stdout } = spawnSync('deploy/more-secondaries.sh', ['9'], { encoding: 'utf8' });
     const { services, volumes } = parse(stdout, { merge: true });
-    const own = servicesOf('docker-compose.yml');
-    const secondaries = Array.from({ length: 11 }, (_, at) => `s${at + 1}`);
-    const urls = secondaries.map((name, at) => `http://${name}:${8081 + at}`);
+    const baseServices = servicesOf('docker-compose.yml');
+    const secondaries = Array.from({ length: 11 }, (_, index) => `s${index + 1}`);
+    const urls = secondaries.map((name, index) => `http://${name}:${8081 + index}`);
     const more = secondaries.slice(2);
-    assert.deepEqual(Object.keys(services).sort(), [...Object.keys(own), ...more].sort());
+    assert.deepEqual(Object.keys(services).sort(), [...Object.keys(baseServices), ...more].sort());
     assert(more.every((name) => name in volumes));
-    const listed = secondaries.map((name, at) => `${name}=${urls[at]}`).join();
+    const listed = secondaries.map((name, index) => `${name}=${urls[index]}`).join();
     assert.equal(services.master.environment.SECONDARIES, listed);
     const REPLICATED_LOG_NODES = ['http://master:8080', ...urls].join();
     for (const [name, { environment }] of Object.entries<{ environment: object }>(services)) {
@@ -93,7 +94,7 @@ describe('the compose files', () => {
       );
     }
     const s11 = JSON.parse(
-      JSON.stringify(own.s2)
+      JSON.stringify(baseServices.s2)
         .replaceAll('8082', '8091')
         .replaceAll(/(s|S)2/g, '$111'),
     );
@@ -133,7 +134,9 @@ describe('the compose files', () => {
     // Members use MEMBERS instead of the first two, always require a quorum, and recover by
     // election.
     const other = ['SECONDARIES', 'MASTER_URL', 'QUORUM_APPEND', 'RECOVERY_TIMEOUT_MS'];
-    const nodes = ['a', 'reader'].flatMap((name) => given('docker-compose.failover.yml', name));
+    const nodes = ['a', 'reader'].flatMap((name) =>
+      variablesOf('docker-compose.failover.yml', name),
+    );
     const known = [...nodes, ...ELSEWHERE, ...other];
     assert.deepEqual(
       VARIABLES.filter(({ name }) => !known.includes(name)),

@@ -8,7 +8,7 @@ import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/port.ts';
 import { waitFor } from '../support/wait.ts';
-import { noTerminal, type } from './terminal.ts';
+import { noTerminal, runInTerminal } from './terminal.ts';
 
 /** npm installs the latest commit, not the working tree. */
 const ADDRESS = `git+file://${ROOT.replace(/\/$/, '')}`;
@@ -19,21 +19,21 @@ describe('npm install from a git URL', { skip }, () => {
     const cwd = newDirectory(t);
     fs.writeFileSync(join(cwd, 'package.json'), '{}');
     const { PATH, HOME } = process.env;
-    const typed = (command: string) => type(command, { cwd, env: { PATH, HOME } });
-    await typed(`npm install --no-audit --no-fund ${ADDRESS}`);
+    const shell = (command: string) => runInTerminal(command, { cwd, env: { PATH, HOME } });
+    await shell(`npm install --no-audit --no-fund ${ADDRESS}`);
 
     const port = await freePorts(3);
     const program = join(cwd, 'node_modules/.bin/replicated-log');
     const demo = new CommandRun(t, [program, 'demo', '--port', `${port}`], {});
     await waitFor('the demo', () => demo.output.includes('Ctrl-C'));
-    const receipt = await typed(`npx replicated-log append Hello --w 2 --nodes ${port}`);
+    const receipt = await shell(`npx replicated-log append Hello --w 2 --nodes ${port}`);
     assert.match(receipt, /seq 1 on master, s/); // Not anchored: npx prints a spinner first.
     await waitFor('the secondary to serve the message', async () => {
-      const read = await typed(`npx replicated-log read --nodes ${port + 1}`);
+      const read = await shell(`npx replicated-log read --nodes ${port + 1}`);
       return read.includes('Hello');
     });
     const names = `node -p 'Object.keys(require("replicated-log")).join()'`;
-    assert.match(await typed(names), /\bReplicatedLogClient\b/);
+    assert.match(await shell(names), /\bReplicatedLogClient\b/);
     demo.child.kill('SIGINT');
     await demo.ended;
   });

@@ -153,8 +153,8 @@ describe('the image', () => {
     const started = ['docker-compose.yml', 'docker-compose.failover.yml', ...manifests].flatMap(
       (path) => [...textOf(path).matchAll(/^\s+(?:command|args): \[([^,\]]+)\]$/gm)],
     );
-    const [, usual] = textOf('Dockerfile').match(/^CMD \["(.*)"\]$/m) ?? [];
-    const names = [usual, ...started.map(([, name]) => name)];
+    const [, defaultCommand] = textOf('Dockerfile').match(/^CMD \["(.*)"\]$/m) ?? [];
+    const names = [defaultCommand, ...started.map(([, name]) => name)];
     assert(names.length > 6);
     const known = COMMANDS.map(({ name }) => name);
     for (const name of names) assert(known.includes(name ?? ''), name);

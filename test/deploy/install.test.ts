@@ -14,35 +14,35 @@ function folderWith(t: TestContext, names: readonly string[]) {
   const path = newDirectory(t);
   for (const name of names) fs.cpSync(name, join(path, name), { recursive: true });
   const { HOME, PATH } = process.env;
-  const typed = (command: string, env = {}, cwd = path) => {
+  const shell = (command: string, env = {}, cwd = path) => {
     const options = { cwd, env: { HOME, PATH, ...env }, encoding: 'utf8', shell: true } as const;
     const { status, stdout, stderr } = spawnSync(command, options);
     assert.equal(status, 0, `${command}\n${stdout}${stderr}`);
     return stdout;
   };
-  return { path, typed };
+  return { path, typed: shell };
 }
 
 describe('a partial copy of the repository', () => {
   for (const parts of [[], ['deploy']]) {
     it(`supports npm ci with only ${[...MANIFEST, ...parts].join(', ')}`, (t) => {
-      const { path, typed } = folderWith(t, [...MANIFEST, ...parts]);
+      const { path, typed: shell } = folderWith(t, [...MANIFEST, ...parts]);
       // Omit the dev dependencies, which would have to be downloaded.
-      typed('npm ci --omit=dev --no-audit --no-fund');
+      shell('npm ci --omit=dev --no-audit --no-fund');
       assert.equal(fs.existsSync(join(path, 'dist')), false, 'dist/ is not built');
     });
   }
 
   it('skips the build without src/, even with --prefix and dev dependencies', (t) => {
-    const { path, typed } = folderWith(t, [...MANIFEST, 'deploy']);
+    const { path, typed: shell } = folderWith(t, [...MANIFEST, 'deploy']);
     fs.symlinkSync(resolve('node_modules'), join(path, 'node_modules'));
-    typed(`npm --prefix ${path} run prepare`, {}, tmpdir());
+    shell(`npm --prefix ${path} run prepare`, {}, tmpdir());
     assert.equal(fs.existsSync(join(path, 'dist')), false);
   });
 
   it('runs npm scripts without deploy/', (t) => {
-    const { path, typed } = folderWith(t, ['package.json', 'src', 'test']);
+    const { path, typed: shell } = folderWith(t, ['package.json', 'src', 'test']);
     fs.symlinkSync(resolve('node_modules'), join(path, 'node_modules'));
-    assert.match(typed('npm run simulate', { SEEDS: '1', FROM: '1' }), /\b1 passed, 0 failed/);
+    assert.match(shell('npm run simulate', { SEEDS: '1', FROM: '1' }), /\b1 passed, 0 failed/);
   });
 });

@@ -11,12 +11,13 @@ const { all, named, finds } = deploy('deploy/kubernetes/failover');
 const set = named('StatefulSet', 'node');
 const reader = named('Deployment', 'reader');
 const [node] = containersOf(set);
-const configOf = (pod: string, of = set) => readMemberConfig(environmentOf(of, pod), false);
+const configOf = (pod: string, workload = set) =>
+  readMemberConfig(environmentOf(workload, pod), false);
 
 describe('deploy/kubernetes/failover', () => {
   it('gives every member the same member list, and its own id and volume', () => {
     const { replicas, serviceName, volumeClaimTemplates } = set.spec;
-    const pods = Array.from({ length: replicas }, (_, at) => `node-${at}`);
+    const pods = Array.from({ length: replicas }, (_, index) => `node-${index}`);
     const expected = pods.map((id) => ({ id, url: `http://${id}.${serviceName}:8080` }));
     for (const pod of pods) {
       const { nodeId, port, dataDir, election } = configOf(pod);
@@ -33,9 +34,9 @@ describe('deploy/kubernetes/failover', () => {
     const { join, election, nodeId } = configOf(`node-${replicas}`);
     assert.equal(join?.advertised, `http://${nodeId}.${serviceName}:8080`);
     assert.deepEqual([join.urls.length, election.members], [1 + replicas, []]);
-    const ofReader = configOf('', reader);
-    assert.deepEqual([ofReader.port, ofReader.dataDir], [8080, null]);
-    assert.deepEqual(ofReader.join, { urls: ['http://members:8080'], advertised: null });
+    const readerConfig = configOf('', reader);
+    assert.deepEqual([readerConfig.port, readerConfig.dataDir], [8080, null]);
+    assert.deepEqual(readerConfig.join, { urls: ['http://members:8080'], advertised: null });
     assert.deepEqual(named('Service', 'members').spec.selector, set.spec.selector.matchLabels);
   });
 
@@ -58,8 +59,8 @@ describe('deploy/kubernetes/failover', () => {
   });
 
   it('has selectors and ports that match the pods', () => {
-    for (const one of [set, reader]) {
-      assert.deepEqual(containersOf(one)[0].ports, [{ name: 'http', containerPort: 8080 }]);
+    for (const workload of [set, reader]) {
+      assert.deepEqual(containersOf(workload)[0].ports, [{ name: 'http', containerPort: 8080 }]);
     }
     const reached = all('Service').map(({ metadata, spec }) => [
       metadata.name,

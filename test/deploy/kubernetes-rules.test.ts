@@ -16,21 +16,21 @@ import {
 import { checkFields, checkValues } from './schemas.ts';
 
 /** Shutdown time: a master first transfers leadership, then every node drains pending requests. */
-const HAND_OVER_SECONDS = 3;
-const WAITING_CLIENTS_SECONDS = 5;
+const HANDOVER_SECONDS = 3;
+const DRAIN_SECONDS = 5;
 /** The default `terminationGracePeriodSeconds`. */
 const GRACE_SECONDS = 30;
 
 const DEPLOYMENTS = [
-  ...Object.entries(FIXED_MASTER).map(([how, edit]) => ({
-    how,
+  ...Object.entries(FIXED_MASTER).map(([variant, edit]) => ({
+    how: variant,
     ...deploy('deploy/kubernetes', edit),
   })),
   { how: 'failover', ...deploy('deploy/kubernetes/failover') },
 ];
 
-for (const { how, folder, resources, all, named, workloads, finds } of DEPLOYMENTS) {
-  describe(`deploy/kubernetes, ${how}`, () => {
+for (const { how: variant, folder, resources, all, named, workloads, finds } of DEPLOYMENTS) {
+  describe(`deploy/kubernetes, ${variant}`, () => {
     it('matches the output of kubectl kustomize', { skip: withoutKubectl }, () =>
       checkBuild(folder, resources),
     );
@@ -40,11 +40,11 @@ for (const { how, folder, resources, all, named, workloads, finds } of DEPLOYMEN
     it('has no unknown fields', () => checkFields(resources));
 
     it('has workloads that select their own pods, reference the Secret, and run unprivileged', () => {
-      for (const one of workloads) {
-        const [{ envFrom, securityContext }] = containersOf(one);
-        assert.deepEqual(finds(one.spec.selector), [one.metadata.name]);
+      for (const workload of workloads) {
+        const [{ envFrom, securityContext }] = containersOf(workload);
+        assert.deepEqual(finds(workload.spec.selector), [workload.metadata.name]);
         assert(named('Secret', envFrom[0].secretRef.name));
-        const pod = one.spec.template.spec;
+        const pod = workload.spec.template.spec;
         assert.deepEqual(
           [pod.securityContext.runAsNonRoot, pod.automountServiceAccountToken],
           [true, false],
@@ -58,9 +58,9 @@ for (const { how, folder, resources, all, named, workloads, finds } of DEPLOYMEN
     });
 
     it('allows DNS egress to any destination on ports 53 and 5353', () => {
-      const asking = all('NetworkPolicy').filter(({ spec }) => spec.egress !== undefined);
-      assert(asking.length > 0);
-      for (const { metadata, spec } of asking) {
+      const egressPolicies = all('NetworkPolicy').filter(({ spec }) => spec.egress !== undefined);
+      assert(egressPolicies.length > 0);
+      for (const { metadata, spec } of egressPolicies) {
         const toAnywhere = spec.egress.filter(({ to }: Resource) => to === undefined);
         const ports = toAnywhere.flatMap((rule: Resource) => rule.ports);
         assert.deepEqual(
@@ -90,22 +90,29 @@ for (const { how, folder, resources, all, named, workloads, finds } of DEPLOYMEN
       const names = balanced.flatMap(({ spec }) => finds(spec.selector));
       const behind = workloads.filter(({ metadata }) => names.includes(metadata.name));
       assert.equal(behind.length, 2);
-      for (const one of behind) {
-        const { terminationGracePeriodSeconds: grace = GRACE_SECONDS } = one.spec.template.spec;
-        const [{ args, lifecycle }] = containersOf(one);
+      for (const workload of behind) {
+        const { terminationGracePeriodSeconds: grace = GRACE_SECONDS } =
+          workload.spec.template.spec;
+        const [{ args, lifecycle }] = containersOf(workload);
         const { seconds } = lifecycle.preStop.sleep;
         assert(seconds >= 5);
-        const stop = WAITING_CLIENTS_SECONDS + (args[0] === 'master' ? HAND_OVER_SECONDS : 0);
-        assert(grace > seconds + stop, one.metadata.name);
+        const stop = DRAIN_SECONDS + (args[0] === 'master' ? HANDOVER_SECONDS : 0);
+        assert(grace > seconds + stop, workload.metadata.name);
       }
     });
 
     it('points REPLICATED_LOG_NODES in each pod at existing Services', () => {
-      for (const one of workloads) {
-        for (const url of (environmentOf(one, 'pod-1').REPLICATED_LOG_NODES ?? '').split(',')) {
+      for (const workload of workloads) {
+        for (const url of (environmentOf(workload, 'pod-1').REPLICATED_LOG_NODES ?? '').split(
+          ',',
+        )) {
           const { hostname, port } = new URL(url);
           const service = named('Service', hostname.replace(/.*\./, ''));
-          assert.equal(service?.spec.ports[0].port, Number(port), `${one.metadata.name}: ${url}`);
+          assert.equal(
+            service?.spec.ports[0].port,
+            Number(port),
+            `${workload.metadata.name}: ${url}`,
+          );
         }
       }
     });

@@ -26,18 +26,18 @@ function builtBy(commit: string, folder: string): Resource[] {
 }
 
 /** The remaining arguments of the documented command that starts with `prefix`. */
-function typed(begin: string): string[] {
+function documentedArgs(prefix: string): string[] {
   const lines = fs.readFileSync('docs/upgrading.md', 'utf8').split('\n');
-  const line = lines.find((one) => one.trim().startsWith(begin));
-  assert(line, begin);
-  return line.trim().slice(begin.length).trim().split(/[ =,]/);
+  const line = lines.find((text) => text.trim().startsWith(prefix));
+  assert(line, prefix);
+  return line.trim().slice(prefix.length).trim().split(/[ =,]/);
 }
 
 const named = (resources: Resource[], kind: string, name: string) =>
-  resources.find((one) => one.kind === kind && one.metadata.name === name);
+  resources.find((resource) => resource.kind === kind && resource.metadata.name === name);
 
 /** The mutable fields of a StatefulSet's spec. */
-const CHANGEABLE = [
+const MUTABLE_FIELDS = [
   'replicas',
   'ordinals',
   'template',
@@ -49,28 +49,30 @@ const CHANGEABLE = [
 
 describe('upgrading deploy/kubernetes from an earlier release', { skip: missingHistory }, () => {
   it('deletes exactly the StatefulSets whose immutable fields have changed', () => {
-    const kept = ({ spec }: Resource) =>
-      Object.fromEntries(Object.entries(spec).filter(([field]) => !CHANGEABLE.includes(field)));
+    const immutableFields = ({ spec }: Resource) =>
+      Object.fromEntries(Object.entries(spec).filter(([field]) => !MUTABLE_FIELDS.includes(field)));
     const changed = new Set<string>();
     for (const folder of ['deploy/kubernetes', 'deploy/kubernetes/failover']) {
       const after = deploy(folder).resources;
       for (const before of RELEASES.flatMap((commit) => builtBy(commit, folder))) {
         const { kind, metadata } = before;
         const same = kind === 'StatefulSet' && named(after, kind, metadata.name);
-        if (same && !isDeepStrictEqual(kept(same), kept(before))) changed.add(metadata.name);
+        if (same && !isDeepStrictEqual(immutableFields(same), immutableFields(before)))
+          changed.add(metadata.name);
       }
     }
-    const [name, option] = typed('kubectl delete statefulset');
+    const [name, option] = documentedArgs('kubectl delete statefulset');
     assert.deepEqual([[...changed], option], [[name], '--cascade']);
   });
 
   it('labels the old pods so that the `readers` Service selects only secondaries', () => {
     const before = builtBy(RELEASED, 'deploy/kubernetes');
     const readers = deploy('deploy/kubernetes').named('Service', 'readers');
-    const [key = '', value = '', label = '', given = ''] = typed('kubectl label pods -l');
+    const [key = '', value = '', label = '', labelValue = ''] =
+      documentedArgs('kubectl label pods -l');
     for (const set of before.filter(({ kind }) => kind === 'StatefulSet')) {
       const labels = labelsOf(set);
-      const labelled = labels[key] === value ? { ...labels, [label]: given } : labels;
+      const labelled = labels[key] === value ? { ...labels, [label]: labelValue } : labels;
       assert.equal(selects(readers.spec.selector, labelled), set.metadata.name === 'secondary');
     }
   });
@@ -78,13 +80,15 @@ describe('upgrading deploy/kubernetes from an earlier release', { skip: missingH
   it('sets the image of the right container, and deletes exactly the obsolete resources', () => {
     const before = builtBy(RELEASED, 'deploy/kubernetes/failover');
     const after = deploy('deploy/kubernetes/failover').resources;
-    const [, set = '', container] = typed('kubectl set image').flatMap((word) => word.split('/'));
+    const [, set = '', container] = documentedArgs('kubectl set image').flatMap((word) =>
+      word.split('/'),
+    );
     assert.equal(containersOf(named(before, 'StatefulSet', set))[0].name, container);
-    const gone = before.filter(({ kind, metadata }) => !named(after, kind, metadata.name));
-    const deleted = typed('kubectl delete deployment,');
+    const obsolete = before.filter(({ kind, metadata }) => !named(after, kind, metadata.name));
+    const deleted = documentedArgs('kubectl delete deployment,');
     const name = deleted.pop();
     assert.deepEqual(
-      gone.map(({ kind, metadata }) => [kind.toLowerCase(), metadata.name]).sort(),
+      obsolete.map(({ kind, metadata }) => [kind.toLowerCase(), metadata.name]).sort(),
       ['deployment', ...deleted].map((kind) => [kind, name]).sort(),
     );
   });

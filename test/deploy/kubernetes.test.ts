@@ -26,19 +26,22 @@ for (const [name, edit] of Object.entries(FIXED_MASTER)) {
       const { certFile, keyFile } = new Authority(t).issue();
       // Substitute a test certificate for the files in the `tls` volume.
       const files: Record<string, string> = { '/tls/tls.crt': certFile, '/tls/tls.key': keyFile };
-      const given = (set: string, pod: string) => {
+      const envOf = (set: string, pod: string) => {
         const values = Object.entries(environmentOf(workload(set), pod));
         return Object.fromEntries(values.map(([name, value]) => [name, files[value] ?? value]));
       };
       const { replicas, ordinals, serviceName } = workload('secondary').spec;
-      const pods = Array.from({ length: replicas }, (_, at) => `secondary-${ordinals.start + at}`);
-      const master = readMasterConfig(given('master', 'master-0'), false);
+      const pods = Array.from(
+        { length: replicas },
+        (_, index) => `secondary-${ordinals.start + index}`,
+      );
+      const master = readMasterConfig(envOf('master', 'master-0'), false);
       assert.deepEqual(
         master.core.secondaries,
         pods.map((id) => ({ id, url: `http${isTls ? 's' : ''}://${id}.${serviceName}:8081` })),
       );
       for (const pod of pods) {
-        const { nodeId, tls } = readSecondaryConfig(given('secondary', pod), false);
+        const { nodeId, tls } = readSecondaryConfig(envOf('secondary', pod), false);
         assert.deepEqual([nodeId, tls !== null], [pod, isTls]);
       }
     });
@@ -73,7 +76,11 @@ for (const [name, edit] of Object.entries(FIXED_MASTER)) {
           const [called = ''] = finds(to[0].podSelector);
           assert.equal(ports[0].port, containersOf(workload(called))[0].ports[0].containerPort);
           const { from } = named('NetworkPolicy', called).spec.ingress[0];
-          assert(from.some(({ podSelector: of }: Resource) => of && finds(of).includes(caller)));
+          assert(
+            from.some(
+              ({ podSelector: selector }: Resource) => selector && finds(selector).includes(caller),
+            ),
+          );
           return called;
         });
       };

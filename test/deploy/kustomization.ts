@@ -46,15 +46,16 @@ export function deploy(source: string, edit = (text: string) => text) {
   const file = `${folder}/kustomization.yaml`;
   writeFileSync(file, edit(readFileSync(file, 'utf8')));
   const resources = build(folder);
-  const all = (kind: string) => resources.filter((one) => one.kind === kind);
-  const named = (kind: string, name: string) => all(kind).find((one) => one.metadata.name === name);
+  const all = (kind: string) => resources.filter((item) => item.kind === kind);
+  const named = (kind: string, name: string) =>
+    all(kind).find((item) => item.metadata.name === name);
   const workloads = [...all('StatefulSet'), ...all('Deployment')];
   /**
    * The names of the workloads that a selector matches. A Service's selector is a plain label map.
    */
   const finds = (selector: Resource): string[] =>
     workloads
-      .filter((one) => selects(selector, labelsOf(one)))
+      .filter((item) => selects(selector, labelsOf(item)))
       .map(({ metadata }) => metadata.name);
   return { folder, resources, all, named, workloads, finds };
 }
@@ -77,7 +78,10 @@ export function environmentOf(workload: Resource, pod: string): Record<string, s
   const values: Record<string, string> = { CLUSTER_TOKEN: '0123456789abcdef' };
   for (const { name, value, valueFrom } of containersOf(workload)[0].env) {
     assert(value !== undefined || valueFrom.fieldRef.fieldPath === 'metadata.name');
-    values[name] = (value ?? pod).replace(/\$\((\w+)\)/g, (_: string, of: string) => values[of]);
+    values[name] = (value ?? pod).replace(
+      /\$\((\w+)\)/g,
+      (_: string, reference: string) => values[reference],
+    );
   }
   return values;
 }
@@ -90,23 +94,23 @@ function build(folder: string): Resource[] {
     parseAllDocuments(read(path)).map((document) => document.toJS()),
   );
   const named = (kind: string, name: string) =>
-    resources.find((one) => one.kind === kind && one.metadata.name === name);
+    resources.find((item) => item.kind === kind && item.metadata.name === name);
   const components = (kustomization.components ?? []).map(
     (component): Kustomization => parse(read(`${component}/kustomization.yaml`)),
   );
   for (const { target, patch } of [...components, kustomization].flatMap(
-    (one) => one.patches ?? [],
+    (item) => item.patches ?? [],
   )) {
     const { kind, name } = target;
-    const isMeant = (one: Resource) =>
-      one.kind === kind && (name === undefined || one.metadata.name === name);
-    for (const one of resources.filter(isMeant)) {
-      for (const { path, value } of parse(patch)) add(one, path, value);
+    const isTarget = (item: Resource) =>
+      item.kind === kind && (name === undefined || item.metadata.name === name);
+    for (const item of resources.filter(isTarget)) {
+      for (const { path, value } of parse(patch)) add(item, path, value);
     }
   }
   for (const { name, count } of kustomization.replicas ?? []) {
-    const isMeant = ({ metadata, spec }: Resource) => metadata.name === name && spec?.template;
-    for (const one of resources.filter(isMeant)) one.spec.replicas = count;
+    const isTarget = ({ metadata, spec }: Resource) => metadata.name === name && spec?.template;
+    for (const item of resources.filter(isTarget)) item.spec.replicas = count;
   }
   for (const { name, newTag } of kustomization.images ?? []) {
     for (const container of resources.flatMap(containersOf)) {
@@ -123,9 +127,9 @@ function build(folder: string): Resource[] {
     );
     resources.push({ apiVersion: 'v1', kind: 'Secret', metadata: { name }, type: 'Opaque', data });
   }
-  for (const one of resources) {
+  for (const item of resources) {
     for (const { pairs } of kustomization.labels ?? []) {
-      one.metadata.labels = { ...one.metadata.labels, ...pairs };
+      item.metadata.labels = { ...item.metadata.labels, ...pairs };
     }
   }
   // The only replacement in the folder; the comparison with kubectl verifies it.
@@ -142,13 +146,13 @@ export function checkBuild(folder: string, resources: readonly Resource[]): void
   const { stdout, stderr } = spawnSync('kubectl', ['kustomize', folder], { encoding: 'utf8' });
   // Strip the content hash from the Secret's name.
   const text = stdout.replace(/\btokens-[a-z0-9]{10}\b/g, 'tokens');
-  const theirs: Resource[] = parseAllDocuments(text).map((document) => document.toJS());
-  assert.equal(theirs.length, resources.length, stderr);
-  for (const one of resources) {
-    const same = theirs.find(
-      (other) => other.kind === one.kind && other.metadata.name === one.metadata.name,
+  const fromKubectl: Resource[] = parseAllDocuments(text).map((document) => document.toJS());
+  assert.equal(fromKubectl.length, resources.length, stderr);
+  for (const item of resources) {
+    const same = fromKubectl.find(
+      (other) => other.kind === item.kind && other.metadata.name === item.metadata.name,
     );
-    assert.deepEqual(same, one);
+    assert.deepEqual(same, item);
   }
 }
 
@@ -163,7 +167,7 @@ function add(resource: Resource, path: string, value: unknown): void {
     .slice(1)
     .map((step) => step.replaceAll('~1', '/'));
   const last = steps.pop() ?? '';
-  const place = steps.reduce((at, step) => at[step], resource);
-  if (last === '-') place.push(structuredClone(value));
-  else place[last] = structuredClone(value);
+  const parent = steps.reduce((current, step) => current[step], resource);
+  if (last === '-') parent.push(structuredClone(value));
+  else parent[last] = structuredClone(value);
 }

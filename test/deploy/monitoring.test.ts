@@ -50,8 +50,8 @@ describe('the alerts', () => {
   );
 
   it('each have a promtool test', () => {
-    const played = textOf('deploy/prometheus-alerts.test.yml');
-    for (const { alert } of alerts) assert(played.includes(`- name: ${alert}\n`), alert);
+    const tests = textOf('deploy/prometheus-alerts.test.yml');
+    for (const { alert } of alerts) assert(tests.includes(`- name: ${alert}\n`), alert);
   });
 
   it('use only existing metrics', () => {
@@ -102,7 +102,7 @@ describe('the dashboard', () => {
     series.push('process_resident_memory_bytes{job="pods",instance="of-others:8080"}');
     const test = {
       interval: '1m',
-      input_series: series.map((one) => ({ series: one, values: '1+0x30' })),
+      input_series: series.map((name) => ({ series: name, values: '1+0x30' })),
       promql_expr_test: queries.map((expr) => ({
         expr: `count(${expr})`,
         eval_time: '20m30s',

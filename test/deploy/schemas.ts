@@ -8,9 +8,9 @@ import { ROOT } from '../docs/pages.ts';
 import { newFolder, type Resource } from './kustomization.ts';
 
 export async function checkValues(resources: readonly Resource[]): Promise<void> {
-  for (const one of resources) {
-    const models = await import(`kubernetes-models/${one.apiVersion}`);
-    assert.doesNotThrow(() => new models[one.kind](one).validate(), `${one.kind}`);
+  for (const resource of resources) {
+    const models = await import(`kubernetes-models/${resource.apiVersion}`);
+    assert.doesNotThrow(() => new models[resource.kind](resource).validate(), `${resource.kind}`);
   }
 }
 
@@ -19,9 +19,9 @@ export async function checkValues(resources: readonly Resource[]): Promise<void>
  */
 export function checkFields(resources: readonly Resource[]): void {
   const lines = resources.map(
-    (one, at) =>
-      `import type { I${one.kind} as T${at} } from 'kubernetes-models/${one.apiVersion}';\n` +
-      `export const r${at}: T${at} = ${JSON.stringify(one)};`,
+    (resource, index) =>
+      `import type { I${resource.kind} as T${index} } from 'kubernetes-models/${resource.apiVersion}';\n` +
+      `export const r${index}: T${index} = ${JSON.stringify(resource)};`,
   );
   const project = newFolder();
   symlinkSync(`${ROOT}node_modules`, `${project}/node_modules`);

@@ -9,7 +9,7 @@ export const noTerminal =
     : 'script (util-linux) is not installed';
 
 /** Runs a command in a pseudo-terminal and returns its output. Rejects if the command fails. */
-export async function type(
+export async function runInTerminal(
   command: string,
   { cwd, env }: { readonly cwd: string; readonly env: NodeJS.ProcessEnv },
 ): Promise<string> {
