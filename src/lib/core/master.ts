@@ -14,7 +14,12 @@
  */
 
 import { type Accepted, type AppendRequest, Appends } from './appends.ts';
-import { type ConfirmEnd, ReadIndex, type ReadWait } from './concerns/read-index.ts';
+import {
+  type CheckKind,
+  type CheckRequest,
+  LeadershipChecks,
+} from './concerns/leadership-checks.ts';
+import type { ConfirmEnd, ReadWait } from './concerns/read-index.ts';
 import { StallDetector } from './concerns/stall-detector.ts';
 import {
   nodesRequired,
@@ -23,8 +28,11 @@ import {
   type WriteConcern,
   WriteConcernTracker,
 } from './concerns/write-concern.ts';
+import { Drain } from './drain.ts';
+import { isRetry, withSafeWriteConcern } from './election/append-admission.ts';
 import { ListedVoters } from './election/listed-voters.ts';
 import { type ChangeRequest, MemberChanges } from './election/member-changes.ts';
+import { isUnreachableByMajority, unreachableReason } from './election/one-way-partition.ts';
 import { QuorumCheck } from './election/quorum-check.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
@@ -49,8 +57,6 @@ import { FixedVoters } from './voters.ts';
 
 /** How long an unreachable read replica is remembered, in ms. */
 const READER_EXPIRY_MS = 24 * 60 * 60 * 1000;
-/** How long a stopping master keeps replicating to healthy secondaries that lag, in ms. */
-export const FLUSH_ON_STOP_MS_MAX = 1000;
 const FIXED_MEMBERS: Rejection = { kind: 'rejected', problem: 'fixed-members' };
 
 export class Master extends Role {
@@ -60,9 +66,7 @@ export class Master extends Role {
   readonly #tracker: WriteConcernTracker;
   readonly #appends: Appends;
   readonly #stallDetector = new StallDetector();
-  readonly #reads = new ReadIndex();
-  /** Pending leadership checks. Unlike reads, they do not wait for a length to be committed. */
-  readonly #leadershipChecks = new ReadIndex();
+  readonly #leadershipChecks: LeadershipChecks;
   readonly #retention: Retention;
   readonly #recovery: Recovery;
   /** This field and `#changes` are null for a fixed master. */
@@ -72,9 +76,8 @@ export class Master extends Role {
   #fencedBy: number | null = null;
   /** Null for a fixed master, and before takeover. */
   #quorumCheck: QuorumCheck | null = null;
-  /** The shutdown deadlines for waiting clients and for replication; null until `stop`. */
-  #stop: { readonly waitsEndAt: number; readonly flushEndsAt: number } | null = null;
-  #isFlushOver = false;
+  /** Null until `stop`. */
+  #drain: Drain | null = null;
 
   /**
    * @param applier applies the frames fetched during recovery
@@ -99,8 +102,9 @@ export class Master extends Role {
     this.#tracker = new WriteConcernTracker(config.secondaries.length + 1);
     // During shutdown, treat every entry as awaited so that no frame lingers.
     const lastAwaited = () =>
-      this.#stop === null ? this.#tracker.lastAwaited : Number.POSITIVE_INFINITY;
+      this.#drain === null ? this.#tracker.lastAwaited : Number.POSITIVE_INFINITY;
     this.#cluster = new Cluster(config, replica, voters, lastAwaited, effects);
+    this.#leadershipChecks = new LeadershipChecks(this.#cluster, config.waitingMax);
     this.#changes = member && new MemberChanges(member.membership, this.#cluster);
     this.#retention = new Retention(config.retention ?? KEEP_ALL, replica);
     this.#appends = new Appends(config, this.replica, this.#tracker);
@@ -218,25 +222,12 @@ export class Master extends Role {
    * Whether the nodes that can connect to this master, including itself, are fewer than a majority.
    */
   get isUnreachableByMajority(): boolean {
-    return (
-      this.leadership !== null && this.nodes - this.#unreachableFrom.length < majorityOf(this.nodes)
-    );
+    return this.leadership !== null && isUnreachableByMajority(this.#cluster);
   }
 
   /** Which members report that they cannot connect to this master, and why; null if none does. */
   get unreachableReason(): string | null {
-    const reasons = this.#unreachableFrom.map(
-      ({ id, progress }) =>
-        `${id} cannot reach ${this.#config.nodeId} at ${progress.reachability.cannotCall}`,
-    );
-    return reasons.join('; ') || null;
-  }
-
-  get #unreachableFrom(): readonly Peer[] {
-    const { members } = this.#cluster;
-    return members.filter(
-      ({ isAvailable, progress }) => isAvailable && progress.reachability.cannotCall,
-    );
+    return unreachableReason(this.#cluster, this.#config.nodeId);
   }
 
   /** Cancels a membership change; see `MemberChanges.cancel`. */
@@ -264,12 +255,12 @@ export class Master extends Role {
     onEnd: (end: WaitEnd) => void,
     time = 0,
   ): Accepted | Rejection {
-    const isRetry = this.#isRetry(original);
-    const request =
-      isRetry || original.expectedLength != null ? this.#raiseToMajority(original) : original;
+    const isElected = this.#member !== null;
+    const isKnown = isElected && isRetry(original, this.keys);
+    const request = isElected ? withSafeWriteConcern(original, isKnown, this.nodes) : original;
     const w = nodesRequired(request.w, this.nodes);
     const outcome =
-      this.#checkReady(isRetry ? 1 : w) ??
+      this.#checkReady(isKnown ? 1 : w) ??
       this.#appends.deduplicate(request, w, now, onEnd) ??
       this.writeRejection() ??
       this.#appends.write(request, w, this.leadership as Prepare, now, time);
@@ -279,24 +270,6 @@ export class Master extends Role {
     const seq = this.length - count + 1;
     const placement = { seq, count, w, concern: request.w, isDuplicate: false };
     return this.#appends.accept(placement, request.deadline, now, onEnd);
-  }
-
-  /**
-   * Whether an elected master already has this append. A retry may request more nodes than the
-   * cluster has, because members may have been removed since the original append.
-   */
-  #isRetry({ key }: AppendRequest): boolean {
-    return this.#member !== null && key !== null && this.keys.find(key) !== undefined;
-  }
-
-  /**
-   * A conditional or deduplicated append depends on the current log, which may be stale if a newer
-   * master is active. The result is certain only once a majority has acknowledged the entry, so an
-   * elected master raises `w` to a majority.
-   */
-  #raiseToMajority(request: AppendRequest): AppendRequest {
-    const isEnough = nodesRequired(request.w, this.nodes) >= majorityOf(this.nodes);
-    return this.#member === null || isEnough ? request : { ...request, w: 'majority' };
   }
 
   /** Waits until the entry at `seq` (1..length) satisfies write concern `w`. */
@@ -327,7 +300,7 @@ export class Master extends Role {
     now: number,
     onEnd: (end: ConfirmEnd) => void,
   ): ReadWait | Rejection {
-    return this.#confirm(this.#reads, { length: this.length, deadline, onEnd }, now);
+    return this.#confirm('read', { length: this.length, deadline, onEnd }, now);
   }
 
   /** Like `confirmRead`, but only confirms that no newer master was active. */
@@ -336,28 +309,18 @@ export class Master extends Role {
     now: number,
     onEnd: (end: ConfirmEnd) => void,
   ): ReadWait | Rejection {
-    return this.#confirm(this.#leadershipChecks, { length: 0, deadline, onEnd }, now);
+    return this.#confirm('leadership', { length: 0, deadline, onEnd }, now);
   }
 
-  #confirm(
-    waits: ReadIndex,
-    params: Omit<ReadWait, 'heartbeatId'>,
-    now: number,
-  ): ReadWait | Rejection {
-    const rejection = this.#checkReady();
-    if (rejection !== null) return rejection;
-    const { waitingMax: limit } = this.#config;
-    if (waits.waiting >= limit) return { kind: 'rejected', problem: 'overloaded', limit };
-    const wait = { ...params, heartbeatId: this.#cluster.heartbeatIds.last };
-    waits.add(wait);
-    this.#cluster.heartbeatNow(now);
-    this.#advanceCommit();
-    return wait;
+  #confirm(kind: CheckKind, request: CheckRequest, now: number): ReadWait | Rejection {
+    const outcome = this.#checkReady() ?? this.#leadershipChecks.add(kind, request, now);
+    if (!('problem' in outcome)) this.#advanceCommit();
+    return outcome;
   }
 
   /** Removes the pending read of a client that has disconnected. */
   cancelRead(wait: ReadWait): void {
-    this.#reads.cancel(wait);
+    this.#leadershipChecks.cancelRead(wait);
   }
 
   /**
@@ -370,7 +333,7 @@ export class Master extends Role {
 
   /** The rejection that every append would get now; null if appends are accepted. */
   writeRejection(): Rejection | null {
-    if (this.#stop !== null) return { kind: 'rejected', problem: 'shutting-down' };
+    if (this.#drain !== null) return { kind: 'rejected', problem: 'shutting-down' };
     return (
       this.#checkReady() ?? (this.#isQuorumMissing() ? this.#cluster.noQuorumRejection() : null)
     );
@@ -474,12 +437,9 @@ export class Master extends Role {
   /** Runs the timers that are due. `random()` returns numbers in [0, 1) for backoff jitter. */
   tick(now: number, random: () => number): void {
     this.#tracker.expire(now);
-    this.#reads.expire(now);
     this.#leadershipChecks.expire(now);
-    if (this.#stop !== null) {
-      this.#isFlushOver = now >= this.#stop.flushEndsAt;
-      if (now >= this.#stop.waitsEndAt) this.#endWaits('stopping');
-    }
+    this.#drain?.tick(now);
+    if (this.#drain?.isGraceOver) this.#endWaits('stopping');
     if (this.fencedBy !== null) return;
     if (this.leadership === null) this.#recovery.tick(now, random);
     else if (this.#hasLostQuorum(now))
@@ -503,14 +463,13 @@ export class Master extends Role {
 
   nextWakeAt(): number {
     let at = this.#tracker.nextDeadline;
-    if (this.#stop !== null && !this.isDrained) {
-      at = Math.min(at, this.waiting > 0 ? this.#stop.waitsEndAt : this.#stop.flushEndsAt);
+    if (this.#drain !== null && !this.isDrained) {
+      at = Math.min(at, this.#drain.deadline(this.waiting > 0));
     }
     if (this.fencedBy !== null) return at;
     if (this.leadership === null) return Math.min(at, this.#recovery.attemptAt);
     const checkAt = this.#quorumCheck?.nextAt ?? Number.POSITIVE_INFINITY;
-    const readsAt = Math.min(this.#reads.nextDeadline, this.#leadershipChecks.nextDeadline);
-    const timersAt = Math.min(readsAt, checkAt, this.#retention.nextAt);
+    const timersAt = Math.min(this.#leadershipChecks.nextDeadline, checkAt, this.#retention.nextAt);
     return Math.min(at, timersAt, this.#cluster.nextWakeAt());
   }
 
@@ -519,11 +478,8 @@ export class Master extends Role {
    * that remain after `graceMs` end with `stopping`.
    */
   stop(now: number, graceMs: number): void {
-    if (this.#stop !== null) return;
-    this.#stop = {
-      waitsEndAt: now + graceMs,
-      flushEndsAt: now + Math.min(graceMs, FLUSH_ON_STOP_MS_MAX),
-    };
+    if (this.#drain !== null) return;
+    this.#drain = new Drain(now, graceMs);
     this.flush(now);
   }
 
@@ -556,7 +512,7 @@ export class Master extends Role {
   /** Whether shutdown can finish: no client is waiting, and replication is done or out of time. */
   get isDrained(): boolean {
     if (this.waiting > 0) return false;
-    return this.#isFlushOver || !this.#cluster.members.some((peer) => peer.isCatchingUp);
+    return this.#drain?.isFlushOver || !this.#cluster.members.some((peer) => peer.isCatchingUp);
   }
 
   // --- internals -------------------------------------------------------------------------------
@@ -596,7 +552,8 @@ export class Master extends Role {
   }
 
   #endWaits(end: 'stopping' | 'fenced'): void {
-    for (const waits of [this.#tracker, this.#reads, this.#leadershipChecks]) waits.endAll(end);
+    this.#tracker.endAll(end);
+    this.#leadershipChecks.endAll(end);
   }
 
   /** `outcome` is the heartbeat response, or the reason why there is no valid one. */
@@ -665,9 +622,6 @@ export class Master extends Role {
     if (this.leadership === null) return;
     const committed = this.#tracker.lengthOn(majorityOf(this.nodes));
     this.replica.commit(committed);
-    if (this.#reads.waiting + this.#leadershipChecks.waiting === 0) return;
-    const { heartbeatId } = this.#cluster.confirmedByComplete();
-    this.#reads.settle(heartbeatId, committed);
-    this.#leadershipChecks.settle(heartbeatId, committed);
+    this.#leadershipChecks.settle(committed);
   }
 }

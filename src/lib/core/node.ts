@@ -10,44 +10,47 @@
  */
 
 import { type Ballot, compareBallots, isSameBallot } from './ballot.ts';
+import { Abdication } from './election/abdication.ts';
 import { type Campaign, candidateConfig } from './election/campaign.ts';
 import { ElectionTimer, type KnownMaster, type ProbeOutcome } from './election/election-timer.ts';
+import { FormerMaster } from './election/former-master.ts';
 import { Handover, type HandoverEnd } from './election/handover.ts';
-import type { MembersConfig } from './election/membership.ts';
-import { Membership } from './election/membership.ts';
+import { MasterReachability } from './election/master-reachability.ts';
+import { type MembersConfig, Membership } from './election/membership.ts';
 import { ElectionStats } from './election/stats.ts';
 import type { FaultRolls } from './faults.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
 import { Master } from './master.ts';
+import { MasterContact } from './master-contact.ts';
 import type { Member, MemberList } from './member-list.ts';
 import type { MasterCallResult, MasterInfo, NodeConfig, NodeEffects, ROLES } from './node-ports.ts';
 import type { Frame, HeartbeatRequest, HeartbeatResponse, LiveMaster, Sender } from './protocol.ts';
-import { majorityOf } from './quorum.ts';
+import { notReadyReason } from './readiness.ts';
 import { INCOMPLETE_REASON } from './recovery/completeness.ts';
 import type { LogEvent, Rejection } from './rejection.ts';
 import { Role } from './role.ts';
 import { type FrameResponse, Secondary } from './secondary.ts';
 
-/** The minimum interval between two abdications of this node, in election timeouts. */
-const ABDICATION_COOLDOWN_TIMEOUTS = 10;
-/** The longest name that other nodes accept, in characters. */
-const NAME_LENGTH_MAX = 255;
-/** Matches the last error of a peer whose host is up but runs no node. The second form is Bun's. */
-const CONNECTION_REFUSED = /ECONNREFUSED|ConnectionRefused/;
 const STOPPING = 'this node is stopping';
 const READER =
   'this node is a read replica; send the request to a member, or start a node with the id of a member';
 
 export class Node extends Role {
   readonly secondary: Secondary;
+  /** Election and leadership transfer statistics of this incarnation. */
+  readonly stats: ElectionStats;
   readonly #config: NodeConfig;
   readonly #effects: NodeEffects;
   readonly #logEvent: (event: LogEvent) => void;
   readonly #applier: Applier;
+  /** This field and the next two are null if the master is fixed. */
   readonly #timer: ElectionTimer | null;
-  /** Null if the master is fixed. */
+  readonly #abdication: Abdication | null;
   readonly #membership: Membership | null;
+  readonly #contact = new MasterContact();
+  readonly #reachability: MasterReachability;
+  readonly #formerMaster = new FormerMaster();
   #master: Master | null = null;
   #handover: Handover | null = null;
   /** The campaign in progress; null if there is none. */
@@ -55,38 +58,19 @@ export class Node extends Role {
   /** The most recent time and random source passed in, for callbacks that run in the same step. */
   #now = 0;
   #random: () => number = () => 0.5;
-  /** When the last heartbeat or frame from a master arrived, in ms. */
-  #lastContactAt = Number.NEGATIVE_INFINITY;
-  /**
-   * When a master's stream to this node last ended, in ms. That master may have been replaced
-   * since.
-   */
-  #streamEndedAt = Number.NEGATIVE_INFINITY;
-  /** When this node started or last stepped down, in ms; null before the first event. */
-  #awaitsMasterSince: number | null = null;
-  /**
-   * The last epoch in which this node was the master and may have been replaced; null if there is
-   * none.
-   */
-  #deposedInEpoch: number | null = null;
   #isStopping = false;
-  /** The result of this node's latest request to a master. */
-  #lastMasterCall: MasterCallResult | null = null;
-  /** The earliest time for the next `#abdicate`, in ms. */
-  #mayAbdicateAt = 0;
-  /** The log's length and truncation count when this node last stepped down as the master. */
-  #visibleAsMaster = { length: 0, truncations: 0 };
-  /** Election and leadership transfer statistics of this incarnation. */
-  readonly stats = new ElectionStats();
 
   constructor(config: NodeConfig, effects: NodeEffects, replica = new Replica()) {
     super(replica);
     this.#config = config;
     this.#effects = effects;
     this.#logEvent = effects.logEvent.bind(effects);
+    this.stats = new ElectionStats(this.#logEvent);
+    this.#reachability = new MasterReachability(this.#logEvent);
     this.#applier = new Applier(replica, config.bootId, this.#logEvent);
     this.secondary = new Secondary(config, this.#logEvent, replica, this.#applier);
     this.#timer = config.election && new ElectionTimer(config.election);
+    this.#abdication = config.election && new Abdication(config.election.timeoutMs);
     const self = { id: config.nodeId, bootId: config.bootId };
     this.#membership =
       config.election && new Membership(config.election, self, replica, this.#logEvent);
@@ -122,11 +106,7 @@ export class Node extends Role {
    */
   get length(): number {
     if (this.role === 'master') return this.log.length;
-    const { length, truncations } = this.#visibleAsMaster;
-    return Math.max(
-      this.secondary.length,
-      Math.min(length, this.log.lowestTruncationSince(truncations)),
-    );
+    return Math.max(this.secondary.length, this.#formerMaster.visibleLength(this.log));
   }
 
   /** The number of messages received but not yet visible. */
@@ -171,26 +151,22 @@ export class Node extends Role {
     // A master's first request to a new read replica does not reveal whether it was elected.
     const isUnbound = this.#membership?.isUnbound ?? true;
     return this.#timer === null || isUnbound
-      ? this.#lastContactAt !== Number.NEGATIVE_INFINITY
+      ? this.#contact.hasOccurred
       : this.#timer.hasSeenMaster;
   }
 
   /**
-   * Why this node is not ready; null if it is. Until then, stopping another node could remove the
-   * last copy of a message, or the majority needed for an election. A master is ready once it
+   * Why this node is not ready; null if it is. See `readiness.ts`. A master is ready once it
    * accepts appends; see `writeRejection`.
    */
   get notReadyReason(): string | null {
-    const { hasCaughtUp, catchUpLength: needed } = this.#applier;
-    const { length } = this.secondary;
-    if (!hasCaughtUp) {
-      if (!this.hasSeenMaster) return 'no contact with a master since this node started';
-      return length < needed
-        ? `this node has ${formatCount(length)} of ${formatCount(needed)} messages`
-        : "this node has not compared its log with the master's yet";
-    }
-    const isReplaced = this.#membership?.isListed === true && !this.isComplete;
-    return isReplaced ? 'the new disk of this node is not in the member list yet' : null;
+    return notReadyReason({
+      hasSeenMaster: this.hasSeenMaster,
+      hasCaughtUp: this.#applier.hasCaughtUp,
+      catchUpLength: this.#applier.catchUpLength,
+      length: this.secondary.length,
+      isDiskReplaced: this.#membership?.isListed === true && !this.isComplete,
+    });
   }
 
   /**
@@ -216,14 +192,14 @@ export class Node extends Role {
    * has the log of a successor.
    */
   get mayReadWithoutMaster(): boolean {
-    if (this.activeMaster?.leadership || this.#deposedInEpoch === this.logEpoch) return false;
+    if (this.activeMaster?.leadership || this.#formerMaster.wasDeposedIn(this.logEpoch))
+      return false;
     return this.isComplete || this.replica.isComplete || this.notReadyReason === null;
   }
 
   /** How long this node has been without a heartbeat or frame from a master, in ms. */
   masterSilenceMs(now: number): number {
-    this.#awaitsMasterSince ??= now;
-    return now - Math.max(this.#lastContactAt, this.#awaitsMasterSince);
+    return this.#contact.silenceMs(now);
   }
 
   /**
@@ -231,9 +207,7 @@ export class Node extends Role {
    * on a master or candidate.
    */
   hasContactWithin(ms: number, now: number): boolean {
-    const isFromMaster =
-      now - this.#lastContactAt < ms && this.#lastContactAt > this.#streamEndedAt;
-    return this.#master !== null || isFromMaster;
+    return this.#master !== null || this.#contact.isWithin(ms, now);
   }
 
   /** Whether this node is an elected master and another member could take over. */
@@ -264,24 +238,10 @@ export class Node extends Role {
 
   /** Records the result of a request to the master that this node follows. */
   recordMasterCall(call: MasterCallResult): void {
-    const { id, bootId, url, problem } = call;
-    const isChanged =
-      this.#lastMasterCall?.bootId !== bootId || this.#lastMasterCall.problem !== problem;
-    this.#lastMasterCall = call;
+    const { id, url, problem } = call;
+    this.#reachability.record(call);
     if (problem === null && this.#membership?.urlOf(id) !== url)
       this.#membership?.updateAddress(id, url);
-    if (problem === null || !isChanged) return;
-    const fields = { master: id, url, reason: problem };
-    this.#logEvent({ level: 'warn', event: 'master-not-reachable', fields });
-  }
-
-  /**
-   * Why this node cannot connect to the master that it follows; null if it can, or follows none.
-   */
-  #masterCallError(now: number): string | null {
-    const call = this.#lastMasterCall;
-    if (!call?.problem || this.followedMaster(now)?.bootId !== call.bootId) return null;
-    return `this node cannot reach ${call.id} at ${call.url}: ${call.problem}`;
   }
 
   #masterInfo(id: string, epoch: number): MasterInfo {
@@ -303,7 +263,7 @@ export class Node extends Role {
 
   /** Why this node has not become the master while there is none; null if no reason is known. */
   noMasterReason(now: number): string | null {
-    const problem = this.#masterCallError(now);
+    const problem = this.#reachability.errorFor(this.followedMaster(now));
     if (problem !== null) return problem;
     const isFixed = this.#timer === null || this.role === 'reader';
     const mayCampaign = isFixed || this.isComplete || !this.replica.hasLog;
@@ -340,23 +300,7 @@ export class Node extends Role {
     if (rejection !== null) return rejection;
     const response = this.#respond(request, membership);
     const { list, digest: members, disk } = membership;
-    return { ...response, members, list, disk, ...this.#reachabilityReport(request) };
-  }
-
-  /**
-   * Reports to the master that this node cannot reach it, or reaches it at an address other than
-   * the listed one.
-   */
-  #reachabilityReport({
-    sender,
-    list,
-  }: HeartbeatRequest): Pick<HeartbeatResponse, 'calledAt' | 'cannotCall'> {
-    const call = this.#lastMasterCall;
-    if (call === null || call.bootId !== sender?.bootId) return {};
-    const { url, problem } = call;
-    if (problem !== null) return { cannotCall: `${url}: ${problem}`.slice(0, NAME_LENGTH_MAX) };
-    const isListed = list?.members.some((member) => member.id === sender.id && member.url === url);
-    return isListed ? {} : { calledAt: url };
+    return { ...response, members, list, disk, ...this.#reachability.report(request) };
   }
 
   /**
@@ -397,7 +341,7 @@ export class Node extends Role {
    */
   #noteMasterContact(request: HeartbeatRequest): void {
     const isMaster = request.prepare !== null && !request.isCandidate;
-    if (isMaster && this.#isForThisIncarnation(request)) this.#lastContactAt = this.#now;
+    if (isMaster && this.#isForThisIncarnation(request)) this.#contact.record(this.#now);
   }
 
   /** Requests addressed to another incarnation of this node must have no effect. */
@@ -464,7 +408,7 @@ export class Node extends Role {
     this.#now = now;
     const isForThis = this.#isForThisIncarnation(frame);
     if (isForThis) {
-      this.#lastContactAt = now;
+      this.#contact.record(now);
       this.#yieldTo(frame, frame.logId);
     }
     this.secondary.receive(frame, rolls, now, onResponse);
@@ -475,9 +419,10 @@ export class Node extends Role {
 
   /** Handles the end of a master's stream to this node. */
   streamEnded(now: number): void {
-    this.#streamEndedAt = now;
+    this.#contact.streamEnded(now);
     // A probe is pointless if this node cannot connect to the master, so assume that it is down.
-    if (this.#masterCallError(now) === null) this.#timer?.probeSoon(now);
+    const isReachable = this.#reachability.errorFor(this.followedMaster(now)) === null;
+    if (isReachable) this.#timer?.probeSoon(now);
     else this.#timer?.masterDown(now, this.#random());
   }
 
@@ -509,22 +454,18 @@ export class Node extends Role {
 
   #becomeMaster(): void {
     this.#timer?.won();
-    this.stats.elections.won += 1;
-    this.stats.lastFailure = null;
-    this.#logEvent({ level: 'info', event: 'elected', fields: { epoch: this.epoch } });
+    this.stats.recordElected(this.epoch);
     this.#endCampaign(this.#masterInfo(this.#config.nodeId, this.epoch));
   }
 
   #becomeSecondary(master: Master, reason: string): void {
     const wasMaster = master.leadership !== null;
-    if (wasMaster)
-      this.#visibleAsMaster = { length: this.log.length, truncations: this.log.truncations };
-    if (wasMaster) this.#noteStepDown(master);
+    if (wasMaster) {
+      this.#formerMaster.steppedDown(master, this.#now);
+      this.#contact.steppedDown(this.#now);
+    }
     this.#master = null;
     if (wasMaster) this.#handover?.steppedDown();
-    const isChanged = reason !== this.stats.lastFailure;
-    this.stats.lastFailure = reason;
-    if (!wasMaster) this.stats.elections.lost += 1;
     if (wasMaster) this.#timer?.postpone(this.#now, this.#random());
     // A successor whose transfer was cancelled has promised nothing, and still follows the old
     // master.
@@ -534,25 +475,9 @@ export class Node extends Role {
     // replica that was once a member would depose one master after another.
     const fencingBallot = { epoch: master.fencedBy as number, writer: '' };
     if (compareBallots(fencingBallot, this.replica.ballot) > 0) this.replica.promise(fencingBallot);
-    this.#logEvent({
-      level: wasMaster || isChanged ? 'warn' : 'debug',
-      event: wasMaster ? 'stepped-down' : 'not-elected',
-      fields: { reason, epoch: this.epoch },
-    });
+    if (wasMaster) this.stats.recordStepDown(reason, this.epoch);
+    else this.stats.recordLostElection(reason, this.epoch);
     this.#endCampaign(reason);
-  }
-
-  /**
-   * A master that steps down may have been replaced, unless it lost its majority to members that
-   * refuse connections. Members that are merely unreachable may be on the other side of a
-   * partition.
-   */
-  #noteStepDown(master: Master): void {
-    const peers = master.secondaries(this.#now);
-    const down = peers.filter(({ lastError }) => CONNECTION_REFUSED.test(String(lastError)));
-    if (master.nodes - down.length >= majorityOf(master.nodes))
-      this.#deposedInEpoch = this.logEpoch;
-    this.#awaitsMasterSince = this.#now;
   }
 
   /** Ends the campaign, and reports the outcome to the operator who forced it, if any. */
@@ -618,17 +543,6 @@ export class Node extends Role {
     });
   }
 
-  /**
-   * Steps down because too few members can connect to this master to forward appends. A leadership
-   * transfer would not work, because the successor has to connect to this master.
-   */
-  #abdicate(master: Master, now: number): void {
-    const { timeoutMs } = this.#config.election as MembersConfig;
-    // If no member is reachable either, the cooldown keeps leadership from rotating continuously.
-    this.#mayAbdicateAt = now + ABDICATION_COOLDOWN_TIMEOUTS * timeoutMs;
-    master.stepDown(`too few members can reach this master: ${master.unreachableReason}`);
-  }
-
   // --- time ------------------------------------------------------------------------------------
 
   synced(): void {
@@ -641,13 +555,7 @@ export class Node extends Role {
     this.secondary.tick(now);
     this.#master?.tick(now, random);
     this.#handover?.tick(now);
-    if (
-      this.activeMaster?.isUnreachableByMajority &&
-      this.mayHandOver &&
-      now >= this.#mayAbdicateAt
-    ) {
-      this.#abdicate(this.activeMaster, now);
-    }
+    this.#abdication?.tick(this.activeMaster, now);
     this.withoutMasterMs(now);
     if (this.#master === null && this.#timer !== null) this.#runElectionTimer(this.#timer);
   }
@@ -691,12 +599,7 @@ export class Node extends Role {
   #setClock(now: number, random: () => number): void {
     this.#now = now;
     this.#random = random;
-    this.#awaitsMasterSince ??= now;
+    this.#contact.start(now);
     if (this.#config.master?.retention?.ms) this.replica.recordAge(now);
   }
-}
-
-/** Formats a number with thousands separators: `1,200`. */
-function formatCount(count: number): string {
-  return count.toLocaleString('en');
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FLUSH_ON_STOP_MS_MAX } from '../../../src/lib/core/master.ts';
+import { FLUSH_ON_STOP_MS_MAX } from '../../../src/lib/core/drain.ts';
 import { FRAME_MESSAGE_BYTES_MAX } from '../../../src/lib/core/replication/frame-end.ts';
 import { LINGER } from '../../../src/lib/core/replication/linger.ts';
 import { STREAM_IDLE_MS } from '../../../src/lib/core/replication/outgoing-stream.ts';

@@ -1,7 +1,9 @@
 /**
- * Election statistics of one incarnation, for metrics and status: campaigns, leadership transfers
- * and time without a master.
+ * Counts and logs the election outcomes of one incarnation, for metrics and status: campaigns,
+ * step-downs, leadership transfers and time without a master.
  */
+import type { LogEvent } from '../rejection.ts';
+
 export class ElectionStats {
   /** This node's campaigns, by outcome. */
   readonly elections = { won: 0, lost: 0 };
@@ -12,9 +14,33 @@ export class ElectionStats {
    * master.
    */
   lastFailure: string | null = null;
+  readonly #logEvent: (event: LogEvent) => void;
   #withoutMasterMs = 0;
   #sampledAt = 0;
   #hadMaster = true;
+
+  constructor(logEvent: (event: LogEvent) => void) {
+    this.#logEvent = logEvent;
+  }
+
+  recordElected(epoch: number): void {
+    this.elections.won += 1;
+    this.lastFailure = null;
+    this.#logEvent({ level: 'info', event: 'elected', fields: { epoch } });
+  }
+
+  /** A node may campaign several times a second, so a repeated reason is logged at debug level. */
+  recordLostElection(reason: string, epoch: number): void {
+    const level = reason === this.lastFailure ? 'debug' : 'warn';
+    this.elections.lost += 1;
+    this.lastFailure = reason;
+    this.#logEvent({ level, event: 'not-elected', fields: { reason, epoch } });
+  }
+
+  recordStepDown(reason: string, epoch: number): void {
+    this.lastFailure = reason;
+    this.#logEvent({ level: 'warn', event: 'stepped-down', fields: { reason, epoch } });
+  }
 
   /**
    * Total time without a master up to `now`, in ms. `hasMaster` is assumed to apply until the next
