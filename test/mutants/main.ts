@@ -1,9 +1,10 @@
 /**
- * `make mutants`: plants one bug at a time in the core and lets the simulator look for it. It fails
- * if a bug survives, if one can no longer be planted, or if the core as it is does not pass.
- *   ONLY=backoff   only bugs whose name contains this; ONLY=elections: only those in clusters that elect their master;
- *                  ONLY=small: only those that are looked for in small worlds
- *   SEEDS=500      how many seeds each must be found within, instead of 4000
+ * `make mutants`: mutation testing of the simulator. Plants one bug at a time in the core and runs
+ * seeds until an invariant fails. Exits with 1 if a mutant survives, violates an unexpected
+ * invariant or no longer matches the source, or if the unmodified core fails.
+ *   ONLY=backoff   only the mutants whose name contains this text
+ *                  ONLY=elections selects clusters with elections, ONLY=small the model checker
+ *   SEEDS=500      the number of seeds within which each mutant must be killed; default 4000
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -12,79 +13,79 @@ import { fileURLToPath } from 'node:url';
 import { WORLDS } from '../simulator/elections/small/worlds.ts';
 import { range } from '../support/range.ts';
 import { integerIn, stop } from '../support/settings.ts';
-import { breakageOf, type Mutant, plant, problemOf, type Simulator } from './mutant.ts';
+import { failureOf, type Mutant, plant, type Simulator, validateMutant } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
-import type { Played, Task } from './play.ts';
+import type { SeedResult, Task } from './worker.ts';
 
-/** A bug that is not found within this many seeds has survived. */
+/** A mutant that passes this many seeds has survived. */
 const SEEDS_MAX = integerIn('SEEDS', 4000);
-/** The core without a bug, run in the same way. */
-const UNCHANGED_SEEDS = 100;
-/** One seed takes some 10 to 200 ms, and a small world 2 s; one that takes this long never ends. */
+/** The number of seeds for the baseline run of the unmodified core. */
+const BASELINE_SEEDS = 100;
+/** The timeout for one seed. A seed takes about 10 to 200 ms, and a small world 2 s. */
 const SEED_MS_MAX = 60_000;
-const NAME_CHARS = 72;
+const NAME_CHARS = 86;
 const PROBLEM_CHARS = 100;
 
-interface Verdict {
+interface MutantResult {
   readonly name: string;
-  /** The seed that failed; null if none did. */
+  /** The seed that failed; null if the mutant survived. */
   readonly seed: number | null;
   readonly problem: string;
   readonly ms: number;
-  /** Whether the result is what the bug should break. */
+  /** False if the failure is not one that the mutant lists in `breaks`. */
   readonly isExpected: boolean;
 }
 
-type Found = Pick<Verdict, 'seed' | 'problem'>;
+type Outcome = Pick<MutantResult, 'seed' | 'problem'>;
 
-/** Plays one bug after the other, in a process of its own; a new one when the last one has got stuck. */
+/** Tests mutants one at a time in a child process, which is replaced after a timeout. */
 class Worker {
   #child: ChildProcess | null = null;
 
-  /** Plays the seeds with this bug, or without one. */
-  async judge(mutant: Mutant | null, simulator: Simulator): Promise<Verdict> {
+  /** Runs the seeds against this mutant, or against the unmodified core if it is null. */
+  async test(mutant: Mutant | null, simulator: Simulator): Promise<MutantResult> {
     const folder = plant(mutant);
     const since = performance.now();
-    const most = mutant === null ? UNCHANGED_SEEDS : SEEDS_MAX;
-    const all = range(1, simulator === 'elections/small' ? WORLDS.length : most);
+    const seedCount = mutant === null ? BASELINE_SEEDS : SEEDS_MAX;
+    const all = range(1, simulator === 'elections/small' ? WORLDS.length : seedCount);
     const seeds = [...new Set([mutant?.seed ?? 1, ...all])];
     try {
-      const found = await this.#play({ folder, seeds, simulator });
+      const outcome = await this.#runSeeds({ folder, seeds, simulator });
       const ms = Math.round(performance.now() - since);
       const isExpected =
-        found.seed === null || mutant?.breaks.includes(breakageOf(found.problem)) === true;
-      return { name: mutant?.name ?? 'nothing is changed', ...found, ms, isExpected };
+        outcome.seed === null || mutant?.breaks.includes(failureOf(outcome.problem)) === true;
+      return { name: mutant?.name ?? 'baseline', ...outcome, ms, isExpected };
     } finally {
       rmSync(folder, { recursive: true, force: true });
     }
   }
 
-  #play(task: Task): Promise<Found> {
-    this.#child ??= fork(fileURLToPath(new URL('play.ts', import.meta.url)), {
+  #runSeeds(task: Task): Promise<Outcome> {
+    this.#child ??= fork(fileURLToPath(new URL('worker.ts', import.meta.url)), {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     });
     const child = this.#child;
     return new Promise((resolve, reject) => {
-      let [seed = 1, ...later] = task.seeds;
-      const end = (found: Found) => {
-        clearTimeout(stuck);
+      let [seed = 1, ...remaining] = task.seeds;
+      const finish = (outcome: Outcome) => {
+        clearTimeout(timeout);
         child.removeAllListeners();
-        resolve(found);
+        resolve(outcome);
       };
-      const stuck = setTimeout(() => {
-        end({ seed, problem: '[time-passes] it never ends' });
+      const timeout = setTimeout(() => {
+        finish({ seed, problem: '[time-passes] the seed timed out' });
         this.end();
       }, SEED_MS_MAX);
-      child.on('message', (played: Played) => {
-        stuck.refresh();
-        const { problem, failsAnyway } = played;
-        if (problem !== null && !failsAnyway) end({ seed: played.seed, problem });
-        else if (later.length === 0) end({ seed: null, problem: '' });
-        else seed = later.shift() as number;
+      child.on('message', (seedResult: SeedResult) => {
+        timeout.refresh();
+        const { problem, failsUnmodified } = seedResult;
+        if (problem !== null && !failsUnmodified) finish({ seed: seedResult.seed, problem });
+        else if (remaining.length === 0) finish({ seed: null, problem: '' });
+        else seed = remaining.shift() as number;
       });
       child.once('exit', (code) => {
-        clearTimeout(stuck);
-        reject(new Error(`a process ended with ${code} at seed ${seed}`));
+        clearTimeout(timeout);
+        reject(new Error(`a worker exited with ${code} at seed ${seed}`));
       });
       child.send(task);
     });
@@ -96,59 +97,59 @@ class Worker {
   }
 }
 
-async function judgeAll(mutants: readonly Mutant[]): Promise<Verdict[]> {
-  const verdicts: Verdict[] = [];
-  const waiting = [...mutants];
+async function testAll(mutants: readonly Mutant[]): Promise<MutantResult[]> {
+  const results: MutantResult[] = [];
+  const queue = [...mutants];
   const work = async () => {
     const worker = new Worker();
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      const verdict = await worker.judge(next, next.simulator);
-      verdicts.push(verdict);
-      print(verdict);
+    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
+      const result = await worker.test(next, next.simulator);
+      results.push(result);
+      print(result);
     }
     worker.end();
   };
   await Promise.all(Array.from({ length: availableParallelism() }, work));
-  return verdicts;
+  return results;
 }
 
-function print({ name, seed, problem, ms }: Verdict): void {
-  const found = seed === null ? 'SURVIVED' : `seed ${seed}`;
+function print({ name, seed, problem, ms }: MutantResult): void {
+  const status = seed === null ? 'SURVIVED' : `seed ${seed}`;
   const line = problem.split('\n')[0] as string;
   const short = line.length > PROBLEM_CHARS ? `${line.slice(0, PROBLEM_CHARS - 1)}…` : line;
   console.log(
-    `${name.padEnd(NAME_CHARS)} ${found.padEnd(9)} ${String(ms).padStart(6)} ms  ${short}`,
+    `${name.padEnd(NAME_CHARS)} ${status.padEnd(9)} ${String(ms).padStart(6)} ms  ${short}`,
   );
 }
 
 async function main(): Promise<number> {
   const { ONLY = '' } = process.env;
   const mutants = MUTANTS.filter(({ name, simulator }) => `${simulator}: ${name}`.includes(ONLY));
-  if (mutants.length === 0) stop(`no bug has '${ONLY}' in its name; all are in test/mutants/`);
-  const problems = mutants.map(problemOf).filter((problem) => problem !== null);
+  if (mutants.length === 0) stop(`no mutant has '${ONLY}' in its name; see test/mutants/`);
+  const problems = mutants.map(validateMutant).filter((problem) => problem !== null);
   for (const problem of problems) console.log(problem);
   if (problems.length > 0) return 1;
   const worker = new Worker();
   for (const simulator of new Set(mutants.map(({ simulator }) => simulator))) {
-    const unchanged = await worker.judge(null, simulator);
-    if (unchanged.seed !== null) {
+    const baseline = await worker.test(null, simulator);
+    if (baseline.seed !== null) {
       worker.end();
-      console.log(`the core as it is fails at seed ${unchanged.seed}: ${unchanged.problem}`);
+      console.log(`the unmodified core fails at seed ${baseline.seed}: ${baseline.problem}`);
       return 1;
     }
-    console.log(`the core as it is passes '${simulator}' in ${unchanged.ms} ms`);
+    console.log(`the unmodified core passes '${simulator}' in ${baseline.ms} ms`);
   }
   worker.end();
   console.log();
-  const verdicts = await judgeAll(mutants);
-  const survivors = verdicts.filter(({ seed }) => seed === null);
+  const results = await testAll(mutants);
+  const survivors = results.filter(({ seed }) => seed === null);
   for (const { name } of survivors) console.log(`survived ${SEEDS_MAX} seeds: ${name}`);
-  const misjudged = verdicts.filter(({ isExpected }) => !isExpected);
-  for (const { name, problem } of misjudged) {
-    console.log(`found by another invariant than it says: ${name}: ${breakageOf(problem)}`);
+  const unexpected = results.filter(({ isExpected }) => !isExpected);
+  for (const { name, problem } of unexpected) {
+    console.log(`killed by an unexpected invariant: ${name}: ${failureOf(problem)}`);
   }
-  console.log(`\n${verdicts.length - survivors.length} found, ${survivors.length} survived`);
-  return survivors.length + misjudged.length === 0 ? 0 : 1;
+  console.log(`\n${results.length - survivors.length} killed, ${survivors.length} survived`);
+  return survivors.length + unexpected.length === 0 ? 0 : 1;
 }
 
 process.exitCode = await main();

@@ -1,7 +1,7 @@
 /**
- * A planted bug: one passage of the core, and a plausible mistake in its place.
- * Each is planted in a copy of the sources of its own, so that nothing here ever touches the real
- * ones. A passage that is not found exactly once stops the run, so that no bug becomes outdated unnoticed.
+ * A mutant: a snippet of the core, replaced with a plausible bug. Each mutant is planted in its own
+ * copy of the sources, so the working tree is never modified. The snippet must occur exactly once,
+ * so that a refactoring cannot silently disable a mutant.
  */
 import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,26 +10,26 @@ import { fileURLToPath } from 'node:url';
 import { type InvariantId, idOf } from '../simulator/invariant-ids.ts';
 import type { KindName } from '../simulator/kinds.ts';
 
-/** What a planted bug does: it violates this invariant, or makes the core itself throw. */
-export type Breakage = InvariantId | 'crash';
+/** How a mutant fails: it violates this invariant, or the core throws. */
+export type Failure = InvariantId | 'crash';
 
-/** Who looks for a bug: clusters of one kind, or the small worlds, where each seed is a world. */
+/** The simulator of one kind of cluster, or the model checker, where a seed selects a small world. */
 export type Simulator = KindName | 'elections/small';
 
-/** A passage of a source, and a mistake in its place. */
+/** A source snippet and its buggy replacement. */
 interface Bug {
   readonly text: string;
-  /** Without it the passage is left out. */
+  /** If omitted, the snippet is deleted. */
   readonly replacement?: string;
-  /** What it is found by: one of these, and nothing else. */
-  readonly breaks: readonly Breakage[];
-  /** A late seed that has found it, which is tried first. */
+  /** The expected failures. Any other failure fails the run. */
+  readonly breaks: readonly Failure[];
+  /** A high seed that is known to kill the mutant; it runs first. */
   readonly seed?: number;
-  /** It is looked for a second time where elections are searched whole, with what it breaks there for clients. */
-  readonly breaksInSmallWorlds?: readonly Breakage[];
+  /** If set, the model checker also tests the mutant, and expects these client-visible failures. */
+  readonly breaksInSmallWorlds?: readonly Failure[];
 }
 
-/** By file under `src/lib/core`, and by what the bug is, in a sentence. */
+/** Bugs by file (relative to `src/lib/core`), then by a one-sentence description. */
 export type Bugs = Readonly<Record<string, Readonly<Record<string, Bug>>>>;
 
 export interface Mutant extends Bug {
@@ -39,24 +39,24 @@ export interface Mutant extends Bug {
 }
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** The folders that the simulator needs. */
+/** The paths that the simulator needs. */
 const COPIED = ['package.json', 'src/lib', 'test/simulator'];
 
 /** Why this mutant cannot be planted; null if it can. */
-export function problemOf(mutant: Mutant): string | null {
-  const found = placesOf(mutant.text, sourceOf(mutant)).length;
-  if (found !== 1)
-    return `"${mutant.name}": its text is ${found} times in ${mutant.file}, not once`;
+export function validateMutant(mutant: Mutant): string | null {
+  const count = findMatches(mutant.text, sourceOf(mutant)).length;
+  if (count !== 1)
+    return `"${mutant.name}": its text occurs ${count} times in ${mutant.file}; expected once`;
   if (mutant.text === mutant.replacement) return `"${mutant.name}" changes nothing`;
   return null;
 }
 
-/** What a failed seed has broken, by its problem. */
-export function breakageOf(problem: string): Breakage {
+/** Classifies the error message of a failed seed. */
+export function failureOf(problem: string): Failure {
   return idOf(problem) ?? 'crash';
 }
 
-/** Copies the sources to a new folder, with the bug in them if there is one; returns the folder. */
+/** Copies the sources to a temporary folder, applies the mutant if any, and returns the folder. */
 export function plant(mutant: Mutant | null): string {
   const folder = mkdtempSync(join(tmpdir(), 'mutant-'));
   for (const path of COPIED) cpSync(join(ROOT, path), join(folder, path), { recursive: true });
@@ -64,7 +64,7 @@ export function plant(mutant: Mutant | null): string {
   if (mutant !== null) {
     const { file, text, replacement = '' } = mutant;
     const source = sourceOf(mutant);
-    const [[start, end]] = placesOf(text, source) as [[number, number]];
+    const [[start, end]] = findMatches(text, source) as [[number, number]];
     const changed = source.slice(0, start) + replacement + source.slice(end);
     writeFileSync(join(folder, 'src/lib/core', file), changed);
   }
@@ -75,14 +75,14 @@ function sourceOf({ file }: Mutant): string {
   return readFileSync(join(ROOT, 'src/lib/core', file), 'utf8');
 }
 
-/** Start and end of the text. White space does not count, because the formatter decides on it. */
-function placesOf(text: string, source: string): [start: number, end: number][] {
-  const wanted = text.replace(/\s/g, '');
+/** The ranges where `text` occurs. Whitespace is ignored, because the formatter may change it. */
+function findMatches(text: string, source: string): [start: number, end: number][] {
+  const needle = text.replace(/\s/g, '');
   const indices = [...source.matchAll(/\S/g)].map(({ index }) => index);
   const packed = source.replace(/\s/g, '');
-  const places: [number, number][] = [];
-  for (let at = packed.indexOf(wanted); at >= 0; at = packed.indexOf(wanted, at + 1)) {
-    places.push([indices[at] as number, (indices[at + wanted.length - 1] as number) + 1]);
+  const matches: [number, number][] = [];
+  for (let at = packed.indexOf(needle); at >= 0; at = packed.indexOf(needle, at + 1)) {
+    matches.push([indices[at] as number, (indices[at + needle.length - 1] as number) + 1]);
   }
-  return places;
+  return matches;
 }

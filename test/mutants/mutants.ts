@@ -1,18 +1,18 @@
-/** All planted bugs, by the simulator that looks for them. */
+/** All mutants, each with the simulator that must kill it. */
 import type { KindName } from '../simulator/kinds.ts';
+import { COMPLETENESS_BUGS } from './completeness-bugs.ts';
+import { ELECTION_BUGS } from './election-bugs.ts';
+import { MASTER_BUGS } from './master-bugs.ts';
+import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
 import type { Bugs, Mutant } from './mutant.ts';
-import { ON_COMPLETENESS } from './on-completeness.ts';
-import { ON_ELECTIONS } from './on-elections.ts';
-import { ON_MASTERS } from './on-masters.ts';
-import { ON_MEMBERS } from './on-members.ts';
-import { ON_RECOVERY } from './on-recovery.ts';
-import { ON_RETENTION } from './on-retention.ts';
-import { ON_SECONDARIES } from './on-secondaries.ts';
-import { ON_TAILS } from './on-tails.ts';
+import { RECOVERY_BUGS } from './recovery-bugs.ts';
+import { RETENTION_BUGS } from './retention-bugs.ts';
+import { SECONDARY_BUGS } from './secondary-bugs.ts';
+import { TAIL_BUGS } from './tail-bugs.ts';
 
 export const MUTANTS: readonly Mutant[] = [
-  ...mutantsFor('', ON_SECONDARIES, ON_MASTERS, ON_RECOVERY, ON_COMPLETENESS, ON_TAILS),
-  ...mutantsFor('elections', ON_ELECTIONS, ON_MEMBERS, ON_RETENTION),
+  ...mutantsFor('', SECONDARY_BUGS, MASTER_BUGS, RECOVERY_BUGS, COMPLETENESS_BUGS, TAIL_BUGS),
+  ...mutantsFor('elections', ELECTION_BUGS, MEMBERSHIP_BUGS, RETENTION_BUGS),
 ];
 
 function mutantsFor(simulator: KindName, ...lists: readonly Bugs[]): Mutant[] {
@@ -22,13 +22,13 @@ function mutantsFor(simulator: KindName, ...lists: readonly Bugs[]): Mutant[] {
       const mutant = { ...bug, name, file, simulator };
       const { breaksInSmallWorlds: breaks } = bug;
       if (breaks === undefined) return [mutant];
-      const again = {
+      const modelChecked = {
         name: `${name} (small worlds)`,
         simulator: 'elections/small',
         seed: 1,
         breaks,
       } as const;
-      return [mutant, { ...mutant, ...again }];
+      return [mutant, { ...mutant, ...modelChecked }];
     }),
   );
 }

@@ -1,16 +1,16 @@
-/** Bugs in a cluster that elects its master: who is promised, who is admitted, who steps down, what confirms a read. */
+/** Bugs in elections: promises, votes, leader stickiness, step-down and linearizable reads. */
 import type { Bugs } from './mutant.ts';
 
-export const ON_ELECTIONS: Bugs = {
+export const ELECTION_BUGS: Bugs = {
   'recovery/recovery.ts': {
-    'a candidate of an election does not promise its own ballot': {
+    'a candidate in an election does not promise its own ballot': {
       text: 'this.#candidate.applier.lead(prepare);',
       replacement:
         'if (!this.#voters.isElection) this.#candidate.applier.lead(prepare); else return true;',
       breaks: ['promised-before-asked'],
       breaksInSmallWorlds: ['committed-is-final'],
     },
-    'an elected master begins no epoch in its log': {
+    'an elected master writes no epoch start marker': {
       text: 'this.#replica.beginEpoch(prepare) &&',
       replacement: '(this.#voters.isElection || this.#replica.beginEpoch(prepare)) &&',
       breaks: ['total-order', 'crash'],
@@ -18,172 +18,176 @@ export const ON_ELECTIONS: Bugs = {
     },
   },
   'log/apply.ts': {
-    'a member that is asked for a promise does not make it': {
-      text: 'this.#promise(prepare);\n    return true;',
+    'a member accepts a prepare without promising its ballot': {
+      text: `this.#promise(prepare);
+    return true;`,
       replacement: 'return true;',
       breaks: ['takeover-by-rule', 'works-again', 'convergence'],
       breaksInSmallWorlds: ['works-again'],
     },
-    'an elected member obeys what was said to another run of it': {
+    'a member applies a prepare addressed to another incarnation': {
       text: 'if (prepare === null || (bootId !== null && bootId !== this.#bootId)) return;',
       replacement: 'if (prepare === null) return;',
       breaks: ['meant-for-one-run'],
     },
-    'what is committed is believed before the logs were compared': {
-      text: `    if (this.#starts === null) return;
-    this.#replica.commit(this.#committed);`,
-      replacement: '    this.#replica.commit(this.#committed);',
+    "the master's committed length is adopted before the logs are compared": {
+      text: `    if (this.#masterEpochs === null) return;
+    this.#replica.commit(this.#masterCommitted);`,
+      replacement: '    this.#replica.commit(this.#masterCommitted);',
       breaks: ['committed-is-final'],
     },
   },
   'recovery/best-log.ts': {
-    'the longest log wins an election, whoever wrote it last': {
-      text: `(goTogether(a.newest, b.newest) ? 0 : compareBallots(b.newest, a.newest)) ||
+    'the longest log wins an election, regardless of its ballot': {
+      text: `(ballotsCompatible(a.lastBallot, b.lastBallot) ? 0 : compareBallots(b.lastBallot, a.lastBallot)) ||
     b.length - a.length ||`,
       replacement: 'b.length - a.length ||',
       breaks: ['best-log-wins', 'majority-survives', 'committed-is-final', 'trims-committed'],
     },
   },
   'recovery/completeness.ts': {
-    'one complete member less is enough to be elected': {
+    'an election requires one complete member too few': {
       text: 'const required = majorityOf(members.length);',
       replacement: 'const required = majorityOf(members.length) - 1;',
       breaks: ['takeover-by-rule'],
       breaksInSmallWorlds: ['majority-survives'],
     },
-    'a member without a complete log is elected': {
+    'an incomplete member is elected': {
       text: 'if (members[0] === undefined || !isComplete(members[0])) {',
       replacement: 'if (members[0] === undefined) {',
       breaks: ['takeover-by-rule'],
     },
-    'members without a complete log vote': {
-      text: 'return one.isComplete && (one.logId ?? logId) === logId;',
-      replacement: 'return (one.logId ?? logId) === logId;',
+    'incomplete members vote': {
+      text: 'return member.isComplete && (member.logId ?? logId) === logId;',
+      replacement: 'return (member.logId ?? logId) === logId;',
       breaks: ['takeover-by-rule'],
     },
   },
   'node.ts': {
-    'a member that has only promised the birth of a log stands': {
+    'a member that has only promised a bootstrap campaigns': {
       text: 'return this.isComplete && this.replica.hasLog;',
       replacement: 'return this.isComplete;',
       breaks: ['takeover-by-rule', 'no-second-log'],
     },
-    'a master listens to any candidate': {
+    'an active master considers any candidate': {
       text: 'if (this.#handover?.isOfferedTo(request)) return null;',
       replacement: 'if (request.sender !== undefined) return null;',
       breaks: ['sticky'],
     },
-    'who stands goes on though it hears a master': {
-      text: `if (!isSuccessor) this.#master?.stepDown('it hears a master');`,
+    'a candidate keeps campaigning after contact with a master': {
+      text: "if (!isSuccessor) this.#master?.stepDown('another master is active');",
       replacement: 'if (isSuccessor) return;',
       breaks: ['sticky'],
     },
-    'what was said to another run of a member counts as hearing the master': {
-      text: 'if (isPromised && this.#isFor(request)) {',
+    'a heartbeat addressed to another incarnation counts as contact with the master': {
+      text: 'if (isPromised && this.#isForThisIncarnation(request)) {',
       replacement: 'if (isPromised) {',
       breaks: ['meant-for-one-run'],
     },
-    'a member that was a master stays one': {
-      text: 'this.#master = null;\n    if (wasMaster) this.#handover?.steppedDown();',
+    'a master keeps its role after stepping down': {
+      text: `this.#master = null;
+    if (wasMaster) this.#handover?.steppedDown();`,
       replacement: `if (!wasMaster) this.#master = null;
     if (wasMaster) this.#handover?.steppedDown();`,
       breaks: ['acked-length-is-told', 'steps-down', 'works-again'],
     },
   },
   'election/election-timer.ts': {
-    'a candidate is listened to though the master is heard': {
+    'a member with a live master considers a candidate': {
       text: 'if (known === null || isSameBallot(handover, known)) return null;',
       replacement: 'if (known === null || sender !== undefined) return null;',
       breaks: ['sticky'],
     },
   },
   'election/quorum-check.ts': {
-    'a master without a majority goes on': {
-      text: 'Math.min(Math.max(askedAt, this.#tookOverAt), this.#syncedAt);',
-      replacement: 'this.#syncedAt + 0 * (askedAt > 0 ? 1 : 0);',
+    'a master that has lost its majority does not step down': {
+      text: 'Math.min(Math.max(sentAt, this.#tookOverAt), this.#syncedAt);',
+      replacement: 'this.#syncedAt + 0 * (sentAt > 0 ? 1 : 0);',
       breaks: ['steps-down'],
     },
-    'a master whose disk hangs goes on': {
-      text: 'Math.min(Math.max(askedAt, this.#tookOverAt), this.#syncedAt);',
-      replacement: 'Math.max(askedAt, this.#tookOverAt);',
+    'a master with a hung disk does not step down': {
+      text: 'Math.min(Math.max(sentAt, this.#tookOverAt), this.#syncedAt);',
+      replacement: 'Math.max(sentAt, this.#tookOverAt);',
       breaks: ['steps-down'],
     },
-    'a master that waits for its disk looks at it without pause': {
+    'the quorum check spins while the master waits for its disk': {
       text: 'return this.#checkedAt + CHECK_MS;',
       replacement: 'return this.#syncedAt + CHECK_MS;',
       breaks: ['time-passes'],
     },
   },
   'replication/heartbeat.ts': {
-    'an answer confirms what was asked after its question': {
-      text: 'question: this.#number,',
-      replacement: 'question: this.#number + 9,',
+    'a heartbeat response confirms heartbeats that were sent later': {
+      text: 'heartbeatId: this.#heartbeatId,',
+      replacement: 'heartbeatId: this.#heartbeatId + 9,',
       breaks: ['linearizable', 'admitted-by-rule'],
     },
   },
   'concerns/read-index.ts': {
-    'a linearizable read is answered without a round of questions': {
-      text: 'question >= answered || length > committed;',
-      replacement: 'question < 0 * answered || length > committed;',
+    'a linearizable read is served without a round of heartbeats': {
+      text: 'heartbeatId >= confirmedId || length > committed;',
+      replacement: 'heartbeatId < 0 * confirmedId || length > committed;',
       breaks: ['linearizable'],
     },
   },
   'replication/cluster.ts': {
-    'members that have lost their disk confirm a master': {
+    'members that lost their disks confirm a master': {
       text: 'this.#members.filter((peer) => peer.isComplete)',
       replacement: 'this.#members',
       breaks: ['steps-down', 'linearizable'],
     },
   },
   'replication/peer.ts': {
-    'a master hands over to a member that is not complete': {
-      text: `return this.status === 'Healthy' && this.isComplete && this.countedLength >= length;`,
-      replacement: `return this.status === 'Healthy' && length >= 0;`,
+    'leadership is offered to a member that is incomplete or lags': {
+      text: "return this.status === 'Healthy' && this.isComplete && this.countedLength >= length;",
+      replacement: "return this.status === 'Healthy' && length >= 0;",
       breaks: ['handover-to-the-whole'],
     },
-    'an entry of an older epoch counts by copies alone': {
-      text: 'return acked >= start.firstSeq - 1 && isVoter ? acked : 0;',
-      replacement: 'return start.firstSeq > 0 && isVoter ? acked : 0;',
+    'an entry of an older epoch is committed by counting replicas': {
+      text: 'return acked >= start.firstSeq - 1 && counts ? acked : 0;',
+      replacement: 'return start.firstSeq > 0 && counts ? acked : 0;',
       breaks: ['committed-is-final', 'majority-survives', 'one-acknowledges', 'w-is-held'],
     },
   },
   'election/handover.ts': {
-    'a member is told of a handover that is over': {
+    'an offer of leadership is sent after the transfer has ended': {
       seed: 470,
       text: 'this.#master.withdrawHandover();',
       breaks: ['handover-to-the-whole'],
     },
   },
   'log/replica.ts': {
-    'the keys of entries that were cut off are remembered': {
-      text: 'truncate();\n    this.keys.truncate(length);',
+    'the idempotency keys of truncated entries survive an election': {
+      text: `truncate();
+    this.keys.truncate(length);`,
       replacement: 'truncate();',
       breaks: ['keys-travel'],
     },
   },
   'log/log.ts': {
-    'an epoch that wrote nothing leaves the one before it in the list twice': {
+    'an empty epoch leaves the previous epoch in the list twice': {
       seed: 1598,
-      text: 'if (!goesOn) this.#epochs.push({ epoch, firstSeq, writer });',
-      replacement: 'this.#epochs.push({ epoch, firstSeq, writer: goesOn ? writer : writer });',
+      text: 'if (!continuesPrevious) this.#epochs.push({ epoch, firstSeq, writer });',
+      replacement:
+        'this.#epochs.push({ epoch, firstSeq, writer: continuesPrevious ? writer : writer });',
       breaks: ['epochs-in-order'],
     },
   },
-  'concerns/follower.ts': {
-    'a tail of committed entries is reset by what is not committed': {
+  'concerns/tail-cursor.ts': {
+    'uncommitted entries reset a tail with read concern majority': {
       seed: 1423,
-      text: `const length = this.#concern === 'majority' ? shown : log.length;
+      text: `const length = this.#concern === 'majority' ? visibleLength : log.length;
     const starts =
       this.#concern === 'majority'
-        ? log.epochs.slice(0, countStarts(log.epochs, shown))
+        ? log.epochs.slice(0, countStarts(log.epochs, visibleLength))
         : log.epochs;`,
       replacement: `const { length, epochs: starts } = log;
-    if (this.#concern === 'majority') countStarts(starts, shown);`,
+    if (this.#concern === 'majority') countStarts(starts, visibleLength);`,
       breaks: ['committed-is-final', 'tail-is-true'],
     },
   },
   '../replication/unreachable.ts': {
-    'a master counts as gone whose name nobody can look up now': {
+    'a temporary DNS failure marks the master as down': {
       text: "'EAI_NODATA',",
       replacement: "'EAI_NODATA', 'EAI_AGAIN',",
       breaks: ['sticky'],

@@ -1,25 +1,25 @@
-/** Bugs of a secondary: what it takes in, holds back, shows, cuts off, and says. */
+/** Bugs in a secondary: which frames it accepts, buffers, exposes, truncates and acknowledges. */
 import type { Bugs } from './mutant.ts';
 
-export const ON_SECONDARIES: Bugs = {
+export const SECONDARY_BUGS: Bugs = {
   'secondary.ts': {
-    'a secondary acks a frame before it has applied it': {
-      text: 'let refusal: Refusal | null;',
+    'a secondary acks a frame before applying it': {
+      text: 'let rejection: Rejection | null;',
       replacement: `const early = frame.from + frame.messages.ends.length - 1;
-      unanswered.onAnswer({
+      pending.onResponse({
         kind: 'ack',
         ack: { bootId: this.bootId, logId: frame.logId, epoch: frame.epoch, length: early },
       });
-      let refusal: Refusal | null;`,
+      let rejection: Rejection | null;`,
       breaks: ['ack-is-a-fact'],
     },
-    'an ack counts what is held back': {
+    'an ack includes buffered entries': {
       text: 'const ack = { bootId: this.bootId, logId, epoch, length: this.length };',
-      replacement: `const received = Math.max(this.length, ...this.#applier.heldSeqs());
+      replacement: `const received = Math.max(this.length, ...this.#applier.bufferedSeqs());
     const ack = { bootId: this.bootId, logId, epoch, length: received };`,
       breaks: ['ack-is-a-fact'],
     },
-    'an ack counts what is not on the disk yet': {
+    'an ack includes entries that are not durable yet': {
       text: 'if (this.length < Math.min(frame.length, this.log.length)) return null;',
       replacement: `const { bootId, log } = this;
     if (frame.length > 0) {
@@ -28,183 +28,186 @@ export const ON_SECONDARIES: Bugs = {
     }`,
       breaks: ['ack-is-a-fact'],
     },
-    'a secondary shows what is not on its disk yet': {
-      text: 'get length(): number {\n    return this.replica.durableLength;',
-      replacement: 'get length(): number {\n    return this.log.length;',
+    'a secondary exposes entries that are not durable yet': {
+      text: `get length(): number {
+    return this.replica.durableLength;`,
+      replacement: `get length(): number {
+    return this.log.length;`,
       breaks: ['shown-is-durable'],
     },
-    'a secondary shows as many entries as it has received': {
-      text: 'get length(): number {\n    return this.replica.durableLength;',
-      replacement:
-        'get length(): number {\n    return this.replica.durableLength + this.#applier.heldCount;',
+    'a secondary counts buffered entries as visible': {
+      text: `get length(): number {
+    return this.replica.durableLength;`,
+      replacement: `get length(): number {
+    return this.replica.durableLength + this.#applier.bufferedCount;`,
       breaks: ['shown-never-shrinks'],
     },
-    'a secondary takes no notice of prepares': {
-      text: 'this.#applier.hear(request);',
+    'a secondary ignores prepares': {
+      text: 'this.#applier.applyHeartbeat(request);',
       breaks: ['works-again'],
     },
   },
   'log/replica.ts': {
-    'a node shows what is not on its disk yet': {
+    'the durable length includes entries that are not synced yet': {
       text: 'return Math.min(this.log.length, this.#journal.durableLength);',
       replacement: 'return this.log.length;',
       breaks: ['shown-is-durable'],
     },
-    'a cut leaves the keys of what is cut off': {
+    'truncation keeps the idempotency keys of the truncated entries': {
       text: 'this.keys.truncate(length);',
       breaks: ['keys-travel'],
     },
-    'a secondary gives its promise and does not keep it': {
+    'a secondary does not record the ballot that it promised': {
       text: 'this.#ballot = newerBallot(this.#ballot, ballot);',
       breaks: ['works-again'],
     },
-    'a promise is not written to the disk': {
+    'a promise is not persisted': {
       text: 'this.#durableBallot !== this.#ballot && this.#journal.promise(this.#ballot)',
       replacement: 'this.#durableBallot !== this.#ballot',
       breaks: ['promised-before-asked', 'no-loss'],
     },
-    'what has no room on the disk is shown all the same': {
+    'entries are appended in memory although the disk is full': {
       text: 'if (!this.#journal.append(this.log, messages, ballot, keys, later)) return false;',
       replacement: 'this.#journal.append(this.log, messages, ballot, keys, later);',
       breaks: ['convergence', 'works-again'],
     },
   },
   'log/apply.ts': {
-    'frames of an older epoch are taken': {
-      text: `if (!isKnown && compareBallots(frame, ballot) < 0) {
-      return { kind: 'refused', problem: 'stale-epoch', epoch: ballot.epoch };
+    'frames with a stale ballot are accepted': {
+      text: `if (!isCurrentBallot && compareBallots(frame, ballot) < 0) {
+      return { kind: 'rejected', problem: 'stale-epoch', epoch: ballot.epoch };
     }`,
       breaks: ['ack-is-a-fact', 'acked-length-is-told', 'cut-only-what-differs'],
     },
-    'frames of the epoch before are taken': {
+    'frames from the previous epoch are accepted': {
       text: 'compareBallots(frame, ballot) < 0',
       replacement: 'compareBallots(frame, ballot) < -1',
       breaks: ['ack-is-a-fact', 'acked-length-is-told', 'cut-only-what-differs'],
     },
-    'frames of the present epoch are refused as stale': {
-      text: '!isKnown && compareBallots(frame, ballot) < 0',
-      replacement: 'isKnown || compareBallots(frame, ballot) < 0',
+    'frames with the current ballot are rejected as stale': {
+      text: '!isCurrentBallot && compareBallots(frame, ballot) < 0',
+      replacement: 'isCurrentBallot || compareBallots(frame, ballot) < 0',
       breaks: ['works-again'],
     },
-    'frames of a foreign log are taken': {
+    'frames from a different log are accepted': {
       text: 'if (logId !== null && frame.logId !== logId && isBound) {',
       replacement: 'if (logId === undefined && isBound) {',
       breaks: ['no-second-log'],
     },
-    'frames are taken from a master whose epochs were not compared with ours': {
-      text: "if ((frame.writer !== '' && !isCompared) || !this.#goesOn(frame)) {",
-      replacement: 'if (!this.#goesOn(frame)) {',
+    'frames are accepted before the epoch lists have been compared': {
+      text: "if ((frame.writer !== '' && !isCompared) || !this.#canContinueList(frame)) {",
+      replacement: 'if (!this.#canContinueList(frame)) {',
       breaks: ['ack-is-a-fact', 'total-order'],
     },
-    'the end of a list of epochs is taken by who does not have what is left out': {
-      text: "if ((frame.writer !== '' && !isCompared) || !this.#goesOn(frame)) {",
+    'the tail of an epoch list is accepted without the omitted prefix': {
+      text: "if ((frame.writer !== '' && !isCompared) || !this.#canContinueList(frame)) {",
       replacement: "if (frame.writer !== '' && !isCompared) {",
       breaks: ['total-order'],
     },
-    'of a list of epochs that comes in parts only the last one counts': {
-      text: 'return told === null ? epochs : told.starts.concat(epochs);',
+    'only the last part of a multi-part epoch list is used': {
+      text: 'return partial === null ? epochs : partial.starts.concat(epochs);',
       replacement: 'return epochs;',
       breaks: ['ack-is-a-fact', 'crash'],
     },
-    'another text at a seq that is there already is not refused': {
+    'a conflicting message at an existing seq is not rejected': {
       text: 'if (seq !== null) return',
       replacement: 'if (seq === 0) return',
       breaks: ['total-order'],
     },
-    'what was held back under an older epoch is shown under a newer one': {
+    'entries buffered under an older epoch are applied under a newer one': {
       text: `#forgetMaster(): void {
-    this.#held.clear();`,
+    this.#holdBack.clear();`,
       replacement: '#forgetMaster(): void {',
       breaks: ['ack-is-a-fact', 'total-order'],
     },
-    'a frame ahead of its turn is shown at once': {
-      text: 'if (known < 0) this.#hold(frame);',
-      replacement: 'if (known < -1000) this.#hold(frame);',
+    'an out-of-order frame is applied at once': {
+      text: 'if (known < 0) this.#buffer(frame);',
+      replacement: 'if (known < -1000) this.#buffer(frame);',
       breaks: ['time-passes'],
     },
-    'what was held back is not shown when the gap closes': {
-      text: 'const held = this.#heldFrom(frame.from + frame.messages.ends.length);',
-      replacement: 'const held = this.#heldFrom(0);',
+    'buffered entries are not applied when the gap closes': {
+      text: 'const buffered = this.#bufferedFrom(frame.from + frame.messages.ends.length);',
+      replacement: 'const buffered = this.#bufferedFrom(0);',
       breaks: ['gap-closes'],
     },
-    'a batch that was held back is written in parts': {
+    'a buffered batch is not written atomically': {
       text: 'for (let seq = from; message !== undefined; message',
       replacement: 'for (let seq = from; message !== undefined && run.length === 0; message',
       breaks: ['keyed-append-is-whole'],
     },
-    'a frame that comes twice is stored twice': {
-      text: 'const own = sliceMessages(frame.messages, known);',
-      replacement: 'const own = sliceMessages(frame.messages, 0);',
+    'a duplicate frame is stored twice': {
+      text: 'const local = sliceMessages(frame.messages, known);',
+      replacement: 'const local = sliceMessages(frame.messages, 0);',
       breaks: ['ack-is-a-fact', 'total-order'],
     },
-    'nothing is ever cut off': {
+    'a divergent suffix is never truncated': {
       text: 'if (shared >= length) return true;',
       replacement: 'if (shared >= 0) return true;',
       breaks: ['ack-is-a-fact'],
     },
-    'one entry too few is cut off': {
-      text: 'this.#replica.cut(shared)',
-      replacement: 'this.#replica.cut(shared + 1)',
+    'truncation removes one entry too few': {
+      text: 'this.#replica.truncate(shared)',
+      replacement: 'this.#replica.truncate(shared + 1)',
       breaks: ['ack-is-a-fact'],
     },
-    'one entry too many is cut off': {
-      text: 'this.#replica.cut(shared)',
-      replacement: 'this.#replica.cut(Math.max(0, shared - 1))',
+    'truncation removes one entry too many': {
+      text: 'this.#replica.truncate(shared)',
+      replacement: 'this.#replica.truncate(Math.max(0, shared - 1))',
       breaks: ['cut-only-what-differs'],
     },
-    'the keys in a frame are lost': {
-      text: 'const own = keys.filter(([seq]) => seq >= first);',
-      replacement: 'const own = keys.filter(([seq]) => seq < 0);',
+    'the idempotency keys in a frame are dropped': {
+      text: 'const local = keys.filter(([seq]) => seq >= first);',
+      replacement: 'const local = keys.filter(([seq]) => seq < 0);',
       breaks: ['keys-travel'],
     },
-    'the keys of what is held back are lost': {
+    'the idempotency keys of buffered entries are dropped': {
       text: 'key: keys.get(from + i),',
       replacement: 'key: keys.get(-from - i),',
       breaks: ['keys-travel'],
     },
-    'a secondary that has all a new master took over is not taken for as new as it': {
+    'a caught-up secondary does not write the epoch start marker of the new master': {
       text: 'return !start || this.#replica.beginEpoch(start);',
       replacement: 'return !start || start.firstSeq > 0;',
       breaks: ['ack-is-a-fact'],
     },
-    'a new epoch is begun before all is there that was when it began': {
-      text: 'const start = this.#starts && startAt(this.#starts, this.#replica.log.length + 1);',
-      replacement: 'const start = this.#starts?.at(-1);',
+    'an epoch start marker is written before all earlier entries': {
+      text: 'const start = this.#masterEpochs && startAt(this.#masterEpochs, this.#replica.log.length + 1);',
+      replacement: 'const start = this.#masterEpochs?.at(-1);',
       breaks: ['epochs-in-order'],
     },
   },
   'ballot.ts': {
-    'two masters of one epoch look alike': {
+    'two ballots with the same epoch compare as equal': {
       text: 'return a.writer < b.writer ? -1 : 1;',
       replacement: 'return 0;',
       breaks: ['takeover-by-rule'],
     },
   },
   'log/hold-back.ts': {
-    'what is held back has no bound': {
-      text: 'return to <= length + HELD_MESSAGES_MAX && this.#bytes + bytes <= HELD_BYTES_MAX;',
+    'the hold-back buffer is unbounded': {
+      text: 'return to <= length + BUFFERED_MESSAGES_MAX && this.#bytes + bytes <= BUFFERED_BYTES_MAX;',
       replacement: 'return to + bytes + length > 0;',
       breaks: ['bounded'],
     },
   },
   'log/epochs.ts': {
-    'two logs are found to part one entry too late': {
+    'the divergence point of two logs is one entry too late': {
       text: 'return Math.min(seq - 1, length);',
       replacement: 'return Math.min(seq, length);',
       breaks: ['ack-is-a-fact'],
     },
-    'two logs are found to part one entry too early': {
+    'the divergence point of two logs is one entry too early': {
       text: 'return Math.min(seq - 1, length);',
       replacement: 'return Math.max(0, Math.min(seq - 2, length));',
       breaks: ['cut-only-what-differs'],
     },
   },
   'log/log.ts': {
-    'a cut leaves the list of epochs as it was': {
+    'truncation leaves the epoch list unchanged': {
       text: 'this.#epochs = epochs;',
       breaks: ['epochs-in-order'],
     },
-    'a cut forgets the epoch that began with the last entry that stays': {
+    'truncation drops the epoch that starts at the last remaining entry': {
       seed: 502,
       text: 'countStarts(this.#epochs, length)',
       replacement: 'countStarts(this.#epochs, length - 1)',
@@ -212,7 +215,7 @@ export const ON_SECONDARIES: Bugs = {
     },
   },
   'log/idempotency.ts': {
-    'a key still leads to entries that were cut off': {
+    'the key table still points to truncated entries': {
       text: 'this.#tables.at(-1)?.truncate(left);',
       breaks: ['keys-travel'],
     },

@@ -1,254 +1,259 @@
-/** Bugs of a master at work: what it counts, answers, sends, and whom it believes. */
+/**
+ * Bugs in an active master: counting acks, completing waits, sending frames, retries and fencing.
+ */
 import type { Bugs } from './mutant.ts';
 
-export const ON_MASTERS: Bugs = {
+export const MASTER_BUGS: Bugs = {
   'replication/cluster.ts': {
-    'the same node is counted under two names': {
+    'one node is counted twice under two ids': {
       text: 'if (other === undefined) return null;',
       replacement: 'if (other !== peer) return null;',
       breaks: ['committed-is-final', 'w-is-held'],
     },
-    'w nodes hold an entry, the master not among them': {
-      text: 'Math.min(own, (this.#members[i] as Peer).countedLength)',
+    'copies count towards w before the entry is durable on the master': {
+      text: 'Math.min(ownLength, (this.#members[i] as Peer).countedLength)',
       replacement: '(this.#members[i] as Peer).countedLength',
       breaks: ['w-is-held'],
     },
   },
   'replication/progress.ts': {
-    'a new incarnation of a secondary keeps the length of the old one': {
+    'a restarted secondary keeps the acked length of its previous incarnation': {
       text: 'this.acked = isLogMatched ? length : 0;',
-      replacement: 'this.acked = Math.max(asked.acked, isLogMatched ? length : 0);',
+      replacement: 'this.acked = Math.max(atSend.acked, isLogMatched ? length : 0);',
       breaks: ['acked-length-is-told'],
     },
-    'the length of a log that was not compared with ours is counted': {
+    'the length of an unmatched log counts as acked': {
       text: 'this.acked = isLogMatched ? length : 0;',
       replacement: 'this.acked = length;',
       breaks: ['acked-length-is-told'],
     },
-    'an old word lowers what a newer one has said': {
-      text: 'if (length >= asked.acked || length === before || isOutdated)',
+    'a stale response lowers the acked length': {
+      text: 'if (length >= atSend.acked || length === before || isOutdated)',
       replacement: 'if (length === before)',
       breaks: ['acked-length-is-told'],
     },
   },
-  'replication/statements.ts': {
-    'acks for an older epoch of the log are counted': {
+  'replication/response-validation.ts': {
+    'acks from an older epoch are counted': {
       text: 'if (ack.epoch !== epoch) return',
       replacement: 'if (ack.epoch > epoch) return',
       breaks: ['acked-length-is-told', 'w-is-held'],
     },
   },
   'replication/peer.ts': {
-    'acks of a stream that is over are taken for those of the present one': {
+    'acks from a closed stream are attributed to the current stream': {
       text: 'return this.#stream?.number === stream;',
       replacement: 'return this.#stream !== null;',
       breaks: ['acked-length-is-told', 'bounded'],
     },
-    'entries of an older epoch count on nodes that lack what was there at the takeover': {
-      text: 'return acked >= start.firstSeq - 1 && isVoter ? acked : 0;',
+    'a secondary counts towards w before it has the whole log that the master took over': {
+      text: 'return acked >= start.firstSeq - 1 && counts ? acked : 0;',
       replacement: 'return acked > 0 ? acked : start.firstSeq * 0;',
       breaks: ['committed-is-final', 'w-is-held'],
     },
-    'an ack of a part of the list of epochs counts as one of entries': {
-      text: 'this.#learnLength(ack, isLogMatched, frame.asked);',
-      replacement: 'this.#learnLength(ack, true, frame.asked);',
+    'an ack of a partial epoch list counts as an ack of entries': {
+      text: 'this.#recordLength(ack, isLogMatched, frame.atSend);',
+      replacement: 'this.#recordLength(ack, true, frame.atSend);',
       breaks: ['acked-length-is-told'],
     },
     'heartbeats do not repair a lost ack': {
-      text: 'this.#learn(answer, isLogMatched(answer, leadership), asked);',
-      replacement: 'this.#learn(answer, false, asked);',
+      text: 'this.#recordResponse(response, isLogMatched(response, leadership), atSend);',
+      replacement: 'this.#recordResponse(response, false, atSend);',
       breaks: ['retried-in-time'],
     },
-    'a Suspected secondary does not count for the quorum': {
+    'a Suspected secondary does not count towards the quorum': {
       text: "return this.status !== 'Unhealthy';",
       replacement: "return this.status === 'Healthy';",
       breaks: ['quorum-decides'],
     },
   },
   'log/replica.ts': {
-    "the master's own word counts before it is on its disk": {
-      text: 'return durableLength >= this.newest.firstSeq - 1 ? durableLength : 0;',
+    'the master counts its own entries before they are durable': {
+      text: 'return durableLength >= this.newestEpochStart.firstSeq - 1 ? durableLength : 0;',
       replacement: 'return durableLength >= 0 ? this.log.length : 0;',
       breaks: ['w-is-held'],
     },
-    'the keys of what is appended are not indexed': {
+    'the idempotency keys of appended entries are not indexed': {
       text: 'for (const [seq, key] of keys) this.keys.record(key, seq);',
       breaks: ['keys-travel'],
     },
   },
   'concerns/write-concern.ts': {
-    'w counts one node too few': {
+    'a write concern is met with one node too few': {
       text: 'return seq <= (this.#lengths[w - 1] ?? 0);',
       replacement: 'return seq <= (this.#lengths[Math.max(0, w - 2)] ?? 0);',
       breaks: ['w-is-held'],
     },
-    'a waiter is answered when the entry before its own is held': {
-      text: `const acked = this.#lengths[index] as number;`,
-      replacement: `const acked = (this.#lengths[index] as number) + 1;`,
+    'a waiter completes when the previous entry is acknowledged': {
+      text: 'const acked = this.#lengths[index] as number;',
+      replacement: 'const acked = (this.#lengths[index] as number) + 1;',
       breaks: ['w-is-held'],
     },
-    'the lengths are sorted the wrong way round': {
-      text: '(this.#lengths[place - 1] as number) < length;',
-      replacement: '(this.#lengths[place - 1] as number) > length;',
+    'the acked lengths are sorted in the wrong order': {
+      text: '(this.#lengths[slot - 1] as number) < length;',
+      replacement: '(this.#lengths[slot - 1] as number) > length;',
       breaks: ['w-is-held', 'waiters-are-answered'],
     },
   },
   'concerns/wait-queue.ts': {
-    'a waiter is answered when the entry behind its own is held': {
+    'a waiter completes only when the next entry is acknowledged': {
       text: 'as Waiter) <= limit',
       replacement: 'as Waiter) < limit',
       breaks: ['waiters-are-answered'],
     },
   },
   'appends.ts': {
-    'a batch is answered when its first message is held': {
+    'a batch completes when its first message is acknowledged': {
       text: 'const last = seq + count - 1;',
       replacement: 'const last = seq + count - count;',
       breaks: ['w-is-held'],
     },
-    'any number of clients may wait': {
-      text: 'if (!this.isCrowded) return null;',
+    'the number of waiting clients is unbounded': {
+      text: 'if (!this.isAtWaiterLimit) return null;',
       replacement: 'if (this.#limits.waitingMax > 0) return null;',
       breaks: ['bounded'],
     },
-    'a repeated key is appended again': {
+    'an append with a known idempotency key is not deduplicated': {
       text: 'const earlier = key === null ? undefined : this.#replica.keys.find(key);',
       replacement: 'const earlier = key === "" ? this.#replica.keys.find(key) : undefined;',
       breaks: ['refused-is-not-appended', 'once-each'],
     },
-    'the key is looked up after the append': {
-      text: "return { kind: 'refused', problem: 'idempotency-key-reused', seq: earlier.seq };",
+    'an append that is rejected for a reused key is written anyway': {
+      text: "return { kind: 'rejected', problem: 'idempotency-key-reused', seq: earlier.seq };",
       replacement: `this.#replica.append(messages, this.#replica.ballot, []);
-      return { kind: 'refused', problem: 'idempotency-key-reused', seq: earlier.seq };`,
+      return { kind: 'rejected', problem: 'idempotency-key-reused', seq: earlier.seq };`,
       breaks: ['refused-is-not-appended'],
     },
-    'of appends that travel together only the first has its key': {
-      text: '? own.map((one, i) => [seq + i, one] as const)',
-      replacement: '? own.slice(0, 1).map((one, i) => [seq + i, one] as const)',
+    'only the first append of a bulk request keeps its key': {
+      text: '? entryKeys.map((entryKey, i) => [seq + i, entryKey] as const)',
+      replacement: '? entryKeys.slice(0, 1).map((entryKey, i) => [seq + i, entryKey] as const)',
       breaks: ['keys-travel'],
     },
-    'appends that travel together have one key, like a batch': {
-      text: '? own.map((one, i) => [seq + i, one] as const)',
-      replacement: '? own.map((_, i) => [seq + i, own[0] as string] as const)',
+    'the appends of a bulk request share one key, like a batch': {
+      text: '? entryKeys.map((entryKey, i) => [seq + i, entryKey] as const)',
+      replacement: '? entryKeys.map((_, i) => [seq + i, entryKeys[0] as string] as const)',
       breaks: ['keys-travel'],
     },
-    'a used key with another message is taken for a repeat': {
+    'a reused key with a different message is treated as a retry': {
       text: 'if (!isSame || seq < 1) {',
       replacement: 'if (seq < 1) {',
       breaks: ['refused-is-not-appended'],
     },
   },
   'quorum.ts': {
-    'a majority is half of the nodes': {
+    'half of the nodes count as a majority': {
       text: 'return Math.floor(nodes / 2) + 1;',
       replacement: 'return Math.ceil(nodes / 2);',
       breaks: ['receipt-is-exact', 'committed-is-final'],
     },
   },
   'master.ts': {
-    'w=1 waits for somebody else': {
-      text: `this.#recount();
+    'an append with w=1 waits for an ack': {
+      text: `this.#advanceCommit();
     const count = request.messages.ends.length;`,
       replacement: 'const count = request.messages.ends.length;',
       breaks: ['waiters-are-answered'],
     },
-    'nobody is told that an entry has reached the disk': {
+    'a completed fsync does not advance the commit': {
       text: `this.#tracker.endAll('trimmed', this.log.start - 1);
-    this.#recount();`,
-      replacement: `this.#tracker.endAll('trimmed', this.log.start - 1);`,
+    this.#advanceCommit();`,
+      replacement: "this.#tracker.endAll('trimmed', this.log.start - 1);",
       breaks: ['waiters-are-answered'],
     },
-    'waits have no end in time': {
+    'waiters never time out': {
       text: 'this.#tracker.expire(now);',
       breaks: ['time-passes'],
     },
-    'a master without a quorum says it is read-only and appends': {
-      text: 'this.#lacksQuorum() ? this.#cluster.refusalWithoutQuorum() : null',
-      replacement: 'this.nodes === 0 ? this.#cluster.refusalWithoutQuorum() : null',
+    'a master without a quorum reports read-only but accepts appends': {
+      text: 'this.#isQuorumMissing() ? this.#cluster.noQuorumRejection() : null',
+      replacement: 'this.nodes === 0 ? this.#cluster.noQuorumRejection() : null',
       breaks: ['quorum-decides'],
     },
-    'a master is not fenced by a refusal as stale': {
+    'a stale-epoch rejection does not fence the master': {
       text: 'staleBy >= this.epoch)) this.#fence(staleBy);',
       replacement: 'staleBy >= this.epoch)) peer.fail(reason, now, random, isRestarted);',
       breaks: ['fenced-for-good'],
     },
-    'a fenced master appends': {
+    'a fenced master accepts appends': {
       text: 'if (epoch !== null) return',
       replacement: 'if (epoch === 0) return',
       breaks: ['quorum-decides', 'waiters-are-answered'],
     },
-    'a master is not fenced by anything': {
+    'a master is never fenced': {
       text: 'this.#fencedBy = epoch;',
       replacement: 'if (epoch >= 0) return;',
       breaks: ['fenced-for-good'],
     },
-    'those who wait at a fenced master wait for ever': {
+    'fencing does not end the pending waits': {
       text: "this.#endWaits('fenced');",
       breaks: ['waiters-are-answered'],
     },
   },
   'replication/frame-end.ts': {
-    'a keyed batch is split between two frames': {
+    'a batch with an idempotency key is split across two frames': {
       text: 'if (runEnd === end) return end;',
       replacement: 'if (runEnd >= end) return end;',
       breaks: ['keyed-append-is-whole'],
     },
   },
   'replication/outgoing-stream.ts': {
-    'who lacks only what is trimmed is told nothing': {
+    'a secondary that is missing only trimmed entries is sent nothing': {
       text: 'progress.acked < start - 1 && this.next > length',
       replacement: 'start < 0 && length < 0',
       breaks: ['convergence'],
     },
-    'the window has no bound': {
+    'the send window is unbounded': {
       text: 'return this.inFlight.length < (this.isProbing ? 1 : WINDOW_FRAMES_MAX);',
       replacement: 'return this.inFlight.length < (this.isProbing ? 1 : WINDOW_FRAMES_MAX * 1000);',
       breaks: ['bounded'],
     },
-    'the first frame of a stream carries no epochs': {
+    'the first frame of a stream omits the epoch list': {
       text: 'if (!this.isProbing || this.inFlight.length > 0) {',
       replacement: 'if (this.#sentAt < Number.POSITIVE_INFINITY) {',
       breaks: ['works-again'],
     },
-    'a stream without acks is waited for without limit': {
-      text: 'return this.#quietSince + this.patienceMs;',
+    'a stream without acks never times out': {
+      text: 'return this.#lastActivityAt + this.ackTimeoutMs;',
       replacement: 'return Number.POSITIVE_INFINITY;',
       breaks: ['works-again', 'convergence'],
     },
   },
-  'replication/attempts.ts': {
-    'a stream is never opened again after a failure': {
+  'replication/retry-state.ts': {
+    'a failed stream is never reopened': {
       text: 'this.retryAt = now + delayMs;',
       replacement: 'this.retryAt = now + delayMs * Number.POSITIVE_INFINITY;',
       breaks: ['works-again', 'convergence'],
     },
-    'the backoff is not reset by a success': {
-      text: 'this.failures = 0;\n    this.retryAt = 0;',
+    'a success does not reset the failure count': {
+      text: `this.failures = 0;
+    this.retryAt = 0;`,
       replacement: 'this.retryAt = 0;',
       breaks: ['retried-in-time'],
     },
-    'a secondary that is back waits for its backoff': {
-      text: 'this.failures = 0;\n    this.retryAt = 0;',
+    'a secondary that is back up still waits out its backoff': {
+      text: `this.failures = 0;
+    this.retryAt = 0;`,
       replacement: 'this.failures = 0;',
       breaks: ['retried-in-time'],
     },
   },
   'replication/backoff.ts': {
-    'the backoff has no cap': {
+    'the backoff is not capped': {
       text: 'return random * Math.min(maxMs, baseMs * 2 ** doublings);',
       replacement: 'return random * Math.max(maxMs, baseMs * 2 ** doublings);',
       breaks: ['bounded'],
     },
   },
   'replication/failure-detector.ts': {
-    'a secondary is never found to be Unhealthy': {
+    'a secondary never becomes Unhealthy': {
       text: 'this.#misses >= this.#config.unhealthyAfterMisses',
       replacement: 'this.#misses >= this.#config.unhealthyAfterMisses + 1000',
       breaks: ['quorum-decides'],
     },
-    'an Unhealthy secondary stays so when it answers again': {
-      text: 'this.#hasAnswered = true;\n    this.#misses = 0;',
-      replacement: 'this.#hasAnswered = true;',
+    'an Unhealthy secondary stays Unhealthy after it responds': {
+      text: `this.#hasResponded = true;
+    this.#misses = 0;`,
+      replacement: 'this.#hasResponded = true;',
       breaks: ['quorum-decides', 'convergence'],
     },
   },

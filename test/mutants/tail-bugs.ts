@@ -1,0 +1,41 @@
+/** Bugs in live tails: which entries a client receives, and when its tail is reset. */
+import type { Bugs } from './mutant.ts';
+
+export const TAIL_BUGS: Bugs = {
+  'concerns/tail-cursor.ts': {
+    'a live tail is not reset after a truncation': {
+      text: 'if (kept < this.#matched) {',
+      replacement: 'if (kept < 0) {',
+      breaks: ['tail-is-true'],
+    },
+    'a live tail resumes one entry too late after a truncation': {
+      text: 'divergedAt(log, kept + 1),',
+      replacement: 'divergedAt(log, kept + 2),',
+      breaks: ['tail-is-true'],
+    },
+  },
+  'log/log-position.ts': {
+    'a tail resumes by seq alone, without comparing epochs': {
+      text: "if (end >= position.seq) return 'same';",
+      replacement: "if (log.length >= position.seq) return 'same';",
+      breaks: ['tail-is-true'],
+    },
+    'a tail resumes in a different log': {
+      text: 'if (digests.log(log.logId) !== position.log)',
+      replacement: 'if (position.log === null)',
+      breaks: ['tail-is-true'],
+    },
+    'a resumed tail overestimates the common prefix': {
+      text: 'Math.min(endOf(log, before), position.firstSeq - 1)',
+      replacement: 'position.firstSeq - 1',
+      breaks: ['tail-is-true'],
+    },
+  },
+  'concerns/read-concern.ts': {
+    'a tail with read concern majority receives uncommitted entries': {
+      text: "return concern === 'majority' ? Math.min(committed, length) : length;",
+      replacement: 'return Math.max(committed, length, Number(concern.length < 0));',
+      breaks: ['committed-is-final'],
+    },
+  },
+};
