@@ -54,15 +54,15 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     '`local`: a tail is notified of the first truncated seq':
       'test/processes/tail-resets.test.ts: gets a reset with the first truncated seq, from the node that had them and from others',
     '`majority`: never returns entries that are truncated later':
-      'test/lib/api/read-concern.test.ts: resets no tail for what was cut off, as it was not told that',
+      'test/lib/api/read-concern.test.ts: does not reset a tail when uncommitted entries are truncated',
     '`majority` with `minSeq`: a client reads its own writes':
-      'test/lib/api/read-concern.test.ts: waits with `minSeq` until that is committed',
+      'test/lib/api/read-concern.test.ts: waits with `minSeq` until that seq is committed',
     '`linearizable`: returns everything acknowledged before the read':
       'test/processes/elections-reads.test.ts: returns every earlier acknowledged append, on every member',
   },
   'docs/guarantees.md#order-and-retries': {
     'All nodes return the same bytes':
-      'test/lib/api/identical-reads.test.ts: gives the same bytes for any history, key, text and page',
+      'test/lib/api/identical-reads.test.ts: returns identical bytes for any history, key, message and page',
     'Message 4 is never visible before message 3':
       'test/processes/replicate.test.ts: shows 1 - 1 - 1 - 1,2,3,4 when it receives 1, 3, 4, 2',
     'A secondary stores each message once, despite lost acks and retries':
@@ -70,7 +70,7 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'An idempotency key appends once':
       'test/processes/api.test.ts: deduplicates appends by idempotency key, quoted or not',
     'A keyed batch is never split across frames':
-      'test/lib/replication/fetch-route.test.ts: ends a frame as a master does: by messages and bytes, never in a keyed append',
+      'test/lib/replication/fetch-route.test.ts: splits frames by message count and bytes, but never within a keyed append',
     'A keyed batch arrives intact over a slow link':
       'test/processes/slow-link.test.ts: receives a keyed batch of 1 MB intact, without delaying other appends',
     'A browser gets each message once, in order':
