@@ -24,7 +24,8 @@ const withWildcards = (text: string) =>
 /** Pages that have already been run. `test/docs/commands.test.ts` runs the current ones. */
 const alreadyRun = new Set(PAGES.map(textOf));
 
-describe('the examples of', { concurrency: true, skip: missingHistory }, () => {
+// Each page starts a cluster from the sources. More at once would starve the other test files.
+describe('the examples of', { concurrency: 3, skip: missingHistory }, () => {
   for (const release of missingHistory ? [] : RELEASES) {
     for (const page of releasedPaths(release, '.md')) {
       const text = releasedText(release, page);

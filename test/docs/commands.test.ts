@@ -18,7 +18,8 @@ const SHELLS: Readonly<Record<string, ShellName>> = {
   'docs/protocol.md': 'bash',
 };
 
-describe('the examples of', { concurrency: true }, () => {
+// Each page starts a cluster from the sources. More at once would starve the other test files.
+describe('the examples of', { concurrency: 3 }, () => {
   for (const page of PAGES) {
     const text = textOf(page);
     if (!examplesOf(text).some(isRunnable)) continue;
