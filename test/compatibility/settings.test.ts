@@ -12,6 +12,8 @@ import { startSecondary } from '../support/local.ts';
 import { missingHistory, OldRelease, RELEASES } from '../support/old-release.ts';
 import { configErrorsOf } from './config-errors.ts';
 import { assertCompatible, type Broken } from './guard.ts';
+import { phraseChangesSince } from './release-wording.ts';
+import { Wording } from './wording.ts';
 
 /**
  * Values as users write them in shells and env files. No value is valid for all settings, so no
@@ -54,11 +56,12 @@ describe('the settings of', { skip: missingHistory }, () => {
       const now = defaultsIn(nodeHelp());
       const old = defaultsIn(help);
       assert(old.size > 30);
+      const wording = new Wording(phraseChangesSince(commit));
       const broken: Broken[] = [];
       for (const [name, fallback] of old) {
         const today = now.get(name) ?? 'unknown setting';
         // A later version may append a case to the default.
-        if (!today.startsWith(fallback))
+        if (!today.startsWith(fallback) && !wording.isEquivalent(today, fallback))
           broken.push({ what: `${name}, default ${fallback}`, how: today });
       }
       const names = [...old.keys()].filter((name) => name !== ELECTED);
