@@ -138,7 +138,7 @@ paths:
                   - $ref: '#/components/schemas/WExceedsClusterProblem'
               example:
                 type: /problems/w-exceeds-cluster
-                title: The write concern exceeds the cluster size
+                title: The write concern asks for more nodes than there are
                 status: 400
                 detail: 'w must be at most 3: the cluster has 3 nodes, the master included'
                 n: 3
@@ -204,7 +204,7 @@ paths:
                 readOnly:
                   value:
                     type: /problems/read-only
-                    title: 'Read-only: no quorum'
+                    title: 'Read-only: a quorum is missing'
                     status: 503
                     detail: >-
                       appends need 2 available nodes, the master included; available: 1; missing: s1, s2
@@ -365,7 +365,7 @@ paths:
                   - $ref: '#/components/schemas/ShuttingDownProblem'
               example:
                 type: /problems/not-caught-up
-                title: This node has not caught up
+                title: This node does not show that message yet
                 status: 503
                 detail: this node has 2 messages, not yet seq 3; try again, or another node
                 length: 2
@@ -1088,7 +1088,7 @@ paths:
                   - $ref: '#/components/schemas/NoMasterProblem'
               example:
                 type: /problems/handover-failed
-                title: The leadership transfer failed
+                title: The master has not changed
                 status: 503
                 detail: b is not complete or not in sync
                 requestId: 6b1f0c2d-7
@@ -1135,7 +1135,7 @@ paths:
               schema: { $ref: '#/components/schemas/NotRecoveredProblem' }
               example:
                 type: /problems/not-recovered
-                title: The forced recovery failed
+                title: This node has not taken over
                 status: 503
                 detail: 'there is a master: b'
                 requestId: 6b1f0c2d-8
@@ -1222,7 +1222,7 @@ paths:
                   - $ref: '#/components/schemas/TooFewMembersProblem'
               example:
                 type: /problems/reader-behind
-                title: The read replica has not caught up
+                title: The reader has not caught up
                 status: 409
                 detail: the read replica has 40 of the 5000 committed messages
                 length: 40
@@ -1950,7 +1950,7 @@ components:
           schema: { $ref: '#/components/schemas/TrimmedProblem' }
           example:
             type: /problems/trimmed
-            title: The message has been trimmed
+            title: The message is not kept any more
             status: 410
             detail: this log begins at seq 5001; older messages are trimmed
             start: 5001
@@ -2841,7 +2841,7 @@ components:
       required: [n]
       properties:
         type: { const: /problems/w-exceeds-cluster }
-        title: { type: string, examples: [The write concern exceeds the cluster size] }
+        title: { type: string, examples: [The write concern asks for more nodes than there are] }
         status: { const: 400 }
         n:
           description: The number of nodes
@@ -2861,14 +2861,14 @@ components:
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/foreign-page }
-        title: { type: string, examples: [Cross-site request forbidden] }
+        title: { type: string, examples: [A web page of another site may not do this] }
         status: { const: 403 }
     NotFoundProblem:
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/not-found }
-        title: { type: string, examples: [Not found] }
+        title: { type: string, examples: [There is nothing here] }
         status: { const: 404 }
     NoSuchMessageProblem:
       type: object
@@ -2876,7 +2876,7 @@ components:
       required: [length]
       properties:
         type: { const: /problems/not-found }
-        title: { type: string, examples: [Not found] }
+        title: { type: string, examples: [There is nothing here] }
         status: { const: 404 }
         length:
           description: The seq of the last message that is visible on this node
@@ -2889,7 +2889,7 @@ components:
       required: [start]
       properties:
         type: { const: /problems/trimmed }
-        title: { type: string, examples: [The message has been trimmed] }
+        title: { type: string, examples: [The message is not kept any more] }
         status: { const: 410 }
         start:
           description: The seq of the first retained message
@@ -2934,7 +2934,7 @@ components:
       required: [seq, length]
       properties:
         type: { const: /problems/diverged }
-        title: { type: string, examples: [The logs conflict at this position] }
+        title: { type: string, examples: [Another message has this position] }
         status: { const: 409 }
         seq:
           description: The first seq at which the messages differ
@@ -2957,7 +2957,7 @@ components:
       required: [epoch]
       properties:
         type: { const: /problems/stale-epoch }
-        title: { type: string, examples: [The epoch is stale] }
+        title: { type: string, examples: [A newer master has written here] }
         status: { const: 409 }
         epoch:
           description: The highest epoch that the node has seen
@@ -2968,7 +2968,7 @@ components:
       required: [logId]
       properties:
         type: { const: /problems/log-mismatch }
-        title: { type: string, examples: [This node stores a different log] }
+        title: { type: string, examples: [This node holds another log] }
         status: { const: 409 }
         logId:
           description: The id of this node's log
@@ -2990,7 +2990,7 @@ components:
       required: [members]
       properties:
         type: { const: /problems/members-mismatch }
-        title: { type: string, examples: [The member lists differ] }
+        title: { type: string, examples: [The lists of members differ] }
         status: { const: 409 }
         members:
           description: This node's members, in the format of `MEMBERS`
@@ -3012,14 +3012,14 @@ components:
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/fixed-members }
-        title: { type: string, examples: [The membership of this cluster is static] }
+        title: { type: string, examples: [The members of this cluster are configured] }
         status: { const: 409 }
     ChangeUnderWayProblem:
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/change-under-way }
-        title: { type: string, examples: [Another membership change is in progress] }
+        title: { type: string, examples: [Another change of the members is under way] }
         status: { const: 409 }
     IsMasterProblem:
       description: Transfer leadership before removing this member
@@ -3049,7 +3049,7 @@ components:
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/name-taken }
-        title: { type: string, examples: [The node id is already in use] }
+        title: { type: string, examples: [Another node has this name] }
         status: { const: 409 }
     NotReachableProblem:
       type: object
@@ -3057,7 +3057,7 @@ components:
       required: [id, url]
       properties:
         type: { const: /problems/not-reachable }
-        title: { type: string, examples: [The master cannot reach the read replica] }
+        title: { type: string, examples: [The master cannot reach the reader] }
         status: { const: 409 }
         id: { $ref: '#/components/schemas/Name' }
         url:
@@ -3070,7 +3070,7 @@ components:
       required: [length, needed]
       properties:
         type: { const: /problems/reader-behind }
-        title: { type: string, examples: [The read replica has not caught up] }
+        title: { type: string, examples: [The reader has not caught up] }
         status: { const: 409 }
         length:
           description: The number of messages that the read replica has stored
@@ -3096,7 +3096,7 @@ components:
       required: [id]
       properties:
         type: { const: /problems/no-such-reader }
-        title: { type: string, examples: [No such read replica] }
+        title: { type: string, examples: [There is no such reader] }
         status: { const: 404 }
         id:
           description: The requested name
@@ -3148,7 +3148,7 @@ components:
       required: [length]
       properties:
         type: { const: /problems/length-differs }
-        title: { type: string, examples: [The log does not have the expected length] }
+        title: { type: string, examples: [The log has another length] }
         status: { const: 412 }
         length:
           description: The actual length of the log
@@ -3190,7 +3190,7 @@ components:
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/internal-error }
-        title: { type: string, examples: [Internal error] }
+        title: { type: string, examples: [Something went wrong inside] }
         status: { const: 500 }
     InjectedFaultProblem:
       type: object
@@ -3207,7 +3207,7 @@ components:
       required: [length, minSeq]
       properties:
         type: { const: /problems/not-caught-up }
-        title: { type: string, examples: [This node has not caught up] }
+        title: { type: string, examples: [This node does not show that message yet] }
         status: { const: 503 }
         length:
           description: The seq of the last message that is visible on this node
@@ -3221,7 +3221,7 @@ components:
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/no-answer }
-        title: { type: string, examples: [The secondary does not respond] }
+        title: { type: string, examples: [The secondary does not answer] }
         status: { const: 503 }
     NotReadyProblem:
       type: object
@@ -3242,14 +3242,14 @@ components:
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/handover-failed }
-        title: { type: string, examples: [The leadership transfer failed] }
+        title: { type: string, examples: [The master has not changed] }
         status: { const: 503 }
     NotRecoveredProblem:
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/not-recovered }
-        title: { type: string, examples: [The forced recovery failed] }
+        title: { type: string, examples: [This node has not taken over] }
         status: { const: 503 }
     NoMasterProblem:
       type: object
@@ -3280,7 +3280,7 @@ components:
       required: [limit]
       properties:
         type: { const: /problems/overloaded }
-        title: { type: string, examples: [The node is overloaded] }
+        title: { type: string, examples: [Too much is waiting] }
         status: { const: 503 }
         limit:
           description: The maximum number of waiting clients, or of bytes
@@ -3316,7 +3316,7 @@ components:
       required: [required, available, missing]
       properties:
         type: { const: /problems/read-only }
-        title: { type: string, examples: ['Read-only: no quorum'] }
+        title: { type: string, examples: ['Read-only: a quorum is missing'] }
         status: { const: 503 }
         required: { $ref: '#/components/schemas/Position' }
         available: { $ref: '#/components/schemas/Position' }

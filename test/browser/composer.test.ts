@@ -90,7 +90,7 @@ describe('the append form', { skip }, () => {
       await mustAppend(master, { message: 'theirs' });
       await page.getByText('Only if the log still has 0 messages').waitFor();
       await page.submit('mine');
-      await page.getByText('expected length: the length of the log is 1').waitFor();
+      await page.getByText('another length: the length of the log is 1').waitFor();
       await page.getByText('Only if the log still has 1 message').waitFor();
       await page.click('#append');
       await page.getByText('Only if the log still has 2 messages').waitFor();

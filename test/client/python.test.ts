@@ -150,7 +150,7 @@ except HTTPError as error: print(error, error.code, json.load(error)["length"])
 Log(*nodes).append("a", w=2)`,
     );
     const { output, errors } = await run.ended;
-    assert.match(output, /^HTTP Error 412: The log does not have the expected length: .* 412 0\n$/);
+    assert.match(output, /^HTTP Error 412: The log has another length: .* 412 0\n$/);
     assert.match(
       errors,
       /HTTPError: HTTP Error 400: The write concern exceeds .*: w must be at most 1/,

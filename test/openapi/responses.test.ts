@@ -42,7 +42,7 @@ const APPENDED: TestResponse = {
 
 const problem = {
   type: '/problems/not-caught-up',
-  title: 'This node has not caught up',
+  title: 'This node does not show that message yet',
   status: 503,
   detail: 'not yet',
   length: 2,
@@ -80,7 +80,7 @@ const LINES = lines(`${ENTRY}\n`);
 const RESET = 'id: 0\nevent: reset\ndata: {"from":1,"logId":"L","reason":"cut"}\n\n';
 const EVENTS = lines(`id: 1\ndata: ${ENTRY}\n\n:\n\n${RESET}`, 'text/event-stream');
 
-const notFound = { type: '/problems/not-found', title: 'Not found', status: 404 };
+const notFound = { type: '/problems/not-found', title: 'There is nothing here', status: 404 };
 const NOT_FOUND: TestResponse = {
   method: 'GET',
   target: '/nowhere/at/all',

@@ -62,7 +62,7 @@ const NODE = {
 const ELECTIONS = {
   MEMBERS: text('all', null, {
     help: "the initial members, each as `name=http://host:port`; `NODE_ID` selects this node's entry",
-    fallbackIs: 'none (no elections)',
+    fallbackIs: 'none (no election)',
   }),
   ELECTION_TIMEOUT_MS: integer('all', 3000, [30, 2 ** 30], {
     help: 'a member starts an election after 1 to 1.5 times this long without a master; a master steps down after this long without a response from a majority',
