@@ -219,7 +219,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     failures: failuresOf('70c6cdc', 'test/processes/command.test.ts', {
       'the command > works on a cluster where a node is away > says whom it tries in vain, and how to repeat an append':
-        /line 135, 131: match: expected \/still trying .*\/, got 'replicated-log: no answer from http:\/\/127\.0\.0\.1:\d+: fetch failed: ECONNREFUSED\\nreplicated-log: nothing was appended\\n'/,
+        /line 135, 131: match: expected \/still trying .*\/, got 'replicated-log: no response from http:\/\/127\.0\.0\.1:\d+: fetch failed: ECONNREFUSED\\nreplicated-log: nothing was appended\\n'/,
     }),
     why: 'The command gives up when no node is reachable, instead of waiting forever.',
     changelog: 'exits with 69 after 5 s',

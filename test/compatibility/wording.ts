@@ -5,11 +5,11 @@
  * The comparison is narrow. A text is a rewording of an expected text only if
  *
  * - the expected text contains a phrase that the release could print and today's code cannot,
- * - the text contains a phrase that today's code can print and the release could not, and
+ * - the text contains a phrase that today's code has in more places than the release, and
  * - it still contains every value of the expected text: numbers, ids, settings and flags.
  */
 
-/** The phrases, of two or three words each, that occur in the sources of only one side. */
+/** The phrases, of two or three words each, that have left the sources, and those with new occurrences. */
 export interface PhraseChanges {
   readonly removed: readonly string[];
   readonly added: readonly string[];
@@ -17,7 +17,10 @@ export interface PhraseChanges {
 
 const WORD_RUN = /\b[a-z']+(?:[,;:]? [a-z']+\b)+/g;
 const COMMENT_LINE = /^\s*(?:\/\/|\/\*|\*|# ).*/gm;
-const VALUE = /--[a-z-]+|\w*[\d_]\w*/g;
+/** A status with a problem title. Titles never change, so their phrases would never count as removed. */
+const PROBLEM_TITLE = /\[\d{3}, '.*'\]/g;
+/** A flag, or a word with a digit or an underscore. The bound in "a number from 1" is wording. */
+const VALUE = /--[a-z-]+|(?!(?<=from )[01]\b)\w*[\d_]\w*/g;
 
 function phrasesIn(text: string): string[] {
   return [...text.toLowerCase().matchAll(WORD_RUN)].flatMap(([run]) => {
@@ -28,13 +31,22 @@ function phrasesIn(text: string): string[] {
   });
 }
 
-/** Compares the source code of a release with today's. Comments are never printed, so they do not count. */
+/** How often each phrase occurs in source code. Comments are never printed, so they do not count. */
+function countPhrases(code: string): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const phrase of phrasesIn(code.replaceAll(COMMENT_LINE, '').replaceAll(PROBLEM_TITLE, ''))) {
+    counts.set(phrase, (counts.get(phrase) ?? 0) + 1);
+  }
+  return counts;
+}
+
+/** Compares the source code of a release with today's. */
 export function phraseChanges(released: string, current: string): PhraseChanges {
-  const phrasesOf = (code: string) => new Set(phrasesIn(code.replaceAll(COMMENT_LINE, '')));
-  const [before, after] = [phrasesOf(released), phrasesOf(current)];
+  const [before, after] = [countPhrases(released), countPhrases(current)];
+  const added = [...after].filter(([phrase, count]) => count > (before.get(phrase) ?? 0));
   return {
-    removed: [...before].filter((phrase) => !after.has(phrase)),
-    added: [...after].filter((phrase) => !before.has(phrase)),
+    removed: [...before.keys()].filter((phrase) => !after.has(phrase)),
+    added: added.map(([phrase]) => phrase),
   };
 }
 

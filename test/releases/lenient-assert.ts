@@ -43,30 +43,30 @@ function validatorFor(error: unknown, expected: unknown): AssertPredicate {
   return Object.fromEntries(fields);
 }
 
-function throws(run: () => unknown, expected: AssertPredicate, message?: string): void {
+function throws(run: () => unknown, expected: AssertPredicate, ...message: [string?]): void {
   try {
     run();
   } catch (error) {
     const rethrow = () => {
       throw error;
     };
-    assert.throws(rethrow, validatorFor(error, expected), message);
+    assert.throws(rethrow, validatorFor(error, expected), ...message);
     return;
   }
-  assert.throws(() => {}, expected, message);
+  assert.throws(() => {}, expected, ...message);
 }
 
 async function rejects(
   run: Promise<unknown> | (() => Promise<unknown>),
   expected: AssertPredicate,
-  message?: string,
+  ...message: [string?]
 ): Promise<void> {
   const promise = typeof run === 'function' ? run() : run;
   const validator = await promise.then(
     () => expected,
     (error) => validatorFor(error, expected),
   );
-  await assert.rejects(promise, validator, message);
+  await assert.rejects(promise, validator, ...message);
 }
 
 // Tests also wait for a text in a predicate, where no assertion is involved. Today's code in the same

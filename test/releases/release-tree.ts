@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { phraseChangesSince } from '../compatibility/release-wording.ts';
+import { Wording } from '../compatibility/wording.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { releasedFolder, releasedText } from '../support/old-release.ts';
 import { inherited } from '../support/runtime.ts';
@@ -50,8 +51,9 @@ export async function treeOf(t: TestContext, commit: string): Promise<string> {
   fs.writeFileSync(join(path, OPENAPI), described);
   await promisify(execFile)(process.execPath, ['test/support/compile.mjs'], { cwd: path });
   const out = join(path, COMPILED);
-  fs.writeFileSync(join(path, PHRASE_CHANGES), JSON.stringify(phraseChangesSince(commit)));
-  await useLenientAssert(out);
+  const changes = phraseChangesSince(commit);
+  fs.writeFileSync(join(path, PHRASE_CHANGES), JSON.stringify(changes));
+  await makeLenient(out, new Wording(changes));
   useNodeProcesses(join(out, 'test/support/local.js'));
   const programs = ['master', 'secondary', 'cli'];
   await compileWhole(join(ROOT, 'src'), programs, join(out, 'whole'));
@@ -59,13 +61,20 @@ export async function treeOf(t: TestContext, commit: string): Promise<string> {
   return path;
 }
 
-/** Makes the compiled tests of a release import `lenient-assert.ts` in place of `node:assert/strict`. */
-async function useLenientAssert(out: string): Promise<void> {
+/**
+ * Makes the compiled tests of a release import `lenient-assert.ts` in place of `node:assert/strict`.
+ * That module cannot intercept `===`, so a comparison with outdated wording becomes an `includes`.
+ */
+async function makeLenient(out: string, wording: Wording): Promise<void> {
   await compileWhole(join(ROOT, 'test/releases'), ['lenient-assert'], out);
   for (const name of fs.readdirSync(join(out, 'test'), { recursive: true }) as string[]) {
     if (!name.endsWith('.test.js')) continue;
     const path = join(out, 'test', name);
-    const text = fs.readFileSync(path, 'utf8');
+    const text = fs
+      .readFileSync(path, 'utf8')
+      .replaceAll(/ === ("[^"\n]*")/g, (comparison, literal) =>
+        wording.isOutdated(literal) ? `?.includes(${literal})` : comparison,
+      );
     const lenient = join(out, 'lenient-assert.js');
     fs.writeFileSync(path, text.replace(/(?<=from ['"])node:assert\/strict/, lenient));
   }
