@@ -10,7 +10,6 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { phraseChangesSince } from '../compatibility/release-wording.ts';
-import { Wording } from '../compatibility/wording.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { releasedFolder, releasedText } from '../support/old-release.ts';
 import { inherited } from '../support/runtime.ts';
@@ -25,6 +24,17 @@ const PHRASE_CHANGES = 'phrase-changes.json';
 const OPENAPI = 'src/lib/api/openapi.json';
 /** Where a release compiles its tests to. */
 const COMPILED = 'node_modules/.cache/compiled';
+
+/**
+ * Rewordings that `lenient-assert.ts` cannot recognize, because a test compares with `===` or another
+ * message still contains the old phrase. They are replaced in the code of the tests.
+ */
+const REWORDINGS = [
+  ['nothing came in time', 'timed out waiting for data'],
+  ['must be a number from 1', 'must be a positive integer'],
+  [': not yet s2', '; pending: s2'],
+  ['append\\(\\) waits .*; pending', 'append\\(\\) is waiting .*; pending'],
+] as const;
 
 /** The result of one test file. */
 export interface FileResult {
@@ -51,9 +61,8 @@ export async function treeOf(t: TestContext, commit: string): Promise<string> {
   fs.writeFileSync(join(path, OPENAPI), described);
   await promisify(execFile)(process.execPath, ['test/support/compile.mjs'], { cwd: path });
   const out = join(path, COMPILED);
-  const changes = phraseChangesSince(commit);
-  fs.writeFileSync(join(path, PHRASE_CHANGES), JSON.stringify(changes));
-  await makeLenient(out, new Wording(changes));
+  fs.writeFileSync(join(path, PHRASE_CHANGES), JSON.stringify(phraseChangesSince(commit)));
+  await makeLenient(out);
   useNodeProcesses(join(out, 'test/support/local.js'));
   const programs = ['master', 'secondary', 'cli'];
   await compileWhole(join(ROOT, 'src'), programs, join(out, 'whole'));
@@ -61,22 +70,16 @@ export async function treeOf(t: TestContext, commit: string): Promise<string> {
   return path;
 }
 
-/**
- * Makes the compiled tests of a release import `lenient-assert.ts` in place of `node:assert/strict`.
- * That module cannot intercept `===`, so a comparison with outdated wording becomes an `includes`.
- */
-async function makeLenient(out: string, wording: Wording): Promise<void> {
+/** Makes the compiled tests of a release use `lenient-assert.ts` and the texts in `REWORDINGS`. */
+async function makeLenient(out: string): Promise<void> {
   await compileWhole(join(ROOT, 'test/releases'), ['lenient-assert'], out);
   for (const name of fs.readdirSync(join(out, 'test'), { recursive: true }) as string[]) {
     if (!name.endsWith('.test.js')) continue;
     const path = join(out, 'test', name);
-    const text = fs
-      .readFileSync(path, 'utf8')
-      .replaceAll(/ === ("[^"\n]*")/g, (comparison, literal) =>
-        wording.isOutdated(literal) ? `?.includes(${literal})` : comparison,
-      );
-    const lenient = join(out, 'lenient-assert.js');
-    fs.writeFileSync(path, text.replace(/(?<=from ['"])node:assert\/strict/, lenient));
+    let text = fs.readFileSync(path, 'utf8');
+    text = text.replace(/(?<=from ['"])node:assert\/strict/, join(out, 'lenient-assert.js'));
+    for (const [before, after] of REWORDINGS) text = text.replaceAll(before, after);
+    fs.writeFileSync(path, text);
   }
 }
 
