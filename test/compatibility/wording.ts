@@ -19,8 +19,8 @@ const WORD_RUN = /\b[a-z']+(?:[,;:]? [a-z']+\b)+/g;
 const COMMENT_LINE = /^\s*(?:\/\/|\/\*|\*|# ).*/gm;
 /** A status with a problem title. Titles never change, so their phrases would never count as removed. */
 const PROBLEM_TITLE = /\[\d{3}, '.*'\]/g;
-/** A flag, or a word with a digit or an underscore. The bound in "a number from 1" is wording. */
-const VALUE = /--[a-z-]+|(?!(?<=from )[01]\b)\w*[\d_]\w*/g;
+/** A flag, or a word with a digit or an underscore. */
+const VALUE = /--[a-z-]+|\w*[\d_]\w*/g;
 
 function phrasesIn(text: string): string[] {
   return [...text.toLowerCase().matchAll(WORD_RUN)].flatMap(([run]) => {

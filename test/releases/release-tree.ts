@@ -32,6 +32,7 @@ const COMPILED = 'node_modules/.cache/compiled';
 const REWORDINGS = [
   ['nothing came in time', 'timed out waiting for data'],
   ['must be a number from 1', 'must be a positive integer'],
+  ['must be an integer from 0; got', 'must be a non-negative integer; got'],
   [': not yet s2', '; pending: s2'],
   ['append\\(\\) waits .*; pending', 'append\\(\\) is waiting .*; pending'],
 ] as const;
