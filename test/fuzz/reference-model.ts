@@ -210,9 +210,9 @@ export function expectedStatuses(input: Input, isMaster: boolean, length: number
   if (methods.length === 0) return [404];
   if (!methods.includes(kind)) return [405];
   const isRead = kind === 'GET';
-  // Among the writable routes, only `/messages` has entity tags to compare.
-  const isUnknown = route !== '/messages' && input.headers['if-none-match'] !== undefined;
-  if (!isRead && isUnknown) return [406, 412];
+  // The other writable resources exist but have no entity tag, so only the wildcard matches.
+  const isUnmet = route !== '/messages' && input.headers['if-none-match'] === '*';
+  if (!isRead && isUnmet) return [406, 412];
   // No master ever contacts this node, so it has no log to export.
   if (route === '/replicate') return isRead ? [406, 400, 404] : [406, 415, 400];
   if (typeOf(input) === null) return [406];
