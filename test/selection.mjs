@@ -28,9 +28,11 @@ export const SIMULATIONS = [
 export const ONLY_IN_ALL = [
   ...SIMULATIONS,
   'test/browser/',
+  'test/client/bulk-stream.test.ts',
   'test/client/elections.test.ts',
   'test/client/examples.test.ts',
   'test/client/python.test.ts',
+  'test/client/unreachable-master.test.ts',
   'test/compatibility/',
   'test/deploy/',
   'test/docs/commands.test.ts',
@@ -38,7 +40,9 @@ export const ONLY_IN_ALL = [
   'test/openapi/members.test.ts',
   'test/processes/',
   'test/releases/',
-  'test/streams/faults.test.ts',
+  'test/streams/',
+  'test/support/cluster.test.ts',
+  'test/support/settings.test.ts',
 ];
 
 /** Kept in `make test`: the client API, a kill, a recovery, an election, fencing, and the web UI. */
