@@ -153,7 +153,7 @@ Log(*nodes).append("a", w=2)`,
     assert.match(output, /^HTTP Error 412: The log has another length: .* 412 0\n$/);
     assert.match(
       errors,
-      /HTTPError: HTTP Error 400: The write concern exceeds .*: w must be at most 1/,
+      /HTTPError: HTTP Error 400: The write concern asks .*: w must be at most 1/,
     );
   });
 
