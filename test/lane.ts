@@ -14,10 +14,13 @@ const files: [source: string, compiled: string][] = JSON.parse(
   readFileSync(join(QUEUE, 'files'), 'utf8'),
 );
 
-/** Claims a file; false if another lane has claimed it. */
-function claim(index: number): boolean {
+/** With more browsers at once, nodes stall for seconds and the web UI reports them as down. */
+const BROWSER_SLOTS = ['browser-1', 'browser-2'];
+
+/** Claims a file, by its index, or a browser slot; false if another lane has claimed it. */
+function claim(name: number | string): boolean {
   try {
-    closeSync(openSync(join(QUEUE, `${index}`), 'wx'));
+    closeSync(openSync(join(QUEUE, `${name}`), 'wx'));
     return true;
   } catch {
     return false;
@@ -58,7 +61,13 @@ function snapshotGlobals(): () => void {
 }
 
 const end = takeOverCleanup();
+let hasBrowserSlot = false;
 for (const [index, [source, compiled]] of files.entries()) {
+  if (source.startsWith('test/browser/')) {
+    // A lane keeps its slot, and so takes every browser file that is still unclaimed.
+    hasBrowserSlot ||= BROWSER_SLOTS.some(claim);
+    if (!hasBrowserSlot) continue;
+  }
   if (!claim(index)) continue;
   const begin = performance.now();
   beginFile();
