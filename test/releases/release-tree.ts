@@ -32,7 +32,10 @@ const COMPILED = 'node_modules/.cache/compiled';
 const REWORDINGS = [
   ['nothing came in time', 'timed out waiting for data'],
   ['must be a number from 1', 'must be a positive integer'],
-  ['must be an integer from 0; got', 'must be a non-negative integer; got'],
+  [
+    '--expected-length must be an integer from 0',
+    '--expected-length must be a non-negative integer',
+  ],
   [': not yet s2', '; pending: s2'],
   ['append\\(\\) waits .*; pending', 'append\\(\\) is waiting .*; pending'],
 ] as const;
