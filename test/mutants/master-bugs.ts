@@ -92,14 +92,14 @@ export const MASTER_BUGS: Bugs = {
     'the acked lengths are sorted in the wrong order': {
       text: '(this.#lengths[slot - 1] as number) < length;',
       replacement: '(this.#lengths[slot - 1] as number) > length;',
-      breaks: ['w-is-held', 'waiters-are-answered'],
+      breaks: ['w-is-held', 'waits-complete'],
     },
   },
   'concerns/wait-queue.ts': {
     'a waiter completes only when the next entry is acknowledged': {
       text: 'as Waiter) <= limit',
       replacement: 'as Waiter) < limit',
-      breaks: ['waiters-are-answered'],
+      breaks: ['waits-complete'],
     },
   },
   'appends.ts': {
@@ -152,13 +152,13 @@ export const MASTER_BUGS: Bugs = {
       text: `this.#advanceCommit();
     const count = request.messages.ends.length;`,
       replacement: 'const count = request.messages.ends.length;',
-      breaks: ['waiters-are-answered'],
+      breaks: ['waits-complete'],
     },
     'a completed fsync does not advance the commit': {
       text: `this.#tracker.endAll('trimmed', this.log.start - 1);
     this.#advanceCommit();`,
       replacement: "this.#tracker.endAll('trimmed', this.log.start - 1);",
-      breaks: ['waiters-are-answered'],
+      breaks: ['waits-complete'],
     },
     'waiters never time out': {
       text: 'this.#tracker.expire(now);',
@@ -177,7 +177,7 @@ export const MASTER_BUGS: Bugs = {
     'a fenced master accepts appends': {
       text: 'if (epoch !== null) return',
       replacement: 'if (epoch === 0) return',
-      breaks: ['quorum-decides', 'waiters-are-answered'],
+      breaks: ['quorum-decides', 'waits-complete'],
     },
     'a master is never fenced': {
       text: 'this.#fencedBy = epoch;',
@@ -186,7 +186,7 @@ export const MASTER_BUGS: Bugs = {
     },
     'fencing does not end the pending waits': {
       text: "this.#endWaits('fenced');",
-      breaks: ['waiters-are-answered'],
+      breaks: ['waits-complete'],
     },
   },
   'replication/frame-end.ts': {

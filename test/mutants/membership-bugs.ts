@@ -6,7 +6,7 @@ export const MEMBERSHIP_BUGS: Bugs = {
     'acks from unlisted disks are counted': {
       text: 'this.#context.voters.isFixed ? this.isMember : this.isComplete;',
       replacement: 'this.isMember;',
-      breaks: ['w-is-held', 'majority-survives', 'committed-is-final', 'waiters-are-answered'],
+      breaks: ['w-is-held', 'majority-survives', 'committed-is-final', 'waits-complete'],
     },
   },
   'recovery/recovery.ts': {
@@ -85,7 +85,7 @@ export const MEMBERSHIP_BUGS: Bugs = {
     'the write concern tracker is not resized after a membership change': {
       text: 'this.#tracker.resize(this.nodes);',
       breaks: [
-        'waiters-are-answered',
+        'waits-complete',
         'crash',
         'w-is-held',
         'committed-is-final',

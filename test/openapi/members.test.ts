@@ -138,7 +138,7 @@ describe('the membership routes', () => {
       assert.deepEqual(idsOf(changed), ['abcd', 'r']);
     }
     await assertStatus('201 ok', append(master, { message: 'a', w: 4 }));
-    for (const id of ['d', 'd', 'nobody']) {
+    for (const id of ['d', 'd', 'unknown']) {
       assert.deepEqual(
         idsOf(await assertStatus('200 ok', changeMember('DELETE', master, id))),
         ['abc', 'dr'],
@@ -159,7 +159,7 @@ describe('the membership routes', () => {
     const waiting = request(`${master.url}/members/d`, wait);
     const isInProgress = async () => {
       return (
-        (await changeMember('DELETE', master, 'nobody')).body.type === '/problems/change-under-way'
+        (await changeMember('DELETE', master, 'unknown')).body.type === '/problems/change-under-way'
       );
     };
     await waitFor('the change to be in progress', isInProgress);

@@ -217,11 +217,7 @@ export class AppendClient {
   #waits(machine: Machine, master: Master, waiter: Waiter, attempt: number): void {
     const { checker, profile } = this.#world;
     const mayWait = waiter.w > 1 || profile.disk === 'always';
-    must(
-      'waiters-are-answered',
-      mayWait,
-      `${this.texts[0]}: w=1 waits although the disk needs no sync`,
-    );
+    must('waits-complete', mayWait, `${this.texts[0]}: w=1 waits although the disk needs no sync`);
     checker.masters.waits(master, waiter);
     if (!this.#world.happens(0.05) || this.#world.isHealed) return;
     machine.later(this.#world.random() * 2000, () => {

@@ -25,7 +25,7 @@ export const INVARIANTS = {
   'w-is-held': 'an append is acknowledged only when w nodes have stored it',
   'receipt-is-exact':
     'a receipt has the exact seq of each message, and the number of nodes that w stands for',
-  'waiters-are-answered':
+  'waits-complete':
     'a client waits only while its write concern is unmet, and not beyond its deadline',
   'refused-is-not-appended': 'a rejected append changes nothing',
   'quorum-decides': 'a master accepts appends if and only if it has a quorum',

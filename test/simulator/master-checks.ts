@@ -293,7 +293,7 @@ export class MasterChecks implements Observer {
       `${id}: saw a newer ballot, but is not fenced`,
     );
     must(
-      'waiters-are-answered',
+      'waits-complete',
       !isFenced || master.waiting === 0,
       `${id}: fenced, but clients are still waiting`,
     );
@@ -317,12 +317,12 @@ export class MasterChecks implements Observer {
     const { acked } = master.holders(seq);
     const isSatisfied = acked.length >= w && acked.includes(id);
     must(
-      'waiters-are-answered',
+      'waits-complete',
       !isSatisfied,
       `${id}: w=${w} is met at seq ${seq}, but the client still waits`,
     );
     const isLate = clock > deadline + 1 && this.#world.now >= graceUntil;
-    must('waiters-are-answered', !isLate, `${id}: a client is waiting past its deadline`);
+    must('waits-complete', !isLate, `${id}: a client is waiting past its deadline`);
   }
 
   /** An acked length never exceeds what was reported, and never decreases within an incarnation. */

@@ -52,7 +52,7 @@ function trimAt(world: World, machine: Machine, before: number): void {
   const start = master.requestTrim(before, deadline, machine.clock, () => {
     const isOver = log.start >= before || machine.clock >= deadline || master.fencedBy !== null;
     must(
-      'waiters-are-answered',
+      'waits-complete',
       isOver || log.start > committed,
       'a trim request ended before the trim and before its deadline',
     );
