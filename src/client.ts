@@ -64,6 +64,7 @@ export {
 export type { HandoverOptions, Successor } from './lib/client/handover.ts';
 export type {
   CandidateHealth,
+  DamagedRange,
   Health,
   KnownMaster,
   MasterHealth,

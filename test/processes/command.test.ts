@@ -36,6 +36,16 @@ function inShell(t: TestContext, variables: NodeJS.ProcessEnv, line: string) {
 const CLUSTER_TOKEN = 'the-token-of-members';
 
 describe('the command', () => {
+  it('prints the damaged ranges of a node below the health table, and in --json', async (t) => {
+    const damaged = [{ from: 2, to: 3 }];
+    const health = { nodeId: 's1', status: 'ok', epoch: 1, length: 7, damaged };
+    const node = { url: await serve(t, (_, res) => res.end(JSON.stringify(health))) };
+    const { output } = await runCommand(t, [node], ['health']).ended;
+    assert.match(output, /\ndamaged: s1 cannot read seq 2 to 3 until it is repaired\nno-master: /);
+    const json = await runCommand(t, [node], ['health', '--json']).ended;
+    assert.deepEqual(JSON.parse(json.output).nodes[0].damaged, damaged);
+  });
+
   it('works on a healthy cluster', async (suite) => {
     const { master, secondaries } = await startCluster(suite);
     const run = (args: readonly string[], input?: string | Buffer) =>

@@ -2,7 +2,7 @@
  * Merges the health of all nodes into one view: a row per node, and whether the cluster accepts
  * appends.
  */
-import type { Health, MasterHealth, ReaderHealth } from '../../client.ts';
+import type { DamagedRange, Health, MasterHealth, ReaderHealth } from '../../client.ts';
 
 type AnyHealth = Health | ReaderHealth;
 
@@ -23,6 +23,8 @@ export interface NodeRow {
   /** How many messages the node is behind the master. */
   readonly lag: number | null;
   readonly url: string;
+  /** Present while the node reports damage. */
+  readonly damaged?: readonly DamagedRange[];
 }
 
 export interface ClusterView {
@@ -69,12 +71,13 @@ function masterIn(responses: readonly NodeResponse[]): MasterHealth | undefined 
 /** Builds a row from the node's own response and the master's view of that node. */
 function rowOf({ url, health }: NodeResponse, tracked?: Secondary, master?: MasterHealth): NodeRow {
   if (health !== null) {
-    const { nodeId: node, role, epoch, length } = health;
+    const { nodeId: node, role, epoch, length, damaged } = health;
     // Computed from the lengths in this table, because the master's own figure was sampled at
     // another time.
     const isReplica = health === master || tracked !== undefined;
     const lag = isReplica && master ? Math.max(0, master.length - length) : null;
-    return { node, role, status: tracked?.status ?? health.status, epoch, length, lag, url };
+    const status = tracked?.status ?? health.status;
+    return { node, role, status, epoch, length, lag, url, ...(damaged && { damaged }) };
   }
   const { id = null, status = 'no answer' } = tracked ?? {};
   const role = tracked ? (master?.readers?.includes(tracked) ? 'reader' : 'secondary') : null;

@@ -17,6 +17,12 @@ export interface KnownMaster extends Member {
   readonly epoch: number;
 }
 
+/** The seqs `from` to `to`, inclusive, which a node cannot read from its disk. */
+export interface DamagedRange {
+  readonly from: number;
+  readonly to: number;
+}
+
 /** Fields that only nodes of a cluster with elections report. */
 export interface MemberHealth {
   /** The master according to this node; null if it knows of none. */
@@ -64,6 +70,8 @@ export interface MasterHealth extends MemberHealth {
   readonly readers?: readonly SecondaryOfMaster[];
   /** The number of entries truncated from its log since the process started. */
   readonly discarded: number;
+  /** Present while parts of the log are damaged on this node and not repaired yet. */
+  readonly damaged?: readonly DamagedRange[];
   /** Present if a newer master exists. This master has then stepped down permanently. */
   readonly fenced?: { readonly byEpoch: number | null };
 }
@@ -87,6 +95,8 @@ interface FollowerHealth extends MemberHealth {
   readonly held: number;
   /** The number of entries truncated from its log since the process started. */
   readonly discarded: number;
+  /** Present while parts of the log are damaged on this node and not repaired yet. */
+  readonly damaged?: readonly DamagedRange[];
 }
 
 /** The health of a secondary. */

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { escapeControls, printableJson } from '../../runtime/printable.ts';
 import { exitOnBrokenPipe } from '../broken-pipe.ts';
 import { fetchAllHealth, NODES, suggestDemo } from '../cluster.ts';
-import { type ClusterView, viewOf } from '../cluster-view.ts';
+import { type ClusterView, type NodeRow, viewOf } from '../cluster-view.ts';
 import type { Call, Command } from '../command.ts';
 import { EXIT } from '../errors.ts';
 import { Output, printResult } from '../output.ts';
@@ -54,5 +54,11 @@ function eraseSequence(previous: string): string {
 
 function formatView({ status, summary, nodes }: ClusterView): string {
   const rows = table(nodes, ['node', 'role', 'status', 'epoch', 'length', 'lag', 'url']);
-  return `${rows}\n${status}: ${summary}`;
+  return [rows, ...nodes.flatMap(damageLines), `${status}: ${summary}`].join('\n');
+}
+
+function damageLines({ node, damaged = [] }: NodeRow): string[] {
+  return damaged.map(
+    ({ from, to }) => `damaged: ${node} cannot read seq ${from} to ${to} until it is repaired`,
+  );
 }
