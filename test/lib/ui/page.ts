@@ -16,6 +16,7 @@ register(`data:text/javascript,${encodeURIComponent(NUMBERED)}`);
 interface Modules {
   'data/appends.js': typeof import('../../../src/lib/ui/data/appends.js');
   'data/cluster.js': typeof import('../../../src/lib/ui/data/cluster.js');
+  'data/message-cache.js': typeof import('../../../src/lib/ui/data/message-cache.js');
   'views/curl.js': typeof import('../../../src/lib/ui/views/curl.js');
   'views/history.js': typeof import('../../../src/lib/ui/views/history.js');
   'data/setup.js': typeof import('../../../src/lib/ui/data/setup.js');

@@ -49,16 +49,24 @@ export function invalidateCache() {
   cachedLogId = String(logId);
 }
 
+/** Whether the endpoint reports that it cannot read this message. @param {number} seq */
+export function isDamaged(seq) {
+  return health?.damaged?.some(({ from, to }) => from <= seq && seq <= to) ?? false;
+}
+
 /**
- * Loads the uncached messages from `from` to `to`. Returns false if all were cached.
+ * Loads the uncached messages from `from` to `to`, up to the first damaged range among them, because
+ * the node rejects a read that overlaps damage. Returns false if there was nothing to load.
  * @param {number} from @param {number} to
  */
 export async function loadMessages(from, to) {
   const isCached = (/** @type {number} */ seq) => messageCache.get(seq)?.version === cacheVersion;
-  let [first, last] = [from, to];
-  while (first <= last && isCached(first)) first += 1;
-  while (last >= first && isCached(last)) last -= 1;
-  if (first > last) return false;
+  let first = from;
+  while (first <= to && (isCached(first) || isDamaged(first))) first += 1;
+  if (first > to) return false;
+  let last = first;
+  while (last < to && !isDamaged(last + 1)) last += 1;
+  while (isCached(last)) last -= 1;
   // Without a timeout, the stream would wait forever for messages that were truncated meanwhile.
   const options = { accept: 'text/event-stream', signal: AbortSignal.timeout(LOAD_TIMEOUT_MS) };
   const keep = (/** @type {CachedMessage} */ message) =>

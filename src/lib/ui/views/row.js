@@ -5,7 +5,7 @@
 import { callApi } from '../data/api.js';
 import { trackedAppends } from '../data/appends.js';
 import { mastersByEpoch, nodeViews, STATE_LABELS, stateAt } from '../data/cluster.js';
-import { messageCache } from '../data/message-cache.js';
+import { isDamaged, messageCache } from '../data/message-cache.js';
 import { appendStatusText } from './appends.js';
 import { copyButton } from './commands.js';
 import { element, setAttributes, setData, setText } from './dom.js';
@@ -26,6 +26,8 @@ export class Row {
   /** @type {CachedMessage | undefined} */
   #text;
   #term = '';
+  /** Shown while the text is not loaded. */
+  #placeholder = '';
 
   /** @param {number} seq */
   constructor(seq) {
@@ -40,10 +42,13 @@ export class Row {
    * @param {string} term the search term to highlight
    */
   show(nodes, text, term) {
-    if (text !== this.#text || term !== this.#term || this.button.childNodes.length === 0) {
-      [this.#text, this.#term] = [text, term];
+    const placeholder = isDamaged(this.seq) ? 'damaged on this node; waiting for repair' : '…';
+    if (text !== this.#text || term !== this.#term || placeholder !== this.#placeholder) {
+      [this.#text, this.#term, this.#placeholder] = [text, term, placeholder];
       setText(this.#time, text === undefined ? '' : formatTime(text.at));
-      this.button.replaceChildren(...(text === undefined ? ['…'] : preview(text, term)));
+      const parts =
+        text === undefined ? [element('span', 'muted', placeholder)] : preview(text, term);
+      this.button.replaceChildren(...parts);
     }
     const { epoch = 0, firstSeq = 0 } = text?.epoch ?? {};
     const master = mastersByEpoch.get(epoch);
