@@ -75,12 +75,11 @@ async function runScenario(scenario: Scenario): Promise<ScenarioResult> {
 }
 
 async function runWithTimeout(scenario: Scenario, context: Context): Promise<Outcome> {
+  const timeoutMs = settings.scenarioMs * (scenario.timeoutFactor ?? 1);
   const cancelTimeout = new AbortController();
-  const timeout = sleep(settings.scenarioMs, undefined, { signal: cancelTimeout.signal }).then(
-    () => {
-      throw new Error(`timed out after ${settings.scenarioMs / 1000} s`);
-    },
-  );
+  const timeout = sleep(timeoutMs, undefined, { signal: cancelTimeout.signal }).then(() => {
+    throw new Error(`timed out after ${timeoutMs / 1000} s`);
+  });
   try {
     return await Promise.race([scenario.run(context), timeout]);
   } finally {

@@ -25,6 +25,8 @@ export const settings = {
   only: (env.ONLY ?? '').split(/[\s,]+/).filter((name) => name !== ''),
   /** Whether to benchmark Redis, etcd and NATS as well. */
   withPeers: isOn('PEERS'),
+  /** Whether `large-log` also measures a log with ten times as many messages. */
+  withTenfold: isOn('TENFOLD'),
   /** The command that runs the servers: node, or Bun. */
   runtime: RUNTIME,
   /** Debian installs servers in /usr/sbin, which is not in the PATH of users. */

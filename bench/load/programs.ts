@@ -16,16 +16,16 @@ interface Library {
   close(): void;
 }
 
-type Connect = (port: number) => Promise<Library>;
+type Connect = (port: number, w?: number) => Promise<Library>;
 
 /** Imports an optional package, whose types are not available at compile time. */
 // biome-ignore lint/suspicious/noExplicitAny: it is not among the dependencies
 const load = (name: string): Promise<any> => import(name);
 
 export const LIBRARIES = {
-  client: async (port) => {
+  client: async (port, w = W) => {
     const log = new ReplicatedLogClient({ nodes: [`http://127.0.0.1:${port}`] });
-    return { append: () => log.append(MESSAGE, { w: W }), close: () => {} };
+    return { append: () => log.append(MESSAGE, { w }), close: () => {} };
   },
   fetch: async (port) => {
     const url = `http://127.0.0.1:${port}/messages`;
@@ -70,6 +70,8 @@ export type LibraryName = keyof typeof LIBRARIES;
 /** Replaces a raw request: names the client library that sends it. */
 export interface ProgramSpec {
   readonly library: LibraryName;
+  /** The write concern of our own client; default 2. */
+  readonly w?: number;
 }
 
 /** Runs a slice, with the same interface as `ClosedLoop`. */
@@ -80,8 +82,8 @@ export class ProgramLoop {
   #latencies: Latencies | null = null;
   #isEnding = false;
 
-  constructor(name: LibraryName, port: number, loops: number) {
-    const connecting = LIBRARIES[name](port);
+  constructor({ library: name, w }: ProgramSpec, port: number, loops: number) {
+    const connecting = (LIBRARIES[name] as Connect)(port, w);
     this.started = connecting.then(() => {});
     this.finished = connecting.then(async (library) => {
       await Promise.all(Array.from({ length: loops }, () => this.#run(library)));

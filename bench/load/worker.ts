@@ -55,7 +55,7 @@ async function runSlice(spec: SliceSpec): Promise<SliceCount> {
   const { warmUpMs, measureMs, request, ...options } = spec;
   const loop =
     'library' in request
-      ? new ProgramLoop(request.library, spec.port, spec.connections)
+      ? new ProgramLoop(request, spec.port, spec.connections)
       : new ClosedLoop({ ...options, newProtocol: () => protocolOf(request) });
   await Promise.race([loop.finished, loop.started]);
   await Promise.race([loop.finished, sleep(warmUpMs)]);

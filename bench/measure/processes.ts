@@ -88,14 +88,14 @@ export class ServerProcess {
   }
 }
 
-/** Starts a file of this project and waits until it listens. */
+/** Starts a file of this project, with optional arguments, and waits until it listens. */
 export async function startScript(
-  path: string,
+  script: string | readonly string[],
   env: Environment = {},
   options: readonly string[] = [],
 ): Promise<ServerProcess> {
   const [command, ...args] = settings.runtime as [string, ...string[]];
-  const started = new ServerProcess(command, [...args, ...options, path], env);
+  const started = new ServerProcess(command, [...args, ...options, ...[script].flat()], env);
   const { port } = await started.event('listening');
   started.port = port as number;
   return started;

@@ -14,9 +14,17 @@ export function cpuMsOf(pid: number): number {
 
 /** Resident memory of a process now, in bytes. */
 export function residentBytesOf(pid: number): number {
-  return (
-    1024 * Number(/^VmRSS:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
-  );
+  return statusBytes(pid, 'VmRSS');
+}
+
+/** The peak resident memory of a process since its start, in bytes. */
+export function peakResidentBytesOf(pid: number): number {
+  return statusBytes(pid, 'VmHWM');
+}
+
+function statusBytes(pid: number, field: string): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+  return 1024 * Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1]);
 }
 
 /** The CPU time of all cores together so far, in ms. */

@@ -8,6 +8,7 @@ import { failover } from './failover.ts';
 import { followers } from './followers.ts';
 import { frontEnds } from './front-ends.ts';
 import { keys } from './keys.ts';
+import { largeLog } from './large-log.ts';
 import { members } from './members.ts';
 import { memory } from './memory.ts';
 import { programs } from './programs.ts';
@@ -38,6 +39,7 @@ export const SCENARIOS: readonly Scenario[] = [
   memory,
   keys,
   disk,
+  largeLog,
   recovery,
   comeBack,
   failover,

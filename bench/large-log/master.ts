@@ -1,0 +1,141 @@
+/** Our side of the `large-log` scenario: a master without secondaries, and the typed client. */
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { get, type IncomingMessage } from 'node:http';
+import { fileURLToPath } from 'node:url';
+import { ReplicatedLogClient } from '../../src/client.ts';
+import { newKey } from '../../src/lib/http/idempotency-key.ts';
+import { freePort } from '../../test/support/port.ts';
+import { temporaryDirectory } from '../measure/cleanup.ts';
+import { health } from '../measure/cluster.ts';
+import { type Environment, type ServerProcess, startScript, until } from '../measure/processes.ts';
+import { settings } from '../settings.ts';
+import { type CatchUp, type DiskLog, MESSAGE, SLOW_POLL } from './disk-log.ts';
+
+const BULK_MESSAGES = 5000;
+const NEWLINE = 0x0a;
+/** Short, to measure the transfer and not the time to detect the secondary. */
+const HEARTBEAT_INTERVAL_MS = 100;
+
+/** The settings of a node with a new directory. NATS does not sync before it acknowledges either. */
+export function onDisk(): Environment {
+  return { DATA_DIR: temporaryDirectory(settings.diskDirectory), FSYNC: 'never' };
+}
+
+/**
+ * Builds `dist/`, from which the nodes run. From the sources, a start would also measure the
+ * removal of types: about 30 MiB, and CPU time that makes any log look cheap beside an empty node.
+ */
+export function buildPackage(): void {
+  const script = fileURLToPath(new URL('../../deploy/package/build.mjs', import.meta.url));
+  execFileSync(process.execPath, [script], { stdio: 'inherit' });
+}
+
+export class MasterLog implements DiskLog {
+  readonly #env: Environment;
+  #master: ServerProcess;
+  #client: ReplicatedLogClient;
+  #secondary: ServerProcess | null = null;
+
+  static async start(env: Environment): Promise<MasterLog> {
+    return new MasterLog(env, await startReady(env));
+  }
+
+  private constructor(env: Environment, master: ServerProcess) {
+    this.#env = env;
+    this.#master = master;
+    this.#client = clientOf(master);
+  }
+
+  get pid(): number {
+    return this.#master.pid;
+  }
+
+  get port(): number {
+    return this.#master.port;
+  }
+
+  async stop(): Promise<void> {
+    await this.#master.stop('SIGTERM');
+    await this.#secondary?.stop();
+  }
+
+  async restart(): Promise<void> {
+    await this.stop();
+    this.#master = await startReady(this.#env);
+    this.#client = clientOf(this.#master);
+  }
+
+  async append(key: string): Promise<boolean> {
+    return (await this.#client.append(MESSAGE, { key, w: 1 })).isDuplicate;
+  }
+
+  async get(seq: number): Promise<string> {
+    return (await this.#client.get(seq)).message;
+  }
+
+  async read(count: number): Promise<void> {
+    const url = `http://127.0.0.1:${this.port}/messages?limit=${count}`;
+    const request = get(url, { agent: false, headers: { accept: 'application/x-ndjson' } });
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    let lines = 0;
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      for (let at = chunk.indexOf(NEWLINE); at >= 0; at = chunk.indexOf(NEWLINE, at + 1))
+        lines += 1;
+    }
+    if (response.statusCode !== 200 || lines !== count) {
+      throw new Error(`a read returned ${response.statusCode} with ${lines} of ${count} messages`);
+    }
+  }
+
+  async prepareSecondary(): Promise<CatchUp> {
+    await this.stop();
+    const port = await freePort();
+    const SECONDARIES = `s1=http://127.0.0.1:${port}`;
+    this.#master = await startNode('master', { ...this.#env, SECONDARIES, HEARTBEAT_INTERVAL_MS });
+    this.#client = clientOf(this.#master);
+    const run = async (count: number) => {
+      const secondary = await startNode('secondary', { ...onDisk(), NODE_ID: 's1', PORT: port });
+      this.#secondary = secondary;
+      const isComplete = async () => (await health(secondary)).length >= count;
+      await until('the secondary to catch up', isComplete, SLOW_POLL);
+      return secondary.pid;
+    };
+    return { pids: [this.pid], run };
+  }
+
+  /** Fills the log to `length` with bulk requests: the same keys as `append`, in less time. */
+  async fillTo(length: number): Promise<void> {
+    let left = length - (await health(this.#master)).length;
+    const send = async () => {
+      while (left > 0) {
+        const keys = Array.from({ length: Math.min(left, BULK_MESSAGES) }, newKey);
+        left -= keys.length;
+        const response = await fetch(`http://127.0.0.1:${this.port}/appends`, {
+          method: 'POST',
+          headers: { 'content-type': 'application/json' },
+          body: JSON.stringify({ messages: keys.map(() => MESSAGE), keys, w: 1 }),
+        });
+        const text = await response.text();
+        if (!response.ok) throw new Error(text);
+      }
+    };
+    await Promise.all([send(), send()]);
+    const reached = (await health(this.#master)).length;
+    if (reached < length) throw new Error(`the log has ${reached} of ${length} messages`);
+  }
+}
+
+function startNode(role: 'master' | 'secondary', env: Environment): Promise<ServerProcess> {
+  return startScript(['dist/cli.js', role], { PORT: 0, ...env });
+}
+
+async function startReady(env: Environment): Promise<ServerProcess> {
+  const master = await startNode('master', { ...env, SECONDARIES: '' });
+  await until('a ready master', async () => (await health(master)).status === 'ok', SLOW_POLL);
+  return master;
+}
+
+function clientOf({ port }: ServerProcess): ReplicatedLogClient {
+  return new ReplicatedLogClient({ nodes: [`http://127.0.0.1:${port}`], timeoutMs: 60_000 });
+}
