@@ -176,6 +176,10 @@ export class Network implements NodeEffects {
     master.acked(index, stream, falseAck, this.#machine.clock, 0.5);
   }
 
+  prefetch(): void {
+    throw new Error('all entries are in memory');
+  }
+
   closeStream(index: number): void {
     this.abortStream(index);
   }

@@ -72,7 +72,14 @@ function awaitEntry(
     );
   };
   const outcome = port.await(seq, w, deadlineOf(port, preference), {
-    onWaitEnd: (end) => respond(end, holders()),
+    // This runs within a step of the core, which a failed read of the entry must not interrupt.
+    onWaitEnd: (end) => {
+      try {
+        respond(end, holders());
+      } catch (error) {
+        context.fail(error);
+      }
+    },
   });
   if (outcome.kind === 'rejected') throw problemOf(outcome);
   const { wait } = outcome;

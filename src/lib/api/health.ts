@@ -65,7 +65,10 @@ function requireReady(port: NodePort, asMaster: boolean): void {
 function healthOf(port: NodePort, nodeId: string): object {
   const { core } = port;
   const { epoch, logId, length, committed, isComplete: complete, discarded, members } = core;
-  const log = { epoch, logId, start: core.log.start, length, committed, complete };
+  const { start, damage } = core.log;
+  const ranges = damage.map(({ from, to }) => ({ from: Math.max(from, start), to }));
+  const damaged = ranges.length === 0 ? {} : { damaged: ranges };
+  const log = { epoch, logId, start, length, committed, complete, ...damaged };
   const elected =
     members === null ? {} : { role: core.role, master: core.masterAt(port.now()), members };
   // A read replica of a fixed master has no member list.

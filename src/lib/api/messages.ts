@@ -195,6 +195,7 @@ async function sendPage(
     res.writeHead(304, tagged).end();
     return;
   }
+  view.log.requireReadable(range.from, range.to);
   // The length of NDJSON is not known in advance. Chunked encoding still lets the client detect an
   // incomplete response.
   const length = isList ? ['Content-Length', String(listBytes(view.log, range))] : [];

@@ -7,7 +7,7 @@ import { PAUSE_MS } from '../core/replication/pause-detector.ts';
 import { parseQuery } from '../http/query.ts';
 import { type RequestContext, send } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
-import { replicationRoutes } from '../replication/routes.ts';
+import { repairRoute, replicationRoutes } from '../replication/routes.ts';
 import { EXPOSITION_TYPE } from '../wire/exposition.ts';
 import { adminRoutes } from './admin.ts';
 import type { AppendOptions } from './append/bulk-append.ts';
@@ -89,6 +89,7 @@ export function nodeRoutes(
     ...membersRoutes(port, (master?.clusterToken ?? null) !== null),
     ...healthRoutes(port, nodeId, master && onTimeMsOf(master.heartbeat)),
     ...(hasMaster ? replicationRoutes(port) : []),
+    repairRoute(port),
     ...(hasMaster && faultInjection ? faultRoutes(port) : []),
     ...(isMember ? [...adminRoutes(port), readIndexRoute(port)] : []),
   ];

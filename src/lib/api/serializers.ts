@@ -5,7 +5,13 @@
  */
 import type { ServerResponse } from 'node:http';
 import type { Log } from '../core/log/log.ts';
-import { ENTRIES_CHUNK_BYTES, ENTRIES_CHUNK_MAX, READ_CHUNK_BYTES } from '../http/limits.ts';
+import {
+  ENTRIES_CHUNK_BYTES,
+  ENTRIES_CHUNK_MAX,
+  PREFETCH_BYTES,
+  READ_CHUNK_BYTES,
+} from '../http/limits.ts';
+import { prefetch } from '../http/prefetch.ts';
 import { endWith, readyForMore } from '../http/request-context.ts';
 import type { EventId } from '../wire/event-id.ts';
 
@@ -26,23 +32,28 @@ export function listBytes(log: Log, { from, to }: Range): number {
 /** Writes `["a","b"]` and a newline, and ends the response. */
 export async function writeList(res: ServerResponse, log: Log, range: Range): Promise<void> {
   const { from, to } = range;
-  const end = from > to ? to : log.pageEnd(from, to, READ_CHUNK_BYTES);
-  if (end >= to) {
+  const isInMemory = from > log.coldLength;
+  if (from > to || (isInMemory && log.pageEnd(from, to, READ_CHUNK_BYTES) >= to)) {
     endWith(res, [LIST_START, ...log.slices(from, to), LIST_END]);
     return;
   }
   const { truncations: cuts } = log;
   res.write(LIST_START);
   for (let seq = from; seq <= to && !res.destroyed; ) {
-    const last = log.pageEnd(seq, to, READ_CHUNK_BYTES);
+    const loaded = seq > log.coldLength ? to : await prefetch(log, seq, to, PREFETCH_BYTES);
+    // The log was truncated, or trimmed past this position. Abort, so that the partial list does
+    // not look complete.
+    if (log.truncations !== cuts || seq < log.start) {
+      res.destroy();
+      return;
+    }
+    const last = log.pageEnd(seq, loaded, READ_CHUNK_BYTES);
     for (const slice of log.slices(seq, last)) res.write(slice);
     if (last < to) res.write(',');
     seq = last + 1;
     await readyForMore(res);
-    // The log was truncated, or trimmed past this position. Abort, so that the partial list does
-    // not look complete.
-    if (log.truncations !== cuts || (seq <= to && seq < log.start)) res.destroy();
   }
+  if (log.truncations !== cuts) res.destroy();
   if (!res.destroyed) res.end(LIST_END);
 }
 
@@ -67,8 +78,14 @@ export async function writeEntries(
 ): Promise<number> {
   const { truncations: cuts } = log;
   let seq = from;
+  let loaded = 0;
   while (seq <= to && !res.destroyed && log.truncations === cuts && seq >= log.start) {
-    const chunkLimit = Math.min(to, seq + ENTRIES_CHUNK_MAX - 1);
+    const isCold = seq <= log.coldLength;
+    if (isCold && seq > loaded) {
+      loaded = await prefetch(log, seq, to, PREFETCH_BYTES);
+      continue;
+    }
+    const chunkLimit = Math.min(isCold ? loaded : to, seq + ENTRIES_CHUNK_MAX - 1);
     const last = log.pageEnd(seq, chunkLimit, ENTRIES_CHUNK_BYTES);
     res.cork();
     for (const chunk of encodeEntries(log, { from: seq, to: last }, idOf)) res.write(chunk);

@@ -62,8 +62,13 @@ export async function tail(
   headers: HeaderList,
 ): Promise<void> {
   const { res } = context;
-  if (!startEventStream(context, headers)) return;
   const { core } = port;
+  if (typeof start !== 'function') {
+    const first =
+      typeof start === 'number' ? start : 'first' in start ? start.first : start.seq + 1;
+    core.log.requireReadable(first, first);
+  }
+  if (!startEventStream(context, headers)) return;
   const begin = typeof start === 'function' ? await lateStart(res, start) : start;
   if (begin === null) return;
   const cursorAt = (position: number | LogPosition) =>

@@ -35,6 +35,7 @@ import { type ChangeRequest, MemberChanges } from './election/member-changes.ts'
 import { isUnreachableByMajority, unreachableReason } from './election/one-way-partition.ts';
 import { QuorumCheck } from './election/quorum-check.ts';
 import { Applier } from './log/apply.ts';
+import { unlessDamaged } from './log/cold-log.ts';
 import { Replica } from './log/replica.ts';
 import type {
   CLUSTER_STATUSES,
@@ -46,7 +47,7 @@ import type { Member } from './member-list.ts';
 import type { Ack, Frame, HeartbeatResponse, Prepare } from './protocol.ts';
 import { majorityOf } from './quorum.ts';
 import { Recovery } from './recovery/recovery.ts';
-import type { Rejection } from './rejection.ts';
+import { damageRejection, type Rejection } from './rejection.ts';
 import { Cluster, type Holders, type Quorum, type StreamFailure } from './replication/cluster.ts';
 import type { Peer } from './replication/peer.ts';
 import { reportsNewerBallot } from './replication/response-validation.ts';
@@ -254,6 +255,16 @@ export class Master extends Role {
     now: number,
     onEnd: (end: WaitEnd) => void,
     time = 0,
+  ): Accepted | Rejection {
+    // Old entries are read only by the checks, before anything changes.
+    return unlessDamaged(() => this.#append(original, now, onEnd, time), damageRejection);
+  }
+
+  #append(
+    original: AppendRequest,
+    now: number,
+    onEnd: (end: WaitEnd) => void,
+    time: number,
   ): Accepted | Rejection {
     const isElected = this.#member !== null;
     const isKnown = isElected && isRetry(original, this.keys);

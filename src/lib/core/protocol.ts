@@ -6,8 +6,9 @@
 
 import type { Ballot } from './ballot.ts';
 import type { EpochStart, EpochsPart } from './log/epochs.ts';
-import type { EntryKeys, KeyIndex } from './log/idempotency.ts';
+import type { EntryKeys } from './log/idempotency.ts';
 import type { Log } from './log/log.ts';
+import type { LogKeys } from './log/log-keys.ts';
 import type { PackedMessages } from './log/messages.ts';
 import type { MemberList } from './member-list.ts';
 
@@ -49,7 +50,7 @@ export interface OutgoingFrame
     'messages' | 'keys' | 'traces' | 'epochs' | 'part' | 'start' | 'trimmedTime'
   > {
   readonly log: Log;
-  readonly keys: KeyIndex;
+  readonly keys: LogKeys;
   readonly to: number;
   /** The epoch list or a part of it, at the start of a stream; otherwise null. */
   readonly epochs: readonly EpochStart[] | null;

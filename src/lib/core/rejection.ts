@@ -2,6 +2,7 @@
  * The rejections that the core returns and the events that it logs. `http/problems.ts` maps
  * rejections to HTTP responses.
  */
+import type { DamagedError } from './log/cold-log.ts';
 import type { Frame } from './protocol.ts';
 
 /**
@@ -43,6 +44,7 @@ export type Rejection = { readonly kind: 'rejected' } & (
   | { readonly problem: 'overloaded'; readonly limit: number; readonly appended?: true }
   | { readonly problem: 'log-full'; readonly limit: number; readonly used: number }
   | { readonly problem: 'disk-full' }
+  | { readonly problem: 'log-damaged'; readonly from: number; readonly to: number }
   | { readonly problem: 'stale-epoch'; readonly epoch: number }
   | { readonly problem: 'log-mismatch'; readonly logId: string }
   | { readonly problem: 'boot-mismatch'; readonly bootId: string }
@@ -51,6 +53,11 @@ export type Rejection = { readonly kind: 'rejected' } & (
   | { readonly problem: 'gap'; readonly length: number }
   | { readonly problem: 'injected-fault'; readonly applied: boolean }
 );
+
+/** The rejection of a request that needs damaged entries. */
+export function damageRejection({ from, to }: DamagedError): Rejection {
+  return { kind: 'rejected', problem: 'log-damaged', from, to };
+}
 
 /** An event for the process log. It never contains the text of a message. */
 export interface LogEvent {

@@ -1,6 +1,7 @@
 /** The base class of all roles: read access to a replica, which outlives the role. */
-import type { KeyIndex } from './log/idempotency.ts';
+
 import type { Log } from './log/log.ts';
+import type { LogKeys } from './log/log-keys.ts';
 import type { Replica } from './log/replica.ts';
 
 export abstract class Role {
@@ -17,7 +18,7 @@ export abstract class Role {
     return this.replica.log;
   }
 
-  get keys(): KeyIndex {
+  get keys(): LogKeys {
     return this.replica.keys;
   }
 

@@ -115,6 +115,8 @@ export const READ_CHUNK_BYTES = 1024 * 1024;
 export const ENTRIES_CHUNK_BYTES = 64 * 1024;
 /** The maximum number of entries in such a chunk. */
 export const ENTRIES_CHUNK_MAX = 2048;
+/** How much a response reads from disk at once. Decoding it blocks the process for about 0.5 ms. */
+export const PREFETCH_BYTES = 256 * 1024;
 /** How long a read without a `Prefer` header waits for `minSeq`, in ms. */
 export const READ_WAIT_MS = 5000;
 /** How often a `last=N` read checks whether the node knows the end of the cluster's log, in ms. */

@@ -55,6 +55,7 @@ export const PROBLEMS = {
   'not-caught-up': [503, 'This node does not show that message yet'],
   'no-answer': [503, 'The secondary does not answer'],
   'not-linearizable': [503, 'The read could not be confirmed in time'],
+  'log-damaged': [503, 'A part of the log is damaged on this node'],
   'not-ready': [503, 'Not ready yet'],
   'no-master': [503, 'No master is known'],
   'handover-failed': [503, 'The master has not changed'],
@@ -177,6 +178,8 @@ function detailOf(rejection: Rejection): string {
       return `${rejection.available} members would be available, and ${rejection.required} are required`;
     case 'disk-full':
       return 'this node is out of disk space or memory; nothing was written';
+    case 'log-damaged':
+      return `this request needs seq ${rejection.from} to ${rejection.to}, which are damaged on this node's disk; use another node, or retry after the repair`;
     case 'boot-mismatch':
       return `the stream is for a previous incarnation of this node; the current one is ${rejection.bootId}`;
     case 'epochs-missing':

@@ -1,8 +1,10 @@
 /** The state of one request, and helpers that send its response. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { DamagedError } from '../core/log/cold-log.ts';
+import { damageRejection } from '../core/rejection.ts';
 import { onImmediate } from './immediate-queue.ts';
 import { JOINED_BYTES_MAX } from './limits.ts';
-import { HttpProblem } from './problems.ts';
+import { HttpProblem, problemOf } from './problems.ts';
 import { type Origin, originFields, parseTrace, requestIdOf, type Trace } from './trace.ts';
 
 /** The logger for rejected and failed requests. */
@@ -96,10 +98,11 @@ export class RequestContext implements Origin {
   }
 
   /**
-   * Logs the error, and returns it if it is an `HttpProblem`. Any other error is a bug, and becomes
-   * a 500.
+   * Logs the error, and returns it if it is an `HttpProblem`. Damage on disk becomes a 503. Any
+   * other error is a bug, and becomes a 500.
    */
   problemOf(error: unknown): HttpProblem {
+    if (error instanceof DamagedError) return this.problemOf(problemOf(damageRejection(error)));
     const { method } = this.req;
     const origin = originFields(this);
     if (error instanceof HttpProblem) {

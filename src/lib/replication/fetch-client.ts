@@ -17,10 +17,20 @@ import { callPeer, reasonOf } from './peer-rpc.ts';
  *
  * @param idleTimeoutMs how long the response may stall before it counts as interrupted
  */
-export async function fetchLog(
+export function fetchLog(
   url: string,
   token: string | null,
   from: number,
+  idleTimeoutMs: number,
+  onFrame: (frame: Frame) => boolean,
+): Promise<string | null> {
+  return fetchFrames(`${url}/replicate?from=${from}`, token, idleTimeoutMs, onFrame);
+}
+
+/** As `fetchLog`, for any URL that responds with frames. */
+export async function fetchFrames(
+  url: string,
+  token: string | null,
   idleTimeoutMs: number,
   onFrame: (frame: Frame) => boolean,
 ): Promise<string | null> {
@@ -31,7 +41,7 @@ export async function fetchLog(
     idleTimeoutMs,
   );
   try {
-    const response = await callPeer(`${url}/replicate?from=${from}`, token, signal);
+    const response = await callPeer(url, token, signal);
     // A budget lets consecutive lines reuse one buffer.
     const lines = new LineSplitter(FRAME_LINE_BYTES_MAX, new ByteBudget(FRAME_LINE_BYTES_MAX));
     for await (const chunk of chunksOf(response, signal)) {

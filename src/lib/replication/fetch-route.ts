@@ -4,9 +4,11 @@
  * several frames, of which only the last has entries.
  */
 import type { ServerResponse } from 'node:http';
-import { frameEnd } from '../core/replication/frame-end.ts';
+import { FRAME_MESSAGE_BYTES_MAX, frameEnd } from '../core/replication/frame-end.ts';
 import { FRAME_EPOCHS_MAX } from '../core/replication/outgoing-stream.ts';
+import type { Role } from '../core/role.ts';
 import type { Secondary } from '../core/secondary.ts';
+import { prefetch } from '../http/prefetch.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { parseQuery, positiveParameter } from '../http/query.ts';
 import { type RequestContext, readyForMore } from '../http/request-context.ts';
@@ -24,10 +26,28 @@ export async function exportLog(
   const { logId, epoch, length } = core;
   // After a power failure, an unsynced disk may have nothing left but the log id.
   if (logId === null || epoch === 0) throw new HttpProblem('not-found', 'this node has no log yet');
+  const first = Math.max(from, core.log.start);
+  core.log.requireReadable(first, length);
   const headers = { 'Content-Type': 'application/x-ndjson', 'Cache-Control': 'no-store' };
   res.writeHead(200, { ...headers, 'Log-Length': length });
   if (req.method === 'HEAD') res.end();
-  else await writeFrames(res, core, logId, Math.max(from, core.log.start), length);
+  else await writeFrames(res, core, logId, first, length);
+}
+
+/**
+ * Loads the frame that begins at `from` and ends at `to` at the latest, and resolves with its last
+ * seq. Rejects if the log has been trimmed past `from`, or truncated since it had `truncations`.
+ */
+export async function loadFrame(
+  { log, keys }: Role,
+  from: number,
+  to: number,
+  truncations: number,
+): Promise<number> {
+  const last = await prefetch(log, from, to, FRAME_MESSAGE_BYTES_MAX);
+  if (log.truncations !== truncations || from < log.start)
+    throw new HttpProblem('not-found', 'the entries were removed while they were being sent');
+  return frameEnd(log, keys, from, last);
 }
 
 async function writeFrames(
@@ -59,7 +79,7 @@ async function writeFrames(
   const part = { offset: sentEpochs, hasMore: false };
   let seq = from;
   do {
-    const to = seq > length ? seq - 1 : frameEnd(log, keys, seq, length);
+    const to = seq > length ? seq - 1 : await loadFrame(core, seq, length, cuts);
     const starts = seq === from ? epochs.slice(sentEpochs) : null;
     const frame = { ...origin, from: seq, to, epochs: starts, part };
     for (const chunk of encodeFrame(frame)) res.write(chunk);

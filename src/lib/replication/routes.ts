@@ -3,15 +3,22 @@
  * export of its log.
  */
 import type { Rejection } from '../core/rejection.ts';
+import type { Role } from '../core/role.ts';
 import { callerUrl } from '../http/node-address.ts';
 import { problemOf } from '../http/problems.ts';
 import { sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
 import { heartbeatJson, parseHeartbeatRequest } from '../wire/heartbeat.ts';
 import { exportLog } from './fetch-route.ts';
+import { exportRange } from './repair-route.ts';
 import { type ReplicationPort, replicate } from './stream-route.ts';
 
 const NDJSON = ['application/x-ndjson'];
+
+/** `GET /repair`, which a fixed master serves too. It requires `CLUSTER_TOKEN`. */
+export function repairRoute(port: { readonly core: Role }): Route {
+  return route('GET', '/repair', 'cluster', NDJSON, (context) => exportRange(port.core, context));
+}
 
 /** The replication routes. They require `CLUSTER_TOKEN`. */
 export function replicationRoutes(port: ReplicationPort): Route[] {

@@ -28,7 +28,9 @@ import type {
   OutgoingFrame,
 } from '../core/protocol.ts';
 import { type LogEvent, type Rejection, seqFields } from '../core/rejection.ts';
+import { FRAME_MESSAGE_BYTES_MAX } from '../core/replication/frame-end.ts';
 import type { FrameResponse } from '../core/secondary.ts';
+import { prefetch } from '../http/prefetch.ts';
 import { sumOfLengths } from '../http/request-context.ts';
 import type { Origin } from '../http/trace.ts';
 import { fetchLog } from '../replication/fetch-client.ts';
@@ -44,6 +46,7 @@ import type { Logger } from './logger.ts';
 import { LoopDelay } from './metrics/loop-delay.ts';
 import { MasterCounts } from './metrics/master-counts.ts';
 import { renderMetrics } from './metrics/metrics.ts';
+import type { Scrubber } from './scrubber.ts';
 import { Traces } from './traces.ts';
 import { WakeTimer } from './wake-timer.ts';
 
@@ -93,6 +96,8 @@ export class NodeDriver implements NodePort, NodeEffects {
   /** The port that this node listens on; 0 until it is listening. */
   port = 0;
   lastMasterUrl: string | null = null;
+  /** Null without a disk. */
+  scrubber: Scrubber | null = null;
   /** The number of incoming replication streams that have ended. */
   streamsEnded = 0;
 
@@ -203,7 +208,8 @@ export class NodeDriver implements NodePort, NodeEffects {
 
   metrics(): string {
     const [nodeId, delay, counts] = [this.#config.core.nodeId, this.#delay, this.#counts];
-    return renderMetrics({ nodeId, node: this.core, delay, counts, now: this.now() });
+    const { core: node, scrubber } = this;
+    return renderMetrics({ nodeId, node, delay, counts, scrubber, now: this.now() });
   }
 
   // --- other nodes -------------------------------------------------------------------------------
@@ -306,6 +312,14 @@ export class NodeDriver implements NodePort, NodeEffects {
     // An encoded frame is a view into the log, so caching it keeps that memory from being freed.
     if (sumOfLengths(line) <= CACHED_FRAME_BYTES_MAX) this.#lastEncoded = { name, line };
     return line;
+  }
+
+  prefetch(from: number, onLoaded: (last: number) => void): void {
+    const { log } = this.core;
+    prefetch(log, from, log.length, FRAME_MESSAGE_BYTES_MAX).then((last) => {
+      onLoaded(last);
+      this.#flush();
+    });
   }
 
   closeStream(secondary: number): void {

@@ -14,6 +14,7 @@ import { Logger } from './logger.ts';
 import { type NodeStorage, openStorageOrExit } from './node-storage.ts';
 import { printableJson } from './printable.ts';
 import { randomHashKey } from './random.ts';
+import { Scrubber } from './scrubber.ts';
 import { handleSignals, supportNohup } from './signals.ts';
 
 /** How long a node that is shutting down lets pending appends and reads continue. */
@@ -37,6 +38,8 @@ export interface NodeRole {
   readonly pages: CorsOrigins;
   /** Extra fields for the `listening` log event. */
   readonly facts: object;
+  /** The URLs of the nodes from which a damaged segment may be repaired. */
+  readonly sources: () => Promise<readonly string[]>;
   /** Called with the bound port once the node is listening. */
   readonly onListening: (port: number) => void;
 }
@@ -55,7 +58,10 @@ export async function startNode(
   supportNohup();
   const storage = await openStorageOrExit(config, logger, () => driver.synced());
   const replica = new Replica(storage.journal, storage.restored, randomHashKey());
-  const { driver, routes, pages, facts, onListening } = begin(logger, replica);
+  const { driver, routes, pages, facts, sources, onListening } = begin(logger, replica);
+  const { core, stopping } = driver;
+  const scrubbing = { core, clusterToken: config.clusterToken, sources, logger, stopping };
+  driver.scrubber = storage.repairer && new Scrubber(storage.repairer, scrubbing);
   const node = createServer({
     ...config,
     routes,
@@ -71,6 +77,7 @@ export async function startNode(
     onListening(port);
   });
   driver.start();
+  driver.scrubber?.start();
 }
 
 /**

@@ -5,6 +5,7 @@
 import { type Journal, MEMORY } from '../core/log/journal.ts';
 import type { Restored } from '../core/log/replica.ts';
 import { EXIT_IO, StorageError } from '../storage/disk.ts';
+import type { Repairer } from '../storage/sealed/repair.ts';
 import { openStorage } from '../storage/storage.ts';
 import { EXIT_CONFIG, type NodeConfig } from './config.ts';
 import type { Logger } from './logger.ts';
@@ -13,11 +14,18 @@ export interface NodeStorage {
   readonly journal: Journal;
   /** The log restored from disk; null if there was none. */
   readonly restored: Restored | null;
+  /** Null without a disk. */
+  readonly repairer: Repairer | null;
   close(): Promise<void>;
 }
 
 /** Used when `DATA_DIR` is not set. */
-const IN_MEMORY: NodeStorage = { journal: MEMORY, restored: null, close: async () => {} };
+const IN_MEMORY: NodeStorage = {
+  journal: MEMORY,
+  restored: null,
+  repairer: null,
+  close: async () => {},
+};
 
 /** Opens `DATA_DIR`, if it is set. Calls `onSynced` whenever more of the log is durable. */
 export async function openStorageOrExit(
@@ -32,6 +40,7 @@ export async function openStorageOrExit(
       fsync,
       members: membersText,
       onSynced,
+      logEvent: (event) => logger.logEvent(event),
       onFailed: (error) => exitOnFailedSync(dataDir, logger, error),
     });
     const { restored, dropped } = storage;

@@ -23,6 +23,7 @@ import { keepProbingMaster } from './master-probe.ts';
 import { isMember, readMemberConfig } from './member-config.ts';
 import { printableJson } from './printable.ts';
 import { seededRandom } from './random.ts';
+import { repairSources } from './repair-sources.ts';
 import { sizeThreadpool } from './threadpool.ts';
 
 type Environment = NodeJS.ProcessEnv;
@@ -131,7 +132,12 @@ function begin(config: Config, logger: Logger, replica: Replica): NodeRole {
     const urls = join?.urls ?? [];
     keepJoined(driver, { urls, reader, clusterToken, silenceMs: election.timeoutMs }, logger);
   };
-  return { driver, routes: nodeRoutes(driver, options, pages), pages, facts, onListening };
+  // MASTER_URL is meant for browsers. Only a certificate proves that it is the master from here too.
+  const masterUrls =
+    join?.urls ?? (config.masterUrl?.startsWith('https:') ? [config.masterUrl] : []);
+  const sources = () => repairSources(driver, nodeId, masterUrls);
+  const routes = nodeRoutes(driver, options, pages);
+  return { driver, routes, pages, facts, sources, onListening };
 }
 
 /** Formats a node as an entry of `SECONDARIES` or `MEMBERS`. */

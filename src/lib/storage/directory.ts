@@ -3,6 +3,7 @@
  * directory itself is synced. With `FSYNC=never` the log's files and names are not synced.
  */
 import { readdirSync, readFileSync } from 'node:fs';
+import { promisify } from 'node:util';
 import { codeOf, DISK, type Disk, EXIT_CANNOT_WRITE, StorageError } from './disk.ts';
 import type { Lock } from './lock.ts';
 import { type Identity, isSameFile, LogFile, statAt } from './log-file.ts';
@@ -14,6 +15,9 @@ const LEGACY_NAME = 'log.ndjson';
  * interrupted.
  */
 export const TEMP_NAME = 'log.ndjson.new';
+/** The temporary name of a segment that is being repaired. */
+export const REPAIR_NAME = 'repair.ndjson.new';
+const INDEX_NAME = /^index-\d{6,15}-from-\d{1,16}\.bin$/;
 const SEGMENT_NAME = /^log-(\d{6,15})-from-(\d{1,16})\.ndjson(\.unsynced)?$/;
 
 /** The parts of a segment's file name. */
@@ -31,6 +35,11 @@ export function segmentFile({ number, firstSeq, isSynced }: SegmentName): string
   if (number === 0) return LEGACY_NAME;
   const name = `log-${String(number).padStart(6, '0')}-from-${firstSeq}.ndjson`;
   return isSynced ? name : `${name}.unsynced`;
+}
+
+/** The file name of the segment's index, such as `index-000002-from-5001.bin`. */
+export function indexFile({ number, firstSeq }: SegmentName): string {
+  return `index-${String(number).padStart(6, '0')}-from-${firstSeq}.bin`;
 }
 
 function parseSegmentName(name: string): SegmentName | null {
@@ -93,6 +102,31 @@ export class Directory {
   segments(): SegmentName[] {
     const names = this.disk.readdirSync(this.path).map(parseSegmentName);
     return names.filter((name) => name !== null).sort((a, b) => a.number - b.number);
+  }
+
+  /** Lists the names of the index files. */
+  indexes(): string[] {
+    return this.disk.readdirSync(this.path).filter((name) => INDEX_NAME.test(name));
+  }
+
+  /** Opens a file for the duration of `use`. */
+  withFile<Result>(name: string, use: (fd: number) => Result, flags = 'r'): Result {
+    const fd = this.disk.openSync(this.pathOf(name), flags);
+    try {
+      return use(fd);
+    } finally {
+      this.disk.closeSync(fd);
+    }
+  }
+
+  /** Syncs a file without blocking, even with `FSYNC=never`. */
+  async syncFileAsync(name: string): Promise<void> {
+    const fd = this.disk.openSync(this.pathOf(name), 'r+');
+    try {
+      await promisify(this.disk.fdatasync)(fd);
+    } finally {
+      this.disk.closeSync(fd);
+    }
   }
 
   /** Creates a file that starts with `head`. Returns null if the disk is full. */

@@ -2,9 +2,10 @@
  * Saves truncated entries to a separate file in the log's format, for operators to inspect. The
  * file is written in chunks, because the entries may be most of a large log.
  */
+import { unlessDamaged } from '../core/log/cold-log.ts';
 import { type EpochStart, startAt } from '../core/log/epochs.ts';
-import type { KeyIndex } from '../core/log/idempotency.ts';
 import type { Log } from '../core/log/log.ts';
+import type { LogKeys } from '../core/log/log-keys.ts';
 import type { Directory } from './directory.ts';
 import type { LogFile } from './log-file.ts';
 import { FORMAT, HEADER_DEFAULTS } from './record.ts';
@@ -14,14 +15,14 @@ const CHUNK_BYTES = 1024 * 1024;
 const CHUNK_ENTRIES = 1000;
 
 /**
- * Writes the entries from seq `from` onward to a new file. Returns its name, or null if the disk is
+ * Writes the entries from seq `from` onward to a new file, except damaged ones. Returns its name, or null if the disk is
  * full.
  */
 export function saveDiscarded(
   directory: Directory,
   logId: string,
   log: Log,
-  keys: KeyIndex,
+  keys: LogKeys,
   from: number,
 ): string | null {
   let created: { name: string; file: LogFile } | null = null;
@@ -32,9 +33,13 @@ export function saveDiscarded(
     const place = { logId, firstSeq: from, start: from, epochs: [] };
     records.add({ format: FORMAT, ...place, ...HEADER_DEFAULTS });
     let writer: EpochStart | undefined;
-    for (let seq = from; seq <= log.length; ) {
-      const last = Math.min(seq + CHUNK_ENTRIES - 1, log.length);
-      const keyOf = new Map(keys.within(seq, last));
+    const addChunk = (first: number): number => {
+      // Reading one block at a time loses no intact entry to a damaged neighbour.
+      const chunk = first > log.coldLength ? null : log.cold?.blockOf(first).chunk;
+      const end = chunk ? chunk.firstSeq + chunk.count : first + CHUNK_ENTRIES;
+      const last = Math.min(end - 1, log.length);
+      const keyOf = new Map(keys.within(first, last));
+      let seq = first;
       for (; seq <= last && records.length < CHUNK_BYTES; seq += 1) {
         const start = startAt(log.epochs, seq) as EpochStart;
         if (start !== writer) records.add({ epoch: start.epoch, writer: start.writer, from: seq });
@@ -44,6 +49,13 @@ export function saveDiscarded(
         const entry = { seq, epoch: start.epoch, key: keyOf.get(seq) ?? null, more: false };
         records.addEntry(entry, text, 0, text.length);
       }
+      return seq;
+    };
+    for (let seq = from; seq <= log.length; ) {
+      seq = unlessDamaged(
+        () => addChunk(seq),
+        ({ to }) => to + 1,
+      );
       if (!created.file.write(records.bytes)) throw new Error('the disk is full');
       records.clear();
     }

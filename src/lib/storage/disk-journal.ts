@@ -5,9 +5,10 @@
 
 import { type Ballot, compareBallots, newerBallot } from '../core/ballot.ts';
 import { type EpochStart, startsAfterTrim } from '../core/log/epochs.ts';
-import type { EntryKeys, KeyIndex } from '../core/log/idempotency.ts';
+import type { EntryKeys } from '../core/log/idempotency.ts';
 import type { Journal } from '../core/log/journal.ts';
 import type { Log, LogBase } from '../core/log/log.ts';
+import type { LogKeys } from '../core/log/log-keys.ts';
 import { type PackedMessages, sliceMessages } from '../core/log/messages.ts';
 import type { MemberList, MemberStore } from '../core/member-list.ts';
 import type { Directory } from './directory.ts';
@@ -18,6 +19,10 @@ import type { OpenedLog } from './reading/open-log.ts';
 import { FORMAT, type HeaderRecord, type MetaRecord } from './record.ts';
 import { RecordBuffer } from './record-buffer.ts';
 import { ReservedSpace } from './reserved-space.ts';
+import type { IndexWriter } from './sealed/index-writer.ts';
+import type { SealedLog } from './sealed/sealed-log.ts';
+import { buildIndex } from './sealed/segment-index.ts';
+import { SegmentLayout } from './sealed/segment-layout.ts';
 import type { Segments } from './segments.ts';
 
 export interface JournalOptions extends SyncListener {
@@ -26,6 +31,10 @@ export interface JournalOptions extends SyncListener {
 }
 
 export class DiskJournal implements Journal {
+  readonly cold: SealedLog;
+  readonly #indexes: IndexWriter;
+  /** The blocks of the active segment. */
+  #layout: SegmentLayout;
   readonly #directory: Directory;
   readonly #segments: Segments;
   readonly #commit: GroupCommit;
@@ -55,7 +64,7 @@ export class DiskJournal implements Journal {
   constructor(
     directory: Directory,
     options: JournalOptions,
-    { segments, restored }: OpenedLog,
+    { segments, restored, sealed, indexes }: OpenedLog,
     isComplete: boolean,
     machineRun: string | null,
     members: MemberStore | null = null,
@@ -63,6 +72,11 @@ export class DiskJournal implements Journal {
     const { logId, ballot, writer, log } = restored;
     this.#directory = directory;
     this.#segments = segments;
+    this.cold = sealed;
+    this.#indexes = indexes;
+    this.#layout = restored.layout;
+    sealed.onTrimmed = (start) => segments.release(start);
+    segments.release(log.start);
     this.#reserve = new ReservedSpace(directory);
     this.#segmentBytes = options.segmentBytes;
     this.#rollAtBytes = this.#segmentBytes;
@@ -74,7 +88,10 @@ export class DiskJournal implements Journal {
     this.#members = members;
     const { start, length } = log;
     const outcome = {
-      onSynced: () => options.onSynced(),
+      onSynced: () => {
+        indexes.flush();
+        options.onSynced();
+      },
       onFailed: (error: Error) => {
         // Only a restart can determine what is on the disk now. Free the reserved space, so that
         // the restarted node can trim; it accepts no entries until the space is reserved again.
@@ -124,6 +141,7 @@ export class DiskJournal implements Journal {
     const archiveAs = isReplacingLog ? this.#logId : null;
     const head = this.#records.bytes;
     if (!this.#trySync(() => this.#segments.reset(firstSeq, head, archiveAs))) return false;
+    this.#beginLayout(firstSeq);
     this.#logId = logId;
     this.#ballot = ballot;
     this.#writer = null;
@@ -132,6 +150,12 @@ export class DiskJournal implements Journal {
     this.#rollAtBytes = this.#segmentBytes;
     this.#commit.settle({ start: firstSeq, length: firstSeq - 1 });
     return true;
+  }
+
+  /** Starts the layout of a new segment, whose first records are in the buffer. */
+  #beginLayout(firstSeq: number): void {
+    this.#layout = new SegmentLayout(this.#layout.blockBytes);
+    this.#layout.wrote(this.#records, firstSeq);
   }
 
   #addHeader(header: Omit<HeaderRecord, 'format' | 'machineRun'>): void {
@@ -148,12 +172,14 @@ export class DiskJournal implements Journal {
   }
 
   /**
-   * Starts a new segment at `firstSeq`, which truncates any entries from that seq onward. Returns
-   * false if the disk is full.
-   * @param time the latest timestamp before `firstSeq`, repeated so that it outlives the earlier
-   *   segments
+   * Seals the active segment, and starts a new one at `firstSeq`, which truncates any entries from
+   * that seq onward. Returns false if the disk is full.
    */
-  #roll(firstSeq: number, epochs: readonly EpochStart[], time: number): boolean {
+  #roll(firstSeq: number, epochs: readonly EpochStart[], log: Log, keys: LogKeys): boolean {
+    // Repeated after the header, so that it outlives the earlier segments.
+    const time = log.newestTimeAt(firstSeq - 1);
+    const sealed = this.#segments.last;
+    const index = buildIndex(this.#layout, log, keys, this.cold.hashKey);
     const logId = this.#logId as string;
     const { start } = this.#commit.written;
     const known = startsAfterTrim(epochs, firstSeq);
@@ -164,6 +190,8 @@ export class DiskJournal implements Journal {
     // If another machine has taken the lock, it may have created a file with the same name.
     if (!this.#commit.check()) return false;
     if (!this.#segments.roll(firstSeq, this.#records.bytes)) return false;
+    this.#indexes.add(this.cold.add(sealed, index));
+    this.#beginLayout(firstSeq);
     this.#writer = null;
     this.#records.time = time;
     this.#rollAtBytes = this.#segmentBytes;
@@ -198,6 +226,14 @@ export class DiskJournal implements Journal {
     return this.#syncAndCheck();
   }
 
+  sealIfFull(log: Log, keys: LogKeys): boolean {
+    if (this.#segments.lastBytes < this.#rollAtBytes || !this.#reserve.ensure()) return false;
+    if (this.#roll(log.length + 1, log.epochs, log, keys)) return true;
+    // No space for a new segment: keep appending to this one.
+    this.#rollAtBytes = this.#segments.lastBytes + this.#segmentBytes;
+    return false;
+  }
+
   append(
     log: Log,
     messages: PackedMessages,
@@ -211,11 +247,6 @@ export class DiskJournal implements Journal {
     const firstSeq = log.length + 1;
     if (firstSeq !== this.#length + 1) {
       throw new RangeError(`seq ${firstSeq} does not follow ${this.#length} of ${this.#logId}`);
-    }
-    const isFull = this.#segments.lastBytes >= this.#rollAtBytes;
-    if (isFull && !this.#roll(firstSeq, log.epochs, log.newestTime)) {
-      // No space for a new segment: keep appending to this one.
-      this.#rollAtBytes = this.#segments.lastBytes + this.#segmentBytes;
     }
     // With `FSYNC=never` entries count as soon as they are written, so check that the log is in
     // place before writing.
@@ -256,14 +287,14 @@ export class DiskJournal implements Journal {
     }
   }
 
-  truncate(length: number, log: Log, keys: KeyIndex): boolean {
+  truncate(length: number, log: Log, keys: LogKeys): boolean {
     if (length >= this.#length) return true;
     if (!this.#commit.check()) return false;
     const logId = this.#logId as string;
     const discardFile = saveDiscarded(this.#directory, logId, log, keys, length + 1);
     if (discardFile === null) return false;
     const epochs = log.epochs.filter(({ firstSeq }) => firstSeq <= length);
-    if (!this.#roll(length + 1, epochs, log.newestTimeAt(length))) {
+    if (!this.#roll(length + 1, epochs, log, keys)) {
       this.#directory.remove(discardFile);
       return false;
     }
@@ -288,12 +319,16 @@ export class DiskJournal implements Journal {
   /** Waits for pending syncs and removals, then closes the segments. */
   async close(): Promise<void> {
     await this.#commit.idle();
+    await this.#indexes.idle;
+    this.#indexes.flush();
     await this.#directory.removed;
     this.#segments.close();
   }
 
   #write(): boolean {
-    return !this.#commit.hasFailed && this.#segments.write(this.#records.bytes);
+    if (this.#commit.hasFailed || !this.#segments.write(this.#records.bytes)) return false;
+    this.#layout.wrote(this.#records, this.#length + 1);
+    return true;
   }
 
   /**

@@ -18,6 +18,7 @@ export type Disk = Pick<
   | 'linkSync'
   | 'open'
   | 'openSync'
+  | 'read'
   | 'readdirSync'
   | 'readSync'
   | 'renameSync'
@@ -70,6 +71,17 @@ export function writeAll(disk: Disk, fd: number, bytes: Uint8Array, position: nu
     if (written === 0) throw Object.assign(new Error('nothing was written'), { code: 'ENOSPC' });
     done += written;
   }
+}
+
+/** Reads `length` bytes at `position` into a buffer of their own, or throws. */
+export function readAll(disk: Disk, fd: number, position: number, length: number): Buffer {
+  const bytes = Buffer.allocUnsafeSlow(length);
+  for (let done = 0; done < length; ) {
+    const count = disk.readSync(fd, bytes, done, length - done, position + done);
+    if (count === 0) throw new Error('the file is too short');
+    done += count;
+  }
+  return bytes;
 }
 
 /** Whether a system call failed because the disk or the quota is full. */

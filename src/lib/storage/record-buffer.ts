@@ -29,6 +29,9 @@ export class RecordBuffer {
   #end = 0;
   /** The timestamp in effect for the next entry: 0 at the start of a segment, null if unknown. */
   time: number | null = null;
+  /** For the segment's layout: the seq and offset of each append, and the other records. */
+  readonly appendStarts: number[] = [];
+  readonly metaRecords: MetaRecord[] = [];
 
   /** All records since `clear`, as a view that is valid until the buffer is next modified. */
   get bytes(): Uint8Array {
@@ -41,6 +44,8 @@ export class RecordBuffer {
 
   clear(): void {
     this.#end = 0;
+    this.appendStarts.length = 0;
+    this.metaRecords.length = 0;
     if (this.#bytes.length > RETAINED_BYTES_MAX) this.#bytes = new Uint8Array(INITIAL_BYTES);
   }
 
@@ -61,8 +66,11 @@ export class RecordBuffer {
     let start = 0;
     let isInside = false;
     for (let i = 0; i < ends.length; i += 1) {
-      if (!isInside) this.addTime(times[i] as number);
       const seq = firstSeq + i;
+      if (!isInside) {
+        this.addTime(times[i] as number);
+        this.appendStarts.push(seq, this.#end);
+      }
       const end = ends[i] as number;
       const keyed = keys[nextKey];
       const key = keyed?.[0] === seq ? keyed[1] : null;
@@ -96,6 +104,7 @@ export class RecordBuffer {
 
   /** Adds a metadata record. */
   add(record: MetaRecord): void {
+    this.metaRecords.push(record);
     const first = this.#end;
     this.#addText(JSON.stringify(record).replaceAll(EMPTY_WRITER, NO_WRITER).slice(0, -1));
     this.#addChecksum(first);

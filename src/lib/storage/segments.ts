@@ -4,12 +4,13 @@
  * new segment's name ends in `.unsynced`: if a crash tears the preceding segment, nothing in the
  * new one was ever acknowledged.
  */
-import { type Directory, type SegmentName, segmentFile } from './directory.ts';
+import { type Directory, indexFile, type SegmentName, segmentFile } from './directory.ts';
 import type { LogFile } from './log-file.ts';
 
 export interface Segment extends SegmentName {
   /** Null once the segment has been rolled and synced. */
   file: LogFile | null;
+  isRemoved?: boolean;
 }
 
 type Done = (error: Error | null) => void;
@@ -20,15 +21,19 @@ export class Segments {
   #segments: Segment[];
   /** The number of directory changes, and how many of them are durable. */
   #names = { changed: 0, synced: 0 };
+  /** The log's start on disk and in memory. A file is obsolete once both have passed it. */
+  #starts = { durable: 1, read: 1 };
   /** The log's start and last file at the last `trim` that left no obsolete file; null before. */
   #trimmed: { readonly start: number; readonly last: Segment | undefined } | null = null;
 
   constructor(directory: Directory, segments: readonly Segment[]) {
     this.#directory = directory;
     this.#segments = [...segments];
-    // A sync closes all files but the last. With `FSYNC=never` there is no sync, and `trim` keeps every open file.
-    if (!directory.isSynced)
-      for (const segment of this.#segments.slice(0, -1)) closeSegment(segment);
+  }
+
+  /** The active segment, which `roll` seals. */
+  get last(): Segment {
+    return this.#segments.at(-1) as Segment;
   }
 
   /** The size of the active segment. */
@@ -86,8 +91,9 @@ export class Segments {
     this.#segments = [segment];
     for (const { file } of old) file?.close();
     this.sync();
+    this.#starts = { durable: firstSeq, read: firstSeq };
     if (archiveAs !== null) this.#directory.archiveSegments(old, archiveAs);
-    else for (const oldSegment of old) this.#directory.removeAsync(segmentFile(oldSegment));
+    for (const oldSegment of old) this.#remove(oldSegment, archiveAs === null);
     return true;
   }
 
@@ -161,17 +167,36 @@ export class Segments {
     for (const segment of present.slice(0, -1)) closeSegment(segment);
   }
 
-  /** Removes the segments that lie entirely before `start`. Cheap if nothing has changed. */
+  /** Records that a trim to `start` is durable. */
   trim(start: number): void {
+    this.#starts.durable = start;
+    this.#removeObsolete();
+  }
+
+  /** Records that the entries before `start` are no longer read. */
+  release(start: number): void {
+    this.#starts.read = start;
+    this.#removeObsolete();
+  }
+
+  /** Removes the segments that lie entirely before the start. Cheap if nothing has changed. */
+  #removeObsolete(): void {
+    const start = Math.min(this.#starts.durable, this.#starts.read);
     const last = this.#segments.at(-1);
     if (this.#trimmed?.start === start && this.#trimmed.last === last) return;
     const needed = this.#segments.findLastIndex(({ firstSeq }) => firstSeq <= start);
     for (const segment of this.#segments.slice(0, Math.max(0, needed))) {
       if (segment.file !== null) return;
       this.#segments.shift();
-      this.#directory.removeAsync(segmentFile(segment));
+      this.#remove(segment, true);
     }
     this.#trimmed = { start, last };
+  }
+
+  #remove(segment: Segment, withEntries: boolean): void {
+    segment.isRemoved = true;
+    this.#directory.remove(indexFile(segment));
+    if (withEntries) this.#directory.removeAsync(segmentFile(segment));
   }
 
   /** Closes all segments. */
@@ -181,7 +206,7 @@ export class Segments {
 }
 
 /** Closes a segment that will not be written again. */
-function closeSegment(segment: Segment): void {
+export function closeSegment(segment: Segment): void {
   segment.file?.close();
   segment.file = null;
 }

@@ -1,6 +1,6 @@
 /**
- * Opens a node's `DATA_DIR`: locks it and loads the log, which is only written from then on. A torn
- * tail left by a crash is truncated; no other corruption is repaired.
+ * Opens a node's `DATA_DIR`: locks it, replays the open segment, and loads the indexes of the sealed
+ * ones. A torn tail left by a crash is truncated.
  */
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -13,7 +13,8 @@ import { DiskJournal } from './disk-journal.ts';
 import type { SyncListener } from './group-commit.ts';
 import { lockDirectory } from './lock.ts';
 import { assertNoMembership, MemberFile } from './member-file.ts';
-import { type Dropped, openLog } from './reading/open-log.ts';
+import { type Dropped, type OpenOptions, openLog } from './reading/open-log.ts';
+import { Repairer } from './sealed/repair.ts';
 
 /** The size at which a new segment is started. */
 const SEGMENT_FILE_BYTES = 16 * 1024 * 1024;
@@ -24,7 +25,7 @@ const SEGMENT_FILE_BYTES = 16 * 1024 * 1024;
 const SEGMENTS_PER_DISK_MIN = 16;
 const SEGMENT_FILE_BYTES_MIN = 256 * 1024;
 
-export interface StorageOptions extends SyncListener {
+export interface StorageOptions extends SyncListener, OpenOptions {
   /**
    * `always`: an entry is durable once it is synced. `never`: entries are not synced, and the OS
    * decides when to flush.
@@ -49,6 +50,7 @@ export interface Storage {
   readonly restored: Restored | null;
   /** The torn tail that was dropped; null if there was none. */
   readonly dropped: Dropped | null;
+  readonly repairer: Repairer;
   /** Waits for pending syncs and releases the directory lock. */
   close(): Promise<void>;
 }
@@ -63,7 +65,7 @@ export async function openStorage(path: string, options: StorageOptions): Promis
     directory.recordOwnership(lock);
     const { members = null } = options;
     if (members === null) assertNoMembership(directory);
-    const opened = openLog(directory);
+    const opened = openLog(directory, options);
     const currentBootId = options.machineRun ?? machineRun();
     const run = directory.isSynced ? null : currentBootId;
     // Unsynced writes may have been lost if the machine has rebooted since, or if whole segments
@@ -90,7 +92,8 @@ export async function openStorage(path: string, options: StorageOptions): Promis
       await journal.close();
       await lock.release();
     };
-    return { journal, restored, dropped: opened.dropped, close };
+    const repairer = new Repairer(directory, opened.sealed, opened.indexes);
+    return { journal, restored, dropped: opened.dropped, repairer, close };
   } catch (error) {
     await lock.release();
     throw error;

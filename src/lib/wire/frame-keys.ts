@@ -4,7 +4,8 @@
  * properties.
  */
 
-import { KEY_LENGTH_MAX, type KeyIndex } from '../core/log/idempotency.ts';
+import { KEY_LENGTH_MAX } from '../core/log/idempotency.ts';
+import type { LogKeys } from '../core/log/log-keys.ts';
 import { FRAME_MESSAGES_ACCEPTED_MAX } from '../http/limits.ts';
 
 /** The end of the messages and the start of the keys. */
@@ -22,7 +23,7 @@ const EMPTY: Uint8Array = Buffer.alloc(0);
  * Encodes the members of the `keys` object for the entries `from..to`, such as `"5":"a","6-9":"b"`;
  * null if there are none.
  */
-export function encodeKeys(keys: KeyIndex, from: number, to: number): Uint8Array | null {
+export function encodeKeys(keys: LogKeys, from: number, to: number): Uint8Array | null {
   let bytes = EMPTY;
   let length = 0;
   keys.forEachWithin(from, to, (first, last, key, start, end) => {

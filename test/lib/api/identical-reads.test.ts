@@ -11,8 +11,8 @@ import fc from 'fast-check';
 import { listRoute } from '../../../src/lib/api/messages.ts';
 import type { LogView, NodePort } from '../../../src/lib/api/ports.ts';
 import { Applier } from '../../../src/lib/core/log/apply.ts';
-import type { KeyIndex } from '../../../src/lib/core/log/idempotency.ts';
 import type { Log } from '../../../src/lib/core/log/log.ts';
+import type { LogKeys } from '../../../src/lib/core/log/log-keys.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
 import { frameEnd } from '../../../src/lib/core/replication/frame-end.ts';
 import { type FrameResponse, Secondary } from '../../../src/lib/core/secondary.ts';
@@ -28,7 +28,7 @@ const FORMS = ['application/json', 'application/x-ndjson'];
 
 interface LogState {
   readonly log: Log;
-  readonly keys: KeyIndex;
+  readonly keys: LogKeys;
 }
 
 const text = fc.oneof(

@@ -116,6 +116,7 @@ export abstract class BaseHarness extends Transcript {
       this.#streams.set(this.#nameOf(index), stream);
       this.record(`open ${this.#nameOf(index)}#${stream}`);
     },
+    prefetch: (from, onLoaded) => this.master.log.cold?.prefetch(from, Infinity, 0, onLoaded),
     sendFrame: (index, frame) => {
       const name = this.#nameOf(index);
       const { from, to, epochs } = frame;

@@ -25,13 +25,18 @@ export interface Opened {
 export async function open(path: string, options: Partial<StorageOptions> = {}): Promise<Opened> {
   const storage = await openStorage(path, {
     fsync: 'never',
-    onSynced: () => {},
     onFailed: (error) => {
       throw error;
     },
     ...options,
+    // As on a node, a durable trim takes effect in memory, which frees its files.
+    onSynced: () => {
+      replica.settleTrim();
+      options.onSynced?.();
+    },
   });
-  return { storage, replica: new Replica(storage.journal, storage.restored) };
+  const replica = new Replica(storage.journal, storage.restored);
+  return { storage, replica };
 }
 
 /** Opens storage until the test ends, and records the reported failures. */

@@ -35,7 +35,9 @@ function read(bytes: Buffer, chunkBytes = 64, lineBytesMax = 1e9): Loaded {
   const disk = diskWith({ readSync: readSync as typeof fs.readSync });
   const lines = linesOf(disk, 0, Buffer.alloc(chunkBytes), lineBytesMax);
   const restored = new RestoredLog();
-  return { restored, ...readSegment(lines, 'FILE', restored) };
+  const end = readSegment(lines, 'FILE', restored);
+  restored.applyTrims();
+  return { restored, ...end };
 }
 
 /** The restored state, assuming that the machine has not rebooted. */

@@ -5,14 +5,14 @@
 
 import type { AppendRequest } from '../appends.ts';
 import { nodesRequired } from '../concerns/write-concern.ts';
-import type { KeyIndex } from '../log/idempotency.ts';
+import type { LogKeys } from '../log/log-keys.ts';
 import { majorityOf } from '../quorum.ts';
 
 /**
  * Whether the log already has this append. A retry may request more nodes than the cluster has,
  * because members may have been removed since the original append.
  */
-export function isRetry({ key }: AppendRequest, keys: KeyIndex): boolean {
+export function isRetry({ key }: AppendRequest, keys: LogKeys): boolean {
   return key !== null && keys.find(key) !== undefined;
 }
 

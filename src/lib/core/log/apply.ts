@@ -14,6 +14,7 @@ import { type Ballot, ballotMatches, compareBallots } from '../ballot.ts';
 import type { Frame, HeartbeatRequest, Prepare } from '../protocol.ts';
 import { hasCaughtUp } from '../recovery/completeness.ts';
 import type { LogEvent, Rejection } from '../rejection.ts';
+import { unlessDamaged } from './cold-log.ts';
 import {
   countStarts,
   type EpochStart,
@@ -334,7 +335,11 @@ export class Applier {
     // Messages buffered under another ballot, or beyond a truncation, will be dropped.
     const isTruncated = shared === null || shared < log.length;
     const buffered = !isCurrentBallot || isTruncated ? new HoldBack() : this.#holdBack;
-    const differsAt = shared === null ? null : log.differsAt(frame.from, frame.messages, length);
+    // For damaged entries, the equal epochs must suffice.
+    const differsAt = unlessDamaged(
+      () => (shared === null ? null : log.differsAt(frame.from, frame.messages, length)),
+      () => null,
+    );
     const seq = differsAt ?? differsFromBuffered(frame, buffered);
     if (seq !== null) return { kind: 'rejected', problem: 'diverged', seq, length: log.length };
     if (frame.from <= length + 1 || fits(frame, buffered, length)) return null;

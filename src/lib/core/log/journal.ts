@@ -6,9 +6,11 @@
 
 import type { Ballot } from '../ballot.ts';
 import type { MemberStore } from '../member-list.ts';
+import type { ColdLog } from './cold-log.ts';
 import type { EpochStart } from './epochs.ts';
-import type { EntryKeys, KeyIndex } from './idempotency.ts';
+import type { EntryKeys } from './idempotency.ts';
 import type { Log, LogBase } from './log.ts';
+import type { LogKeys } from './log-keys.ts';
 import type { PackedMessages } from './messages.ts';
 
 export interface Journal {
@@ -20,6 +22,13 @@ export interface Journal {
   readonly durableStart: number;
   /** The persistent store for membership; null if there is none. */
   readonly members?: MemberStore | null;
+  /** Reads the entries of sealed segments; absent if all entries stay in memory. */
+  readonly cold?: ColdLog;
+  /**
+   * Called before each append. If the open segment is full, seals it: `cold` then has all entries
+   * of `log`, and the result is true.
+   */
+  sealIfFull?(log: Log, keys: LogKeys): boolean;
   /**
    * Starts an empty log with this logId and base, preserving the promised `ballot`. Returns false
    * if the disk is full.
@@ -45,9 +54,9 @@ export interface Journal {
   ): boolean;
   /**
    * Removes the entries after `length`, which `log` and `keys` still contain, and saves a copy for
-   * operators. Durable when it returns true; returns false if the disk is full.
+   * operators. Seals the open segment. Durable when it returns true; returns false if the disk is full.
    */
-  truncate(length: number, log: Log, keys: KeyIndex): boolean;
+  truncate(length: number, log: Log, keys: LogKeys): boolean;
   /**
    * Records that the log begins at `start`. Earlier entries may be deleted once that record is
    * durable. Returns false, with nothing written, if the disk is full.

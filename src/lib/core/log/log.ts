@@ -1,5 +1,5 @@
 /**
- * The in-memory log: the messages at seq `start..length`, gapless and totally ordered, with the
+ * The log: the messages at seq `start..length`, gapless and totally ordered, with the
  * epochs they were written in. A message's seq is its position in this log and is assigned once, by
  * `append`. A node exposes exactly the contiguous prefix that it has appended, minus what retention
  * has trimmed.
@@ -7,9 +7,13 @@
  * Each message is stored once, as its JSON text followed by a comma, in large off-heap chunks.
  * Consumers and peers get slices of those bytes without copying. A message never spans two chunks,
  * so slices always begin and end at message boundaries.
+ *
+ * A log on disk keeps only its newest messages in memory, and gets the chunks of older ones from a
+ * `ColdLog`. Reading those may throw a `DamagedError`; changing the log never does.
  */
 import { type Ballot, ballotMatches } from '../ballot.ts';
 import { type Chunk, fill, lastWithin, newChunk, newestIn, shortened } from './chunk.ts';
+import { type ColdLog, type DamagedError, unlessDamaged } from './cold-log.ts';
 import { countStarts, type EpochStart, startAt, startsAfterTrim } from './epochs.ts';
 import { messageText, type PackedMessages, sameBytes } from './messages.ts';
 
@@ -50,16 +54,49 @@ export interface LogBase {
 export const UNTRIMMED_BASE: LogBase = { start: 1, epochs: [] };
 
 export class Log {
+  /** The older entries; null for a log without a disk. */
+  readonly cold: ColdLog | null;
+  /** The entries after `coldLength`. */
   #chunks: Chunk[] = [];
   #epochs: EpochStart[] = [];
   #start = 1;
   #length = 0;
+  /** The bytes of the retained texts and commas in `#chunks`. */
   #textBytes = 0;
   /** The length after each truncation, oldest first. */
   #truncations: readonly number[] = [];
   #revision = 0;
   /** The newest timestamp among the trimmed messages, in ms since 1970; 0 if none had one. */
   trimmedTime = 0;
+
+  constructor(cold: ColdLog | null = null) {
+    this.cold = cold;
+  }
+
+  /** The last seq that is not in memory; below `start` if all retained messages are. */
+  get coldLength(): number {
+    return this.cold === null ? 0 : this.cold.length;
+  }
+
+  /** The first retained seq in memory; `length + 1` if there is none. */
+  get #memoryStart(): number {
+    return Math.max(this.#start, this.coldLength + 1);
+  }
+
+  /** Frees the messages in memory, which the cold log has taken over, and continues after its end. */
+  evict(): void {
+    this.#chunks = [];
+    this.#textBytes = 0;
+    this.#length = this.coldLength;
+  }
+
+  /**
+   * Counts the entries before `seq` as appended, while the records of a sealed segment are replayed.
+   * `evict` must follow before the log is read.
+   */
+  skipTo(seq: number): void {
+    this.#length = seq - 1;
+  }
 
   /** The seq of the last message, which is the number of messages including trimmed ones. */
   get length(): number {
@@ -71,9 +108,10 @@ export class Log {
     return this.#start;
   }
 
-  /** The memory used by the retained messages, in bytes, as counted by `bytesOf`. */
+  /** The size of the retained messages, in memory or not, in bytes, as counted by `bytesOf`. */
   get bytes(): number {
-    return this.#textBytes + END_BYTES * (this.#length + 1 - this.#start);
+    const textBytes = this.#textBytes + (this.cold === null ? 0 : this.cold.textBytes);
+    return textBytes + END_BYTES * (this.#length + 1 - this.#start);
   }
 
   /**
@@ -150,7 +188,8 @@ export class Log {
     for (let index = inLast; index < count; ) {
       const bytes = (messages.ends[index] as number) - (messages.ends[index - 1] ?? 0);
       const before = chunks.at(-1) ?? this.#chunks.at(-1);
-      const isAppendOnly = this.#start === 1 && this.#truncations.length === 0;
+      const isAppendOnly =
+        this.cold === null && this.#start === 1 && this.#truncations.length === 0;
       const chunk = newChunk(this.#length + index + 1, bytes, before, isAppendOnly);
       const taken = fill(chunk, messages, index, time);
       chunk.count = taken;
@@ -182,12 +221,13 @@ export class Log {
    */
   trim(start: number): void {
     if (start <= this.#start) return;
-    this.#textBytes -= this.#textBytesOf(this.#start, start - 1);
+    this.#textBytes -= this.#textBytesInMemory(this.#start, start - 1);
     this.trimmedTime = this.newestTimeAt(start - 1);
     // The last chunk is always kept, for the next messages.
     this.#chunks.splice(0, this.#indexOf(start));
     this.#epochs = startsAfterTrim(this.#epochs, start);
     this.#start = start;
+    this.cold?.trim(start);
   }
 
   /**
@@ -195,8 +235,20 @@ export class Log {
    * larger than that.
    */
   startKeeping(bytes: number): number {
-    let seq = this.#start;
-    for (let excess = this.bytes - bytes; excess > 0 && seq <= this.#length; ) {
+    const excess = this.bytes - bytes;
+    if (this.cold === null) return this.#skip(this.#start, excess);
+    const { seq, rest } = this.cold.blockBeyond(excess, END_BYTES);
+    // A damaged block is retained until all of it may be trimmed.
+    return unlessDamaged(
+      () => this.#skip(seq, rest),
+      () => seq,
+    );
+  }
+
+  /** The seq after the messages from `from` on that fit in `bytes`. */
+  #skip(from: number, bytes: number): number {
+    let seq = from;
+    for (let excess = bytes; excess > 0 && seq <= this.#length; ) {
       const chunk = this.#chunkOf(seq);
       const last = chunk.firstSeq + chunk.count - 1;
       const size = this.#bytesTo(chunk, seq, last);
@@ -239,11 +291,11 @@ export class Log {
    */
   prepareTruncation(length: number): () => void {
     if (length >= this.#length) return () => {};
-    const isEmpty = length < this.#start;
+    const isEmpty = length < this.#memoryStart;
     const chunks = this.#chunks.slice(0, isEmpty ? 0 : this.#indexOf(length) + 1);
     const last = chunks.pop();
     if (last !== undefined) chunks.push(shortened(last, length - last.firstSeq + 1));
-    const textBytes = this.#textBytes - this.#textBytesOf(length + 1, this.#length);
+    const textBytes = this.#textBytes - this.#textBytesInMemory(length + 1, this.#length);
     const truncations = [...this.#truncations, length];
     const epochs = this.#epochs.slice(0, countStarts(this.#epochs, length));
     return () => {
@@ -253,6 +305,7 @@ export class Log {
       this.#epochs = epochs;
       this.#length = length;
       this.#textBytes = textBytes;
+      this.cold?.truncate(length);
     };
   }
 
@@ -268,6 +321,23 @@ export class Log {
     this.#length = start - 1;
     this.#epochs = [...epochs];
     this.trimmedTime = trimmedTime;
+    this.cold?.restart(start);
+  }
+
+  /** The ranges that cannot be read until they are repaired. */
+  get damage(): readonly DamagedError[] {
+    return this.cold === null ? [] : this.cold.damage();
+  }
+
+  /**
+   * Throws a `DamagedError` if a part of `from..to` is known to be damaged, or its first block turns
+   * out to be. A response can then fail before it has begun.
+   */
+  requireReadable(from: number, to: number): void {
+    if (from > to || from < this.#start || from > this.coldLength) return;
+    const damage = this.damage.find((range) => range.from <= to && range.to >= from);
+    if (damage !== undefined) throw damage;
+    this.#chunkOf(from);
   }
 
   /** The JSON text of the message at `seq` (1..length), without a comma; a view. */
@@ -288,6 +358,7 @@ export class Log {
   /** Like `newestTime`, for the messages up to `seq`, which must be at least `start - 1`. */
   newestTimeAt(seq: number): number {
     if (seq < this.#start) return this.trimmedTime;
+    if (seq <= this.coldLength) return (this.cold as ColdLog).newestTimeAt(seq);
     const chunk = this.#chunkOf(seq);
     return newestIn(chunk, seq - chunk.firstSeq + 1);
   }
@@ -300,8 +371,13 @@ export class Log {
 
   /** The first seq with a timestamp at or after `time`; `length + 1` if there is none. */
   firstSince(time: number): number {
-    let low = this.#start;
+    let low = this.#memoryStart;
     let high = this.#length + 1;
+    if (low > this.#start && this.newestTimeAt(low - 1) >= time) {
+      low = (this.cold as ColdLog).blockSince(time);
+      const { firstSeq, count } = this.#chunkOf(low);
+      high = firstSeq + count - 1;
+    }
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
       const chunk = this.#chunkOf(middle);
@@ -363,14 +439,18 @@ export class Log {
     return to;
   }
 
-  /** The bytes of the texts and commas at `from..to`, which must not be empty. */
-  #textBytesOf(from: number, to: number): number {
-    return this.sliceBytes(from, to) + 1;
+  /** The bytes of the texts and commas of those messages at `from..to` that are in memory. */
+  #textBytesInMemory(from: number, to: number): number {
+    const slices = this.slices(Math.max(from, this.coldLength + 1), to);
+    return slices.reduce((sum, slice) => sum + slice.length, Math.min(1, slices.length));
   }
 
   /** The total size of `slices(from, to)`, in bytes. */
   sliceBytes(from: number, to: number): number {
-    return this.slices(from, to).reduce((sum, slice) => sum + slice.length, 0);
+    if (from > to) return 0;
+    const coldEnd = Math.min(to, this.coldLength);
+    const coldBytes = from > coldEnd ? 0 : (this.cold as ColdLog).textBytesOf(from, coldEnd);
+    return coldBytes + this.#textBytesInMemory(from, to) - 1;
   }
 
   /** The JSON texts at `from..to`, separated by commas, as views; none if `from > to`. */
@@ -388,6 +468,7 @@ export class Log {
   }
 
   #chunkOf(seq: number): Chunk {
+    if (seq <= this.coldLength) return (this.cold as ColdLog).blockOf(seq).chunk;
     return this.#chunks[this.#indexOf(seq)] as Chunk;
   }
 

@@ -9,9 +9,10 @@ import type { MemberStore } from '../member-list.ts';
 import { AgeIndex, type LengthSample } from './age-index.ts';
 import { type EpochStart, isSameAt, sharedLength } from './epochs.ts';
 import type { HashKey } from './half-sip-hash.ts';
-import { type EntryKeys, KeyIndex } from './idempotency.ts';
+import type { EntryKeys } from './idempotency.ts';
 import { type Journal, MEMORY } from './journal.ts';
 import { Log, type LogBase, UNTRIMMED_BASE } from './log.ts';
+import { keysOf, type LogKeys } from './log-keys.ts';
 import type { PackedMessages } from './messages.ts';
 
 const NO_STARTS: readonly EpochStart[] = [];
@@ -21,7 +22,7 @@ export interface Restored {
   readonly logId: string | null;
   readonly ballot: Ballot;
   readonly log: Log;
-  readonly keys: KeyIndex;
+  readonly keys: LogKeys;
   readonly isComplete: boolean;
   /** Whether the log was ever truncated. If so, the node has had a log even if it is empty now. */
   readonly wasCut?: boolean;
@@ -37,7 +38,7 @@ export const OPEN_TIME_INTERVAL_MS = 60_000;
 
 export class Replica {
   readonly log: Log;
-  readonly keys: KeyIndex;
+  readonly keys: LogKeys;
   /** Maintained in every role, because a node that takes over must know the age of its messages. */
   readonly ages: AgeIndex;
   readonly #journal: Journal;
@@ -64,8 +65,8 @@ export class Replica {
    */
   constructor(journal: Journal = MEMORY, restored: Restored | null = null, hashKey?: HashKey) {
     this.#journal = journal;
-    this.log = restored?.log ?? new Log();
-    this.keys = restored?.keys ?? new KeyIndex(hashKey);
+    this.log = restored?.log ?? new Log(journal.cold);
+    this.keys = restored?.keys ?? keysOf(this.log, hashKey);
     this.ages = new AgeIndex(restored?.times);
     this.#logId = restored?.logId ?? null;
     this.#ballot = restored?.ballot ?? NO_BALLOT;
@@ -77,7 +78,7 @@ export class Replica {
     this.#committed = this.log.start - 1;
   }
 
-  /** The memory used by the entries, their keys and the key index, in bytes. */
+  /** The size of the entries, their keys and the key index, in memory or not, in bytes. */
   get bytes(): number {
     return this.log.bytes + this.keys.bytes;
   }
@@ -270,6 +271,7 @@ export class Replica {
     keys: EntryKeys,
     later: readonly EpochStart[] = NO_STARTS,
   ): boolean {
+    if (this.#journal.sealIfFull?.(this.log, this.keys)) this.#evict();
     // Allocate memory first: nothing may fail after the entries are in the journal.
     if (!this.keys.reserve(keys)) return false;
     const prepared = this.log.prepare(messages);
@@ -277,6 +279,12 @@ export class Replica {
     this.log.commit(prepared, ballot, later);
     for (const [seq, key] of keys) this.keys.record(key, seq);
     return true;
+  }
+
+  /** Frees the entries and keys in memory, after the journal has sealed them. */
+  #evict(): void {
+    this.log.evict();
+    this.keys.restart(this.log.length + 1);
   }
 
   /**
@@ -288,6 +296,7 @@ export class Replica {
     this.#discarded += this.log.length - length;
     truncate();
     this.keys.truncate(length);
+    if (this.log.coldLength === length) this.#evict();
     this.ages.truncate(length);
     this.#committed = Math.min(this.#committed, length);
     return true;

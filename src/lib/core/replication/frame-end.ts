@@ -2,8 +2,9 @@
  * Chooses frame boundaries. A frame has a bounded size, and never splits a keyed append. An append
  * that exceeds the limits gets a frame of its own, so nothing else adds to that frame's size.
  */
-import type { KeyIndex } from '../log/idempotency.ts';
+
 import type { Log } from '../log/log.ts';
+import type { LogKeys } from '../log/log-keys.ts';
 
 /** The maximum bytes of messages in a frame. A larger message or keyed append is sent alone. */
 export const FRAME_MESSAGE_BYTES_MAX = 1024 * 1024;
@@ -13,7 +14,7 @@ export const FRAME_MESSAGES_MAX = 16_384;
 /** The last seq of the frame that begins at `from`, in a log of `length` entries. */
 export function frameEnd(
   log: Log,
-  keys: KeyIndex,
+  keys: LogKeys,
   from: number,
   length: number,
   bytesMax = FRAME_MESSAGE_BYTES_MAX,

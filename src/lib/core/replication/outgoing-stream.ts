@@ -4,6 +4,7 @@
  * at a time, until the first ack reveals the secondary's length. In `Replicate` it pipelines a
  * window of consecutive frames.
  */
+import { type DamagedError, unlessDamaged } from '../log/cold-log.ts';
 import {
   countStarts,
   type EpochStart,
@@ -89,6 +90,10 @@ export class OutgoingStream {
   #lastActivityAt: number;
   /** When the frames in flight last made progress without an ack. */
   #advancedAt = Number.NEGATIVE_INFINITY;
+  /** The cold entries that were loaded for the next frame; `last` is null until they are. */
+  #prefetch: { readonly from: number; last: number | null } | null = null;
+  /** Why the next frame cannot be read; null if it can. Every `fill` tries again. */
+  damage: DamagedError | null = null;
 
   /** @param sendsAllEpochs whether to include the epochs that the secondary is known to have */
   constructor(number: number, context: StreamContext, sendsAllEpochs: boolean, now: number) {
@@ -129,15 +134,41 @@ export class OutgoingStream {
 
   /** Fills the window with frames that are full or have lingered long enough (`linger.ts`). */
   fill(now: number): void {
+    this.damage = unlessDamaged(
+      () => {
+        this.#fill(now);
+        return null;
+      },
+      (damage) => damage,
+    );
+  }
+
+  #fill(now: number): void {
     const { log, keys } = this.#context.replica;
     if (this.isProbing) this.#probe(now);
     while (this.#maySend) {
-      const to = frameEnd(log, keys, this.next, log.length, this.#context.config.frameBytesMax);
+      const last = this.#loadedEnd();
+      if (last === null) return;
+      const to = frameEnd(log, keys, this.next, last, this.#context.config.frameBytesMax);
       const isFull = to < log.length;
       if (!isFull && now < this.#lingersUntil()) return;
       this.#send(to, now);
     }
     if (now >= this.#commitNoticeAt) this.#send(this.next - 1, now);
+  }
+
+  /** The last seq that the next frame can have without blocking; null while its entries load. */
+  #loadedEnd(): number | null {
+    const { replica, effects } = this.#context;
+    const from = this.next;
+    if (from > replica.log.coldLength) return replica.log.length;
+    if (this.#prefetch?.from === from) return this.#prefetch.last;
+    const prefetch = { from, last: null as number | null };
+    this.#prefetch = prefetch;
+    effects.prefetch(from, (last) => {
+      prefetch.last = last;
+    });
+    return null;
   }
 
   /** Records the ack of the oldest frame in flight. */
@@ -173,8 +204,9 @@ export class OutgoingStream {
 
   /** When a lingering frame or a commit notice is due, in ms; Infinity for never. */
   get frameAt(): number {
+    const isBlocked = this.damage !== null || this.#prefetch?.last === null;
     return Math.min(
-      this.#maySend ? this.#lingersUntil() : Number.POSITIVE_INFINITY,
+      this.#maySend && !isBlocked ? this.#lingersUntil() : Number.POSITIVE_INFINITY,
       this.#commitNoticeAt,
     );
   }

@@ -63,5 +63,10 @@ export interface PeerEffects {
   abortStream(secondary: number): void;
   /** Sends a heartbeat. Exactly one `heartbeatReceived` or `heartbeatMissed` follows. */
   sendHeartbeat(secondary: number, request: HeartbeatRequest, timeoutMs: number): void;
+  /**
+   * Loads cold entries from `from` on for a frame; see `ColdLog.prefetch`. A `flush` follows the
+   * call of `onLoaded`.
+   */
+  prefetch(from: number, onLoaded: (last: number) => void): void;
   logEvent(event: LogEvent): void;
 }

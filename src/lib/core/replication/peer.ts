@@ -475,7 +475,7 @@ export class Peer {
       lastSeenMsAgo: this.#lastSeenAt === null ? null : Math.round(now - this.#lastSeenAt),
       failures: this.#retry.failures,
       nextAttemptInMs: Number.isFinite(attemptInMs) ? attemptInMs : null,
-      lastError: this.#retry.lastError,
+      lastError: this.#stream?.damage?.message ?? this.#retry.lastError,
     };
   }
 

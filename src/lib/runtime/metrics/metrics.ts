@@ -1,5 +1,6 @@
 /** The Prometheus metrics of a node: the name, help text and sample source of each. */
 import { readFileSync } from 'node:fs';
+import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Master } from '../../core/master.ts';
 import { CLUSTER_STATUSES } from '../../core/master-ports.ts';
 import type { Node } from '../../core/node.ts';
@@ -7,6 +8,7 @@ import { ROLES } from '../../core/node-ports.ts';
 import { STATUSES } from '../../core/replication/failure-detector.ts';
 import type { SecondaryHealth } from '../../core/replication/secondary-health.ts';
 import { formatMetric, type Sample } from '../../wire/exposition.ts';
+import type { Scrubber } from '../scrubber.ts';
 import { type LoopDelay, RESOLUTION_MS } from './loop-delay.ts';
 import type { MasterCounts } from './master-counts.ts';
 
@@ -22,6 +24,7 @@ export interface NodeView {
   readonly node: Node;
   readonly delay: LoopDelay;
   readonly counts: MasterCounts;
+  readonly scrubber: Scrubber | null;
   readonly now: number;
 }
 
@@ -63,13 +66,30 @@ const NODE_METRICS: Metrics<NodeView> = {
     ({ node }) => node.trimmed.messages,
   ],
   replicated_log_trimmed_bytes_total: [
-    'Bytes of memory used by the trimmed messages.',
+    'Size of the trimmed messages.',
     ({ node }) => node.trimmed.bytes,
   ],
   replicated_log_epoch: ['Highest epoch seen by this node.', ({ node }) => node.epoch],
   replicated_log_discarded_entries_total: [
     'Entries truncated from the log since the process started.',
     ({ node }) => node.discarded,
+  ],
+  replicated_log_damaged_entries: [
+    'Entries that are damaged on disk and cannot be read until they are repaired.',
+    ({ node: { log } }) =>
+      log.damage.reduce((sum, { from, to }) => sum + to + 1 - Math.max(from, log.start), 0),
+  ],
+  replicated_log_repaired_segments_total: [
+    'Sealed segments rewritten because they or their indexes were damaged.',
+    ({ scrubber }) => scrubber?.repairedSegments ?? 0,
+  ],
+  replicated_log_scrubbed_bytes_total: [
+    'Bytes of sealed segments verified by the background scrub.',
+    ({ scrubber }) => scrubber?.scrubbedBytes ?? 0,
+  ],
+  replicated_log_block_reads_total: [
+    'Blocks of sealed segments read from disk because they were not cached.',
+    ({ scrubber }) => scrubber?.blockReads ?? 0,
   ],
   process_cpu_seconds_total: [
     'User and system CPU time.',
@@ -209,7 +229,12 @@ function lagSeconds(
 ): number | null {
   const first = Math.max(length + 1, log.start);
   // Entries written by earlier versions have no timestamp; they predate this process.
-  const since = () => log.timeAt(first) || STARTED_AT * 1000;
+  const timeOfFirst = () =>
+    unlessDamaged(
+      () => log.timeAt(first),
+      () => log.newestTimeAt(first),
+    );
+  const since = () => timeOfFirst() || STARTED_AT * 1000;
   const missingMs = lag === 0 || first > log.length ? 0 : Math.max(0, Date.now() - since());
   if (status !== 'Unhealthy') return missingMs / 1000;
   if (lastSeenMsAgo === null && lag === 0) return null;

@@ -1,15 +1,34 @@
 /**
- * Opens the log in a directory: selects the segments that it needs, replays them in order, and
+ * Opens the log in a directory: selects the segments that it needs, restores them in order, and
  * cleans up after a crash. A trimmed log can start at any segment, because each header contains the
  * state needed from earlier segments.
  */
-import { type Directory, type SegmentName, segmentFile, TEMP_NAME } from '../directory.ts';
-import { cannotUse, codeOf, EXIT_IO, isFull, StorageError, writeAll } from '../disk.ts';
+import type { LogEvent } from '../../core/rejection.ts';
+import {
+  type Directory,
+  REPAIR_NAME,
+  type SegmentName,
+  segmentFile,
+  TEMP_NAME,
+} from '../directory.ts';
+import {
+  cannotUse,
+  codeOf,
+  EXIT_DAMAGED,
+  EXIT_IO,
+  isFull,
+  StorageError,
+  writeAll,
+} from '../disk.ts';
 import { LogFile } from '../log-file.ts';
-import { type Segment, Segments } from '../segments.ts';
+import type { IndexWriter } from '../sealed/index-writer.ts';
+import type { SealedLog } from '../sealed/sealed-log.ts';
+import { SegmentLayout } from '../sealed/segment-layout.ts';
+import { closeSegment, type Segment, Segments } from '../segments.ts';
 import { linesOf } from './line-reader.ts';
 import { RestoredLog } from './restored-log.ts';
-import { corruptionError, type FileEnd, readSegment } from './segment-reader.ts';
+import { SealedReplay } from './sealed-replay.ts';
+import { corruptionError, readSegment } from './segment-reader.ts';
 
 /**
  * The torn tail that was dropped: its size, and the seq of the first entry that it may have
@@ -24,12 +43,21 @@ export interface OpenedLog {
   readonly segments: Segments;
   /** Its `logId` is null if there is no log. */
   readonly restored: RestoredLog;
+  readonly sealed: SealedLog;
+  readonly indexes: IndexWriter;
   readonly dropped: Dropped | null;
   /**
    * Whether entire segments were dropped. With `FSYNC=never` their entries may have been
    * acknowledged.
    */
   readonly hasLostFiles: boolean;
+}
+
+export interface OpenOptions {
+  /** Receives the progress of indexing, and the damage found in sealed segments, also later on. */
+  readonly logEvent?: (event: LogEvent) => void;
+  /** Overrides `BLOCK_BYTES` in tests. */
+  readonly blockBytes?: number;
 }
 
 /** Large enough to read a header in one call. */
@@ -41,11 +69,16 @@ const CHUNK_BYTES = 4 * 1024 * 1024;
  * Opens and replays the log, then syncs it, because a crashed process may have left unsynced
  * writes.
  */
-export function openLog(directory: Directory): OpenedLog {
+export function openLog(directory: Directory, options: OpenOptions = {}): OpenedLog {
   directory.remove(TEMP_NAME);
-  const opener = new LogOpener(directory);
+  directory.remove(REPAIR_NAME);
+  const opener = new LogOpener(directory, options);
   try {
-    return opener.open();
+    for (;;) {
+      const opened = opener.attempt();
+      if (opened !== null) return opened;
+      opener.close();
+    }
   } catch (error) {
     opener.close();
     throw error;
@@ -56,13 +89,20 @@ class LogOpener {
   readonly #directory: Directory;
   /** Shared by all segments: touching fresh memory takes longer than the read itself. */
   readonly #buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES);
-  #restored = new RestoredLog();
+  readonly #blockBytes: number | undefined;
+  readonly #replay: SealedReplay;
   #opened: Segment[] = [];
   #droppedBytes = 0;
   #hasLostFiles = false;
 
-  constructor(directory: Directory) {
+  constructor(directory: Directory, { logEvent = () => {}, blockBytes }: OpenOptions) {
     this.#directory = directory;
+    this.#blockBytes = blockBytes;
+    this.#replay = new SealedReplay(directory, logEvent);
+  }
+
+  get #restored(): RestoredLog {
+    return this.#replay.restored;
   }
 
   close(): void {
@@ -70,27 +110,31 @@ class LogOpener {
     this.#opened = [];
   }
 
-  open(): OpenedLog {
+  /** Returns null if the segments must be restored again from the first one. */
+  attempt(): OpenedLog | null {
     const names = this.#segmentsWithHeader();
     const last = names.at(-1);
     const needed = last === undefined ? [] : neededSegments(names, this.#header(last).start);
+    const sealedNames = needed.slice(0, -1);
     const firstUnverified = this.#firstUnverifiedIndex(needed);
-    for (const [index, name] of needed.entries()) {
-      if (this.#read(name, needed[index + 1], index >= firstUnverified)) continue;
-      // With the later segments dropped, the log may need earlier ones again, so start over.
-      this.#drop(needed.slice(index + (this.#restored.hasHeader ? 1 : 0)));
-      this.close();
-      this.#restored = new RestoredLog();
-      return this.open();
+    this.#replay.begin(sealedNames);
+    this.#restored.layout = new SegmentLayout(this.#blockBytes);
+    for (const index of needed.keys()) {
+      const outcome = this.#restore(needed, index, index >= firstUnverified);
+      if (outcome === 'restored') continue;
+      // With the later segments dropped, the log may need earlier ones again.
+      if (outcome === 'torn') this.#drop(needed.slice(index + (this.#restored.hasHeader ? 1 : 0)));
+      return null;
     }
     this.#assertNoGap();
     const restored = this.#restored;
     const segments = new Segments(this.#directory, this.#opened);
-    this.#sync(segments);
+    this.#sync(segments, sealedNames);
     this.#removeObsolete(names.slice(0, names.length - needed.length));
     const bytes = this.#droppedBytes;
     const dropped = bytes === 0 ? null : { bytes, fromSeq: restored.nextSeq };
-    return { segments, restored, dropped, hasLostFiles: this.#hasLostFiles };
+    const { sealed, indexes } = this.#replay;
+    return { segments, restored, sealed, indexes, dropped, hasLostFiles: this.#hasLostFiles };
   }
 
   /** Lists the segments in order, dropping trailing segments whose header was torn by a crash. */
@@ -130,35 +174,68 @@ class LogOpener {
     return names.findLastIndex(({ isSynced }) => isSynced);
   }
 
+  /** Restores the segment `names[index]`. After `failed`, the next attempt tries another way. */
+  #restore(
+    names: readonly SegmentName[],
+    index: number,
+    isUnverified: boolean,
+  ): 'restored' | 'torn' | 'failed' {
+    const segment: Segment = { ...(names[index] as SegmentName), file: null };
+    const next = names[index + 1];
+    this.#opened.push(segment);
+    let outcome = next !== undefined && this.#replay.restore(segment, next, this.#buffer);
+    if (outcome === true) return 'restored';
+    if (outcome === false) {
+      try {
+        if (!this.#read(segment, next, isUnverified)) return 'torn';
+        if (next !== undefined) this.#replay.seal(segment, index + 1, names.length - 1);
+        return 'restored';
+      } catch (error) {
+        if (!(error instanceof StorageError) || error.exitCode !== EXIT_DAMAGED) throw error;
+        outcome = error;
+      }
+    }
+    const previous = this.#restored.hasHeader ? undefined : names[index - 1];
+    const isSealed = next !== undefined && (!isUnverified || this.#replay.wasIndexed(segment));
+    this.#replay.retry(outcome, segment, previous, isSealed);
+    return 'failed';
+  }
+
   /**
    * Replays a segment and truncates its torn tail. Returns false if that leaves a gap before the
    * next segment.
    */
-  #read(name: SegmentName, next: SegmentName | undefined, isUnverified: boolean): boolean {
-    const { disk } = this.#directory;
-    const path = this.#directory.pathOf(segmentFile(name));
+  #read(segment: Segment, next: SegmentName | undefined, isUnverified: boolean): boolean {
+    const { disk, isSynced } = this.#directory;
+    const path = this.#directory.pathOf(segmentFile(segment));
     const fd = this.#openFile(path);
-    let end: FileEnd;
+    const restored = this.#restored;
+    restored.layout = new SegmentLayout(this.#blockBytes);
     try {
-      end = readSegment(linesOf(disk, fd, this.#buffer), path, this.#restored);
-      const file = isUnverified
-        ? this.#replaceWithCopy(name, fd, end.end)
-        : new LogFile(disk, fd, end.end);
-      this.#opened.push({ ...name, file });
+      const { end, droppedBytes } = readSegment(linesOf(disk, fd, this.#buffer), path, restored);
+      const { nextSeq } = restored;
+      const isTorn = next !== undefined && (droppedBytes > 0 || next.firstSeq > nextSeq);
+      // A segment loses its `.unsynced` suffix only after all earlier segments are fully synced.
+      if (isTorn && (next.isSynced || this.#replay.wasIndexed(segment))) {
+        throw corruptionError(
+          path,
+          `damaged: the file ends before seq ${nextSeq}, but the next file starts at seq ${next.firstSeq}`,
+        );
+      }
+      restored.layout.endAt(end, (from, to) => this.#chunksOf(fd, to, from));
+      segment.file = isUnverified
+        ? this.#replaceWithCopy(segment, fd, end)
+        : new LogFile(disk, fd, end);
+      this.#droppedBytes += droppedBytes;
+      if (isTorn || next === undefined) return !isTorn;
+      // Its index is written next. A segment that is still to be renamed stays open until then.
+      segment.file.sync();
+      if (segment.isSynced || !isSynced) closeSegment(segment);
+      return true;
     } catch (error) {
-      disk.closeSync(fd);
+      if (segment.file === null) disk.closeSync(fd);
       throw error instanceof StorageError ? error : cannotSync(path, error);
     }
-    this.#droppedBytes += end.droppedBytes;
-    const { nextSeq } = this.#restored;
-    const isTorn = end.droppedBytes > 0 || (next !== undefined && next.firstSeq > nextSeq);
-    if (!isTorn || next === undefined) return true;
-    // A segment loses its `.unsynced` suffix only after all earlier segments are fully synced.
-    if (!next.isSynced) return false;
-    throw corruptionError(
-      path,
-      `damaged: the file ends before seq ${nextSeq}, but the next file starts at seq ${next.firstSeq}`,
-    );
   }
 
   /**
@@ -194,9 +271,9 @@ class LogOpener {
     }
   }
 
-  *#chunksOf(fd: number, end: number): Generator<Uint8Array> {
+  *#chunksOf(fd: number, end: number, start = 0): Generator<Uint8Array> {
     const { disk } = this.#directory;
-    for (let at = 0; at < end; ) {
+    for (let at = start; at < end; ) {
       const count = disk.readSync(fd, this.#buffer, 0, Math.min(CHUNK_BYTES, end - at), at);
       if (count === 0) throw new Error('the file shrank while it was being read');
       yield this.#buffer.subarray(0, count);
@@ -240,8 +317,9 @@ class LogOpener {
     );
   }
 
-  #sync(segments: Segments): void {
+  #sync(segments: Segments, sealedNames: readonly SegmentName[]): void {
     try {
+      this.#replay.finish(sealedNames);
       segments.sync();
       if (this.#opened.length > 0) this.#directory.sync();
     } catch (error) {

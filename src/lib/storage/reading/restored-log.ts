@@ -6,9 +6,10 @@
 import { randomInt } from 'node:crypto';
 import { type Ballot, EPOCH_MAX, NO_BALLOT, newerBallot } from '../../core/ballot.ts';
 import type { LengthSample } from '../../core/log/age-index.ts';
+import type { ColdLog } from '../../core/log/cold-log.ts';
 import { startsAfterTrim } from '../../core/log/epochs.ts';
-import { KeyIndex } from '../../core/log/idempotency.ts';
 import { Log } from '../../core/log/log.ts';
+import { keysOf, type LogKeys } from '../../core/log/log-keys.ts';
 import type { TimeRun } from '../../core/log/messages.ts';
 import {
   type CompleteRecord,
@@ -19,6 +20,8 @@ import {
   LEGACY_FORMAT,
   type MetaRecord,
 } from '../record.ts';
+import type { IndexHead } from '../sealed/segment-index.ts';
+import { SegmentLayout } from '../sealed/segment-layout.ts';
 
 /** The maximum size of a batch. A larger entry gets a batch of its own. */
 const BATCH_BYTES = 1024 * 1024;
@@ -27,12 +30,15 @@ const COMMA = 0x2c;
 const NO_HEADER = 'the file does not start with a header';
 
 export class RestoredLog {
-  readonly log = new Log();
-  readonly keys = new KeyIndex([randomInt(2 ** 32), randomInt(2 ** 32)]);
+  readonly log: Log;
+  readonly keys: LogKeys;
+  /** The layout of the segment that is being read. */
+  layout = new SegmentLayout();
   /** Null before the first header. */
   logId: string | null = null;
   /**
-   * The log's start according to its records. It is lower than `log.start` if segments are missing.
+   * The log's start according to its records. It is lower than `log.start` if segments are missing,
+   * and may be higher until `applyTrims`.
    */
   start = 1;
   /** The first seq covered by a segment. It is higher than `start` if segments are missing. */
@@ -55,6 +61,47 @@ export class RestoredLog {
   /** The timestamp of the next entry; 0 for none. */
   #time = 0;
   #batchTimes: TimeRun[] = [];
+
+  constructor(cold: ColdLog | null = null) {
+    this.log = new Log(cold);
+    this.keys = keysOf(this.log, [randomInt(2 ** 32), randomInt(2 ** 32)]);
+  }
+
+  /** The first seq that is neither trimmed nor in a missing segment. */
+  get #retainedFrom(): number {
+    return Math.max(this.log.start, this.start);
+  }
+
+  /** Trims the log once for all trim records, because each trim may read a block from disk. */
+  applyTrims(): void {
+    this.log.trim(this.start);
+    this.keys.trim(this.log.start);
+  }
+
+  /** Frees the entries in memory, and continues after the segment that the cold log has added. */
+  evict(): void {
+    this.log.evict();
+    this.keys.restart(this.log.length + 1);
+  }
+
+  /**
+   * Applies the records of a sealed segment's index, which skip its entries. The caller must add the
+   * segment to the cold log and call `evict`. Returns the problem, or null.
+   */
+  addIndexed({ records, start, trimmedTime }: IndexHead): string | null {
+    this.hasHeader = false;
+    for (const [nextSeq, record] of records) {
+      if (this.hasHeader) this.log.skipTo(nextSeq);
+      const problem = this.add(record);
+      if (problem !== null) return problem;
+    }
+    // The index has no blocks for the entries that were trimmed when it was built.
+    if (start > Math.max(this.log.start, records[0]?.[0] ?? 0)) {
+      this.log.restart({ start, epochs: startsAfterTrim(this.log.epochs, start), trimmedTime });
+      this.start = Math.max(this.start, start);
+    }
+    return this.hasHeader ? null : NO_HEADER;
+  }
 
   /** Whether the last entry read is in the middle of a multi-entry append. */
   get isUnfinished(): boolean {
@@ -143,7 +190,7 @@ export class RestoredLog {
       return `the file belongs to a different log, ${JSON.stringify(logId)}`;
     }
     // An interrupted removal can leave old segments whose entries this segment truncates entirely.
-    if (this.logId === null || firstSeq < this.log.start) {
+    if (this.logId === null || firstSeq < this.#retainedFrom) {
       this.logId = logId;
       this.firstSeq = firstSeq;
       this.log.restart({ start: firstSeq, epochs });
@@ -170,15 +217,15 @@ export class RestoredLog {
     // A log that starts after trimmed entries records their latest timestamp before its first
     // entry.
     const { start } = this.log;
-    if (start > 1 && start === this.nextSeq) this.log.trimmedTime = time;
+    if (start > 1 && start === this.nextSeq && this.writer === null) this.log.trimmedTime = time;
   }
 
   /**
    * Truncates the log to `length`. Returns the problem if `length` is out of range, otherwise null.
    */
   #applyTruncation(length: number): string | null {
-    if (length >= this.nextSeq || length < this.log.start - 1) {
-      return `the log spans seq ${this.log.start} to ${this.nextSeq - 1}, but the record requires it to end at ${length}`;
+    if (length >= this.nextSeq || length < this.#retainedFrom - 1) {
+      return `the log spans seq ${this.#retainedFrom} to ${this.nextSeq - 1}, but the record requires it to end at ${length}`;
     }
     this.truncate(length);
     this.writer = null;
@@ -188,9 +235,6 @@ export class RestoredLog {
   #applyTrim(start: number): string | null {
     if (start > this.nextSeq) return `the record trims the log to seq ${start}, beyond its end`;
     this.start = Math.max(this.start, start);
-    this.flush();
-    this.log.trim(start);
-    this.keys.trim(start);
     return null;
   }
 

@@ -1,7 +1,7 @@
 /**
  * Replays one segment at startup. A torn tail left by a crash is dropped, because it was never
- * acknowledged. Corruption anywhere else means that acknowledged entries are lost or wrong, so the
- * node must not start.
+ * acknowledged. Corruption anywhere else means that acknowledged entries are lost or wrong, and is
+ * an error.
  */
 import { TextScanner } from '../../core/log/text-scanner.ts';
 import { codeOf, EXIT_DAMAGED, EXIT_IO, isSystemError, StorageError } from '../disk.ts';
@@ -70,7 +70,7 @@ export function readSegment(
         const isForeign = !restored.hasHeader && !isTornHeader(line);
         if (isForeign || endsWithRecord(bytes, start + 1, end)) throw torn;
       } else {
-        const problem = add(decoded, bytes, restored);
+        const problem = add(decoded, bytes, offset, restored);
         if (problem !== null) throw damage(problem);
       }
       offset += end - start + (hasNewline ? 1 : 0);
@@ -94,9 +94,23 @@ export function readSegment(
 }
 
 /** Applies an intact line to `restored`. Returns the problem, or null. */
-function add(decoded: Decoded, bytes: Buffer, restored: RestoredLog): string | null {
-  if (decoded.kind === 'entry') return restored.addEntry(decoded.entry, bytes);
-  return decoded.kind === 'meta' ? restored.add(decoded.record) : decoded.problem;
+function add(
+  decoded: Decoded,
+  bytes: Buffer,
+  offset: number,
+  restored: RestoredLog,
+): string | null {
+  const { layout } = restored;
+  if (decoded.kind === 'entry') {
+    if (!restored.isUnfinished) layout.appendAt(decoded.entry.seq, offset);
+    return restored.addEntry(decoded.entry, bytes);
+  }
+  if (decoded.kind !== 'meta') return decoded.problem;
+  const { record } = decoded;
+  const problem = restored.add(record);
+  if ('cut' in record) layout.cutAt(record.cut, offset);
+  else layout.addRecord(record, restored.nextSeq);
+  return problem;
 }
 
 /**

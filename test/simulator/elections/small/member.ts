@@ -364,6 +364,10 @@ export class Member implements NodeEffects {
     });
   }
 
+  prefetch(): void {
+    throw new Error('all entries are in memory');
+  }
+
   closeStream(index: number): void {
     this.abortStream(index);
   }

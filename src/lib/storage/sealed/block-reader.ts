@@ -1,0 +1,180 @@
+/**
+ * Reads the blocks and index parts of sealed segments through a cache. Every read is verified by
+ * its checksum, so corrupt bytes are never returned; the block is marked as damaged instead.
+ */
+import { promisify } from 'node:util';
+import { crc32 } from 'node:zlib';
+import { DamagedError } from '../../core/log/cold-log.ts';
+import { type Directory, indexFile, segmentFile } from '../directory.ts';
+import { codeOf, readAll } from '../disk.ts';
+import { DecodedBlock } from './decode-block.ts';
+import { type PartExtent, readPart } from './index-file.ts';
+import { LruCache } from './lru-cache.ts';
+import type { SealedSegment } from './sealed-segment.ts';
+import { COLUMN, type PartName } from './segment-index.ts';
+
+const BLOCK_CACHE_BYTES = 8 * 1024 * 1024;
+const PART_CACHE_BYTES = 4 * 1024 * 1024;
+/** These errors describe the process, not the file. */
+const TRANSIENT_ERRORS = ['EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN', 'EINTR'];
+
+export interface DamageListener {
+  onBlockDamaged(segment: SealedSegment, block: number, reason: string): void;
+  onIndexDamaged(segment: SealedSegment): void;
+}
+
+export class BlockReader {
+  readonly #directory: Directory;
+  readonly #listener: DamageListener;
+  readonly #blocks = new LruCache<number, DecodedBlock>(BLOCK_CACHE_BYTES);
+  readonly #parts = new LruCache<PartExtent, Uint8Array>(PART_CACHE_BYTES);
+  /** The block of the previous call. A bulk reader requests it again for each entry. */
+  #newest: { readonly id: number; readonly block: DecodedBlock } | null = null;
+  /** The number of blocks loaded from disk. */
+  reads = 0;
+
+  constructor(directory: Directory, listener: DamageListener) {
+    this.#directory = directory;
+    this.#listener = listener;
+  }
+
+  isCached(segment: SealedSegment, block: number): boolean {
+    return this.#blocks.get(segment.firstBlockId + block) !== undefined;
+  }
+
+  /** Empties the cache, because the blocks have changed. */
+  clear(): void {
+    this.#blocks.clear();
+    this.#newest = null;
+  }
+
+  /** Returns a block, and blocks the process if it is not cached. Throws a `DamagedError`. */
+  load(segment: SealedSegment, block: number): DecodedBlock {
+    if (segment.damagedBlocks.has(block)) throw damageAt(segment, block);
+    const id = segment.firstBlockId + block;
+    if (this.#newest?.id === id) return this.#newest.block;
+    const loaded = this.#blocks.get(id) ?? this.#decode(segment, block, this.#read(segment, block));
+    this.#newest = { id, block: loaded };
+    return loaded;
+  }
+
+  /** Reads and verifies a block, bypassing the cache. Throws a `DamagedError`. */
+  #read(segment: SealedSegment, block: number): Buffer {
+    const offset = segment.at(block, COLUMN.offset);
+    const length = segment.at(block, COLUMN.end) - offset;
+    let reason = 'the checksum is wrong';
+    try {
+      const raw = this.#directory.withFile(segmentFile(segment.name), (fd) =>
+        readAll(this.#directory.disk, fd, offset, length),
+      );
+      if (isIntact(segment, block, raw)) return raw;
+    } catch (error) {
+      if (TRANSIENT_ERRORS.includes(codeOf(error))) throw error;
+      reason = `cannot be read: ${codeOf(error)}`;
+    }
+    this.#listener.onBlockDamaged(segment, block, reason);
+    throw damageAt(segment, block);
+  }
+
+  #decode(segment: SealedSegment, block: number, raw: Buffer): DecodedBlock {
+    const decoded = new DecodedBlock(raw, segment.startOf(block));
+    this.#blocks.set(segment.firstBlockId + block, decoded, decoded.bytes);
+    this.reads += 1;
+    return decoded;
+  }
+
+  /** Caches the blocks `first..last` without blocking. `load` deals with any that fail. */
+  async preload(segment: SealedSegment, first: number, last: number): Promise<void> {
+    const raws = await this.#readIntact(segment, first, last);
+    for (const [index, raw] of raws.entries()) {
+      // A truncation may have removed the block meanwhile.
+      if (raw !== null && first + index < segment.blocks) this.#decode(segment, first + index, raw);
+    }
+  }
+
+  /**
+   * Checks the blocks `first..last` on disk, and updates which of them are damaged.
+   * @param isRetained whether a block is still part of the log, and so must exist
+   */
+  async verify(
+    segment: SealedSegment,
+    first: number,
+    last: number,
+    isRetained: (block: number) => boolean,
+  ): Promise<void> {
+    for (const [index, raw] of (await this.#readIntact(segment, first, last)).entries()) {
+      const block = first + index;
+      if (raw !== null) segment.damagedBlocks.delete(block);
+      else if (isRetained(block) && !segment.damagedBlocks.has(block)) {
+        try {
+          // Unlike the asynchronous read, this one cannot race with a rename.
+          this.#read(segment, block);
+        } catch {
+          // The listener has been called, unless the error is transient.
+        }
+      }
+    }
+  }
+
+  /** The bytes of each of the blocks `first..last`; null for one that is unreadable or corrupt. */
+  async #readIntact(segment: SealedSegment, first: number, last: number) {
+    const base = segment.at(first, COLUMN.offset);
+    const length = segment.at(last, COLUMN.end) - base;
+    const bytes = await this.#readAsync(segmentFile(segment.name), base, length);
+    return Array.from({ length: last - first + 1 }, (_, index) => {
+      const block = first + index;
+      const [offset, end] = [segment.at(block, COLUMN.offset), segment.at(block, COLUMN.end)];
+      const raw = bytes.subarray(offset - base, end - base);
+      return isIntact(segment, block, raw) ? raw : null;
+    });
+  }
+
+  /** Returns as many of the bytes as one read yields; none after an error. */
+  async #readAsync(name: string, offset: number, length: number): Promise<Buffer> {
+    const { disk } = this.#directory;
+    const bytes = Buffer.allocUnsafeSlow(length);
+    const fd = await promisify(disk.open)(this.#directory.pathOf(name), 'r').catch(() => null);
+    if (fd === null) return bytes.subarray(0, 0);
+    const count = await new Promise<number>((resolve) => {
+      disk.read(fd, bytes, 0, length, offset, (error, read) => resolve(error ? 0 : read));
+    });
+    disk.closeSync(fd);
+    return bytes.subarray(0, count);
+  }
+
+  /** A part of a segment's index; null if it is damaged, so that every block is a candidate. */
+  part(segment: SealedSegment, name: PartName): Uint8Array | null {
+    if (segment.index !== null) return segment.index.parts[name] ?? null;
+    const extent = segment.extents[name];
+    if (extent === undefined || segment.isIndexDamaged) return null;
+    const cached = this.#parts.get(extent);
+    if (cached !== undefined) return cached;
+    const bytes = readPart(this.#directory, segment.name, extent);
+    if (bytes === null) this.#listener.onIndexDamaged(segment);
+    else this.#parts.set(extent, bytes, bytes.length);
+    return bytes;
+  }
+
+  /** Checks the parts in a segment's index file. */
+  async verifyIndex(segment: SealedSegment): Promise<void> {
+    for (const extent of Object.values(segment.extents)) {
+      const bytes = await this.#readAsync(indexFile(segment.name), extent.offset, extent.length);
+      if (bytes.length === extent.length && crc32(bytes) === extent.crc) continue;
+      this.#listener.onIndexDamaged(segment);
+      return;
+    }
+  }
+}
+
+function isIntact(segment: SealedSegment, block: number, raw: Buffer): boolean {
+  const length = segment.at(block, COLUMN.end) - segment.at(block, COLUMN.offset);
+  return raw.length === length && crc32(raw) === segment.at(block, COLUMN.crc);
+}
+
+/** The error for a damaged block. It names the whole run of damaged blocks around it. */
+export function damageAt(segment: SealedSegment, block: number): DamagedError {
+  let [first, last] = [block, block];
+  while (segment.damagedBlocks.has(first - 1)) first -= 1;
+  while (segment.damagedBlocks.has(last + 1)) last += 1;
+  return new DamagedError(segment.at(first, COLUMN.firstSeq), segment.lastSeqOf(last));
+}

@@ -1,0 +1,120 @@
+/**
+ * Decodes a block of a sealed segment into a chunk and its keys. The caller has verified the
+ * block's checksum, and its lines were validated when they were indexed, so this only finds fields.
+ */
+import type { Chunk } from '../../core/log/chunk.ts';
+import { ChunkTimes } from '../../core/log/chunk-times.ts';
+import type { ColdBlock } from '../../core/log/cold-log.ts';
+import type { KeyVisitor } from '../../core/log/idempotency.ts';
+import { CRC_SUFFIX_LENGTH } from '../record.ts';
+
+/** Which entries of a block are needed, and the timestamps that apply at the first. */
+export interface BlockStart {
+  readonly firstSeq: number;
+  readonly lastSeq: number;
+  /** The timestamp of the first entry; 0 for none. */
+  readonly time: number;
+  /** The newest timestamp of all earlier entries. */
+  readonly timeBefore: number;
+}
+
+const [NEWLINE, QUOTE, COMMA, ZERO, NINE, BACKSLASH] = [0x0a, 0x22, 0x2c, 0x30, 0x39, 0x5c];
+const [E, K, O, S, T] = [0x65, 0x6b, 0x6f, 0x73, 0x74];
+
+/** Collects the keys of one block at a time. */
+let keyScratch = new Uint8Array(0);
+
+export class DecodedBlock implements ColdBlock {
+  readonly chunk: Chunk;
+  /** The keys of all entries, without separators, and the offset after each entry's key. */
+  readonly #keys: Uint8Array;
+  readonly #keyEnds: Uint32Array;
+
+  /** Overwrites `raw`: moving the texts within it is faster than copying each of them out. */
+  constructor(raw: Buffer, { firstSeq, lastSeq, time: firstTime, timeBefore }: BlockStart) {
+    const count = lastSeq - firstSeq + 1;
+    const [ends, keyEnds] = [new Uint32Array(count), new Uint32Array(count)];
+    const times = new ChunkTimes();
+    if (keyScratch.length < raw.length) keyScratch = new Uint8Array(raw.length);
+    const keys = keyScratch;
+    let [index, textEnd, keyEnd, newest] = [0, 0, 0, timeBefore];
+    /** The timestamp from the next entry on; null if it is unchanged. */
+    let time: number | null = firstTime;
+    for (let line = 0, end = 0; index < count; line = end + 1) {
+      end = raw.indexOf(NEWLINE, line);
+      if (end < 0) throw new RangeError(`the block ends before seq ${firstSeq + index}`);
+      if (raw[line + 2] === T && index > 0) time = integerAt(raw, line + '{"time":'.length);
+      if (raw[line + 2] !== S || raw[line + 3] !== E) continue;
+      // The block may begin with entries that were trimmed before it was indexed.
+      if (index === 0 && integerAt(raw, line + '{"seq":'.length) < firstSeq) continue;
+      let at = digitsEnd(raw, digitsEnd(raw, line + '{"seq":'.length) + ',"epoch":'.length);
+      if (raw[at + 2] === K) {
+        for (at += ',"key":"'.length; raw[at] !== QUOTE; at += 1) {
+          if (raw[at] === BACKSLASH) at += 1;
+          keys[keyEnd++] = raw[at] as number;
+        }
+        at += raw[at + 4] === O ? '","more":true'.length : 1;
+      }
+      const textStart = at + ',"message":'.length;
+      raw.copyWithin(textEnd, textStart, end - CRC_SUFFIX_LENGTH);
+      textEnd += end - CRC_SUFFIX_LENGTH - textStart;
+      raw[textEnd++] = COMMA;
+      if (time !== null) {
+        newest = time || newest;
+        times.set(index, time || -newest);
+        time = null;
+      }
+      ends[index] = textEnd;
+      keyEnds[index++] = keyEnd;
+    }
+    this.chunk = { firstSeq, bytes: new Uint8Array(raw.subarray(0, textEnd)), ends, times, count };
+    this.#keys = keys.slice(0, keyEnd);
+    this.#keyEnds = keyEnds;
+    if (keys.length > SCRATCH_BYTES_MAX) keyScratch = new Uint8Array(0);
+  }
+
+  /** The memory that the block uses, roughly. */
+  get bytes(): number {
+    return this.chunk.bytes.length + this.#keys.length + ENTRY_BYTES * this.chunk.count;
+  }
+
+  forEachKey(visit: KeyVisitor): void {
+    const { firstSeq, count } = this.chunk;
+    const ends = this.#keyEnds;
+    for (let first = 0, start = 0; first < count; ) {
+      const end = ends[first] as number;
+      let last = first;
+      while (end > start && last + 1 < count && this.#repeatsKey(last + 1, start, end)) last += 1;
+      if (end > start) visit(firstSeq + first, firstSeq + last, this.#keys, start, end);
+      start = ends[last] as number;
+      first = last + 1;
+    }
+  }
+
+  /** Whether the entry at `index` has the key at `start..end - 1`. */
+  #repeatsKey(index: number, start: number, end: number): boolean {
+    const shift = (this.#keyEnds[index] as number) - end;
+    if (this.#keyEnds[index - 1] !== start + shift) return false;
+    for (let at = end - 1; at >= start; at -= 1) {
+      if (this.#keys[at] !== this.#keys[at + shift]) return false;
+    }
+    return true;
+  }
+}
+
+/** Two offsets and, at worst, a timestamp. */
+const ENTRY_BYTES = 20;
+const SCRATCH_BYTES_MAX = 1024 * 1024;
+
+function digitsEnd(bytes: Uint8Array, start: number): number {
+  let end = start;
+  while ((bytes[end] as number) >= ZERO && (bytes[end] as number) <= NINE) end += 1;
+  return end;
+}
+
+function integerAt(bytes: Uint8Array, start: number): number {
+  let value = 0;
+  for (let at = start, end = digitsEnd(bytes, start); at < end; at += 1)
+    value = 10 * value + ((bytes[at] as number) - ZERO);
+  return value;
+}

@@ -1,0 +1,59 @@
+/**
+ * Writes the indexes of sealed segments in the background. An index vouches for the content of its
+ * segment, so it is written only after the segment has been synced, even with `FSYNC=never`.
+ */
+import { type Directory, segmentFile } from '../directory.ts';
+import { writeIndex } from './index-file.ts';
+import type { SealedSegment } from './sealed-segment.ts';
+
+export class IndexWriter {
+  readonly #directory: Directory;
+  /** The segments whose index is only in memory, in order, and whether each is known to be synced. */
+  readonly #pending = new Map<SealedSegment, boolean>();
+  /** Resolves when no sync is running. */
+  idle = Promise.resolve();
+
+  constructor(directory: Directory) {
+    this.#directory = directory;
+  }
+
+  /** @param isSynced whether the segment's file is known to be synced */
+  add(segment: SealedSegment, isSynced = false): void {
+    this.#pending.set(segment, isSynced);
+    if (isSynced || this.#directory.isSynced) this.flush();
+    else this.idle = this.idle.then(() => this.#syncAndFlush(segment));
+  }
+
+  /** Forgets a segment whose file is being replaced. */
+  delete(segment: SealedSegment): void {
+    this.#pending.delete(segment);
+  }
+
+  async #syncAndFlush(segment: SealedSegment): Promise<void> {
+    try {
+      await this.#directory.syncFileAsync(segmentFile(segment.name));
+    } catch {
+      // A later sync would prove nothing. The next start reads the segment instead.
+      this.#pending.delete(segment);
+    }
+    if (this.#pending.has(segment)) this.#pending.set(segment, true);
+    this.flush();
+  }
+
+  /** Writes the indexes of synced segments. After a failure, the next call retries. */
+  flush(): void {
+    for (const [segment, isSynced] of this.#pending) {
+      const { name, index } = segment;
+      if (name.isRemoved || index === null) {
+        this.#pending.delete(segment);
+        continue;
+      }
+      // With `FSYNC=always`, group commit closes a sealed segment once it has synced it.
+      if (!isSynced && !(this.#directory.isSynced && name.file === null)) continue;
+      const extents = writeIndex(this.#directory, name, index);
+      if (extents === null) continue;
+      [segment.extents, segment.index] = [extents, null];
+      this.#pending.delete(segment);
+    }
+  }
+}

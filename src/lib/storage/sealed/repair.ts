@@ -1,0 +1,126 @@
+/**
+ * Verifies and repairs sealed segments. The caller decides when, and fetches the lost entries from
+ * other nodes.
+ */
+import type { EntryKeys } from '../../core/log/idempotency.ts';
+import { sliceMessages, type TimeRun } from '../../core/log/messages.ts';
+import { type Directory, REPAIR_NAME, segmentFile, syncDirectory } from '../directory.ts';
+import type { DecodedBlock } from './decode-block.ts';
+import type { IndexWriter } from './index-writer.ts';
+import { type Entries, rewriteSegment } from './rewrite.ts';
+import type { SealedLog } from './sealed-log.ts';
+import type { SealedSegment } from './sealed-segment.ts';
+import { COLUMN } from './segment-index.ts';
+
+/** The size of one read of a verification. */
+const VERIFY_BYTES = 1024 * 1024;
+const ascii = new TextDecoder();
+
+/** Resolves with this log's entries `from..to` from another node, or rejects with the reason. */
+export type FetchEntries = (from: number, to: number) => Promise<readonly Entries[]>;
+
+export class Repairer {
+  readonly log: SealedLog;
+  readonly #directory: Directory;
+  readonly #indexes: IndexWriter;
+
+  constructor(directory: Directory, log: SealedLog, indexes: IndexWriter) {
+    this.#directory = directory;
+    this.log = log;
+    this.#indexes = indexes;
+  }
+
+  /** Checks a segment and its index on disk. Yields the number of bytes after each read. */
+  async *verify(segment: SealedSegment): AsyncGenerator<number> {
+    const { log } = this;
+    const isRetained = (block: number) => log.isRetained(segment, block);
+    for (let first = segment.blockAt(log.start); isRetained(first); ) {
+      const offset = segment.at(first, COLUMN.offset);
+      let last = first;
+      while (last + 1 < segment.blocks && segment.at(last, COLUMN.end) - offset < VERIFY_BYTES)
+        last += 1;
+      await log.reader.verify(segment, first, last, isRetained);
+      yield segment.at(last, COLUMN.end) - offset;
+      first = Math.max(last + 1, segment.blockAt(log.start));
+    }
+    if (isRetained(segment.blocks - 1)) await log.reader.verifyIndex(segment);
+  }
+
+  /**
+   * Replaces a damaged segment and its index. Resolves with the number of entries fetched, or with
+   * null if no repair was needed after all. Rejects, having changed nothing, if it cannot be done now.
+   */
+  async repair(segment: SealedSegment, fetch: FetchEntries): Promise<number | null> {
+    const { log } = this;
+    // Find all the damage first. A read error may also have been temporary.
+    for await (const _ of this.verify(segment));
+    if (!log.damagedSegments().includes(segment)) return null;
+    const [start, lastSeq] = [log.start, segment.lastSeq];
+    const timeBefore =
+      start > segment.firstSeq ? log.newestTimeAt(start - 1) : segment.at(0, COLUMN.timeBefore);
+    const fetched = new Map<number, readonly Entries[]>();
+    let count = 0;
+    for (const block of [...segment.damagedBlocks]) {
+      const from = Math.max(start, segment.at(block, COLUMN.firstSeq));
+      const to = segment.lastSeqOf(block);
+      fetched.set(block, await fetch(from, to));
+      count += to - from + 1;
+    }
+    const file = this.#directory.createFile(REPAIR_NAME, new Uint8Array());
+    if (file === null) throw new Error('the disk is full');
+    try {
+      const entries = this.#entriesOf(segment, start, fetched);
+      const index = await rewriteSegment(file, segment, { start, timeBefore }, entries);
+      await this.#directory.syncFileAsync(REPAIR_NAME);
+      if (lastSeq < segment.head.lastSeq) await this.#syncTruncation(segment);
+      if (segment.lastSeq !== lastSeq || !log.isRetained(segment, segment.blocks - 1))
+        throw new Error('the log was trimmed or truncated meanwhile');
+      this.#directory.assertInPlace(null, '');
+      if (!this.#directory.rename(REPAIR_NAME, segmentFile(segment.name)))
+        throw new Error('the repaired file cannot be renamed');
+      this.#indexes.delete(segment);
+      const repaired = log.replace(segment, index);
+      syncDirectory(this.#directory.disk, this.#directory.path);
+      this.#indexes.add(repaired, true);
+      return count;
+    } finally {
+      file.close();
+      this.#directory.remove(REPAIR_NAME);
+    }
+  }
+
+  /** Placeholders stand for truncated entries, so the later files must survive a power failure. */
+  async #syncTruncation({ name }: SealedSegment): Promise<void> {
+    if (this.#directory.isSynced) return;
+    for (const later of this.#directory.segments()) {
+      if (later.number > name.number) await this.#directory.syncFileAsync(segmentFile(later));
+    }
+    syncDirectory(this.#directory.disk, this.#directory.path);
+  }
+
+  *#entriesOf(
+    segment: SealedSegment,
+    start: number,
+    fetched: ReadonlyMap<number, readonly Entries[]>,
+  ): Generator<Entries> {
+    for (let block = segment.blockAt(start); block < segment.blocks; block += 1) {
+      yield* fetched.get(block) ?? [entriesIn(this.log.reader.load(segment, block), start)];
+    }
+  }
+}
+
+/** The entries of a block from `start` on. */
+function entriesIn(block: DecodedBlock, start: number): Entries {
+  const { chunk } = block;
+  const from = Math.max(start, chunk.firstSeq);
+  const keys: EntryKeys[number][] = [];
+  block.forEachKey((first, last, bytes, keyStart, keyEnd) => {
+    const key = ascii.decode(bytes.subarray(keyStart, keyEnd));
+    for (let seq = Math.max(from, first); seq <= last; seq += 1) keys.push([seq, key]);
+  });
+  const times: TimeRun[] = [];
+  for (let index = 0; index < chunk.count; index = chunk.times.endOf(index, chunk.count - 1) + 1)
+    times.push([index, Math.max(0, chunk.times.at(index))]);
+  const all = { bytes: chunk.bytes, ends: [...chunk.ends], times };
+  return { from, messages: sliceMessages(all, from - chunk.firstSeq), keys };
+}

@@ -1,0 +1,330 @@
+/**
+ * The entries of all sealed segments, as the core's `ColdLog`. Sizes and timestamps come from the
+ * block tables in memory, so most questions about a range load at most the blocks at its two ends.
+ */
+import { randomInt } from 'node:crypto';
+import { newestIn } from '../../core/log/chunk.ts';
+import { type ColdLog, type DamagedError, unlessDamaged } from '../../core/log/cold-log.ts';
+import type { HashKey } from '../../core/log/half-sip-hash.ts';
+import type { LogEvent } from '../../core/rejection.ts';
+import { type Directory, indexFile, segmentFile } from '../directory.ts';
+import type { Segment } from '../segments.ts';
+import { BlockReader, type DamageListener, damageAt } from './block-reader.ts';
+import type { DecodedBlock } from './decode-block.ts';
+import { KeyLocator } from './key-locator.ts';
+import { firstWhere, SealedSegment } from './sealed-segment.ts';
+import { COLUMN, type SegmentIndex } from './segment-index.ts';
+
+export class SealedLog implements ColdLog, DamageListener {
+  readonly reader: BlockReader;
+  /** The secret of the key fingerprints, which all indexes of a directory share. */
+  readonly hashKey: HashKey;
+  readonly #keys: KeyLocator;
+  /** The segments with retained entries, in order. Together they have `#start..length`. */
+  #segments: SealedSegment[] = [];
+  /** The segments that have damaged blocks or a damaged index. */
+  readonly #damaged = new Set<SealedSegment>();
+  #start = 1;
+  length = 0;
+  #nextBlockId = 1;
+  /** Null after a change, until it is needed. */
+  #totals: { readonly textBytes: number; readonly keyBytes: number } | null = null;
+  /** The segment and block of the previous lookup. */
+  #place: readonly [SealedSegment, number] | null = null;
+  /** Prefetches run one at a time, which bounds their memory and leaves threads for syncs. */
+  #prefetches = Promise.resolve();
+  /** Called when damage is found. */
+  onDamage: (event: LogEvent) => void = () => {};
+  /** Called once the entries before `start` are no longer read, so that their files may go. */
+  onTrimmed: (start: number) => void = () => {};
+
+  constructor(directory: Directory, hashKey: HashKey = [randomInt(2 ** 32), randomInt(2 ** 32)]) {
+    this.reader = new BlockReader(directory, this);
+    this.hashKey = hashKey;
+    this.#keys = new KeyLocator(this.reader, hashKey);
+  }
+
+  get start(): number {
+    return this.#start;
+  }
+
+  get segments(): readonly SealedSegment[] {
+    return this.#segments;
+  }
+
+  // --- changes ---------------------------------------------------------------------------------
+
+  /**
+   * Adds the segment that follows all others.
+   * @param isUnindexed whether `index` is only a stand-in for a segment that cannot be read
+   */
+  add(name: Segment, index: SegmentIndex, isUnindexed = false): SealedSegment {
+    const segment = this.#create(name, index);
+    this.length = segment.lastSeq;
+    if (segment.blocks === 0) return segment;
+    this.#segments.push(segment);
+    segment.isUnindexed = isUnindexed;
+    this.#keys.add(segment, index.parts['key-hashes'] as Uint8Array);
+    return segment;
+  }
+
+  /** Replaces a segment by its repaired file, which has the same entries. */
+  replace(old: SealedSegment, index: SegmentIndex): SealedSegment {
+    const segment = this.#create(old.name, index);
+    this.#segments[this.#segments.indexOf(old)] = segment;
+    this.#forget(old);
+    this.#keys.add(segment, index.parts['key-hashes'] as Uint8Array);
+    this.#shorten(segment, old.lastSeq);
+    return segment;
+  }
+
+  #create(name: Segment, index: SegmentIndex): SealedSegment {
+    const segment = new SealedSegment(name, index, this.#nextBlockId);
+    this.#nextBlockId += segment.blocks;
+    this.#totals = null;
+    return segment;
+  }
+
+  #forget(segment: SealedSegment): void {
+    this.#keys.remove(segment);
+    this.#damaged.delete(segment);
+    this.#place = null;
+  }
+
+  trim(start: number): void {
+    this.#start = start;
+    this.#totals = null;
+    for (const segment of this.#segments.splice(0, this.#indexOf(start))) this.#forget(segment);
+    this.onTrimmed(start);
+  }
+
+  truncate(length: number): void {
+    if (length >= this.length) return;
+    const kept = length < this.#start ? 0 : this.#indexOf(length) + 1;
+    for (const segment of this.#segments.splice(kept)) this.#forget(segment);
+    const last = this.#segments.at(-1);
+    if (last !== undefined) this.#shorten(last, length);
+    this.length = length;
+    this.#totals = null;
+  }
+
+  #shorten(segment: SealedSegment, lastSeq: number): void {
+    if (lastSeq >= segment.lastSeq) return;
+    const block = segment.blockAt(lastSeq);
+    segment.newestTime = this.newestTimeAt(lastSeq);
+    segment.textBytes = unlessDamaged(
+      () => this.#textBefore(segment, lastSeq + 1),
+      () => segment.textAfter(block),
+    );
+    segment.blocks = block + 1;
+    segment.lastSeq = lastSeq;
+    for (const dead of segment.damagedBlocks) if (dead > block) segment.damagedBlocks.delete(dead);
+    this.#place = null;
+    this.reader.clear();
+  }
+
+  restart(start: number): void {
+    for (const segment of this.#segments.splice(0)) this.#forget(segment);
+    this.reader.clear();
+    this.#start = start;
+    this.length = start - 1;
+    this.#totals = null;
+  }
+
+  // --- reads -----------------------------------------------------------------------------------
+
+  /** The index of the first segment that ends at `seq` or later. */
+  #indexOf(seq: number): number {
+    return firstWhere(this.#segments.length, (i) => this.#segmentAt(i).lastSeq >= seq);
+  }
+
+  #segmentAt(index: number): SealedSegment {
+    return this.#segments[index] as SealedSegment;
+  }
+
+  #locate(seq: number): readonly [segment: SealedSegment, block: number] {
+    const place = this.#place;
+    const isSame =
+      place !== null &&
+      seq >= place[0].at(place[1], COLUMN.firstSeq) &&
+      seq <= place[0].lastSeqOf(place[1]);
+    if (isSame) return place;
+    const segment = this.#segmentAt(this.#indexOf(seq));
+    this.#place = [segment, segment.blockAt(seq)];
+    return this.#place;
+  }
+
+  blockOf(seq: number): DecodedBlock {
+    const place = this.#locate(seq);
+    return this.reader.load(place[0], place[1]);
+  }
+
+  /** The bytes of the segment's texts and commas before `seq`, which may be outside it. */
+  #textBefore(segment: SealedSegment, seq: number): number {
+    if (seq > segment.lastSeq) return segment.textBytes;
+    const block = segment.blockAt(seq);
+    const before = segment.at(block, COLUMN.textBefore);
+    const count = seq - segment.at(block, COLUMN.firstSeq);
+    if (count <= 0) return before;
+    return before + (this.reader.load(segment, block).chunk.ends[count - 1] as number);
+  }
+
+  textBytesOf(from: number, to: number): number {
+    let bytes = 0;
+    for (const segment of this.#segments.slice(this.#indexOf(from), this.#indexOf(to) + 1))
+      bytes += this.#textBefore(segment, to + 1) - this.#textBefore(segment, from);
+    return bytes;
+  }
+
+  /** The bytes of the segment's trimmed texts. A damaged block counts as retained. */
+  #trimmedText(segment: SealedSegment): number {
+    return unlessDamaged(
+      () => this.#textBefore(segment, this.#start),
+      () => segment.at(segment.blockAt(this.#start), COLUMN.textBefore),
+    );
+  }
+
+  get textBytes(): number {
+    return this.#counted().textBytes;
+  }
+
+  get keyBytes(): number {
+    return this.#counted().keyBytes;
+  }
+
+  #counted(): { readonly textBytes: number; readonly keyBytes: number } {
+    if (this.#totals !== null) return this.#totals;
+    let [textBytes, keyBytes] = [0, 0];
+    for (const segment of this.#segments) {
+      const { head, firstSeq, lastSeq } = segment;
+      const retained = lastSeq + 1 - Math.max(firstSeq, this.#start);
+      textBytes += segment.textBytes - this.#trimmedText(segment);
+      keyBytes += Math.ceil((head.keyBytes * retained) / (head.lastSeq + 1 - firstSeq));
+    }
+    this.#totals = { textBytes, keyBytes };
+    return this.#totals;
+  }
+
+  newestTimeAt(seq: number): number {
+    const [segment, block] = this.#locate(seq);
+    if (seq === segment.lastSeqOf(block)) return segment.timeAfter(block);
+    const read = () => {
+      const { chunk } = this.reader.load(segment, block);
+      return newestIn(chunk, seq - chunk.firstSeq + 1);
+    };
+    return unlessDamaged(read, () => segment.timeAfter(block));
+  }
+
+  blockSince(time: number): number {
+    const index = firstWhere(this.#segments.length, (i) => this.#segmentAt(i).newestTime >= time);
+    const segment = this.#segmentAt(index);
+    const block = firstWhere(segment.blocks, (i) => segment.timeAfter(i) >= time);
+    return Math.max(this.#start, segment.at(block, COLUMN.firstSeq));
+  }
+
+  blockBeyond(bytes: number, overhead: number): { seq: number; rest: number } {
+    let [seq, rest] = [this.#start, bytes];
+    for (const segment of this.#segments) {
+      let before = this.#trimmedText(segment);
+      for (let block = segment.blockAt(seq); block < segment.blocks; block += 1) {
+        const next = segment.lastSeqOf(block) + 1;
+        const size = segment.textAfter(block) - before + overhead * (next - seq);
+        if (size > rest) return { seq, rest };
+        [seq, rest, before] = [next, rest - size, segment.textAfter(block)];
+      }
+    }
+    return { seq, rest };
+  }
+
+  blocksWithKey(key: string): readonly number[] {
+    const seqs: number[] = [];
+    for (const [segment, block] of this.#keys.find(key)) {
+      if (block < segment.blocks && segment.lastSeqOf(block) >= this.#start)
+        seqs.push(segment.lastSeqOf(block));
+    }
+    return seqs.length > 1 ? seqs.sort((a, b) => a - b) : seqs;
+  }
+
+  prefetch(from: number, to: number, bytesMax: number, onLoaded: (last: number) => void): void {
+    // The reader deals with any failure when it loads the entry itself.
+    const loaded = this.#prefetches.then(() => this.#preload(from, to, bytesMax)).catch(() => from);
+    this.#prefetches = loaded.then(() => {});
+    loaded.then(onLoaded);
+  }
+
+  /** Resolves with the end of the cached blocks at `from`, after reading them if there are none. */
+  async #preload(from: number, to: number, bytesMax: number): Promise<number> {
+    if (from < this.#start || from > this.length) return from;
+    const [segment, first] = this.#locate(from);
+    if (segment.damagedBlocks.has(first)) return from;
+    const isCached = this.reader.isCached(segment, first);
+    const end = segment.at(first, COLUMN.offset) + bytesMax;
+    const belongs = (block: number) =>
+      block < segment.blocks &&
+      segment.at(block, COLUMN.firstSeq) <= to &&
+      segment.at(block, COLUMN.end) <= end &&
+      !segment.damagedBlocks.has(block) &&
+      this.reader.isCached(segment, block) === isCached;
+    let last = first;
+    while (belongs(last + 1)) last += 1;
+    const lastSeq = Math.min(to, segment.lastSeqOf(last));
+    if (!isCached) await this.reader.preload(segment, first, last);
+    return lastSeq;
+  }
+
+  // --- damage ----------------------------------------------------------------------------------
+
+  /** Whether a block is part of the log. */
+  isRetained(segment: SealedSegment, block: number): boolean {
+    const isListed = this.#segments[this.#indexOf(segment.lastSeq)] === segment;
+    return isListed && block < segment.blocks && segment.lastSeqOf(block) >= this.#start;
+  }
+
+  onBlockDamaged(segment: SealedSegment, block: number, reason: string): void {
+    segment.damagedBlocks.add(block);
+    if (!this.isRetained(segment, block)) return;
+    this.#damaged.add(segment);
+    const { firstSeq: from, lastSeq: to } = segment.startOf(block);
+    const fields = { file: segmentFile(segment.name), from, to, reason };
+    this.onDamage({ level: 'error', event: 'segment-damaged', fields });
+  }
+
+  onIndexDamaged(segment: SealedSegment): void {
+    if (segment.isIndexDamaged || !this.isRetained(segment, segment.blocks - 1)) return;
+    segment.isIndexDamaged = true;
+    this.#damaged.add(segment);
+    const fields = { file: indexFile(segment.name) };
+    this.onDamage({ level: 'warn', event: 'index-damaged', fields });
+  }
+
+  /** Loads every block of a segment that is known to be damaged, to find out which are. */
+  findDamage(segment: SealedSegment): void {
+    for (let block = segment.blockAt(this.#start); block < segment.blocks; block += 1) {
+      unlessDamaged(
+        () => this.reader.load(segment, block),
+        () => null,
+      );
+    }
+  }
+
+  /** The segments that must be repaired, in order. */
+  damagedSegments(): SealedSegment[] {
+    for (const segment of this.#damaged) {
+      for (const block of segment.damagedBlocks) {
+        if (!this.isRetained(segment, block)) segment.damagedBlocks.delete(block);
+      }
+      if (!segment.needsRepair) this.#damaged.delete(segment);
+    }
+    return [...this.#damaged].sort((a, b) => a.lastSeq - b.lastSeq);
+  }
+
+  damage(): DamagedError[] {
+    if (this.#damaged.size === 0) return [];
+    return this.damagedSegments().flatMap((segment) =>
+      [...segment.damagedBlocks]
+        .filter((block) => !segment.damagedBlocks.has(block - 1))
+        .sort((a, b) => a - b)
+        .map((block) => damageAt(segment, block)),
+    );
+  }
+}

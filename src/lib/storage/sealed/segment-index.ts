@@ -1,0 +1,120 @@
+/**
+ * The index of a sealed segment: everything that a node needs to know about the segment without
+ * reading it. An index is derived data. It is built from the entries while they are still in
+ * memory, and rebuilt from the segment if its file is lost.
+ */
+import type { HashKey } from '../../core/log/half-sip-hash.ts';
+import type { Log } from '../../core/log/log.ts';
+import type { LogKeys } from '../../core/log/log-keys.ts';
+import { buildKeyParts, type KeyRange } from './key-parts.ts';
+import type { PlacedRecord, SegmentLayout } from './segment-layout.ts';
+
+export interface IndexHead {
+  /** The size of the segment's file. */
+  readonly size: number;
+  /** The log's start when the index was built, and the newest timestamp before it. */
+  readonly start: number;
+  readonly trimmedTime: number;
+  /** The last seq in the file. A later segment may have truncated the log before it. */
+  readonly lastSeq: number;
+  /** The bytes of the texts and commas in all blocks. */
+  readonly textBytes: number;
+  /** What the keys count towards the size of the log. */
+  readonly keyBytes: number;
+  /** The newest timestamp up to `lastSeq`. */
+  readonly newestTime: number;
+  /** The secret with which the fingerprints were computed. */
+  readonly hashKey: HashKey;
+  readonly keyRanges: readonly KeyRange[];
+  readonly records: readonly PlacedRecord[];
+}
+
+/** The parts of an index. A start loads `blocks` and `key-hashes`; the others are read on demand. */
+export type PartName = 'blocks' | 'key-hashes' | 'key-ranges';
+export type Parts = Partial<Record<PartName, Uint8Array>>;
+
+export interface SegmentIndex {
+  readonly head: IndexHead;
+  /** Each part begins at a multiple of 8 bytes of its buffer. */
+  readonly parts: Parts;
+}
+
+/** The columns of the part `blocks`, which has a row of doubles for each block. */
+export const COLUMN = {
+  firstSeq: 0,
+  offset: 1,
+  end: 2,
+  crc: 3,
+  /** The bytes of the texts and commas in the segment's earlier blocks. */
+  textBefore: 4,
+  /** The timestamp of the first entry; 0 for none. */
+  time: 5,
+  /** The newest timestamp of all earlier entries. */
+  timeBefore: 6,
+} as const;
+export const BLOCK_ROW = 7;
+
+/** More samples of the log's age are thinned out, which makes entries appear slightly younger. */
+const AGE_SAMPLES_MAX = 256;
+
+/** Builds the index of the segment with this layout, whose retained entries end `log`. */
+export function buildIndex(
+  layout: SegmentLayout,
+  log: Log,
+  keys: LogKeys,
+  hashKey: HashKey,
+): SegmentIndex {
+  const rows: number[] = [];
+  const firstSeqs: number[] = [];
+  let textBytes = 0;
+  for (const [index, block] of layout.blocks.entries()) {
+    const from = Math.max(block.firstSeq, log.start);
+    const to = (layout.blocks[index + 1]?.firstSeq ?? log.length + 1) - 1;
+    if (from > to) continue;
+    const { offset, end, crc } = block;
+    rows.push(from, offset, end, crc, textBytes, log.timeAt(from), log.newestTimeAt(from - 1));
+    firstSeqs.push(from);
+    textBytes += log.sliceBytes(from, to) + 1;
+  }
+  const from = firstSeqs[0] ?? log.length + 1;
+  const { ranges, rangeRows, hashRows } = buildKeyParts(
+    (visit) => keys.forEachWithin(from, log.length, visit),
+    firstSeqs,
+    hashKey,
+  );
+  const head = {
+    size: layout.size,
+    start: log.start,
+    trimmedTime: log.trimmedTime,
+    lastSeq: log.length,
+    textBytes,
+    keyBytes: keys.bytes - (log.cold?.keyBytes ?? 0),
+    newestTime: log.newestTime,
+    hashKey,
+    keyRanges: ranges,
+    records: withFewerAges(layout.records, log.start),
+  };
+  const parts = {
+    blocks: bytesOf(Float64Array.from(rows)),
+    'key-hashes': bytesOf(hashRows),
+    'key-ranges': bytesOf(rangeRows),
+  };
+  return { head, parts };
+}
+
+/** Keeps the last sample, which has the log's total open time, and an even selection of the others. */
+function withFewerAges(records: readonly PlacedRecord[], start: number): PlacedRecord[] {
+  const ages = records.filter(([, record]) => 'openMs' in record);
+  const needed = ages.filter(([nextSeq], i) => nextSeq > start || i === ages.length - 1);
+  const step = Math.ceil(needed.length / AGE_SAMPLES_MAX);
+  const kept = new Set(needed.filter((_, i) => (needed.length - 1 - i) % step === 0));
+  return records.filter((placed) => !('openMs' in placed[1]) || kept.has(placed));
+}
+
+export function bytesOf({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array {
+  return new Uint8Array(buffer, byteOffset, byteLength);
+}
+
+export function wordsOf({ buffer, byteOffset, length }: Uint8Array): Uint32Array {
+  return new Uint32Array(buffer, byteOffset, length / 4);
+}
