@@ -199,6 +199,7 @@ paths:
                   - $ref: '#/components/schemas/OverloadedProblem'
                   - $ref: '#/components/schemas/FencedProblem'
                   - $ref: '#/components/schemas/NoMasterProblem'
+                  - $ref: '#/components/schemas/LogDamagedProblem'
                   - $ref: '#/components/schemas/ShuttingDownProblem'
               examples:
                 readOnly:
@@ -343,8 +344,9 @@ paths:
         '410': { $ref: '#/components/responses/Trimmed' }
         '503':
           description: |
-            The node did not reach `minSeq` in time, or is shutting down. With `readConcern=linearizable`, also: the
-            read was not confirmed in time, or the master is recovering or fenced.
+            The node did not reach `minSeq` in time, cannot read a part of the range from its disk, or is shutting down.
+            With `readConcern=linearizable`, also: the read was not confirmed in time, or the master is recovering or
+            fenced.
           headers:
             Cache-Control: { $ref: '#/components/headers/Uncached' }
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -362,6 +364,7 @@ paths:
                   - $ref: '#/components/schemas/RecoveringProblem'
                   - $ref: '#/components/schemas/OverloadedProblem'
                   - $ref: '#/components/schemas/FencedProblem'
+                  - $ref: '#/components/schemas/LogDamagedProblem'
                   - $ref: '#/components/schemas/ShuttingDownProblem'
               example:
                 type: /problems/not-caught-up
@@ -509,7 +512,8 @@ paths:
         '410': { $ref: '#/components/responses/Trimmed' }
         '421': { $ref: '#/components/responses/NotMaster' }
         '503':
-          description: The request cannot be served now; only with `w` or `readConcern=linearizable`
+          description: >-
+            The message is damaged on this node, or a request with `w` or `readConcern=linearizable` cannot be served now
           headers:
             Cache-Control: { $ref: '#/components/headers/Uncached' }
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -526,6 +530,7 @@ paths:
                   - $ref: '#/components/schemas/OverloadedProblem'
                   - $ref: '#/components/schemas/FencedProblem'
                   - $ref: '#/components/schemas/NoMasterProblem'
+                  - $ref: '#/components/schemas/LogDamagedProblem'
                   - $ref: '#/components/schemas/ShuttingDownProblem'
         default: { $ref: '#/components/responses/AnyRequest' }
 
@@ -1040,6 +1045,69 @@ paths:
           content:
             application/problem+json:
               schema: { $ref: '#/components/schemas/NotFoundProblem' }
+        '503': { $ref: '#/components/responses/LogDamaged' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
+  /repair:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+    get:
+      tags: [master, secondary]
+      operationId: fetchForRepair
+      summary: Fetch entries to repair a damaged segment (internal)
+      description: |
+        Returns the entries `from` to `to` as frames, if this node's entry `to` has the given log id, epoch and writer.
+        The two logs then agree up to that entry.
+      security: [{}, { clusterToken: [] }]
+      parameters:
+        - name: logId
+          in: query
+          required: true
+          description: The id of the damaged log
+          schema: { $ref: '#/components/schemas/Name' }
+        - name: epoch
+          in: query
+          required: true
+          description: The epoch of entry `to`
+          schema: { $ref: '#/components/schemas/Epoch' }
+        - name: writer
+          in: query
+          required: true
+          description: The writer of entry `to`
+          schema: { type: string }
+        - name: from
+          in: query
+          required: true
+          description: The seq of the first entry to return
+          schema: { $ref: '#/components/schemas/Position' }
+        - name: to
+          in: query
+          required: true
+          description: The seq of the last entry to return
+          schema: { $ref: '#/components/schemas/Position' }
+      responses:
+        '200':
+          description: The entries as frames
+          headers:
+            Cache-Control: { $ref: '#/components/headers/NoStore' }
+          content:
+            application/x-ndjson:
+              schema: { type: string }
+              x-item-schema: { $ref: '#/components/schemas/FetchedFrame' }
+              example: |
+                {"logId":"L","epoch":1,"writer":"W","from":5,"messages":["Msg5"]}
+        '400': { $ref: '#/components/responses/BadRange' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '409':
+          description: This node has no entry `to` with that log id, epoch and writer
+          headers:
+            Cache-Control: { $ref: '#/components/headers/Uncached' }
+            X-Request-Id: { $ref: '#/components/headers/RequestId' }
+          content:
+            application/problem+json:
+              schema: { $ref: '#/components/schemas/DivergedProblem' }
+        '410': { $ref: '#/components/responses/Trimmed' }
+        '503': { $ref: '#/components/responses/LogDamaged' }
         default: { $ref: '#/components/responses/AnyRequest' }
 
   /handover:
@@ -1439,6 +1507,7 @@ paths:
                   - $ref: '#/components/schemas/FencedProblem'
                   - $ref: '#/components/schemas/ReadOnlyProblem'
                   - $ref: '#/components/schemas/OverloadedProblem'
+                  - $ref: '#/components/schemas/LogDamagedProblem'
                   - $ref: '#/components/schemas/ShuttingDownProblem'
         default: { $ref: '#/components/responses/AnyRequest' }
 
@@ -1955,6 +2024,15 @@ components:
             detail: this log begins at seq 5001; older messages are trimmed
             start: 5001
             requestId: 6b1f0c2d-10
+    LogDamaged:
+      description: A part of the requested range is damaged on this node
+      headers:
+        Cache-Control: { $ref: '#/components/headers/Uncached' }
+        Retry-After: { $ref: '#/components/headers/RetryAfter' }
+        X-Request-Id: { $ref: '#/components/headers/RequestId' }
+      content:
+        application/problem+json:
+          schema: { $ref: '#/components/schemas/LogDamagedProblem' }
     MethodNotAllowed:
       description: The path does not support this method on this node; send appends to the master
       headers:
@@ -2482,6 +2560,7 @@ components:
         discarded:
           description: The number of entries truncated from this node's log since the process started
           $ref: '#/components/schemas/Count'
+        damaged: { $ref: '#/components/schemas/DamagedRanges' }
         fenced:
           description: Present if a newer master exists; the status then stays `read-only`
           type: object
@@ -2590,6 +2669,19 @@ components:
         discarded:
           description: The number of entries truncated since the process started
           $ref: '#/components/schemas/Count'
+        damaged: { $ref: '#/components/schemas/DamagedRanges' }
+    DamagedRanges:
+      description: The entries that this node cannot read from its disk until they are repaired; absent if there are none
+      type: array
+      minItems: 1
+      items: { $ref: '#/components/schemas/DamagedRange' }
+    DamagedRange:
+      description: The first and the last seq of a damaged range
+      type: object
+      required: [from, to]
+      properties:
+        from: { $ref: '#/components/schemas/Position' }
+        to: { $ref: '#/components/schemas/Position' }
     NameOrNull:
       type: [string, 'null']
       minLength: 1
@@ -3332,6 +3424,21 @@ components:
         type: { const: /problems/shutting-down }
         title: { type: string, examples: [The node is shutting down] }
         status: { const: 503 }
+    LogDamagedProblem:
+      description: A read needs entries that are damaged on this node, or the key of an append may be among them
+      type: object
+      allOf: [{ $ref: '#/components/schemas/Problem' }]
+      required: [from, to]
+      properties:
+        type: { const: /problems/log-damaged }
+        title: { type: string, examples: [A part of the log is damaged on this node] }
+        status: { const: 503 }
+        from:
+          description: The first seq of the damaged range
+          $ref: '#/components/schemas/Position'
+        to:
+          description: The last seq of the damaged range
+          $ref: '#/components/schemas/Position'
     LogFullProblem:
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]

@@ -61,6 +61,17 @@ const REJECTED: TestResponse = {
   body: jsonLine(problem),
 };
 
+const damage = {
+  type: '/problems/log-damaged',
+  title: 'A part of the log is damaged on this node',
+  status: 503,
+  detail: 'seq 2 to 3',
+  from: 2,
+  to: 3,
+  requestId: 'r1',
+};
+const DAMAGED: TestResponse = { ...REJECTED, target: '/messages', body: jsonLine(damage) };
+
 const lines = (body: string, type = 'application/x-ndjson'): TestResponse => ({
   method: 'GET',
   target: '/messages',
@@ -157,6 +168,7 @@ const INVALID_RESPONSES: readonly [defect: string, response: TestResponse, error
     withBody(REJECTED, { ...problem, minSeq: undefined }),
     /minSeq/,
   ],
+  ['damage without its range', withBody(DAMAGED, { ...damage, to: undefined }), /'to'/],
   ['an unknown problem', withBody(REJECTED, { ...problem, type: '/problems/none' }), /type/],
   ['a stack trace', withBody(REJECTED, { ...problem, stack: 'at x' }), /unevaluated/],
   ['a 503 without Retry-After', withHeaders(REJECTED, { 'retry-after': null }), /retry-after/],
@@ -205,6 +217,13 @@ describe('the response validator', () => {
     for (const response of [APPENDED, REJECTED, LINES, EVENTS, NOT_FOUND, HEAD]) check(response);
     check({ ...EVENTS, body: `id: 0\n${EVENTS.body}` });
     check(withHeaders(LINES, { vary: 'Accept', 'preference-applied': 'wait=5' }));
+  });
+
+  it('accepts 503 log-damaged from every route that reads entries or looks up keys', () => {
+    for (const target of ['/messages', '/messages/2', '/replicate', '/repair']) {
+      check({ ...DAMAGED, target });
+    }
+    for (const target of ['/messages', '/appends']) check({ ...DAMAGED, method: 'POST', target });
   });
 
   for (const [defect, response, expectedError] of INVALID_RESPONSES) {
