@@ -247,6 +247,48 @@ tests:
               summary: "m:8080 has truncated its log"
               description: "About 3 entries were truncated because other nodes did not have them. Either no other node had acknowledged them, or two masters were running."
               runbook: docs/operations.md#entries-discarded
+  - name: ReplicatedLogDamaged
+    interval: 10s
+    input_series:
+      - { series: 'replicated_log_damaged_entries{instance="m:8080"}', values: "0x3 400x20 0x10" }
+      # Repaired within a minute.
+      - { series: 'replicated_log_damaged_entries{instance="s:8081"}', values: "0x12 400x5 0x20" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogDamaged, eval_time: 2m, exp_alerts: [] }
+      - alertname: ReplicatedLogDamaged
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {"severity": "critical", "instance": "m:8080"}
+            exp_annotations:
+              summary: "m:8080 cannot repair its log"
+              description: "400 entries are damaged on the disk of m:8080, and no other node has supplied them for two minutes."
+              runbook: docs/operations.md#log-damaged
+      - { alertname: ReplicatedLogDamaged, eval_time: 5m, exp_alerts: [] }
+  - name: ReplicatedLogSegmentRepaired
+    interval: 10s
+    input_series:
+      - { series: 'replicated_log_repaired_segments_total{instance="m:8080"}', values: "0x30 1x260" }
+      # Repaired before the first scrape.
+      - { series: 'replicated_log_repaired_segments_total{instance="s:8081"}', values: "_x90 1x200" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogSegmentRepaired, eval_time: 4m, exp_alerts: [] }
+      - alertname: ReplicatedLogSegmentRepaired
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "instance": "m:8080"}
+            exp_annotations:
+              summary: "m:8080 has repaired a damaged segment"
+              description: "No entry is lost, but the disk of m:8080 may be failing."
+              runbook: docs/operations.md#segment-repaired
+      - alertname: ReplicatedLogSegmentRepaired
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "instance": "s:8081"}
+            exp_annotations:
+              summary: "s:8081 has repaired a damaged segment"
+              description: "No entry is lost, but the disk of s:8081 may be failing."
+              runbook: docs/operations.md#segment-repaired
+      - { alertname: ReplicatedLogSegmentRepaired, eval_time: 45m, exp_alerts: [] }
   - name: ReplicatedLogEventLoopDelayed
     interval: 10s
     input_series:

@@ -116,6 +116,24 @@ groups:
           summary: "{{ $labels.instance }} has truncated its log"
           description: "About {{ $value | humanize }} entries were truncated because other nodes did not have them. Either no other node had acknowledged them, or two masters were running."
           runbook: docs/operations.md#entries-discarded
+      - alert: ReplicatedLogDamaged
+        # A repair normally takes seconds.
+        expr: replicated_log_damaged_entries > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot repair its log"
+          description: "{{ $value | humanize }} entries are damaged on the disk of {{ $labels.instance }}, and no other node has supplied them for two minutes."
+          runbook: docs/operations.md#log-damaged
+      - alert: ReplicatedLogSegmentRepaired
+        # The second half matches a repair before the first scrape.
+        expr: increase(replicated_log_repaired_segments_total[15m]) > 0 or (replicated_log_repaired_segments_total > 0 unless replicated_log_repaired_segments_total offset 15m)
+        for: 0s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has repaired a damaged segment"
+          description: "No entry is lost, but the disk of {{ $labels.instance }} may be failing."
+          runbook: docs/operations.md#segment-repaired
       - alert: ReplicatedLogEventLoopDelayed
         expr: nodejs_eventloop_delay_seconds{quantile="0.99"} > 0.25
         for: 2m

@@ -62,9 +62,10 @@ spec:
             - { name: REPLICATED_LOG_NODES, value: "$(SCHEME)://master:8080" }
             # Forget unreachable read replicas soon: a Deployment's pod never returns under the same name.
             - { name: READER_GONE_MS, value: "60000" }
-            # The log plus the overhead listed in SECURITY.md fits the memory limit below.
+            # The log plus the overhead listed in SECURITY.md fits the memory limit below. With the `disk` component, only
+            # the volumes and the memory of read replicas limit it.
             - { name: MAX_LOG_BYTES, value: "536870912" }
-          # Opening a large log on a slow disk takes minutes, and the node does not respond until it is open.
+          # Building the missing indexes of a large log takes minutes, and the node does not respond until then.
           startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, failureThreshold: 900 }
           # A master that cannot accept appends is not ready, but still live: a restart would not help.
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 5, timeoutSeconds: 3 }

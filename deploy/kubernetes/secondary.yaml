@@ -73,7 +73,7 @@ spec:
             - { name: REPLICATED_LOG_NODES, value: "$(SCHEME)://master:8080,$(SCHEME)://$(NODE_ID).secondaries:8081" }
           # Keep serving until the endpoint removal has propagated; new connections arrive until then.
           lifecycle: { preStop: { sleep: { seconds: 5 } } }
-          # Opening a large log on a slow disk takes minutes, and the node does not respond until it is open.
+          # Building the missing indexes of a large log takes minutes, and the node does not respond until then.
           startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, failureThreshold: 900 }
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 5, timeoutSeconds: 3 }
           readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 2, timeoutSeconds: 2 }

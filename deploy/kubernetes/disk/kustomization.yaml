@@ -10,6 +10,10 @@ patches:
       - op: add
         path: /spec/template/spec/containers/0/volumeMounts/-
         value: { name: data, mountPath: /data }
+      # The log needs no memory: this is the overhead listed in SECURITY.md, plus the cache and the keys (docs/storage.md).
+      - op: replace
+        path: /spec/template/spec/containers/0/resources/limits/memory
+        value: 1280Mi
       - op: add
         path: /spec/volumeClaimTemplates
         value:

@@ -96,11 +96,11 @@ spec:
             - name: REPLICATED_LOG_NODES
               value: http://node-0.nodes:8080,http://node-1.nodes:8080,http://node-2.nodes:8080,http://node-3.nodes:8080,http://node-4.nodes:8080
             - { name: DATA_DIR, value: /data }
-            # The log plus the overhead listed in SECURITY.md fits the memory limit below.
+            # Limited by the volume, and by the memory of read replicas, which have no volume. Members need no memory for it.
             - { name: MAX_LOG_BYTES, value: "536870912" }
           # Keep serving until the endpoint removal has propagated; new connections arrive until then.
           lifecycle: { preStop: { sleep: { seconds: 5 } } }
-          # Opening a large log on a slow disk takes minutes, and the node does not respond until it is open.
+          # Building the missing indexes of a large log takes minutes, and the node does not respond until then.
           startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, failureThreshold: 900 }
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 5, timeoutSeconds: 3 }
           # Independent of the member's role, because a rolling update waits for every pod to be ready.
@@ -108,7 +108,8 @@ spec:
           volumeMounts: [{ name: data, mountPath: /data }]
           resources:
             requests: { cpu: 250m, memory: 256Mi }
-            limits: { memory: 2Gi }
+            # The overhead listed in SECURITY.md, plus the cache and the keys (docs/storage.md).
+            limits: { memory: 1280Mi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
