@@ -1072,8 +1072,7 @@ paths:
           schema: { $ref: '#/components/schemas/Epoch' }
         - name: writer
           in: query
-          required: true
-          description: The writer of entry `to`
+          description: The writer of entry `to`; absent if it is unknown
           schema: { type: string }
         - name: from
           in: query
