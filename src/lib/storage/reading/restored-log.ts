@@ -175,6 +175,8 @@ export class RestoredLog {
     this.flush();
     this.log.truncate(length);
     this.keys.truncate(length);
+    // After a truncation within the sealed segments, the keys in memory begin at a lower seq.
+    if (this.log.coldLength === length) this.evict();
     const lasting = this.times.findLastIndex((sample) => sample.length <= length) + 1;
     for (const { at } of this.times.splice(lasting)) this.times.push({ length, at });
     this.#unfinishedKey = null;
