@@ -21,15 +21,28 @@ const LOCAL_SUFFIXES = [
 ];
 
 /**
+ * Marks a request as a program's, for nodes of every release. A page cannot set this header, and a
+ * browser sends it only together with `Sec-Fetch-Site`. The `fetch` of Node 20 always adds it, but
+ * that of Node 26 only over HTTPS and to loopback.
+ */
+export const NOT_A_BROWSER = { 'sec-fetch-mode': 'cors' } as const;
+
+/**
  * Whether a browser sent the request. A same-origin GET has neither `Origin` nor, over plain HTTP,
  * `Sec-Fetch-Site`. But it always has `Accept-Language` and `Accept-Encoding: deflate`, which a
- * page cannot suppress. Node's `fetch` sends those two as well, but adds `Sec-Fetch-Mode`, which a
- * browser sends only together with `Sec-Fetch-Site`.
+ * page cannot suppress. Node's `fetch` sends those two as well, so nodes add `NOT_A_BROWSER`.
+ * `User-Agent` proves nothing, because some browsers let a page set it.
  */
-export function isBrowser({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
+export function isBrowser({
+  headers,
+  method,
+}: Pick<IncomingMessage, 'headers' | 'method'>): boolean {
   if (headers.origin !== undefined || headers['sec-fetch-site'] !== undefined) return true;
   if (headers['accept-language'] === undefined || headers['sec-fetch-mode'] !== undefined)
     return false;
+  // A write by a program that uses Node's `fetch`. A page can send this language only from a
+  // script, and then its writes have an `Origin`.
+  if (headers['accept-language'] === '*' && method !== 'GET' && method !== 'HEAD') return false;
   return String(headers['accept-encoding']).includes('deflate');
 }
 

@@ -8,6 +8,7 @@
  */
 import dns, { type LookupAddress } from 'node:dns';
 import { isIP } from 'node:net';
+import { NOT_A_BROWSER } from '../http/csrf.ts';
 import { DnsCache, type NameError } from '../http/dns-cache.ts';
 
 const IS_BUN = 'bun' in process.versions;
@@ -34,7 +35,10 @@ export function discardConnection(url: string): void {
  */
 export async function fetchPeer(url: string, options: RequestInit): Promise<Response> {
   const mustClose = misdirectedOrigins.delete(new URL(url).origin);
-  const init = mustClose ? withHeaders(options, { connection: 'close' }) : options;
+  const init = withHeaders(options, {
+    ...NOT_A_BROWSER,
+    ...(mustClose ? { connection: 'close' } : {}),
+  });
   const name = dnsNameOf(url);
   if (name === null) return fetch(url, init);
   if (!IS_BUN) patchDnsLookup();

@@ -83,6 +83,17 @@ describe('without a token', () => {
     );
   });
 
+  it("a write by Node 26's fetch gets 200, but a GET that a page could imitate gets 403", async (t) => {
+    const statusOf = await serveAll(t);
+    const host = 'log1.example.com';
+    const node = { ...BROWSER, 'accept-language': '*', 'user-agent': 'node', host };
+    assert.equal(await statusOf('POST /cluster', node), 200);
+    assert.equal(await statusOf('GET /cluster', node), 403);
+    assert.equal(await statusOf('POST /cluster', { ...node, origin: `http://${host}` }), 403);
+    // A form in an old browser sends no `Origin`.
+    assert.equal(await statusOf('POST /cluster', { ...BROWSER, host }), 403);
+  });
+
   it('nodes and other programs get 200 with any Host header', async (t) => {
     const statusOf = await serveAll(t);
     const programs: Record<string, RequestHeaders> = {

@@ -5,6 +5,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { StreamFailure } from '../../../src/lib/core/replication/cluster.ts';
+import { isBrowser } from '../../../src/lib/http/csrf.ts';
 import { LOOKUP_INTERVAL_MS_MIN } from '../../../src/lib/http/limits.ts';
 import { fetchLog } from '../../../src/lib/replication/fetch-client.ts';
 import { sendHeartbeat } from '../../../src/lib/replication/heartbeat-client.ts';
@@ -47,6 +48,20 @@ const POLL = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
 const heartbeatTo = (url: string, timeoutMs = DEADLINE_MS) =>
   sendHeartbeat(url, null, POLL, timeoutMs);
 const nodeIdOf = (response: object | string) => (response as { nodeId?: string }).nodeId;
+
+describe('a request to a peer', () => {
+  it('sets Sec-Fetch-Mode itself, because the fetch of Node 26 omits it over plain HTTP', async (t) => {
+    mockNames(t, { 'marked.test': ['127.0.0.1'] });
+    const fetched = t.mock.method(globalThis, 'fetch');
+    const port = await serve(t, (req, res) => res.end(String(isBrowser(req))));
+    for (const host of ['marked.test', '127.0.0.1']) {
+      const response = await fetchPeer(`http://${host}:${port}/heartbeat`, {});
+      assert.equal(await response.text(), 'false');
+      const headers = new Headers(fetched.mock.calls.at(-1)?.arguments[1]?.headers);
+      assert.equal(headers.get('sec-fetch-mode'), 'cors');
+    }
+  });
+});
 
 describe('a request to a peer by name', () => {
   it('goes to the cached address with the name in Host, after a single lookup', async (t) => {
