@@ -18,7 +18,7 @@ import type { Prepare } from './protocol.ts';
 import type { Rejection } from './rejection.ts';
 
 export interface AppendLimits {
-  /** Memory limit for the log and its keys, in bytes; 0 for no limit. */
+  /** Size limit for the log and its keys, in bytes; 0 for no limit. */
   readonly logBytesMax: number;
   /** Maximum number of clients that may wait for acks at the same time. */
   readonly waitingMax: number;

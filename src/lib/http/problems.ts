@@ -189,7 +189,11 @@ function detailOf(rejection: Rejection): string {
     case 'overloaded':
       return `the limit of ${rejection.limit} is reached; try again later`;
     case 'log-full':
-      return `the log uses ${rejection.used} of at most ${rejection.limit} bytes of memory, and this append does not fit`;
+      return (
+        `the log uses ${rejection.used} of at most ${rejection.limit} bytes, and this append does not fit. ` +
+        'Trim the log, set RETAIN_BYTES, RETAIN_MESSAGES or RETAIN_MS to retain less, or raise MAX_LOG_BYTES. ' +
+        "If MAX_LOG_BYTES is not set, the limit comes from the container's memory limit: raise that, or set DATA_DIR"
+      );
     case 'stale-epoch':
       return `this node has seen epoch ${rejection.epoch}`;
     case 'log-mismatch':

@@ -8,6 +8,7 @@ import type { Faults } from '../core/faults.ts';
 import type { MasterConfig } from '../core/master-ports.ts';
 import { readCertificateFiles } from './certificate.ts';
 import { type Environment, EnvParser } from './env-parser.ts';
+import { logBytesWithin } from './memory-limit.ts';
 import { checkNodeId, checkPort, hasPath, itemsOf, NO_PATH_RULE, readNodes } from './node-list.ts';
 import { readDataDirectory } from './paths.ts';
 import { CLUSTER_TOKEN_LENGTH_MIN, type SettingName } from './settings.ts';
@@ -89,6 +90,21 @@ export function readMasterSettings(
   };
   const messageBytesMax = parser.value('MAX_MESSAGE_BYTES');
   return { core, defaultW: readDefaultW(parser, nodes, defaultW), messageBytesMax };
+}
+
+/**
+ * Applies a container's memory limit, in bytes, to a node without `DATA_DIR`: the default of
+ * `MAX_LOG_BYTES` becomes a log size that fits. An explicit value, including 0, is kept.
+ */
+export function withMemoryLimit<Config extends NodeConfig & { readonly core: MasterCore | null }>(
+  config: Config,
+  environment: Environment,
+  limitBytes: number | null,
+): Config & { readonly memoryLimitBytes: number | null } {
+  if (limitBytes === null || config.dataDir !== null) return { ...config, memoryLimitBytes: null };
+  const logBytesMax = new EnvParser(environment).value('MAX_LOG_BYTES', logBytesWithin(limitBytes));
+  const core = config.core && { ...config.core, logBytesMax };
+  return { ...config, core, memoryLimitBytes: limitBytes };
 }
 
 /** Parses a secondary's configuration. Throws a `ConfigError` that lists every problem. */

@@ -81,8 +81,8 @@ const APPENDS = {
     help: 'the maximum size of a message, in UTF-8 bytes',
   }),
   MAX_LOG_BYTES: integer('master', 0, ANY, {
-    help: 'the memory limit of the log, beyond which appends get 507; a message counts as its JSON text plus 5 bytes, a key as its length plus 28 bytes (44 in total for a lower-case version 4 UUID)',
-    fallbackIs: '0 (no limit)',
+    help: 'the maximum size of the log, beyond which appends get 507; a message counts as its JSON text plus 5 bytes, a key as its length plus 28 bytes (44 in total for a lower-case version 4 UUID)',
+    fallbackIs: '0 (no limit); without `DATA_DIR`, derived from the memory limit of a container',
   }),
   MAX_WAITING: integer('master', 10_000, [0, 1_000_000], {
     help: 'the maximum number of waiting clients; further clients get 503',

@@ -12,7 +12,7 @@ import { bypassProxy } from '../http/no-proxy.ts';
 import { dnsNameOf } from '../replication/peer-fetch.ts';
 import { fetchReadIndex } from '../replication/read-index-client.ts';
 import { codeOf } from '../storage/disk.ts';
-import { NO_FAULTS, readMasterConfig, readSecondaryConfig } from './config.ts';
+import { NO_FAULTS, readMasterConfig, readSecondaryConfig, withMemoryLimit } from './config.ts';
 import { NodeDriver } from './driver.ts';
 import { ConfigError } from './env-parser.ts';
 import { nodeHelp } from './help/variables.ts';
@@ -21,6 +21,7 @@ import { exitMisconfigured, exitOnStartupError, type NodeRole, startNode } from 
 import type { Logger } from './logger.ts';
 import { keepProbingMaster } from './master-probe.ts';
 import { isMember, readMemberConfig } from './member-config.ts';
+import { collectGarbageNear, readMemoryLimit } from './memory-limit.ts';
 import { printableJson } from './printable.ts';
 import { seededRandom } from './random.ts';
 import { repairSources } from './repair-sources.ts';
@@ -28,7 +29,7 @@ import { sizeThreadpool } from './threadpool.ts';
 
 type Environment = NodeJS.ProcessEnv;
 type Kind = 'master' | 'secondary';
-type Config = ReturnType<typeof readConfig>;
+type Config = ReturnType<typeof readConfig> & { readonly memoryLimitBytes: number | null };
 
 /** How many election timeouts a request waits for a master, unless the client sets its own wait. */
 const MASTER_WAIT_TIMEOUTS = 3;
@@ -46,7 +47,8 @@ export async function startFrom(
   // Bypass HTTP proxies: a proxy would see the cluster token and would buffer frames.
   bypassProxy('*');
   try {
-    const { config, begin } = describe(kind, env, process.stdout.isTTY);
+    const { config, begin } = describe(kind, env, process.stdout.isTTY, readMemoryLimit());
+    if (config.memoryLimitBytes !== null) collectGarbageNear(config.memoryLimitBytes);
     const named = config.core?.secondaries.filter(({ url }) => dnsNameOf(url) !== null) ?? [];
     sizeThreadpool(named.length, env);
     await startNode(config, begin);
@@ -59,9 +61,16 @@ export async function startFrom(
 /**
  * Parses `env`, and returns the configuration and a function that builds the node. Throws a
  * `ConfigError` that lists every problem.
+ *
+ * @param memoryLimitBytes the container's memory limit; null if there is none
  */
-export function describe(kind: Kind, env: Environment, isTerminal = false) {
-  const config = readConfig(kind, env, isTerminal);
+export function describe(
+  kind: Kind,
+  env: Environment,
+  isTerminal = false,
+  memoryLimitBytes: number | null = null,
+) {
+  const config = withMemoryLimit(readConfig(kind, env, isTerminal), env, memoryLimitBytes);
   return { config, begin: (logger: Logger, replica: Replica) => begin(config, logger, replica) };
 }
 
@@ -107,7 +116,11 @@ function begin(config: Config, logger: Logger, replica: Replica): NodeRole {
     master: config.core && { ...config, heartbeat: config.core.heartbeat, electionWaitMs },
     masterLength: election && ((ms: number) => fetchReadIndex(driver, clusterToken, ms)),
   };
-  const facts =
+  const { memoryLimitBytes } = config;
+  // A read replica has a master's settings, but never applies them.
+  const maxLogBytes = election === null ? master?.logBytesMax : undefined;
+  const limits = memoryLimitBytes === null ? {} : { memoryLimitBytes, maxLogBytes };
+  const roleFacts =
     master !== null && election === null
       ? { secondaries: master.secondaries.map(formatListEntry) }
       : {
@@ -116,6 +129,7 @@ function begin(config: Config, logger: Logger, replica: Replica): NodeRole {
           members: election?.members.map(formatListEntry),
           ...(config.faultInjection ? { faults, faultSeed } : {}),
         };
+  const facts = { ...roleFacts, ...limits };
   const onListening = (port: number) => {
     driver.port = port;
     if (election === null) return;

@@ -47,7 +47,11 @@ describe('problemOf', () => {
     [{ problem: 'epochs-missing' }, 409, /must carry the 'epochs'/],
     [{ problem: 'shutting-down' }, 503, /no longer accepts appends/],
     [{ problem: 'overloaded', limit: 9 }, 503, /limit of 9/],
-    [{ problem: 'log-full', limit: 9, used: 8 }, 507, /8 of at most 9 bytes/],
+    [
+      { problem: 'log-full', limit: 9, used: 8 },
+      507,
+      /8 of at most 9 bytes.*RETAIN_BYTES.*MAX_LOG_BYTES.*memory limit.*DATA_DIR/,
+    ],
     [{ problem: 'stale-epoch', epoch: 4 }, 409, /has seen epoch 4/],
     [{ problem: 'log-mismatch', logId: 'M' }, 409, /stores the log M/],
     [{ problem: 'diverged', seq: 2, length: 3 }, 409, /from seq 2 on/],
