@@ -86,7 +86,7 @@ describe('nodes with DATA_DIR', () => {
       const [line] = node.events('log-cut');
       const truncated = lost.length === 0 ? undefined : { from: 2, to: 1 + lost.length };
       assert.deepEqual(line && { from: line.from, to: line.to }, truncated);
-      const side = cluster.files(id).filter((name) => !cluster.logFiles(id).includes(name));
+      const side = cluster.files(id).filter((name) => !/^(log|index)-/.test(name));
       assert.deepEqual(side, lost.length === 0 ? [] : ['discarded-1.ndjson']);
       for (const name of side) {
         const text = fs.readFileSync(cluster.file(id, name), 'utf8');
