@@ -2,7 +2,7 @@
  * `make chaos`: runs real nodes and clients under injected faults, then checks the recorded history
  * for violations.
  *
- *   SECONDS=60          total duration of fault injection
+ *   SECONDS=60          total duration of random fault injection
  *   SEED=7              seeds the faults and the workload; default: random, and printed
  *   ELECTIONS=1         use elections and membership changes instead of a fixed master
  *   MODE=memory|disk    where the log is stored; default: half of the time each (elections: disk)
@@ -25,11 +25,14 @@ import { Nemesis } from './nemesis.ts';
 import { LivenessError } from './quiescence.ts';
 import { read, wholeLog } from './readers.ts';
 import { type Outcome, progress, report, table } from './report.ts';
+import { unexpectedDamage } from './segment-faults.ts';
 import { caughtUp, follow, followWithClient } from './tails.ts';
 import { Workload } from './workload.ts';
 import { trim, write } from './writers.ts';
 
 const WRITERS = 12;
+/** The log events that show how the nodes handled the faults of sealed segments. */
+const STORAGE_EVENTS = ['index-built', 'segment-damaged', 'segment-repaired'];
 
 function readSettings() {
   const kind = isOn('ELECTIONS') ? ELECTED : FIXED;
@@ -78,6 +81,7 @@ async function run(
       write(clients, `c${index + 1}`, dice(200 + index)),
     );
     try {
+      await nemesis.injectSegmentFaults();
       await nemesis.runUntil(performance.now() + seconds * 1000);
       clients.isClosing = true;
       await nemesis.quiescence.settle();
@@ -101,13 +105,14 @@ async function run(
     pauses.disable();
     await cluster.close();
   }
-  history.findings.push(...cluster.findings());
+  history.findings.push(...cluster.findings(), ...unexpectedDamage(clients));
   return {
     history,
     statusCounts: clients.statusCounts,
     pauseMs: Math.round(pauses.max / 1e6),
     convergenceMs: nemesis.quiescence.longestMs,
     counts: nemesis.counts,
+    events: cluster.eventCounts(STORAGE_EVENTS),
     findings: check(history),
     logs: cluster.lastLines(40),
   };

@@ -71,6 +71,14 @@ export abstract class Cluster {
     return [...this.#badExits, ...defects];
   }
 
+  /** How often the nodes logged each of these events. */
+  eventCounts(events: readonly string[]): Map<string, number> {
+    const lines = this.nodes.flatMap((node) => this.logOf(node));
+    return new Map(
+      events.map((name) => [name, lines.filter(({ event }) => event === name).length]),
+    );
+  }
+
   /** The last lines of each node's log, for the failure report. */
   lastLines(count: number): string {
     const lines = this.nodes.flatMap((node) => this.logOf(node).slice(-count));

@@ -10,6 +10,7 @@ import { type Cluster, linkName } from './cluster.ts';
 import { adminCall, call, type Health, healthOf, sleep } from './http.ts';
 import { LocalCluster } from './local-cluster.ts';
 import type { NodeControl } from './node-control.ts';
+import { breakIndex, damageSegment, INDEX_FAULTS } from './segment-faults.ts';
 
 /** Deadline for an old master to be fenced while other faults continue, in ms. */
 const FENCE_MS = 20_000;
@@ -81,6 +82,9 @@ const canRunSecondMaster = (control: NodeControl) => mayBreachInMemory(control) 
  *   failed sync     the node exits; one incarnation later a      none
  *                   power loss discards the unsynced data
  *   copied disk     a second cluster starts on copies of a disk  none
+ *   index           a node is killed; the index of a sealed      none
+ *                   segment is then missing, stale or torn
+ *   damaged segment a bit flips in a sealed segment of one node  none
  */
 export const FAULTS: readonly Fault[] = [
   fault('kill', 4, 'process', 'one', always, stopWith('SIGKILL')),
@@ -101,6 +105,8 @@ export const FAULTS: readonly Fault[] = [
   fault('all disks full', 1, 'disk', 'all', hasLocalDisks, fillDisks),
   fault('failed sync', 2, 'process', 'one', hasLocalDisks, failSync),
   fault('copied disk', 1, 'disk', 'member', canCopyDisks, copyDisk),
+  fault('index', 2, 'process', 'one', hasLocalDisks, breakIndex, () => INDEX_FAULTS),
+  fault('damaged segment', 2, 'process', 'one', hasLocalDisks, damageSegment),
 ];
 
 /** Builds one row of the table. */

@@ -1,12 +1,14 @@
 /**
  * A cluster of local processes, tracked across restarts. Each link between two nodes has its own
- * fault-injecting proxy; clients connect to the nodes directly.
+ * fault-injecting proxy; clients connect to the nodes directly. Segments are small, so that a
+ * short run seals some.
  */
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Dice } from '../lib/support.ts';
 import { type LogLine, NodeProcess } from '../support/cluster.ts';
 import { freePort } from '../support/port.ts';
+import { SMALL_DISK_URL } from '../support/segment-files.ts';
 import { Cluster, type Link, linkName } from './cluster.ts';
 import { TOKEN } from './cluster-kinds.ts';
 import { Machines } from './machines.ts';
@@ -49,13 +51,14 @@ export class LocalCluster extends Cluster {
     const outbound = this.links.filter(({ from }) => from === node);
     const redirects = outbound.map((link) => [this.port(link.to), this.#proxy(link).port]);
     const { entry, environment } = this.kind.launch(node, this.members, (to) => this.url(to));
+    const preloads = [machines.preloadUrl(node, Object.fromEntries(redirects)), SMALL_DISK_URL];
     const child = new NodeProcess(entry, {
       ...environment,
       NODE_ID: node,
       PORT: this.port(node),
       CLUSTER_TOKEN: TOKEN,
       ...(this.mode === 'disk' ? { DATA_DIR: machines.directory(node) } : {}),
-      NODE_OPTIONS: `--import=${machines.preloadUrl(node, Object.fromEntries(redirects))}`,
+      NODE_OPTIONS: preloads.map((url) => `--import=${url}`).join(' '),
     });
     this.#incarnations.set(node, [...(this.#incarnations.get(node) ?? []), child]);
     child.exited().then((code) => {

@@ -84,8 +84,12 @@ function consumeTrigger(path) {
 function beginSync(fd) {
   const stats = fs.fstatSync(fd);
   const { ino, size } = stats;
-  if (!stats.isFile() || !consumeTrigger(sync)) return () => synced.set(ino, size);
+  const recordSize = () => synced.set(ino, size);
+  if (!stats.isFile() || !fs.existsSync(sync)) return recordSize;
   const path = fs.readlinkSync(`/proc/self/fd/${fd}`);
+  // A node survives a failed repair, so the trigger stays for the next sync of its log.
+  if (path.endsWith('/repair.ndjson.new')) throw systemError('EIO', 'fdatasync');
+  if (!consumeTrigger(sync)) return recordSize;
   fs.writeFileSync(unwritten, JSON.stringify({ path, ino, size: synced.get(ino) ?? 0 }));
   throw systemError('EIO', 'fdatasync');
 }

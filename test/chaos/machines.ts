@@ -23,8 +23,15 @@ export class Machines {
   /** Copies a node's data directory for another cluster and returns the copy's path. */
   copy(node: string, to: string): string {
     const copy = fs.mkdtempSync(join(this.#path, `copy-${to}-`));
-    const isFile = (path: string) => !fs.statSync(path, { throwIfNoEntry: false })?.isSocket();
-    fs.cpSync(this.directory(node), copy, { recursive: true, filter: isFile });
+    const directory = this.directory(node);
+    for (const file of fs.readdirSync(directory, { withFileTypes: true })) {
+      try {
+        if (file.isFile()) fs.copyFileSync(join(directory, file.name), join(copy, file.name));
+      } catch (error) {
+        // The running node renames and deletes segments.
+        if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+      }
+    }
     return copy;
   }
 

@@ -10,6 +10,7 @@ import { FAULTS, type Fault, type FaultParams, type Nodes } from './faults.ts';
 import { sleep } from './http.ts';
 import { NodeControl } from './node-control.ts';
 import { Quiescence } from './quiescence.ts';
+import { SEGMENT_FAULTS } from './segment-faults.ts';
 import type { Workload } from './workload.ts';
 
 /** How many new appends to wait for between storms, and for at most how many ms. */
@@ -57,6 +58,19 @@ export class Nemesis {
     await Promise.all(others.map((node) => cluster.start(node)));
     await cluster.start(first);
     await this.quiescence.waitForConvergence();
+  }
+
+  /**
+   * Injects each fault of sealed segments once, one after the other. A short run has too few random
+   * faults to include them.
+   */
+  async injectSegmentFaults(): Promise<void> {
+    const choices = this.#choices.filter(({ fault }) => SEGMENT_FAULTS.has(fault.begin));
+    if (choices.length === 0) return;
+    for (const choice of new Map(choices.map((each) => [each.name, each])).values()) {
+      await this.#inject({ ...this.#plan(), ...choice, forMs: 0 });
+    }
+    await this.quiescence.settle();
   }
 
   /** Alternates storms and quiet periods until `endAt`. */

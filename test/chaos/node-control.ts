@@ -14,6 +14,11 @@ export class NodeControl {
   readonly mayExceedFaultModel: boolean;
   /** A node that is currently exempt from process and link faults. */
   spared: string | null = null;
+  /**
+   * The node with a damaged segment, until a quiet period has confirmed the repair. There is only
+   * one at a time, so that every entry keeps a good copy.
+   */
+  damaged: string | null = null;
   /** The names of the currently broken links. */
   readonly brokenLinks = new Set<string>();
 

@@ -4,7 +4,7 @@
  * operator would repair them.
  */
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
-import { type Health, healthOf } from './http.ts';
+import { call, type Health, healthOf } from './http.ts';
 import type { NodeControl } from './node-control.ts';
 
 /** Aborts the run because a deadline was missed. `name` becomes the name of the finding. */
@@ -48,6 +48,7 @@ export class Quiescence {
     run.isPaused = true;
     try {
       await this.waitForConvergence();
+      await this.#waitForSegmentRepair();
       await this.#waitForAppends();
       await this.waitForConvergence();
       run.history.agreements.push(run.now());
@@ -67,6 +68,23 @@ export class Quiescence {
       return hasConverged(healths) && !this.#control.isRecovering;
     };
     return waitOrFail('no agreement', isConverged, () => healths);
+  }
+
+  /** Waits until the damaged node serves its whole log. The read reveals undetected damage. */
+  async #waitForSegmentRepair(): Promise<void> {
+    const { cluster, damaged } = this.#control;
+    if (damaged === null) return;
+    let last: unknown;
+    const isRepaired = async () => {
+      const list = await call(`${cluster.url(damaged)}/messages`, { timeoutMs: 8000 }).catch(
+        () => null,
+      );
+      const health = await call(`${cluster.url(damaged)}/health`).catch(() => null);
+      last = { status: list?.status, health: health?.body };
+      return list?.status === 200 && health !== null && health.body.damaged === undefined;
+    };
+    await waitOrFail('unrepaired segment', isRepaired, () => last);
+    this.#control.damaged = null;
   }
 
   #waitForAppends(): Promise<void> {

@@ -12,6 +12,8 @@ export interface Outcome {
   readonly history: History;
   readonly statusCounts: ReadonlyMap<string, number>;
   readonly counts: ReadonlyMap<string, number>;
+  /** How often the nodes logged selected events. */
+  readonly events: ReadonlyMap<string, number>;
   /** The longest event loop delay of the test process, in ms. It reveals a busy or slow machine. */
   readonly pauseMs: number;
   /** The longest time to converge after a storm, in ms. */
@@ -77,6 +79,7 @@ function figuresOf({ history, statusCounts, counts, ...outcome }: Outcome): [str
     ['longest event loop delay, ms', outcome.pauseMs],
     ...counted('append responses', statusCounts),
     ...counted('fault', counts),
+    ...counted('logged', outcome.events),
   ];
 }
 

@@ -50,7 +50,9 @@ async function connect(run: Workload, node: string, tail: OpenTail, forMs: numbe
   reader.close();
   if (reader.status !== 200) {
     const detail = `${tail.reader}: HTTP ${reader.status}, after which a browser does not reconnect`;
-    if (reader.status !== 0) history.findings.push({ name: 'failed tail', detail });
+    const mayBeDamaged = reader.status === 503 && run.everDamaged.has(node);
+    if (reader.status !== 0 && !mayBeDamaged)
+      history.findings.push({ name: 'failed tail', detail });
     return;
   }
   const next = tail.log.length;

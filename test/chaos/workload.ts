@@ -15,6 +15,10 @@ export class Workload {
   isClosing = false;
   /** All clients stop immediately. */
   isOver = false;
+  /** No trim is sent before this time, so that sealed segments stay in the log. */
+  trimsResumeAt = 0;
+  /** The nodes that have had a damaged segment. They may respond with 503 `log-damaged`. */
+  readonly everDamaged = new Set<string>();
   /** The number of pending appends. */
   inFlight = 0;
   /** The number of append attempts by HTTP status; `none` if there was no response. */

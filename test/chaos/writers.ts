@@ -40,6 +40,24 @@ async function append(run: Workload, append: Append, dice: Dice): Promise<void> 
   run.inFlight -= 1;
 }
 
+/** Appends a batch of about 80 KB with `w: 'all'`. The returned record is updated as it proceeds. */
+export function appendLargeBatch(run: Workload, dice: Dice): Append {
+  const key = `large-${run.history.appends.length}`;
+  const texts = Array.from({ length: 20 }, (_, index) =>
+    `${key}.${index + 1} `.padEnd(MAX_MESSAGE_BYTES - 100, 'x'),
+  );
+  const batch: Append = {
+    key,
+    texts,
+    w: 'all',
+    firstSentAt: run.now(),
+    receipts: [],
+    outcome: 'open',
+  };
+  void append(run, batch, dice);
+  return batch;
+}
+
 /**
  * Sends an append that must be rejected, next to others that wait. It is not recorded as an append,
  * so the checker reports a phantom if it reaches the log.
@@ -161,6 +179,7 @@ function receiptOf({ status, body, ...origin }: AttemptResult, at: number): Rece
 export async function trim(run: Workload, dice: Dice): Promise<void> {
   while (!run.isClosing) {
     await sleep(dice.integer(50, 500));
+    if (run.now() < run.trimsResumeAt) continue;
     const keptFrom = acknowledgedUpTo(run.history) + 1;
     const before = dice.integer(Math.ceil(keptFrom / 2), keptFrom);
     const trim: Trim = { sentAt: run.now(), before, isDone: false };
