@@ -14,8 +14,8 @@ import type { Line } from './line-reader.ts';
 const UNKNOWN_CRC = -1;
 
 /**
- * Returns null if the segment has lost a writer record. The replay of the result
- * checks its header, and its epochs against the next header.
+ * Returns null if the segment may have lost a writer record or a truncation. The replay of the
+ * result checks its header, and its epochs against the next header.
  *
  * @param timeBefore the newest timestamp of the earlier segments
  */
@@ -38,7 +38,12 @@ export function salvageIndex(
       textBytes += entry.textEnd - entry.textStart + 1;
     } else if (decoded.kind === 'meta') {
       const { record } = decoded;
-      if ('from' in record) [epoch, nextSeq] = [record.epoch, record.from];
+      if ('from' in record) {
+        // Lost entries may have had an epoch of their own, unless there is no number left for it.
+        const mayHideEpoch = record.from > nextSeq && record.epoch > epoch + 1;
+        if (mayHideEpoch || record.from < nextSeq) return null;
+        [epoch, nextSeq] = [record.epoch, record.from];
+      }
       if ('time' in record) newestTime = Math.max(newestTime, record.time);
       if ('cut' in record) {
         layout.cutAt(record.cut, size);

@@ -132,9 +132,10 @@ export class SealedReplay {
     this.restored.applyTrims();
     this.sealed.onDamage = this.#logEvent;
     for (const segment of this.sealed.segments) {
-      if (!this.#errors.has(segment.name.number)) continue;
-      if (segment.isUnindexed) this.sealed.onBlockDamaged(segment, 0, 'the file has corrupt lines');
-      else this.sealed.findDamage(segment);
+      // A trim or a truncation may already have found damage, which is not logged yet.
+      for (const block of segment.isUnindexed ? [0] : segment.damagedBlocks)
+        this.sealed.onBlockDamaged(segment, block, 'the file has corrupt lines');
+      if (this.#errors.has(segment.name.number)) this.sealed.findDamage(segment);
     }
     const needed = new Set(names.map(indexFile));
     const obsolete = this.#directory.indexes().filter((name) => !needed.has(name));

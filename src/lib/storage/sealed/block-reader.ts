@@ -20,6 +20,8 @@ const TRANSIENT_ERRORS = ['EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN', 'EINTR'];
 
 export interface DamageListener {
   onBlockDamaged(segment: SealedSegment, block: number, reason: string): void;
+  /** Called when a block that was marked as damaged can be read again. */
+  onBlockReadable(segment: SealedSegment, block: number, decoded: DecodedBlock): void;
   onIndexDamaged(segment: SealedSegment): void;
 }
 
@@ -104,8 +106,11 @@ export class BlockReader {
   ): Promise<void> {
     for (const [index, raw] of (await this.#readIntact(segment, first, last)).entries()) {
       const block = first + index;
-      if (raw !== null) segment.damagedBlocks.delete(block);
-      else if (isRetained(block) && !segment.damagedBlocks.has(block)) {
+      if (!isRetained(block)) continue;
+      if (raw !== null) {
+        if (segment.damagedBlocks.delete(block))
+          this.#listener.onBlockReadable(segment, block, this.#decode(segment, block, raw));
+      } else if (!segment.damagedBlocks.has(block)) {
         try {
           // Unlike the asynchronous read, this one cannot race with a rename.
           this.#read(segment, block);

@@ -53,6 +53,7 @@ export async function rewriteSegment(
     writer.add(messages, keys);
     await nextTurn();
   }
+  if (writer.nextSeq <= segment.lastSeq) throw new Error(`seq ${writer.nextSeq} is missing`);
   await skipTo(segment.head.lastSeq + 1);
   writer.finish(start);
   return buildIndex(writer.layout, writer.log, writer.keys, segment.head.hashKey);

@@ -289,6 +289,14 @@ export class SealedLog implements ColdLog, DamageListener {
     this.onDamage({ level: 'error', event: 'segment-damaged', fields });
   }
 
+  /** Corrects the estimates of a trim or a truncation within the block. */
+  onBlockReadable(segment: SealedSegment, block: number, { chunk }: DecodedBlock): void {
+    this.#totals = null;
+    if (block + 1 < segment.blocks) return;
+    segment.textBytes = segment.at(block, COLUMN.textBefore) + chunk.bytes.length;
+    segment.newestTime = newestIn(chunk, chunk.count);
+  }
+
   onIndexDamaged(segment: SealedSegment): void {
     if (segment.isIndexDamaged || !this.isRetained(segment, segment.blocks - 1)) return;
     segment.isIndexDamaged = true;
