@@ -21,6 +21,7 @@ interface Inode {
 
 type Names = ReadonlyMap<string, Inode>;
 type Done = (error: NodeJS.ErrnoException | null) => void;
+type Read = (error: null, count: number) => void;
 
 const DIRECTORY = { dev: 1, ino: 1, size: 0 };
 
@@ -46,6 +47,27 @@ export class CrashDisk {
 
   get files(): string[] {
     return [...this.#names.keys()].sort();
+  }
+
+  /** Makes everything durable, as the OS does after a while. */
+  flush(): void {
+    this.#states = [this.#names];
+    for (const inode of this.#names.values()) inode.synced = inode.bytes.length;
+  }
+
+  /** The content of a file. */
+  contentOf(name: string): Buffer {
+    return this.#named(`/data/${name}`).bytes;
+  }
+
+  /** Durably replaces the content of a file, as a failing disk does. */
+  overwrite(name: string, bytes: Buffer): void {
+    Object.assign(this.#named(`/data/${name}`), { bytes, synced: bytes.length });
+  }
+
+  /** Removes a file, as an operator does. */
+  remove(name: string): void {
+    this.#change((names) => names.delete(name));
   }
 
   /**
@@ -100,7 +122,18 @@ export class CrashDisk {
     const calls = {
       openSync: call((path: string, flags: string) => this.#openFile(path, flags)),
       open: (path: string, flags: string, done: (error: Error | null, fd?: number) => void) => {
-        setImmediate(() => run === this.#run && done(null, this.#openFile(path, flags)));
+        setImmediate(() => {
+          if (run !== this.#run) return;
+          if (keyOf(path) === '' || this.#names.has(keyOf(path)))
+            done(null, this.#openFile(path, flags));
+          else done(failure('ENOENT'));
+        });
+      },
+      read: (fd: number, into: Buffer, offset: number, length: number, at: number, done: Read) => {
+        const count = this.#inode(fd)
+          .bytes.subarray(at, at + length)
+          .copy(into, offset);
+        setImmediate(() => run === this.#run && done(null, count));
       },
       closeSync: (fd: number) => void (run === this.#run && this.#open.delete(fd)),
       close: (fd: number, done: Done) => {

@@ -1,6 +1,7 @@
 /**
  * Crash recovery: after a crash at any system call, or a failed sync, the log has every durable
- * entry and nothing that was never written.
+ * entry and nothing that was never written. That also holds if indexes are missing, stale or torn,
+ * and if the crash interrupts the repair of a damaged segment.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -8,13 +9,16 @@ import { type Ballot, compareBallots } from '../../../src/lib/core/ballot.ts';
 import { type EpochStart, startAt } from '../../../src/lib/core/log/epochs.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { OPEN_TIME_INTERVAL_MS, Replica } from '../../../src/lib/core/log/replica.ts';
-import { Directory } from '../../../src/lib/storage/directory.ts';
+import { Directory, segmentFile } from '../../../src/lib/storage/directory.ts';
 import { EXIT_IO, type StorageError } from '../../../src/lib/storage/disk.ts';
 import { DiskJournal } from '../../../src/lib/storage/disk-journal.ts';
 import { openLog } from '../../../src/lib/storage/reading/open-log.ts';
+import { type FetchEntries, Repairer } from '../../../src/lib/storage/sealed/repair.ts';
+import { COLUMN } from '../../../src/lib/storage/sealed/segment-index.ts';
 import { isInDepth } from '../../support/depth.ts';
 import { Dice } from '../support.ts';
 import { CrashDisk } from './crash-disk.ts';
+import { fetchFrom, repairAll } from './sealed-support.ts';
 
 const CRASHES = isInDepth ? 300 : 100;
 const STEPS_MAX = 60;
@@ -29,6 +33,12 @@ interface Written {
   readonly entries: readonly (string | undefined)[];
 }
 
+interface Running {
+  readonly replica: Replica;
+  readonly repairer: Repairer;
+  readonly hasFailed: () => boolean;
+}
+
 const NOTHING: Written = { logId: null, start: 1, entries: [undefined] };
 
 class CrashSimulation {
@@ -39,7 +49,9 @@ class CrashSimulation {
   #writer: Ballot = { epoch: 1, writer: 'a' };
   #now = 0;
   #texts = 0;
-  readonly stats = { files: 0, trimmed: 0, dropped: 0, rejected: 0 };
+  readonly stats = { files: 0, trimmed: 0, dropped: 0, rejected: 0, spoiled: 0, damaged: 0 };
+  /** The first content seen of each index file. */
+  readonly #oldIndexes = new Map<string, Buffer>();
 
   constructor(seed: number, isSynced: boolean) {
     this.#dice = new Dice(seed);
@@ -86,8 +98,10 @@ class CrashSimulation {
     this.stats.files = Math.max(this.stats.files, this.#crashDisk.files.length);
     const isDuringStep = hasFailed();
     this.#crashDisk.crash(isProcessOnly);
+    this.#spoilIndexes();
 
-    const found = this.#open().replica;
+    const running = this.#open();
+    const found = running.replica;
     const problems = possible.map((written) => problemOf(found, written));
     const state = possible[problems.indexOf(null)];
     assert.ok(state !== undefined, problems.join('; or: '));
@@ -109,6 +123,66 @@ class CrashSimulation {
     assert.ok(compareBallots(found.ballot, durableBallot) >= 0, 'a durable promise was lost');
     if (found.log.start > 1) this.stats.trimmed += 1;
     this.#written = { ...state, entries: state.entries.slice(0, length + 1) };
+    if (dice.chance(0.5)) await this.#damageAndRepair(running);
+  }
+
+  /** Removes, tears or swaps some indexes while the node is down. */
+  #spoilIndexes(): void {
+    const [dice, disk] = [this.#dice, this.#crashDisk];
+    for (const name of disk.files.filter((file) => file.startsWith('index'))) {
+      const bytes = disk.contentOf(name);
+      if (!this.#oldIndexes.has(name)) this.#oldIndexes.set(name, bytes);
+      if (dice.chance(0.7)) continue;
+      this.stats.spoiled += 1;
+      const half = bytes.subarray(0, dice.pick([0, 30, bytes.length >> 1]));
+      dice.pick([
+        () => disk.remove(name),
+        () => disk.overwrite(name, half),
+        () => disk.overwrite(name, Buffer.concat([half], bytes.length)),
+        () => disk.overwrite(name, this.#oldIndexes.get(name) as Buffer),
+      ])();
+    }
+  }
+
+  /** Damages a block, and repairs it until no crash interrupts the repair. */
+  async #damageAndRepair({ replica, repairer }: Running): Promise<void> {
+    const [dice, disk] = [this.#dice, this.#crashDisk];
+    const { start, length, coldLength } = replica.log;
+    if (coldLength < start) return;
+    const seq = dice.integer(start, coldLength);
+    const segment = repairer.log.segments.find(({ lastSeq }) => lastSeq >= seq);
+    assert.ok(segment !== undefined);
+    // Only a segment whose index is on disk is sure to be repairable.
+    if (segment.index !== null) return;
+    disk.flush();
+    const copy = new Replica();
+    copy.begin('copy', { start, epochs: [] });
+    for (const { messages, keys } of await fetchFrom(replica)(start, length))
+      copy.append(messages, this.#writer, keys);
+    const [name, block] = [segmentFile(segment.name), segment.blockAt(seq)];
+    const bytes = Buffer.from(disk.contentOf(name));
+    const at = dice.integer(segment.at(block, COLUMN.offset), segment.at(block, COLUMN.end) - 1);
+    disk.overwrite(name, bytes.fill(0, at, at + 1));
+    this.stats.damaged += 1;
+    const { failureRate } = disk;
+    disk.failureRate = 0;
+    const fetch: FetchEntries = (from, to) => {
+      if (dice.chance(0.7)) disk.callsLeft = dice.integer(0, 40);
+      return fetchFrom(copy)(from, to);
+    };
+    for (let isRepaired = false; !isRepaired; ) {
+      disk.crash(true);
+      const running = this.#openOnce();
+      await repairAll(running.repairer, fetch).catch((error) => {
+        if (!running.hasFailed()) throw error;
+      });
+      isRepaired = !running.hasFailed();
+      disk.crash(!this.#isSynced);
+    }
+    const found = this.#openOnce().replica;
+    assert.equal(problemOf(found, this.#written), null);
+    assert.equal(found.log.length, length);
+    disk.failureRate = failureRate;
   }
 
   /** The number of `discarded-*` files. */
@@ -117,7 +191,7 @@ class CrashSimulation {
   }
 
   /** Opens the log as a node does. Sometimes the power fails again during recovery. */
-  #open(): { replica: Replica; hasFailed: () => boolean } {
+  #open(): Running {
     for (;;) {
       if (this.#dice.chance(0.2)) this.#crashDisk.callsLeft = this.#dice.integer(0, 30);
       try {
@@ -130,10 +204,10 @@ class CrashSimulation {
     }
   }
 
-  #openOnce(): { replica: Replica; hasFailed: () => boolean } {
+  #openOnce(): Running {
     const directory = new Directory('/data', this.#isSynced, this.#crashDisk.disk);
     directory.recordOwnership();
-    const opened = openLog(directory);
+    const opened = openLog(directory, { blockBytes: 200 });
     this.#crashDisk.callsLeft = Number.POSITIVE_INFINITY;
     let failed = false;
     const onFailed = () => {
@@ -144,7 +218,8 @@ class CrashSimulation {
     const options = { segmentBytes: 500, onSynced: () => replica.settleTrim(), onFailed };
     const journal = new DiskJournal(directory, options, opened, isComplete, null);
     const replica = new Replica(journal, { logId, ballot, log, keys, isComplete });
-    return { replica, hasFailed: () => failed || this.#crashDisk.callsLeft <= 0 };
+    const repairer = new Repairer(directory, opened.sealed, opened.indexes);
+    return { replica, repairer, hasFailed: () => failed || this.#crashDisk.callsLeft <= 0 };
   }
 
   /** Runs one random operation. Returns whether it succeeded, and the model's state if it did. */
@@ -253,9 +328,9 @@ describe('crash recovery', () => {
     it(`restores all durable entries after ${CRASHES} crashes of ${what}`, async () => {
       const simulation = new CrashSimulation(7, isSynced);
       for (let crash = 0; crash < CRASHES; crash += 1) await simulation.runUntilCrash();
-      const { files, trimmed, dropped, rejected } = simulation.stats;
+      const { files, trimmed, dropped, rejected, spoiled, damaged } = simulation.stats;
       const isEnough = files > 3 && trimmed > CRASHES / 10 && rejected > CRASHES;
-      assert.ok(isEnough, JSON.stringify(simulation.stats));
+      assert.ok(isEnough && spoiled > 10 && damaged > 5, JSON.stringify(simulation.stats));
       assert.equal(dropped > 0, isSynced, 'only machine crashes must produce torn tails');
     });
   }

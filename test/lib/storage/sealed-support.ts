@@ -1,0 +1,70 @@
+/** Helpers for tests of sealed segments: damage, repair from another replica, and comparison. */
+import assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { packMessages } from '../../../src/lib/core/log/messages.ts';
+import type { Replica } from '../../../src/lib/core/log/replica.ts';
+import type { Disk } from '../../../src/lib/storage/disk.ts';
+import type { FetchEntries, Repairer } from '../../../src/lib/storage/sealed/repair.ts';
+import { textOf } from '../support.ts';
+import { diskWith, filesIn } from './support.ts';
+
+const syncNothing = (_: number, done: (error: null) => void) => void setImmediate(done, null);
+
+/** The real disk without syncs, which are slow and matter only if the power fails. */
+export function quickDisk(calls: Partial<Disk> = {}): Disk {
+  return diskWith({
+    fsyncSync: () => {},
+    fdatasyncSync: () => {},
+    fsync: syncNothing as typeof fs.fsync,
+    fdatasync: syncNothing as typeof fs.fdatasync,
+    ...calls,
+  });
+}
+
+/** The paths of a directory's index files, in order. */
+export function indexPaths(path: string): string[] {
+  const names = filesIn(path).filter((name) => name.startsWith('index'));
+  return names.map((name) => join(path, name));
+}
+
+export function removeIndexes(path: string): void {
+  for (const file of indexPaths(path)) fs.rmSync(file);
+}
+
+/** Inverts one bit of a file. A second call restores it. */
+export function flipBit(file: string, offset: number): void {
+  const bytes = fs.readFileSync(file);
+  bytes[offset] = (bytes[offset] as number) ^ 1;
+  fs.writeFileSync(file, bytes);
+}
+
+/** Fetches entries as another node with this replica would send them. */
+export function fetchFrom({ log, keys }: Replica): FetchEntries {
+  return async (from, to) => {
+    const seqs = seqsOf(from, to);
+    const texts = seqs.map((seq) => JSON.parse(textOf(log.textAt(seq))) as string);
+    const times = seqs.map((seq) => [seq - from, log.timeAt(seq)] as const);
+    return [{ from, messages: { ...packMessages(texts), times }, keys: keys.within(from, to) }];
+  };
+}
+
+/** Verifies all sealed segments. */
+export async function scrub(repairer: Repairer): Promise<void> {
+  for (const segment of [...repairer.log.segments]) {
+    for await (const _ of repairer.verify(segment));
+  }
+}
+
+/** Finds and repairs all damage. Resolves with the number of repaired segments. */
+export async function repairAll(repairer: Repairer, fetch: FetchEntries): Promise<number> {
+  await scrub(repairer);
+  const damaged = repairer.log.damagedSegments();
+  for (const segment of damaged) await repairer.repair(segment, fetch);
+  assert.deepEqual(repairer.log.damagedSegments(), []);
+  return damaged.length;
+}
+
+export function seqsOf(from: number, to: number): number[] {
+  return Array.from({ length: to + 1 - from }, (_, index) => from + index);
+}
