@@ -6,6 +6,7 @@
 
 import { type ReadConcern, visibleLengthFor } from '../core/concerns/read-concern.ts';
 import { startAt } from '../core/log/epochs.ts';
+import type { TagFilter } from '../core/tags/tags.ts';
 import { matchesEtag, requireConditions } from '../http/headers.ts';
 import { HttpProblem, problemOf } from '../http/problems.ts';
 import {
@@ -17,6 +18,10 @@ import {
 } from '../http/query.ts';
 import { type HeaderList, type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
+import { positionAt } from '../wire/event-id.ts';
+import { parseFilterQuery } from '../wire/tags.ts';
+import { findPage } from './filtered-page.ts';
+import { startOfLastMatches } from './filtered-read.ts';
 import { awaitClusterEnd, findLastNStart } from './last-n.ts';
 import { getReadIndex, type MasterLength, readWait } from './linearizable.ts';
 import { type LogView, type NodePort, requireMaster } from './ports.ts';
@@ -48,8 +53,9 @@ async function list(
   context: RequestContext,
 ): Promise<void> {
   const { req, res, mediaType } = context;
-  const known = ['from', 'last', 'since', 'limit', 'minSeq', 'readConcern', 'lastEventId'];
+  const known = ['from', 'last', 'since', 'limit', 'minSeq', 'readConcern', 'lastEventId', 'tags'];
   const parameters = parseQuery(context.query, known);
+  const filter = parameters.has('tags') ? parseFilterQuery(context.query) : null;
   const requested = parseReadConcern(parameters);
   const resolved = await resolveReadConcern(port, masterLength, context, requested);
   const { concern } = resolved;
@@ -81,34 +87,55 @@ async function list(
     mediaType === EVENTS && lastN !== null && resumed === null && requested !== 'linearizable';
   if (mediaType === EVENTS) requireConditions(req, []);
   // A client may append as soon as it has the headers, so the position is taken first.
-  const tailStart = isLastNTail ? await findLastNStart(port, context, concern, lastN) : null;
+  // With a filter, a tail counts matches back from the end of the log.
+  const lastEntries = filter === null || lastN === null ? lastN : 0;
+  const tailStart = isLastNTail
+    ? await findLastNStart(port, context, concern, lastEntries ?? 0)
+    : null;
   if (res.destroyed) return;
-  // The start and the end of the log are read at the moment the response begins.
-  const end = visibleLengthFor(core, concern);
-  const { start } = core.log;
-  const first =
-    lastN !== null
-      ? Math.max(start, end - lastN + 1)
-      : since !== null
-        ? core.log.firstSince(since)
-        : from || start;
-  if (mediaType !== EVENTS) requireNotTrimmed(core, first);
-  const position = ['Log-Length', String(core.length), 'Log-Epoch', String(core.logEpoch)];
-  const headers = [...position, ...context.logHeaders(), ...(wait ?? resolved).applied];
-  if (mediaType === EVENTS) {
-    // A consumer that resumes already has a position.
-    const isRelativeStart = resumed === null && (lastN !== null || since !== null);
-    // Entries that are not visible yet may be truncated, and replaced by entries that match `since`.
-    const begin = since === null ? first : Math.max(start, Math.min(first, end + 1));
-    const startOptions = {
-      start: resumed ?? tailStart ?? begin,
-      since: resumed === null ? (since ?? 0) : 0,
-    };
-    await tail(port, context, { ...startOptions, limit, concern, isRelativeStart }, headers);
-  } else {
-    const to = Math.min(end, first + limit - 1);
-    await sendPage(core, context, { from: first, to }, concern, headers);
+  const { applied } = wait ?? resolved;
+  const request = { from, lastN: lastEntries, since, limit, concern, applied };
+  if (mediaType !== EVENTS) {
+    if (filter === null) await sendPage(core, context, request);
+    else await sendFilteredPage(core, context, { ...request, lastN }, filter);
+    return;
   }
+  const { first, end } = rangeNow(core, request);
+  // A consumer that resumes already has a position.
+  const isRelativeStart = resumed === null && (lastN !== null || since !== null);
+  // Entries that are not visible yet may be truncated, and replaced by entries that match `since`.
+  const begin = since === null ? first : Math.max(core.log.start, Math.min(first, end + 1));
+  const startOptions = {
+    start: resumed ?? tailStart ?? begin,
+    since: resumed === null ? (since ?? 0) : 0,
+    lastMatches: resumed === null && filter !== null ? (lastN ?? 0) : 0,
+  };
+  const headers = readHeaders(core, context, applied);
+  await tail(port, context, { ...startOptions, limit, concern, filter, isRelativeStart }, headers);
+}
+
+/** The parameters of a read, once all waits are over. `from` is 0 if it is absent. */
+interface PageRequest {
+  readonly from: number;
+  readonly lastN: number | null;
+  readonly since: number | null;
+  readonly limit: number;
+  readonly concern: ReadConcern;
+  /** The preferences that were applied. */
+  readonly applied: HeaderList;
+}
+
+/** The first seq of a read and the last visible one. They hold for a response that begins now. */
+function rangeNow(view: LogView, { from, lastN, since, concern }: PageRequest) {
+  const { log } = view;
+  const end = visibleLengthFor(view, concern);
+  if (lastN !== null) return { first: Math.max(log.start, end - lastN + 1), end };
+  return { first: since === null ? from || log.start : log.firstSince(since), end };
+}
+
+function readHeaders(view: LogView, context: RequestContext, applied: HeaderList): HeaderList {
+  const position = ['Log-Length', String(view.length), 'Log-Epoch', String(view.logEpoch)];
+  return [...position, ...context.logHeaders(), ...applied];
 }
 
 /**
@@ -179,27 +206,86 @@ export async function resolveReadConcern(
   return { concern: 'majority', applied };
 }
 
+/** How often a filtered page is searched again because the log was truncated or trimmed meanwhile. */
+const SEARCH_ATTEMPTS_MAX = 5;
+
+/** Responds with a page of the visible entries that match a filter. `limit` and `last` count matches. */
+async function sendFilteredPage(
+  view: LogView,
+  context: RequestContext,
+  request: PageRequest,
+  filter: TagFilter,
+): Promise<void> {
+  const { res, mediaType } = context;
+  const { lastN, limit } = request;
+  for (let attempt = 0; attempt < SEARCH_ATTEMPTS_MAX && !res.destroyed; attempt += 1) {
+    const { first, end } = rangeNow(view, request);
+    const from =
+      lastN === null ? first : await startOfLastMatches(res, view.log, filter, end, lastN);
+    if (from === null) continue;
+    requireNotTrimmed(view, from);
+    const page = await findPage(
+      res,
+      view.log,
+      filter,
+      { from, to: end },
+      limit,
+      mediaType === JSON_LIST,
+    );
+    if (page === null) continue;
+    const headers = pageHeaders(view, context, page.range, request, '.matches');
+    if (headers !== null) await page.send(headers);
+    return;
+  }
+  const detail =
+    'retention keeps removing messages before this search reaches them; use a later `from`';
+  throw new HttpProblem('overloaded', detail, { limit: SEARCH_ATTEMPTS_MAX });
+}
+
+/** The headers of a page. Returns null if the client has it already, after responding with 304. */
+function pageHeaders(
+  view: LogView,
+  context: RequestContext,
+  range: Range,
+  { concern, applied }: PageRequest,
+  etagSuffix = '',
+): HeaderList | null {
+  const { req, res, mediaType } = context;
+  const etag = etagOf(view, range, etagVariant(mediaType === JSON_LIST, concern) + etagSuffix);
+  const headers = readHeaders(view, context, applied);
+  headers.push(
+    'Log-Position',
+    positionAt(view, range.to),
+    'ETag',
+    etag,
+    'Cache-Control',
+    'no-cache',
+  );
+  requireConditions(req, [etag]);
+  if (!matchesEtag(req.headers['if-none-match'], etag))
+    return ['Content-Type', mediaType, ...headers];
+  res.writeHead(304, headers).end();
+  return null;
+}
+
 /** Responds with a page of the currently visible entries. */
 async function sendPage(
   view: LogView,
-  { req, res, mediaType }: RequestContext,
-  range: Range,
-  concern: ReadConcern,
-  headers: HeaderList,
+  context: RequestContext,
+  request: PageRequest,
 ): Promise<void> {
+  const { req, res, mediaType } = context;
   const isList = mediaType === JSON_LIST;
-  const etag = etagOf(view, range, etagVariant(isList, concern));
-  const tagged = [...headers, 'ETag', etag, 'Cache-Control', 'no-cache'];
-  requireConditions(req, [etag]);
-  if (matchesEtag(req.headers['if-none-match'], etag)) {
-    res.writeHead(304, tagged).end();
-    return;
-  }
+  const { first, end } = rangeNow(view, request);
+  requireNotTrimmed(view, first);
+  const range = { from: first, to: Math.min(end, first + request.limit - 1) };
+  const headers = pageHeaders(view, context, range, request);
+  if (headers === null) return;
   view.log.requireReadable(range.from, range.to);
   // The length of NDJSON is not known in advance. Chunked encoding still lets the client detect an
   // incomplete response.
   const length = isList ? ['Content-Length', String(listBytes(view.log, range))] : [];
-  res.writeHead(200, ['Content-Type', mediaType, ...length, ...tagged]);
+  res.writeHead(200, [...headers, ...length]);
   if (req.method === 'HEAD') res.end();
   else if (isList) await writeList(res, view.log, range);
   else {

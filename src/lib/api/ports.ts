@@ -11,6 +11,7 @@ import type { MasterInfo } from '../core/node-ports.ts';
 import type { HeartbeatResponse } from '../core/protocol.ts';
 import type { Rejection } from '../core/rejection.ts';
 import type { Role } from '../core/role.ts';
+import type { TagWatch } from '../core/tags/tag-watch.ts';
 import type { WaitPreference } from '../http/headers.ts';
 import { problemOf } from '../http/problems.ts';
 import type { Origin } from '../http/trace.ts';
@@ -44,6 +45,8 @@ export interface NodePort extends ReplicationPort {
     concern?: ReadConcern,
   ): Waiter | null;
   cancelRead(waiter: Waiter): void;
+  /** Wake filtered tails, for each read concern. */
+  readonly tagWatches: Readonly<Record<ReadConcern, TagWatch>>;
   /**
    * The URL of the last master that contacted this node, derived from its source address; null if
    * it sent no port.

@@ -14,6 +14,7 @@ import {
 import { prefetch } from '../http/prefetch.ts';
 import { endWith, readyForMore } from '../http/request-context.ts';
 import type { EventId } from '../wire/event-id.ts';
+import { tagsField } from '../wire/tags.ts';
 
 /** The entries `from..to`, inclusive; empty if `from > to`. */
 export interface Range {
@@ -100,11 +101,21 @@ export async function writeEntries(
 export function encodeEntries(log: Log, { from, to }: Range, idOf?: IdOf): Uint8Array[] {
   const after = idOf === undefined ? LINE_END : EVENT_END;
   const textBytes = log.sliceBytes(from, to);
+  const tags: string[] = [];
+  let framingBytes = 0;
+  for (let seq = from; seq <= to && log.tagBytes > 0; seq += 1) {
+    tags.push(tagsField(log.tagsAt(seq)));
+    framingBytes += Buffer.byteLength(tags.at(-1) as string);
+  }
   if (from === to && textBytes > ENTRIES_CHUNK_BYTES) {
-    return [new EntryPrefix(log, from, to, idOf).bytes, log.textAt(from), after];
+    return [
+      new EntryPrefix(log, from, to, idOf).bytes,
+      log.textAt(from),
+      Buffer.from(tags[0] ?? ''),
+      after,
+    ];
   }
   const prefixes: EntryPrefix[] = [];
-  let framingBytes = 0;
   for (let seq = from; seq <= to; ) {
     const prefix = new EntryPrefix(log, seq, to, idOf);
     prefixes.push(prefix);
@@ -122,11 +133,29 @@ export function encodeEntries(log: Log, { from, to }: Range, idOf?: IdOf): Uint8
     for (; seq <= prefix.last; seq += 1) {
       put(prefix.bytes);
       put(log.textAt(seq));
+      if (tags.length > 0) length += bytes.write(tags[seq - from] as string, length);
       put(after);
       prefix.increment();
     }
   }
   return [bytes.subarray(0, length)];
+}
+
+/** Encodes entries one by one, which suits those that are far apart. */
+export function entryEncoder(log: Log, idOf?: IdOf): (seq: number) => string {
+  let [time, middle] = [-1, ''];
+  return (seq) => {
+    if (log.timeAt(seq) !== time) [time, middle] = [log.timeAt(seq), afterSeq(log, seq)];
+    const line = `{"seq":${seq}${middle}${textOf(log, seq)}${tagsField(log.tagsAt(seq))}}\n`;
+    return idOf === undefined ? line : `id: ${seq}${idOf(seq).rest}\ndata: ${line}\n`;
+  };
+}
+
+const utf8 = new TextDecoder();
+
+/** The JSON of the message at `seq`. */
+export function textOf(log: Log, seq: number): string {
+  return utf8.decode(log.textAt(seq));
 }
 
 /**
@@ -140,7 +169,7 @@ function afterSeq(log: Log, seq: number): string {
 /** `{"seq":3,"message":"Msg3",...}` in chunks, with `extraFields` appended. */
 export function entryJson(log: Log, seq: number, extraFields: object = {}): Uint8Array[] {
   const rest = JSON.stringify(extraFields).slice(1);
-  const end = rest === '}' ? rest : `,${rest}`;
+  const end = tagsField(log.tagsAt(seq)) + (rest === '}' ? rest : `,${rest}`);
   return [Buffer.from(`{"seq":${seq}${afterSeq(log, seq)}`), log.textAt(seq), Buffer.from(end)];
 }
 

@@ -8,11 +8,13 @@ import type { ReadEnd } from '../core/concerns/read-barrier.ts';
 import { type ReadConcern, visibleLengthFor } from '../core/concerns/read-concern.ts';
 import { TailCursor } from '../core/concerns/tail-cursor.ts';
 import type { LogPosition, Reset } from '../core/log/log-position.ts';
+import type { TagFilter } from '../core/tags/tags.ts';
 import { TAIL_COMMENT_MS } from '../http/limits.ts';
 import { type HeaderList, type RequestContext, STREAMED } from '../http/request-context.ts';
-import { eventIdAt, ID_DIGESTS, parseEventId } from '../wire/event-id.ts';
+import { eventIdAt, ID_DIGESTS, parseEventId, positionAt } from '../wire/event-id.ts';
+import { MatchReader, startOfLastMatches } from './filtered-read.ts';
 import type { LogView, NodePort } from './ports.ts';
-import { writeEntries } from './serializers.ts';
+import { entryEncoder, writeEntries } from './serializers.ts';
 
 /**
  * The resume position from `Last-Event-ID`; null without the header. `EventSource` polyfills that
@@ -52,24 +54,33 @@ interface TailRequest {
    * then needs an event id up front to resume.
    */
   readonly isRelativeStart: boolean;
+  /** Null for all entries. With a filter, `limit` counts matches. */
+  readonly filter: TagFilter | null;
+  /** How many matches before `start` are sent too. */
+  readonly lastMatches: number;
 }
 
 /** Streams events until `limit` entries were sent, the consumer disconnects, or the node stops. */
 export async function tail(
   port: NodePort,
   context: RequestContext,
-  { start, limit, concern, since, isRelativeStart }: TailRequest,
+  { start, limit, concern, since, isRelativeStart, filter, lastMatches }: TailRequest,
   headers: HeaderList,
 ): Promise<void> {
   const { res } = context;
   const { core } = port;
-  if (typeof start !== 'function') {
+  if (typeof start !== 'function' && filter === null) {
     const first =
       typeof start === 'number' ? start : 'first' in start ? start.first : start.seq + 1;
     core.log.requireReadable(first, first);
   }
   if (!startEventStream(context, headers)) return;
-  const begin = typeof start === 'function' ? await lateStart(res, start) : start;
+  let found = typeof start === 'function' ? await lateStart(res, start) : start;
+  if (found !== null && filter !== null && lastMatches > 0) {
+    const end = found as number | LastNStart;
+    found = await lastMatchesStart(port, res, { end, concern, filter, count: lastMatches });
+  }
+  const begin = found;
   if (begin === null) return;
   const cursorAt = (position: number | LogPosition) =>
     new TailCursor(core, () => visibleLengthFor(core, concern), position, ID_DIGESTS, concern);
@@ -81,7 +92,7 @@ export async function tail(
     // Many consumers treat every blank line as the end of an entry. So if an entry follows
     // immediately, this id joins its event.
     const { next, last } = cursor;
-    res.write(`id: ${idOf(core, next - 1)}\n${next > last ? '\n' : ''}`);
+    res.write(`id: ${positionAt(core, next - 1)}\n${next > last ? '\n' : ''}`);
   }
   let remaining = limit;
   let commentAt = port.now() + TAIL_COMMENT_MS;
@@ -102,11 +113,20 @@ export async function tail(
     const { next, last: visibleEnd } = cursor;
     const from = since === 0 ? next : Math.max(next, core.log.firstSince(since));
     if (next <= visibleEnd && from > visibleEnd) cursor.advanceTo(visibleEnd);
-    else if (from <= visibleEnd) {
+    else if (from <= visibleEnd && filter !== null) {
+      const reader = new MatchReader(res, core.log, filter, { from, to: visibleEnd }, remaining);
+      await reader.write(entryEncoder(core.log, (seq) => eventIdAt(core, seq)));
+      cursor.advanceTo(reader.scannedTo);
+      remaining = reader.remaining;
+    } else if (from <= visibleEnd) {
       const range = { from, to: Math.min(visibleEnd, from + remaining - 1) };
       const last = await writeEntries(res, core.log, range, (seq) => eventIdAt(core, seq));
       cursor.advanceTo(last);
       remaining -= last - from + 1;
+    } else if (filter !== null && cursor.isAtEnd && unreached === null) {
+      const { end, scannedTo } = await awaitMatch(port, res, filter, commentAt, concern);
+      cursor.advanceTo(scannedTo);
+      if (end === 'stopping') break;
     } else {
       const awaited = unreached === null ? cursor.awaitedSeq : visibleEnd + 1;
       const end = await awaitVisible(port, res, awaited, commentAt, concern);
@@ -114,9 +134,60 @@ export async function tail(
     }
     if (port.now() < commentAt) continue;
     res.write(':\n\n');
+    // A consumer that resumes with this id scans nothing twice.
+    if (filter !== null && cursor.isInLog)
+      res.write(`id: ${positionAt(core, cursor.next - 1)}\n\n`);
     commentAt = port.now() + TAIL_COMMENT_MS;
   }
   if (!res.destroyed) res.end();
+}
+
+/**
+ * The seq of the oldest of the last `count` matches before `end`, once this node has the entries up
+ * to there. Returns null if the response ends first.
+ */
+async function lastMatchesStart(
+  port: NodePort,
+  res: ServerResponse,
+  options: { end: number | LastNStart; concern: ReadConcern; filter: TagFilter; count: number },
+): Promise<number | null> {
+  const { core } = port;
+  const { end, concern, filter, count } = options;
+  const { first, epoch } = typeof end === 'number' ? { first: end, epoch: core.logEpoch } : end;
+  while (!res.destroyed) {
+    // A failover may have replaced the entries that this node was waiting for.
+    const last = Math.min(first, firstSeqAfterEpoch(core, epoch)) - 1;
+    if (visibleLengthFor(core, concern) >= last) {
+      const start = await startOfLastMatches(res, core.log, filter, last, count);
+      if (start !== null) return start;
+      continue;
+    }
+    const woken = await awaitVisible(port, res, last, port.now() + TAIL_COMMENT_MS, concern);
+    if (woken === 'time-is-up') res.write(':\n\n');
+    if (woken === 'stopping') {
+      res.end();
+      break;
+    }
+  }
+  return null;
+}
+
+/**
+ * Waits as `awaitVisible` does, but for a new entry that matches. No entry up to `scannedTo` has.
+ */
+async function awaitMatch(
+  port: NodePort,
+  res: ServerResponse,
+  filter: TagFilter,
+  deadline: number,
+  concern: ReadConcern,
+): Promise<{ end: ReadEnd | 'gone'; scannedTo: number }> {
+  const watch = port.tagWatches[concern];
+  const wake = { now: () => {} };
+  const watcher = watch.watch(filter, () => wake.now());
+  const end = await awaitVisible(port, res, Number.MAX_SAFE_INTEGER, deadline, concern, wake);
+  watch.cancel(watcher);
+  return { end, scannedTo: watcher.scannedTo };
 }
 
 /** The first seq written in an epoch after `epoch`; Infinity if there is none. */
@@ -144,14 +215,7 @@ async function lateStart(res: ServerResponse, find: LateStart): Promise<LastNSta
  */
 function resetEvent(view: LogView, { from, reason }: Reset): string {
   const data = JSON.stringify({ from, logId: view.logId, reason });
-  return `id: ${idOf(view, from - 1)}\nevent: reset\ndata: ${data}\n\n`;
-}
-
-/** The id of the entry at `seq`; the seq alone if this log has no such entry. */
-function idOf(view: LogView, seq: number): string {
-  const { start, length } = view.log;
-  const isInLog = seq > 0 && seq >= start - 1 && seq <= length;
-  return `${seq}${isInLog ? eventIdAt(view, seq).rest : ''}`;
+  return `id: ${positionAt(view, from - 1)}\nevent: reset\ndata: ${data}\n\n`;
 }
 
 /** Sends the headers of an event stream. Returns false for HEAD, whose response ends there. */
@@ -166,13 +230,17 @@ export function startEventStream({ req, res }: RequestContext, headers: HeaderLi
   return true;
 }
 
-/** Like `NodePort.awaitVisible`, but also resolves when the client disconnects. */
+/**
+ * Like `NodePort.awaitVisible`, but also resolves when the client disconnects.
+ * @param wake receives a function that ends the wait early
+ */
 export function awaitVisible(
   port: NodePort,
   res: ServerResponse,
   seq: number,
   deadline: number,
   concern: ReadConcern,
+  wake?: { now: () => void },
 ): Promise<ReadEnd | 'gone'> {
   return new Promise((resolve) => {
     const onClose = () => {
@@ -184,6 +252,12 @@ export function awaitVisible(
       resolve(end);
     };
     const waiter = port.awaitVisible(seq, deadline, onEnd, concern);
+    if (wake !== undefined && waiter !== null) {
+      wake.now = () => {
+        port.cancelRead(waiter);
+        onEnd('acked');
+      };
+    }
     if (waiter === null) resolve('stopping');
     else res.once('close', onClose);
   });

@@ -16,6 +16,7 @@ import type { PackedMessages } from './log/messages.ts';
 import type { Replica } from './log/replica.ts';
 import type { Prepare } from './protocol.ts';
 import type { Rejection } from './rejection.ts';
+import type { Condition } from './tags/condition.ts';
 
 export interface AppendLimits {
   /** Size limit for the log and its keys, in bytes; 0 for no limit. */
@@ -39,6 +40,11 @@ export interface AppendRequest {
    * unconditional append.
    */
   readonly expectedLength?: number | null;
+  /**
+   * The `unless` of each append. All are checked against the log before any message is appended, so
+   * with `keys` they must not depend on each other (`mayConflictWithin`).
+   */
+  readonly conditions?: readonly (Condition | null)[] | undefined;
   /** When to stop waiting for acks, on the core's clock; Infinity for never. */
   readonly deadline: number;
 }
@@ -117,6 +123,10 @@ export class Appends {
     if (expectedLength !== null && expectedLength !== length) {
       return { kind: 'rejected', problem: 'length-differs', length };
     }
+    for (const condition of request.conditions ?? []) {
+      const conflict = condition?.check(this.#replica.log, leadership.logId);
+      if (conflict) return conflict;
+    }
     const willWait = (w > 1 || !this.#replica.isDurableAtOnce) && deadline > now;
     const rejection = this.#checkLogSize(request) ?? (willWait ? this.#checkWaiterLimit() : null);
     if (rejection !== null) return rejection;
@@ -128,8 +138,8 @@ export class Appends {
     // Timestamps must not decrease, even if the clock is set back or the previous master's was
     // ahead.
     const times = [[0, time && Math.max(time, this.#replica.log.newestTime)]] as const;
-    const { bytes, ends } = messages;
-    const isWritten = this.#replica.append({ bytes, ends, times }, leadership, keys);
+    const { bytes, ends, tags } = messages;
+    const isWritten = this.#replica.append({ bytes, ends, times, tags }, leadership, keys);
     return isWritten ? null : { kind: 'rejected', problem: 'disk-full' };
   }
 

@@ -36,6 +36,7 @@ import { isUnreachableByMajority, unreachableReason } from './election/one-way-p
 import { QuorumCheck } from './election/quorum-check.ts';
 import { Applier } from './log/apply.ts';
 import { unlessDamaged } from './log/cold-log.ts';
+import { hasTags } from './log/messages.ts';
 import { Replica } from './log/replica.ts';
 import type {
   CLUSTER_STATUSES,
@@ -274,6 +275,7 @@ export class Master extends Role {
       this.#checkReady(isKnown ? 1 : w) ??
       this.#appends.deduplicate(request, w, now, onEnd) ??
       this.writeRejection() ??
+      this.#checkFirstTags(request) ??
       this.#appends.write(request, w, this.leadership as Prepare, now, time);
     if (outcome !== null) return outcome;
     this.#advanceCommit();
@@ -281,6 +283,13 @@ export class Master extends Role {
     const seq = this.length - count + 1;
     const placement = { seq, count, w, concern: request.w, isDuplicate: false };
     return this.#appends.accept(placement, request.deadline, now, onEnd);
+  }
+
+  /** An older member could never again catch up with a log that has tags. */
+  #checkFirstTags({ messages }: AppendRequest): Rejection | null {
+    const isFirst = hasTags(messages) && this.log.tagBytes === 0;
+    const isBlocked = isFirst && this.#cluster.members.some((peer) => peer.lacks('tags'));
+    return isBlocked ? { kind: 'rejected', problem: 'old-member', feature: 'tags' } : null;
   }
 
   /** Waits until the entry at `seq` (1..length) satisfies write concern `w`. */

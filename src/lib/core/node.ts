@@ -19,6 +19,7 @@ import { MasterReachability } from './election/master-reachability.ts';
 import { type MembersConfig, Membership } from './election/membership.ts';
 import { ElectionStats } from './election/stats.ts';
 import type { FaultRolls } from './faults.ts';
+import { lacksFeature } from './features.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
 import { Master } from './master.ts';
@@ -298,6 +299,9 @@ export class Node extends Role {
     this.#adoptMemberList(request.list);
     const rejection = membership.checkSender(request);
     if (rejection !== null) return rejection;
+    // An older candidate cannot fetch this log, and its attempts would keep others from winning.
+    if (request.isCandidate && lacksFeature(request.features, 'tags') && this.log.tagBytes > 0)
+      return { kind: 'rejected', problem: 'old-member', feature: 'tags' };
     const response = this.#respond(request, membership);
     const { list, digest: members, disk } = membership;
     return { ...response, members, list, disk, ...this.#reachability.report(request) };

@@ -123,6 +123,8 @@ export interface HeartbeatRequest {
   readonly handover?: Ballot;
   /** The sender's listening port, tried if the sender does not respond at its listed address. */
   readonly port?: number;
+  /** The sender's features; see `features.ts`. */
+  readonly features?: readonly string[];
 }
 
 /** An incarnation of a member, in a cluster with elections. */
@@ -185,6 +187,8 @@ export interface HeartbeatResponse {
    * is then not a vote.
    */
   readonly master?: LiveMaster;
+  /** The node's features; see `features.ts`. */
+  readonly features?: readonly string[];
 }
 
 export interface PrepareReply {

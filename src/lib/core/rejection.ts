@@ -2,6 +2,7 @@
  * The rejections that the core returns and the events that it logs. `http/problems.ts` maps
  * rejections to HTTP responses.
  */
+import type { Feature } from './features.ts';
 import type { DamagedError } from './log/cold-log.ts';
 import type { Frame } from './protocol.ts';
 
@@ -33,10 +34,12 @@ export type Rejection = { readonly kind: 'rejected' } & (
         | 'fixed-members'
         | 'change-under-way'
         | 'is-master'
-        | 'old-member'
         | 'no-disk'
         | 'name-taken';
     }
+  | { readonly problem: 'old-member'; readonly feature?: Feature }
+  | { readonly problem: 'conflict'; readonly reason: 'match'; readonly seq: number }
+  | { readonly problem: 'conflict'; readonly reason: 'trimmed' | 'cut' | 'other-log' }
   | { readonly problem: 'no-such-reader'; readonly id: string }
   | { readonly problem: 'reader-behind'; readonly length: number; readonly needed: number }
   | { readonly problem: 'too-few-members'; readonly required: number; readonly available: number }

@@ -50,8 +50,8 @@ export const BODIES_BYTES_MAX = 256 * 1024 * 1024;
 export const BUFFER_FREE_BYTES = 16 * 1024;
 /** JSON longer than this is checked against the next two limits before it is parsed. */
 export const JSON_COUNTED_BYTES = 64 * 1024;
-/** The maximum number of arrays and objects in such JSON. */
-export const JSON_CONTAINERS_MAX = 10_000;
+/** The maximum number of arrays and objects in such JSON. Each of 10,000 appends may have tags and a condition. */
+export const JSON_CONTAINERS_MAX = 100_000;
 /**
  * The maximum number of commas in such JSON, which approximates its array elements and object
  * fields.
@@ -117,6 +117,10 @@ export const ENTRIES_CHUNK_BYTES = 64 * 1024;
 export const ENTRIES_CHUNK_MAX = 2048;
 /** How much a response reads from disk at once. Decoding it blocks the process for about 0.5 ms. */
 export const PREFETCH_BYTES = 256 * 1024;
+/** How long a search for tags runs before it yields to other requests, in ms. */
+export const SEARCH_SLICE_MS = 1;
+/** The maximum number of matches in one step of such a search. */
+export const SEARCH_MATCHES_MAX = 1024;
 /** How long a read without a `Prefer` header waits for `minSeq`, in ms. */
 export const READ_WAIT_MS = 5000;
 /** How often a `last=N` read checks whether the node knows the end of the cluster's log, in ms. */
@@ -165,7 +169,7 @@ export function appendBodyBytesMax(messageBytesMax: number): number {
  *
  * An append that cannot be split (one message, or a batch with a key) may fill a frame by itself.
  * Its messages take no more bytes than in the request body, because the log stores JSON in its
- * shortest form. Its key is written once. The frame may also carry an epoch list with writer names
+ * shortest form. So do its tags, and its key is written once. The frame may also carry an epoch list with writer names
  * of the maximum length.
  */
 export function frameLineBytesMax(messageBytesMax: number): number {

@@ -15,6 +15,7 @@ export const PROBLEMS = {
   'bad-w': [400, 'The write concern is not valid'],
   'bad-range': [400, 'The range is not valid'],
   'bad-idempotency-key': [400, 'The idempotency key is not valid'],
+  'bad-tag': [400, 'A tag or a filter is not valid'],
   'w-exceeds-cluster': [400, 'The write concern asks for more nodes than there are'],
   unauthorized: [401, 'A valid bearer token is required'],
   'foreign-page': [403, 'A web page of another site may not do this'],
@@ -42,6 +43,7 @@ export const PROBLEMS = {
   'epochs-missing': [409, 'The two logs have not been compared yet'],
   trimmed: [410, 'The message is not kept any more'],
   'length-differs': [412, 'The log has another length'],
+  conflict: [412, 'The condition of the append is not met'],
   'precondition-failed': [412, 'A precondition of the request is not met'],
   'out-of-order': [412, 'The log does not have the preceding append'],
   'content-too-large': [413, 'The content is too large'],
@@ -133,6 +135,12 @@ export function problemOf(rejection: Rejection): HttpProblem {
   return new HttpProblem(name, detailOf(rejection), fields);
 }
 
+const CONFLICTS = {
+  trimmed: "messages after 'unless.after' are trimmed, so the condition cannot be checked",
+  cut: "this log does not have the position in 'unless.after', so read again",
+  'other-log': "'unless.after' is a position in another log",
+};
+
 function detailOf(rejection: Rejection): string {
   switch (rejection.problem) {
     case 'w-exceeds-cluster':
@@ -165,7 +173,9 @@ function detailOf(rejection: Rejection): string {
     case 'is-master':
       return 'this node is the master: transfer leadership first (POST /handover), then send this request to the new master';
     case 'old-member':
-      return 'a member runs a version that does not support membership changes: upgrade all members first';
+      return `a member runs a version that does not support ${rejection.feature ?? 'membership changes'}: upgrade all members first`;
+    case 'conflict':
+      return `${rejection.reason === 'match' ? `the message at seq ${rejection.seq} matches 'unless'` : CONFLICTS[rejection.reason]}; nothing was appended`;
     case 'no-disk':
       return 'a member must persist its votes: start the read replica with DATA_DIR';
     case 'name-taken':

@@ -4,6 +4,8 @@ import { parseTime } from './parse-time.ts';
 import { HttpProblem } from './problems.ts';
 
 const NONE: ReadonlyMap<string, string> = new Map();
+/** Each occurrence is one alternative of a filter. */
+const REPEATABLE = 'tags';
 /** Body fields that users mistakenly send in the query. */
 const IN_BODY = ['message', 'messages', 'w'];
 
@@ -21,7 +23,7 @@ export function parseQuery(query: string, known: readonly string[]): ReadonlyMap
         `unknown query parameter '${name.slice(0, 100)}'; ${list}${hint}`,
       );
     }
-    if (values.has(name)) {
+    if (values.has(name) && name !== REPEATABLE) {
       throw new HttpProblem('bad-request', `query parameter '${name}' is given twice`);
     }
     values.set(name, value);

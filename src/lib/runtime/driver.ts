@@ -8,7 +8,7 @@ import { handOver } from '../api/admin.ts';
 import type { NodePort, WaitListener } from '../api/ports.ts';
 import type { Accepted, AppendRequest } from '../core/appends.ts';
 import { ReadBarrier, type ReadEnd } from '../core/concerns/read-barrier.ts';
-import type { ReadConcern } from '../core/concerns/read-concern.ts';
+import { type ReadConcern, visibleLengthFor } from '../core/concerns/read-concern.ts';
 import type { ConfirmEnd } from '../core/concerns/read-index.ts';
 import {
   nodesRequired,
@@ -16,6 +16,7 @@ import {
   type Waiter,
   type WriteConcern,
 } from '../core/concerns/write-concern.ts';
+import { FEATURES } from '../core/features.ts';
 import type { Replica } from '../core/log/replica.ts';
 import type { Master } from '../core/master.ts';
 import type { Member, MemberList } from '../core/member-list.ts';
@@ -30,6 +31,7 @@ import type {
 import { type LogEvent, type Rejection, seqFields } from '../core/rejection.ts';
 import { FRAME_MESSAGE_BYTES_MAX } from '../core/replication/frame-end.ts';
 import type { FrameResponse } from '../core/secondary.ts';
+import { TagWatch } from '../core/tags/tag-watch.ts';
 import { prefetch } from '../http/prefetch.ts';
 import { sumOfLengths } from '../http/request-context.ts';
 import type { Origin } from '../http/trace.ts';
@@ -92,6 +94,7 @@ export class NodeDriver implements NodePort, NodeEffects {
    */
   readonly #watchers = new Map<() => void, (master: MasterInfo | null) => boolean>();
   readonly responseTimeoutMs: number;
+  readonly tagWatches: Readonly<Record<ReadConcern, TagWatch>>;
 
   /** The port that this node listens on; 0 until it is listening. */
   port = 0;
@@ -111,6 +114,9 @@ export class NodeDriver implements NodePort, NodeEffects {
     this.responseTimeoutMs = master?.heartbeat.timeoutMs ?? 0;
     this.#clusterGuard = new ClusterGuard(core.nodeId, (url) => this.identify(url), logger);
     this.core = new Node(core, this, replica);
+    const watchOf = (concern: ReadConcern) =>
+      new TagWatch(replica.log, () => visibleLengthFor(this.core, concern));
+    this.tagWatches = { local: watchOf('local'), majority: watchOf('majority') };
   }
 
   /** Aborted when the node stops. */
@@ -216,9 +222,15 @@ export class NodeDriver implements NodePort, NodeEffects {
 
   heartbeat(request: HeartbeatRequest | null, from: string | null): HeartbeatResponse | Rejection {
     if (request?.prepare && !request.isCandidate) this.lastMasterUrl = from;
-    const response = this.core.heartbeat(request, this.now(), Math.random);
+    const response = this.core.heartbeat(
+      request && { features: [], ...request },
+      this.now(),
+      Math.random,
+    );
     this.after();
-    return response;
+    return request?.features && !('kind' in response)
+      ? { ...response, features: FEATURES }
+      : response;
   }
 
   checkCluster(
@@ -335,12 +347,13 @@ export class NodeDriver implements NodePort, NodeEffects {
   sendHeartbeat(secondary: number, request: HeartbeatRequest, timeoutMs: number): void {
     const { url } = this.#peer(secondary);
     const master = this.#master;
-    const requestWithPort = this.port === 0 ? request : { ...request, port: this.port };
-    sendHeartbeat(url, this.#config.clusterToken, requestWithPort, timeoutMs).then((response) => {
+    const announced = { ...request, features: FEATURES, ...(this.port > 0 && { port: this.port }) };
+    sendHeartbeat(url, this.#config.clusterToken, announced, timeoutMs).then((response) => {
       const now = this.now();
       if ('reason' in response)
         master.heartbeatMissed(secondary, response.reason, response.isDown, now);
-      else if (!master.heartbeatReceived(secondary, response, now)) discardConnection(url);
+      else if (!master.heartbeatReceived(secondary, { features: [], ...response }, now))
+        discardConnection(url);
       this.after();
     });
   }
@@ -433,6 +446,8 @@ export class NodeDriver implements NodePort, NodeEffects {
   after(): void {
     // A response from another node may arrive after `close`.
     if (this.stopping.aborted) return;
+    this.tagWatches.local.update();
+    this.tagWatches.majority.update();
     this.#readBarrier.update(this.core, this.core.log.revision);
     this.#wakeTimer.wakeBy(Math.min(this.core.nextWakeAt(), this.#readBarrier.nextDeadline));
     if (this.#watchers.size === 0) return;

@@ -46,7 +46,13 @@ export function saveDiscarded(
         writer = start;
         records.addTime(log.timeAt(seq));
         const text = log.textAt(seq);
-        const entry = { seq, epoch: start.epoch, key: keyOf.get(seq) ?? null, more: false };
+        const entry = {
+          seq,
+          epoch: start.epoch,
+          key: keyOf.get(seq) ?? null,
+          more: false,
+          tags: log.tagsAt(seq),
+        };
         records.addEntry(entry, text, 0, text.length);
       }
       return seq;

@@ -77,7 +77,7 @@ export class RecordBuffer {
       if (key !== null) nextKey += 1;
       const next = keys[nextKey];
       const more = key !== null && next?.[0] === seq + 1 && next[1] === key;
-      this.addEntry({ seq, epoch, key, more }, bytes, start, end - 1);
+      this.addEntry({ seq, epoch, key, more, tags: messages.tags?.[i] }, bytes, start, end - 1);
       isInside = more;
       start = end;
     }
@@ -85,18 +85,25 @@ export class RecordBuffer {
 
   /** Adds an entry whose message is the JSON text at `start..end - 1` of `source`. */
   addEntry(
-    entry: { seq: number; epoch: number; key: string | null; more: boolean },
+    entry: {
+      seq: number;
+      epoch: number;
+      key: string | null;
+      more: boolean;
+      tags?: string | undefined;
+    },
     source: Uint8Array,
     start: number,
     end: number,
   ): void {
-    const { seq, epoch, key, more } = entry;
+    const { seq, epoch, key, more, tags } = entry;
     const first = this.#end;
     this.#addText('{"seq":');
     this.#addNumber(seq);
     this.#addText(',"epoch":');
     this.#addNumber(epoch);
     if (key !== null) this.#addText(`,"key":${JSON.stringify(key)}${more ? ',"more":true' : ''}`);
+    if (tags) this.#addText(`,"tags":"${tags}"`);
     this.#addText(',"message":');
     this.#addBytes(source, start, end);
     this.#addChecksum(first);

@@ -90,6 +90,8 @@ export interface EntryRecord {
   readonly epoch: number;
   readonly key: string | null;
   readonly more: boolean;
+  /** The tags, joined by commas; absent for none. */
+  readonly tags?: string;
   readonly textStart: number;
   readonly textEnd: number;
 }

@@ -21,6 +21,7 @@ import {
   STRINGIFY_HINT,
 } from './fields.ts';
 import { findMessages } from './json-fast-path.ts';
+import { parseConditions, parseTags, Unless } from './tags.ts';
 
 /** The options of an append; null for those that the body omits. */
 interface AppendFields {
@@ -35,6 +36,8 @@ interface AppendFields {
 export interface AppendBody extends AppendFields {
   readonly messages: PackedMessages;
   readonly isBatch: boolean;
+  /** The `unless` of each append; absent if none has one. */
+  readonly conditions?: readonly (Unless | null)[];
 }
 
 /** The body of `POST /appends`, or a line of it. */
@@ -91,7 +94,33 @@ function readAppendFast(
     return null;
   }
   const routeFields = isSingle ? { keys: null } : bulkFieldsIn(fields, ends.length);
-  return { ...appendFieldsIn(fields), ...routeFields, messages: found.pack(), isBatch: isList };
+  const options = appendFieldsIn(fields);
+  const tagged = tagFieldsIn(fields, ends.length, route);
+  return withTags({ ...options, ...routeFields, messages: found.pack(), isBatch: isList }, tagged);
+}
+
+/** Parses `tags` and `unless`. In `POST /appends`, both are lists with one item for each append. */
+function tagFieldsIn(fields: Fields, count: number, route: Route) {
+  const { tags, unless } = fields;
+  if (route === 'POST /messages') {
+    const conditions = unless === undefined ? undefined : [new Unless(unless)];
+    return { tags: parseTags(tags, count), conditions };
+  }
+  const isBatch = fields.key !== undefined;
+  const isBatchItem = isBatch && Array.isArray(tags) && tags.length === 1 && Array.isArray(tags[0]);
+  return {
+    tags: parseTags(isBatchItem ? tags[0] : tags, count),
+    conditions: parseConditions(unless, isBatch ? 1 : count),
+  };
+}
+
+function withTags(
+  body: AppendBody,
+  { tags, conditions }: ReturnType<typeof tagFieldsIn>,
+): AppendBody {
+  if (tags === undefined && conditions === undefined) return body;
+  const messages = tags === undefined ? body.messages : { ...body.messages, tags };
+  return { ...body, messages, ...(conditions && { conditions }) };
 }
 
 /** The fields that only `POST /appends` has, for `count` messages. */
@@ -144,12 +173,9 @@ export function parseAppend(
     route === 'POST /messages' ? { keys: null } : bulkFieldsIn(fields, list.length);
   const name = (index: number) => (hasBatch ? `messages[${index}]` : 'message');
   for (const [index, item] of list.entries()) checkMessage(item, name(index), messageBytesMax);
-  return {
-    messages: packMessages(list as string[]),
-    isBatch: hasBatch,
-    ...routeFields,
-    ...appendFieldsIn(fields),
-  };
+  const messagesFields = { messages: packMessages(list as string[]), isBatch: hasBatch };
+  const parsed = { ...messagesFields, ...routeFields, ...appendFieldsIn(fields) };
+  return withTags(parsed, tagFieldsIn(fields, list.length, route));
 }
 
 function checkMessage(value: unknown, name: string, bytesMax: number): void {

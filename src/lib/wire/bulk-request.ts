@@ -18,7 +18,11 @@ export interface BulkRequest {
   /** Undefined for the master's default. */
   readonly w: WriteConcern | undefined;
   readonly expectedLength: number | undefined;
-  /** Whether only `POST /messages` can express it, as with a condition. */
+  /** The tags of each message; for a batch, one list may stand for all. Undefined for none. */
+  readonly tags?: readonly (readonly string[])[] | undefined;
+  /** The `unless` of each append, or null. Undefined if none has one. */
+  readonly unless?: readonly (object | null)[] | undefined;
+  /** Whether only `POST /messages` can express it, as with `expectedLength`. */
   readonly isSingleOnly: boolean;
   /** Request headers, with names in lower case. */
   readonly headers: Readonly<Record<string, string>>;
@@ -39,7 +43,18 @@ export function encodeSingle(bulk: BulkRequest): EncodedRequest {
   const key = quote(keys[0] as string);
   const headers = { 'content-type': JSON_TYPE, 'idempotency-key': key, ...bulk.headers };
   const messages = isBatch ? `"messages":[${json}]` : `"message":${json}`;
-  return { path: '/messages', headers, body: objectWith(messages, { w, expectedLength }) };
+  const fields = {
+    w,
+    expectedLength,
+    tags: tagsOfAppend(bulk),
+    unless: bulk.unless?.[0] ?? undefined,
+  };
+  return { path: '/messages', headers, body: objectWith(messages, fields) };
+}
+
+/** The `tags` of a request with one append: one list for all its messages, or one for each. */
+function tagsOfAppend({ tags }: BulkRequest) {
+  return tags?.length === 1 ? tags[0] : tags;
 }
 
 /** `POST /appends`: JSON for one request, lines for several. */
@@ -65,8 +80,11 @@ export function encodeCancel(index: number): string {
   return `{"left":${index}}\n`;
 }
 
-function bulkBody({ json, keys, isBatch, w }: BulkRequest, headers?: object): string {
-  const fields = isBatch ? { key: keys[0], w, headers } : { keys, w, headers };
+function bulkBody(bulk: BulkRequest, headers?: object): string {
+  const { json, keys, isBatch, w, tags, unless } = bulk;
+  const fields = isBatch
+    ? { key: keys[0], w, tags: tags && [tagsOfAppend(bulk)], unless, headers }
+    : { keys, w, tags, unless, headers };
   return objectWith(`"messages":[${json}]`, fields);
 }
 

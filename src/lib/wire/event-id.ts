@@ -80,6 +80,13 @@ export function eventIdAt({ log, logId }: LogView, seq: number): EventId {
   return { rest, last: endOfStart(epochs, seq) };
 }
 
+/** The id of the entry at `seq` as text; the seq alone if this log has no such entry. */
+export function positionAt(view: LogView, seq: number): string {
+  const { start, length } = view.log;
+  const isInLog = seq > 0 && seq >= start - 1 && seq <= length;
+  return `${seq}${isInLog ? eventIdAt(view, seq).rest : ''}`;
+}
+
 function ballotText({ epoch, writer }: Ballot): string {
   return `${epoch}.${ID_DIGESTS.writer(writer)}`;
 }

@@ -85,12 +85,13 @@ export const STRINGIFY_HINT =
 
 /** The allowed body fields of each route. Requests between nodes may have additional fields. */
 const BODIES = {
-  'POST /messages': ['message', 'messages', 'w', 'expectedLength'],
-  'POST /appends': ['messages', 'keys', 'key', 'w'],
-  'a line of POST /appends': ['messages', 'keys', 'key', 'w', 'headers'],
+  'POST /messages': ['message', 'messages', 'w', 'expectedLength', 'tags', 'unless'],
+  'POST /appends': ['messages', 'keys', 'key', 'w', 'tags', 'unless'],
+  'a line of POST /appends': ['messages', 'keys', 'key', 'w', 'tags', 'unless', 'headers'],
   'PUT /faults': ['delayMs', 'errorRate', 'errorAfterApplyRate', 'reorder'],
   'POST /handover': ['to'],
   'POST /recovery': ['acceptLoss'],
+  "'unless'": ['tags', 'after'],
   'POST /replicate': ['logId', 'epoch', 'from'],
 };
 export type BodyOf = Exclude<keyof typeof BODIES, 'POST /replicate'>;
@@ -114,8 +115,8 @@ export function requireObject(value: unknown, route?: BodyOf): Fields {
   const unknown = known && Object.keys(value).find((name) => !known.includes(name));
   if (unknown !== undefined) {
     const [other] = Object.entries(BODIES).find(([, fields]) => fields.includes(unknown)) ?? [];
-    const looksLikePayload = !Object.keys(value).some((name) =>
-      known?.includes(name.toLowerCase()),
+    const looksLikePayload = !Object.keys(value).some(
+      (name) => name !== 'tags' && known?.includes(name.toLowerCase()),
     );
     let hint = '';
     if (other !== undefined) hint = `; '${unknown}' is for ${other}`;

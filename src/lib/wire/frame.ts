@@ -30,6 +30,7 @@ import { epochsJson, parseEpochs } from './frame-epochs.ts';
 import { encodeKeys, type FoundKeys, findKeys, KEYS_START } from './frame-keys.ts';
 import { findMessages } from './json-fast-path.ts';
 import { isWithinJsonLimits } from './json-limits.ts';
+import { parseFrameTags } from './tags.ts';
 
 const [COMMA, OPEN_OBJECT, CLOSE_OBJECT] = [0x2c, 0x7b, 0x7d];
 const KEYS_RULE = "a frame's 'keys' must map seqs or seq ranges of the frame to idempotency keys";
@@ -45,6 +46,7 @@ export function encodeFrame(
   traces: readonly (readonly [seq: number, parent: string])[] = [],
 ): Uint8Array[] {
   const { logId, epoch, writer, bootId, completeFrom, committed, epochs, part, from, to } = frame;
+  const tags = tagsIn(frame);
   // `JSON.stringify` omits undefined fields.
   const head = JSON.stringify({
     logId,
@@ -54,11 +56,13 @@ export function encodeFrame(
     completeFrom,
     committed,
     ...startJson(frame.log),
-    from,
+    // An older node ignores unknown fields, and would acknowledge the entries without their tags.
+    // Without `from`, it rejects the frame.
+    [tags.length === 0 ? 'from' : 'taggedFrom']: from,
     ...(epochs === null ? {} : epochsJson(epochs, part)),
     trimmedTime: (epochs !== null && frame.log.trimmedTime) || undefined,
   }).slice(0, -1);
-  const members = bySeq('traces', traces) + bySeq('times', timesIn(frame));
+  const members = bySeq('traces', traces) + bySeq('times', timesIn(frame)) + bySeq('tags', tags);
   const keys = encodeKeys(frame.keys, from, to);
   const end =
     keys === null
@@ -99,6 +103,18 @@ function timesIn({ log, from, to }: OutgoingFrame): [seq: number, time: number][
     if (time > 0 || times.length > 0) times.push([seq, time]);
   }
   return times;
+}
+
+/** The tag string of each entry whose tags differ from the previous entry's. */
+function tagsIn({ log, from, to }: OutgoingFrame): [seq: number, tags: string][] {
+  const runs: [number, string][] = [];
+  if (log.tagBytes === 0) return runs;
+  for (let seq = from, previous = ''; seq <= to; seq += 1) {
+    const tags = log.tagsAt(seq);
+    if (tags !== previous) runs.push([seq, tags]);
+    previous = tags;
+  }
+  return runs;
 }
 
 /** Decodes the line of a frame. Modifies `bytes`, of which the messages are views. */
@@ -163,7 +179,7 @@ export function parseFrame(value: unknown): Frame {
  * replaces the field `keys`.
  */
 function frameOf(fields: Fields, packed: PackedMessages | null, foundKeys?: EntryKeys): Frame {
-  const { logId, epoch, writer, from, keys, traces, start = 1 } = fields;
+  const { logId, epoch, writer, from = fields.taggedFrom, keys, traces, start = 1 } = fields;
   if (!isPeerName(logId))
     throw badRequest("a frame's 'logId' must be a string of 1 to 255 characters");
   if (!isEpoch(epoch))
@@ -175,10 +191,14 @@ function frameOf(fields: Fields, packed: PackedMessages | null, foundKeys?: Entr
   const untimed = packed ?? packFrame(fields.messages);
   const count = untimed.ends.length;
   if (!isCount(from + count)) throw badRequest("a frame's last seq must be a safe integer");
-  const messages =
+  const timed =
     fields.times === undefined
       ? untimed
       : { ...untimed, times: parseTimes(fields.times, from, count) };
+  const messages =
+    fields.tags === undefined
+      ? timed
+      : { ...timed, tags: parseFrameTags(fields.tags, from, count) };
   return {
     logId,
     epoch,

@@ -31,11 +31,14 @@ import { memberHeaders, parseMemberHeaders } from './member-headers.ts';
 
 /** Encodes a heartbeat request as headers. */
 export function heartbeatHeaders(request: HeartbeatRequest): Record<string, string> {
-  const { prepare, bootId, completeFrom, committed, start = 1, port } = request;
-  const listensAt = port === undefined ? {} : { 'node-port': String(port) };
-  if (prepare === null) return { 'log-poll': 'true', ...listensAt, ...memberHeaders(request) };
+  const { prepare, bootId, completeFrom, committed, start = 1, port, features } = request;
+  const node = {
+    ...(port === undefined ? {} : { 'node-port': String(port) }),
+    ...(features === undefined ? {} : { 'node-features': features.join() }),
+  };
+  if (prepare === null) return { 'log-poll': 'true', ...node, ...memberHeaders(request) };
   return {
-    ...listensAt,
+    ...node,
     'log-id': encodeURIComponent(prepare.logId),
     'log-epoch': String(prepare.epoch),
     'log-writer': encodeURIComponent(prepare.writer),
@@ -58,7 +61,7 @@ export function parseHeartbeatRequest(headers: IncomingHttpHeaders): HeartbeatRe
   if (logId === undefined && epochText === undefined && writer === undefined) {
     if (headers['log-poll'] !== 'true') return null;
     const poll = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
-    return { ...poll, ...parseMemberHeaders(headers) };
+    return { ...poll, ...featuresIn(headers), ...parseMemberHeaders(headers) };
   }
   const names = [decodeName(logId), decodeName(writer)];
   const epoch = typeof epochText === 'string' ? parsePosition(epochText) : null;
@@ -70,7 +73,13 @@ export function parseHeartbeatRequest(headers: IncomingHttpHeaders): HeartbeatRe
     );
   }
   const prepare = { logId: names[0], epoch, writer: names[1] };
-  return { prepare, ...detailsOf(headers), ...parseMemberHeaders(headers) };
+  return { prepare, ...detailsOf(headers), ...featuresIn(headers), ...parseMemberHeaders(headers) };
+}
+
+function featuresIn({
+  'node-features': text,
+}: IncomingHttpHeaders): Pick<HeartbeatRequest, 'features'> {
+  return text === undefined ? {} : { features: String(text).split(',') };
 }
 
 function detailsOf(headers: IncomingHttpHeaders): Omit<HeartbeatRequest, 'prepare'> {
@@ -114,6 +123,7 @@ const OPTIONAL = {
   disk: isPeerName,
   calledAt: (value: unknown) => typeof value === 'string' && originIn(value) === value,
   cannotCall: isPeerName,
+  features: (value: unknown) => Array.isArray(value) && value.every(isPeerName),
   list: (value: unknown) => parseMemberList(value) !== null,
 } satisfies { readonly [Name in keyof HeartbeatResponse]?: (value: unknown) => boolean };
 

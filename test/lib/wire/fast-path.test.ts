@@ -215,8 +215,8 @@ describe('the fast path and the full parse', () => {
     frames: [
       ['the maximum number of messages', frame('', texts(100_000))],
       ['one message too many', frame('', texts(100_001))],
-      ['too many values before the messages', frame(`${lists(10_001)},`, texts(20_000))],
-      ['too many values after the messages', frame('', `${texts(20_000)},${lists(10_001)}`)],
+      ['too many values before the messages', frame(`${lists(100_001)},`, texts(20_000))],
+      ['too many values after the messages', frame('', `${texts(20_000)},${lists(100_001)}`)],
       ['the maximum number of values', frame('', `${texts(20_000)},${lists(9997)}`)],
       ['messages that start late in the line', frame(`"later":"${'x'.repeat(100_000)}",`)],
       ['many keys', frame('', `${texts(5000)},"keys":{${keys(5000)}}`)],

@@ -10,6 +10,7 @@ import type { Origin } from '../../http/trace.ts';
 import type { BulkBody } from '../../wire/append-body.ts';
 import type { AppendResult } from '../../wire/append-result.ts';
 import { AFTER_KEY } from '../../wire/bulk-request.ts';
+import type { Unless } from '../../wire/tags.ts';
 
 export interface AppendOptions {
   readonly defaultW: WriteConcern;
@@ -40,6 +41,8 @@ export interface BulkAppend {
   /** Null for the master's default. */
   readonly w: WriteConcern | null;
   readonly expectedLength: number | null;
+  /** The `unless` of each append; undefined if none has one. */
+  readonly conditions?: readonly (Unless | null)[] | undefined;
   /** Whether the request has HTTP preconditions, such as `If-Match`. */
   readonly hasPreconditions: boolean;
   readonly headers: AppendHeaders;
@@ -74,7 +77,7 @@ export function parseAppendHeaders(raw: AppendHeaders['raw']): AppendHeaders {
 
 /** The bulk append for a body of `POST /appends`, or for a line of it. */
 export function bulkAppendOf(
-  { messages, keys, w }: BulkBody,
+  { messages, keys, w, conditions }: BulkBody,
   headers: AppendHeaders,
   context: RequestContext,
   origin: Origin,
@@ -87,6 +90,7 @@ export function bulkAppendOf(
     isBatch,
     w,
     expectedLength,
+    conditions,
     hasPreconditions: false,
     headers,
     context,

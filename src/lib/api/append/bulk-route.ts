@@ -7,7 +7,7 @@ import { parseQuery } from '../../http/query.ts';
 import { type RequestContext, send } from '../../http/request-context.ts';
 import { type Route, route } from '../../http/server.ts';
 import { readBulk } from '../../wire/append-body.ts';
-import { resultLine } from '../../wire/append-result.ts';
+import { problemNameOf, resultLine } from '../../wire/append-result.ts';
 import { NDJSON } from '../../wire/bulk-request.ts';
 import { readJsonBody } from '../json-body.ts';
 import {
@@ -73,7 +73,9 @@ class BulkResponse implements ResultSink {
 
   #rejectsRequest({ status, count, body }: LocalResult): boolean {
     if (status < 300 || count < this.#count || this.#context.res.headersSent) return false;
-    return body.appended !== true && (this.#isBatch || !PER_MESSAGE_STATUSES.includes(status));
+    const isPerMessage =
+      PER_MESSAGE_STATUSES.includes(status) || problemNameOf(body) === 'conflict';
+    return body.appended !== true && (this.#isBatch || !isPerMessage);
   }
 
   #write(): void {

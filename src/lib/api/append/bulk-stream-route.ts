@@ -129,7 +129,7 @@ export class BulkStreamRequest {
     this.#nextIndex += body.keys.length;
     const origin = this.#originOf(body.headers ?? {});
     try {
-      this.#submit(first, body, origin);
+      this.#submit(first, body, origin, line.length);
     } catch (error) {
       this.#writeResult(
         first,
@@ -139,8 +139,8 @@ export class BulkStreamRequest {
   }
 
   /** An error thrown here rejects this line only, not the stream. */
-  #submit(first: number, body: BulkBody, origin: Origin): void {
-    const { headers = {}, messages } = body;
+  #submit(first: number, body: BulkBody, origin: Origin, bytes: number): void {
+    const { headers = {} } = body;
     const deferred = this.#deferred;
     if (Buffer.byteLength(Object.entries(headers).join()) > HEADER_BYTES_MAX)
       throw new HttpProblem(
@@ -161,9 +161,7 @@ export class BulkStreamRequest {
       },
     });
     if (isLineDone) return;
-    const deferredBytes = submission.isDeferred
-      ? messages.bytes.length + body.keys.join('').length
-      : 0;
+    const deferredBytes = submission.isDeferred ? bytes : 0;
     this.#open.set(first, { submission, deferredBytes });
     deferred.lines += Math.sign(deferredBytes);
     deferred.bytes += deferredBytes;

@@ -7,7 +7,10 @@ import type { WaitEnd, Waiter, WriteConcern } from '../../core/concerns/write-co
 import { messageText, type PackedMessages, sliceMessages } from '../../core/log/messages.ts';
 import type { Master } from '../../core/master.ts';
 import type { Rejection } from '../../core/rejection.ts';
+import { mayConflictWithin } from '../../core/tags/condition.ts';
 import { unmetCondition } from '../../http/headers.ts';
+import { newKey } from '../../http/idempotency-key.ts';
+import { READ_WAIT_MS } from '../../http/limits.ts';
 import { HttpProblem, problemOf } from '../../http/problems.ts';
 import { tooLarge } from '../../wire/append-body.ts';
 import { confirmLeadership } from '../leadership-check.ts';
@@ -27,9 +30,19 @@ import { receiptOf, statusOf, writeConcernError } from './receipt.ts';
  */
 const NEED_LEADERSHIP_CHECK: readonly Rejection['problem'][] = [
   'length-differs',
+  'conflict',
   'idempotency-key-reused',
   'w-exceeds-cluster',
 ];
+
+/** Rejections that may concern only some of several appends. In a log that is nearly full, some may still fit. */
+const PER_APPEND: readonly Rejection['problem'][] = ['log-full', 'conflict', 'old-member'];
+
+type Match = Extract<Rejection, { reason: 'match' }>;
+
+function isMatch(outcome: Rejection): outcome is Match {
+  return outcome.problem === 'conflict' && outcome.reason === 'match';
+}
 
 /** An expected length that no log has. */
 const IMPOSSIBLE_LENGTH = -1;
@@ -52,10 +65,11 @@ class Run implements WaitListener {
   }
 
   /** Adds the single append of `next` if it continues this run; returns whether it does. */
-  extend({ at, epoch, accepted: { seq, isDuplicate, wait } }: Run): boolean {
+  extend({ at, epoch, accepted: { seq, isDuplicate, wait, w } }: Run): boolean {
     const { accepted } = this;
     const isAdjacent = at === this.at + this.count && seq === accepted.seq + this.count;
-    const isAlike = epoch === this.epoch && isDuplicate === accepted.isDuplicate;
+    const isAlike =
+      epoch === this.epoch && isDuplicate === accepted.isDuplicate && w === accepted.w;
     if (!isAdjacent || !isAlike || wait !== accepted.wait) return false;
     this.count += 1;
     return true;
@@ -115,9 +129,16 @@ export class Placement {
         this.#flush();
         return true;
       }
-      if (!isConfirmed && NEED_LEADERSHIP_CHECK.includes(outcome.problem)) return false;
-      // In a log that is nearly full, some of several appends may still fit.
-      if (outcome.problem !== 'log-full' || this.#remaining === 1) throw problemOf(outcome);
+      const isSingle = this.#remaining === 1;
+      if (isSingle && isMatch(outcome)) {
+        this.#rejectOnceCommitted(0, outcome);
+        this.#flush();
+        return true;
+      }
+      if (isSingle || !PER_APPEND.includes(outcome.problem)) {
+        if (!isConfirmed && NEED_LEADERSHIP_CHECK.includes(outcome.problem)) return false;
+        throw problemOf(outcome);
+      }
     }
     this.#placeEach(isConfirmed);
     return true;
@@ -151,18 +172,32 @@ export class Placement {
       throw new HttpProblem('out-of-order', detail);
     }
     const sizeProblem = this.#sizeProblem(messages);
-    if (keys !== null && keys.length > 1) return sizeProblem === null && core.keys.areNew(keys);
+    if (keys !== null && keys.length > 1)
+      return sizeProblem === null && this.#hasIndependentConditions && core.keys.areNew(keys);
     if (sizeProblem !== null) throw sizeProblem;
     return true;
   }
 
+  /** Whether the conditions of several appends can be checked, and waited for, all at once. */
+  get #hasIndependentConditions(): boolean {
+    const { conditions, messages } = this.#bulk;
+    if (conditions === undefined) return true;
+    // An elected master raises the write concern of conditional appends only.
+    const mayRaiseSome = this.#port.core.members !== null && typeof this.#w === 'number';
+    if (mayRaiseSome && conditions.includes(null)) return false;
+    return !mayConflictWithin(conditions, messages.tags);
+  }
+
   #appendAll(run: Run): Accepted | Rejection | HttpProblem {
     const port = this.#port;
-    const { messages, keys, expectedLength, hasPreconditions, context, origin } = this.#bulk;
+    const { messages, keys, expectedLength, conditions, hasPreconditions, context, origin } =
+      this.#bulk;
     const [w, deadline] = [this.#w, this.#deadline];
     if (keys !== null && keys.length > 1)
-      return port.append({ messages, key: null, keys, w, deadline }, run, origin);
-    const request = { messages, key: keys?.[0] ?? null, expectedLength, w, deadline };
+      return port.append({ messages, key: null, keys, conditions, w, deadline }, run, origin);
+    // Only a batch with a key is atomic across a crash, and a condition relies on that.
+    const key = keys?.[0] ?? (conditions && messages.ends.length > 1 ? newKey() : null);
+    const request = { messages, key, expectedLength, conditions, w, deadline };
     if (!hasPreconditions) return port.append(request, run, origin);
     // A precondition becomes an expected length, so that a retry under its key succeeds whatever has changed since.
     const unmet = unmetCondition(context.req, logEtags(port.core));
@@ -188,13 +223,16 @@ export class Placement {
     for (const [at, key] of (keys as readonly string[]).entries()) {
       const message = sliceMessages(messages, at, at + 1);
       const run = new Run(this, at);
-      const request = { messages: message, key, w: this.#w, deadline };
+      const condition = this.#bulk.conditions?.[at];
+      const conditions = condition ? [condition] : undefined;
+      const request = { messages: message, key, conditions, w: this.#w, deadline };
       const outcome = this.#sizeProblem(message) ?? port.append(request, run, origin);
       if (outcome instanceof HttpProblem) this.#reject(at, 1, outcome);
       else if (outcome.kind === 'accepted') {
         this.#recordAccepted(run, outcome);
         if (!runs.at(-1)?.extend(run)) runs.push(run);
-      } else {
+      } else if (isMatch(outcome)) this.#rejectOnceCommitted(at, outcome);
+      else {
         const problem = problemOf(outcome);
         const isAboutNode = problem.status === 503 && outcome.problem !== 'overloaded';
         if (at === 0 && isAboutNode) throw problem;
@@ -213,8 +251,8 @@ export class Placement {
     const { accepted, count } = run;
     let { wait } = accepted;
     if (wait === 'time-is-up') {
-      // A duplicate may need a majority, regardless of the requested write concern.
-      const w = accepted.isDuplicate && typeof this.#w === 'number' ? accepted.w : this.#w;
+      // A duplicate or a conditional append may need a majority, regardless of the requested write concern.
+      const w = typeof this.#w === 'number' ? accepted.w : this.#w;
       const outcome = this.#port.await(accepted.seq + count - 1, w, this.#deadline, run, count);
       if (outcome.kind === 'accepted') wait = outcome.wait;
       // A new append is reported as pending instead: a 503 would invite a retry, perhaps without its key.
@@ -225,6 +263,32 @@ export class Placement {
     }
     run.accepted = { ...accepted, count, wait };
     this.#waitFor(run);
+  }
+
+  /**
+   * Rejects an append whose condition matches an entry. An elected master first waits until that
+   * entry is committed, so that no failover makes the conflict untrue.
+   */
+  #rejectOnceCommitted(at: number, conflict: Match): void {
+    const port = this.#port;
+    if (port.core.members === null || conflict.seq <= port.core.committed) {
+      this.#reject(at, 1, problemOf(conflict));
+      return;
+    }
+    const reject = (end: WaitEnd) => {
+      const reason = `the message that matches 'unless', at seq ${conflict.seq}, is not committed yet`;
+      const isCommitted = end === 'acked' || end === 'trimmed';
+      const noMaster = { kind: 'rejected', problem: 'no-master', reason } as const;
+      this.#reject(at, 1, problemOf(isCommitted ? conflict : noMaster));
+    };
+    const outcome = port.await(conflict.seq, 'majority', port.now() + READ_WAIT_MS, {
+      onWaitEnd: (end) => {
+        reject(end);
+        this.#flush();
+      },
+    });
+    if (outcome.kind === 'rejected') this.#reject(at, 1, problemOf(outcome));
+    else if (typeof outcome.wait === 'string') reject(outcome.wait);
   }
 
   /** Sends these rejections if a majority confirms this master, and a retryable 503 otherwise. */

@@ -22,7 +22,7 @@ export function singleRoute(pipeline: AppendPipeline): Route {
     readJsonBody(context, appendBodyBytesMax(messageBytesMax), "message='Hello'; w=2", (bytes) => {
       // The master's limit applies, not the limit of the forwarding node.
       const limit = pipeline.shouldForward(context) ? MESSAGE_BYTES_CEILING : messageBytesMax;
-      const { messages, isBatch, w, expectedLength } = readAppend(bytes, limit);
+      const { messages, isBatch, w, expectedLength, conditions } = readAppend(bytes, limit);
       const keys = key === null ? null : [key];
       const hasPreconditions = hasCondition(req);
       const response = new SingleResponse(context, headers.preference);
@@ -33,6 +33,7 @@ export function singleRoute(pipeline: AppendPipeline): Route {
           isBatch,
           w,
           expectedLength,
+          conditions,
           hasPreconditions,
           headers,
           context,

@@ -18,6 +18,7 @@ import {
   rejection,
 } from './bulk-append.ts';
 import { Placement } from './placement.ts';
+import { SearchAhead } from './search-ahead.ts';
 
 /** The detail of the 405 from a node that can never be the master. */
 export const APPENDS_GO_TO_THE_MASTER =
@@ -34,6 +35,8 @@ export class AppendPipeline {
   readonly port: NodePort;
   readonly options: AppendOptions;
   readonly #coalescer = new ForwardCoalescer();
+  /** For a request with a search in progress: when its latest line will have been placed. */
+  readonly #searches = new WeakMap<RequestContext, Promise<void>>();
 
   constructor(port: NodePort, options: AppendOptions) {
     this.port = port;
@@ -60,6 +63,33 @@ export class AppendPipeline {
   /** Never throws: every failure reaches the sink as a result, perhaps before this returns. */
   submit(bulk: BulkAppend, sink: ResultSink): Submission {
     const deadline = deadlineOf(this.port, bulk.headers.preference);
+    const master = this.port.core.activeMaster;
+    const search = bulk.conditions && master ? new SearchAhead(master.log, bulk.conditions) : null;
+    const earlier = this.#searches.get(bulk.context);
+    if (earlier === undefined && (!search || search.runSlice()))
+      return this.#submitNow(bulk, sink, deadline);
+    // The later lines of a bulk stream must not overtake this one.
+    const copy = { ...bulk, messages: copyMessages(bulk.messages) };
+    let isCancelled = false;
+    let submission: Submission | undefined;
+    const placed: Promise<void> = (async () => {
+      await earlier;
+      await search?.finish(() => isCancelled);
+      if (!isCancelled) submission = this.#submitNow(copy, sink, deadline);
+    })()
+      .catch((error: unknown) => rejectAll(copy, sink, error))
+      .then(() => {
+        if (this.#searches.get(bulk.context) === placed) this.#searches.delete(bulk.context);
+      });
+    this.#searches.set(bulk.context, placed);
+    const cancel = () => {
+      isCancelled = true;
+      submission?.cancel();
+    };
+    return { isDeferred: true, cancel };
+  }
+
+  #submitNow(bulk: BulkAppend, sink: ResultSink, deadline: number): Submission {
     if (!this.port.core.isHandingOver && !this.shouldForward(bulk.context)) {
       const placement = new Placement(this.port, this.options, bulk, sink, deadline);
       try {

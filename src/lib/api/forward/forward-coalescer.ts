@@ -60,7 +60,7 @@ export class ForwardCoalescer {
     const { url, authorization, request, scope } = forwarding;
     const senderName = `${url} ${authorization}`;
     const sender = this.#senders.get(senderName) ?? this.#addSender(senderName, forwarding);
-    const { json, keys, isBatch, isSingleOnly, w, headers } = request;
+    const { json, keys, isBatch, isSingleOnly, w, headers, tags, unless } = request;
     const canCoalesce = keys.length === 1 && !isBatch && !isSingleOnly && sender.health.canBulk;
     // Requests that cannot be coalesced are queued too, so that all requests are sent in arrival
     // order.
@@ -68,7 +68,8 @@ export class ForwardCoalescer {
     const lane = canCoalesce
       ? `${senderName}\n${w}\n${JSON.stringify(headers)}`
       : `${this.#uncoalesced}`;
-    const bytes = keys.reduce((sum, key) => sum + key.length, utf8Length(json));
+    const tagged = tags || unless ? utf8Length(JSON.stringify([tags, unless])) : 0;
+    const bytes = keys.reduce((sum, key) => sum + key.length, utf8Length(json) + tagged);
     return new Promise((resolve, reject) => {
       scope.onEnd(reject);
       this.#coalescer.add(lane, { forwarding, sender, bytes, resolve, reject });
@@ -142,5 +143,15 @@ function requestOf(queued: readonly Queued[]): BulkRequest {
     return { ...request, headers: { ...request.headers, 'x-request-id': origin.requestId } };
   const requests = queued.map(({ forwarding }) => forwarding.request);
   const json = requests.map((item) => item.json).join();
-  return { ...request, json, keys: requests.map(({ keys }) => keys[0] as string) };
+  return {
+    ...request,
+    json,
+    keys: requests.map(({ keys }) => keys[0] as string),
+    tags: requests.some(({ tags }) => tags)
+      ? requests.map(({ tags }) => tags?.[0] ?? [])
+      : undefined,
+    unless: requests.some(({ unless }) => unless)
+      ? requests.map(({ unless }) => unless?.[0] ?? null)
+      : undefined,
+  };
 }

@@ -3,8 +3,10 @@
  * a key gets one first, so that retries store it once.
  */
 import { joinMessages, sliceMessages } from '../../core/log/messages.ts';
+import { splitTags } from '../../core/tags/tags.ts';
 import { CONDITIONS } from '../../http/headers.ts';
 import { newKey } from '../../http/idempotency-key.ts';
+import { problemOf } from '../../http/problems.ts';
 import { quote } from '../../http/quoted-string.ts';
 import { discardConnection } from '../../replication/peer-fetch.ts';
 import { isDown } from '../../replication/unreachable.ts';
@@ -81,7 +83,7 @@ export class ForwardedAppend implements Forwardable {
       if (this.#needsRetry(result, attempt)) hasFailed = true;
       else if (result.status === 202 && attempt.isEndOfPoll()) this.#notePending(indices, result);
       else {
-        this.#deliver(indices, result);
+        this.#deliver(indices, this.#explained(result));
         this.#sink.flush(this.#remaining.size === 0);
       }
     };
@@ -122,6 +124,15 @@ export class ForwardedAppend implements Forwardable {
     return true;
   }
 
+  /** This node has validated the request, so a master that finds it invalid does not know its fields. */
+  #explained(result: LocalResult): LocalResult {
+    const { messages, conditions, origin } = this.#bulk;
+    if (problemNameOf(result.body) !== 'bad-request' || !(messages.tags || conditions))
+      return result;
+    const problem = problemOf({ kind: 'rejected', problem: 'old-member', feature: 'tags' });
+    return rejection(origin, result.at, result.count, problem);
+  }
+
   #notePending(indices: readonly number[], { at, count, body }: LocalResult): void {
     this.#mayBeAppended = true;
     if (!body.duplicate)
@@ -160,7 +171,9 @@ export class ForwardedAppend implements Forwardable {
     const messages = joinMessages(
       indices.map((index) => sliceMessages(bulk.messages, index, index + 1)),
     );
-    return { ...bulk, messages, keys: indices.map((index) => this.#keys[index] as string) };
+    const keys = indices.map((index) => this.#keys[index] as string);
+    const conditions = bulk.conditions && indices.map((index) => bulk.conditions?.[index] ?? null);
+    return { ...bulk, messages, keys, conditions };
   }
 
   #requestOf(bulk: BulkAppend, waitMs: number | null): BulkRequest {
@@ -176,7 +189,8 @@ export class ForwardedAppend implements Forwardable {
     for (const name of hasPreconditions ? CONDITIONS : []) {
       if (raw[name] !== undefined) headers[name] = `${raw[name]}`;
     }
-    // `POST /appends` has no conditions, and its receipt for a batch of one message lacks `count`.
+    const isShared = isBatch && messages.tags?.every((tags) => tags === messages.tags?.[0]);
+    // `POST /appends` has no preconditions, and its receipt for a batch of one message lacks `count`.
     const isBatchOfOne = isBatch && messages.ends.length === 1;
     return {
       json: utf8.decode(messages.bytes.subarray(0, -1)),
@@ -184,6 +198,8 @@ export class ForwardedAppend implements Forwardable {
       isBatch,
       w: w ?? undefined,
       expectedLength: expectedLength ?? undefined,
+      tags: messages.tags?.slice(0, isShared ? 1 : undefined).map(splitTags),
+      unless: bulk.conditions?.map((condition) => condition?.json ?? null),
       isSingleOnly: hasPreconditions || expectedLength !== null || isBatchOfOne,
       headers,
     };

@@ -70,6 +70,18 @@ export class TailCursor {
     return this.#resumeFrom === null ? this.#visibleLength() : 0;
   }
 
+  /** Whether the consumer's entries, up to `next - 1`, are known to be visible in this log. */
+  get isInLog(): boolean {
+    const isVerified =
+      this.#resumeFrom === null && this.#view.log.truncations === this.#truncations;
+    return isVerified && this.#next - 1 <= this.last && this.#next >= this.#view.log.start;
+  }
+
+  /** Whether the consumer has exactly the visible entries. */
+  get isAtEnd(): boolean {
+    return this.isInLog && this.#next > this.last;
+  }
+
   /** The seq to wait for before the next `checkReset`. */
   get awaitedSeq(): number {
     if (this.#resumeFrom === null) return this.#next;

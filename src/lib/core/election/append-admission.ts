@@ -26,7 +26,8 @@ export function withSafeWriteConcern(
   isDuplicate: boolean,
   nodes: number,
 ): AppendRequest {
-  const dependsOnLog = isDuplicate || request.expectedLength != null;
+  const dependsOnLog =
+    isDuplicate || request.expectedLength != null || request.conditions !== undefined;
   if (!dependsOnLog || nodesRequired(request.w, nodes) >= majorityOf(nodes)) return request;
   return { ...request, w: 'majority' };
 }

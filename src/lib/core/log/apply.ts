@@ -23,7 +23,7 @@ import {
   startsWithin,
   WHOLE_LIST,
 } from './epochs.ts';
-import { HoldBack } from './hold-back.ts';
+import { bufferedBytes, HoldBack } from './hold-back.ts';
 import type { EntryKeys } from './idempotency.ts';
 import type { LogBase } from './log.ts';
 import {
@@ -431,7 +431,12 @@ export class Applier {
     this.#holdBack.put(
       timesOf(messages).map((time, i) => [
         from + i,
-        { text: messageWithComma(messages, i), key: keys.get(from + i), time },
+        {
+          text: messageWithComma(messages, i),
+          key: keys.get(from + i),
+          time,
+          tags: messages.tags?.[i],
+        },
       ]),
     );
   }
@@ -466,8 +471,9 @@ export class Applier {
     const run: BufferedEntry[] = [];
     let message = this.#holdBack.get(from);
     for (let seq = from; message !== undefined; message = this.#holdBack.get(seq)) {
-      const { text, key, time } = message;
-      run.push({ seq, key, packed: { bytes: text, ends: [text.length], times: [[0, time]] } });
+      const { text, key, time, tags = '' } = message;
+      const times = [[0, time]] as const;
+      run.push({ seq, key, packed: { bytes: text, ends: [text.length], times, tags: [tags] } });
       seq += 1;
     }
     return run;
@@ -504,7 +510,10 @@ function fits(frame: Frame, buffered: HoldBack, length: number): boolean {
   let bytes = 0;
   for (let i = 0; i < count; i += 1) {
     if (buffered.get(frame.from + i) === undefined)
-      bytes += messageWithComma(frame.messages, i).length;
+      bytes += bufferedBytes({
+        text: messageWithComma(frame.messages, i),
+        tags: frame.messages.tags?.[i],
+      });
   }
   return buffered.hasRoom(frame.from + count - 1, bytes, length);
 }

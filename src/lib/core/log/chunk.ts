@@ -1,4 +1,5 @@
 /** Chunks: the large off-heap buffers in which a log stores its messages. */
+import { ChunkTags } from '../tags/chunk-tags.ts';
 import { ChunkTimes } from './chunk-times.ts';
 import type { PackedMessages, TimeRun } from './messages.ts';
 
@@ -25,6 +26,8 @@ export interface Chunk {
    */
   ends: Uint32Array;
   readonly times: ChunkTimes;
+  /** Null until a message has tags. */
+  tags: ChunkTags | null;
   count: number;
 }
 
@@ -42,7 +45,11 @@ export function newChunk(
   before: Chunk | undefined,
   isAppendOnly: boolean,
 ): Chunk {
-  const usual = before === undefined ? FIRST_CHUNK_BYTES : 2 * before.bytes.length;
+  // A chunk that its tags have filled leaves some of its bytes unused.
+  const isTagged = before?.tags?.isFull === true;
+  const usedBefore = before?.ends[before.count - 1] as number;
+  const usual =
+    before === undefined ? FIRST_CHUNK_BYTES : 2 * (isTagged ? usedBefore : before.bytes.length);
   const size = Math.max(Math.min(usual, CHUNK_BYTES), bytes);
   const Memory = isAppendOnly ? SharedArrayBuffer : ArrayBuffer;
   return {
@@ -51,6 +58,7 @@ export function newChunk(
     // The new chunk will probably get as many messages as the previous one, so this avoids growing.
     ends: new Uint32Array(Math.max(ENDS_MIN, before?.count ?? 0)),
     times: new ChunkTimes(),
+    tags: before?.tags ? new ChunkTags(before.tags) : null,
     count: 0,
   };
 }
@@ -70,7 +78,8 @@ export function fill(
   const start = index === 0 ? 0 : (messages.ends[index - 1] as number);
   const used = chunk.count === 0 ? 0 : (chunk.ends[chunk.count - 1] as number);
   const room = chunk.bytes.length - used;
-  const last = lastWithin(messages.ends, index, messages.ends.length - 1, start + room);
+  const fitting = lastWithin(messages.ends, index, messages.ends.length - 1, start + room);
+  const last = copyTags(chunk, messages, index, fitting);
   const taken = last - index + 1;
   if (taken === 0) return 0;
   reserveEnds(chunk, taken);
@@ -83,6 +92,18 @@ export function fill(
   const isAll = end - start === messages.bytes.length;
   chunk.bytes.set(isAll ? messages.bytes : messages.bytes.subarray(start, end), used);
   return taken;
+}
+
+/** Copies the tags of the messages `index..last` as far as they fit, and returns the last that does. */
+function copyTags(chunk: Chunk, { tags }: PackedMessages, index: number, last: number): number {
+  chunk.tags?.dropFrom(chunk.count);
+  for (let i = index; tags !== undefined && i <= last; i += 1) {
+    if (tags[i] === '') continue;
+    chunk.tags ??= new ChunkTags();
+    if (chunk.tags.isFull) return i - 1;
+    chunk.tags.add(chunk.count + i - index, tags[i] as string);
+  }
+  return last;
 }
 
 function copyTimes(
@@ -112,7 +133,15 @@ export function shortened(chunk: Chunk, count: number): Chunk {
   const bytes = new Uint8Array(Math.max(Math.min(chunk.bytes.length, CHUNK_BYTES), used));
   bytes.set(chunk.bytes.subarray(0, used));
   const { firstSeq, ends, times } = chunk;
-  return { firstSeq, bytes, ends: ends.slice(), times: times.shortened(count), count };
+  const tags = chunk.tags?.shortened(count) ?? null;
+  return { firstSeq, bytes, ends: ends.slice(), times: times.shortened(count), tags, count };
+}
+
+/** The bytes of the texts, commas and tags of the first `count` messages. */
+export function sizeBefore({ ends, tags }: Chunk, count: number): number {
+  return count === 0
+    ? 0
+    : (ends[count - 1] as number) + (tags === null ? 0 : tags.sizeBefore(count));
 }
 
 /** The newest timestamp among the first `count` messages; 0 if none has one. */

@@ -3,8 +3,11 @@
  * segments on disk. Reads are synchronous, so correctness never depends on a cache. Bulk readers
  * call `prefetch` first, so that they do not block the process.
  */
+import type { TagFilter } from '../tags/tags.ts';
 import type { Chunk } from './chunk.ts';
+import type { HashKey } from './half-sip-hash.ts';
 import type { KeyVisitor } from './idempotency.ts';
+import type { TagSpan } from './log.ts';
 
 /** Consecutive entries that are loaded together. A block never splits a keyed append. */
 export interface ColdBlock {
@@ -19,6 +22,10 @@ export interface ColdLog {
   readonly length: number;
   /** The bytes of the retained texts and their commas. */
   readonly textBytes: number;
+  /** What the retained tags count towards the size of the log, in bytes. */
+  readonly tagBytes: number;
+  /** The secret with which the indexes hash tags. */
+  readonly hashKey: HashKey;
   /** What the retained keys count towards the size of the log, in bytes. */
   readonly keyBytes: number;
   /** Throws a `DamagedError` if the block cannot be read. */
@@ -33,11 +40,13 @@ export interface ColdLog {
    * The first retained seq of the block in which the retained entries exceed `bytes`, or
    * `length + 1`, and how many of the bytes remain at that seq.
    *
-   * @param overhead the bytes that an entry counts beyond its text and comma
+   * @param overhead the bytes that an entry counts beyond its text, comma and tags
    */
   blockBeyond(bytes: number, overhead: number): { readonly seq: number; readonly rest: number };
   /** A retained seq of each block that may have this key, ascending. */
   blocksWithKey(key: string): readonly number[];
+  /** The block at `seq` if it may match; otherwise a range around `seq` that has no match. */
+  tagSpanAt(seq: number, filter: TagFilter): TagSpan;
   /** The ranges that are known to be damaged, in order. The first may begin with trimmed entries. */
   damage(): readonly DamagedError[];
   /**

@@ -17,6 +17,12 @@ export interface BufferedMessage {
   readonly key: string | undefined;
   /** In ms since 1970; 0 for none. */
   readonly time: number;
+  readonly tags?: string | undefined;
+}
+
+/** What a message counts towards `BUFFERED_BYTES_MAX`. */
+export function bufferedBytes({ text, tags = '' }: Pick<BufferedMessage, 'text' | 'tags'>): number {
+  return text.length + tags.length;
 }
 
 export class HoldBack {
@@ -56,7 +62,7 @@ export class HoldBack {
         : [[seq, { ...message, text: new Uint8Array(message.text) }] as const],
     );
     for (const [seq, copy] of copies) {
-      this.#bytes += copy.text.length;
+      this.#bytes += bufferedBytes(copy);
       this.#bySeq.set(seq, copy);
     }
   }
@@ -65,7 +71,7 @@ export class HoldBack {
   take(seq: number): BufferedMessage | undefined {
     const message = this.#bySeq.get(seq);
     if (message !== undefined) {
-      this.#bytes -= message.text.length;
+      this.#bytes -= bufferedBytes(message);
       this.#bySeq.delete(seq);
     }
     return message;

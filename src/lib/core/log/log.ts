@@ -12,9 +12,11 @@
  * `ColdLog`. Reading those may throw a `DamagedError`; changing the log never does.
  */
 import { type Ballot, ballotMatches } from '../ballot.ts';
-import { type Chunk, fill, lastWithin, newChunk, newestIn, shortened } from './chunk.ts';
+import { haveSameTags, sizeOfTags, type TagFilter } from '../tags/tags.ts';
+import { type Chunk, fill, newChunk, newestIn, shortened, sizeBefore } from './chunk.ts';
 import { type ColdLog, type DamagedError, unlessDamaged } from './cold-log.ts';
 import { countStarts, type EpochStart, startAt, startsAfterTrim } from './epochs.ts';
+import type { HashKey } from './half-sip-hash.ts';
 import { messageText, type PackedMessages, sameBytes } from './messages.ts';
 
 /**
@@ -24,8 +26,16 @@ import { messageText, type PackedMessages, sameBytes } from './messages.ts';
 const END_BYTES = 4;
 
 /** The memory that these messages use in a log, in bytes. */
-export function bytesOf({ bytes, ends }: PackedMessages): number {
-  return bytes.length + END_BYTES * ends.length;
+export function bytesOf({ bytes, ends, tags = [] }: PackedMessages): number {
+  return tags.reduce((sum, one) => sum + sizeOfTags(one), bytes.length + END_BYTES * ends.length);
+}
+
+/** Consecutive entries that a search handles in one step. */
+export interface TagSpan {
+  readonly from: number;
+  readonly to: number;
+  /** If true, the entries are one chunk or block. */
+  readonly mayMatch: boolean;
 }
 
 /** Messages that were copied into chunks but are not part of the log yet. */
@@ -63,14 +73,20 @@ export class Log {
   #length = 0;
   /** The bytes of the retained texts and commas in `#chunks`. */
   #textBytes = 0;
+  /** The size of their tags. */
+  #tagBytes = 0;
   /** The length after each truncation, oldest first. */
   #truncations: readonly number[] = [];
   #revision = 0;
   /** The newest timestamp among the trimmed messages, in ms since 1970; 0 if none had one. */
   trimmedTime = 0;
 
-  constructor(cold: ColdLog | null = null) {
+  /** The secret for hashing tags, which the indexes on disk share. */
+  readonly hashKey: HashKey;
+
+  constructor(cold: ColdLog | null = null, hashKey: HashKey = [0, 0]) {
     this.cold = cold;
+    this.hashKey = cold?.hashKey ?? hashKey;
   }
 
   /** The last seq that is not in memory; below `start` if all retained messages are. */
@@ -87,6 +103,7 @@ export class Log {
   evict(): void {
     this.#chunks = [];
     this.#textBytes = 0;
+    this.#tagBytes = 0;
     this.#length = this.coldLength;
   }
 
@@ -111,7 +128,12 @@ export class Log {
   /** The size of the retained messages, in memory or not, in bytes, as counted by `bytesOf`. */
   get bytes(): number {
     const textBytes = this.#textBytes + (this.cold === null ? 0 : this.cold.textBytes);
-    return textBytes + END_BYTES * (this.#length + 1 - this.#start);
+    return textBytes + this.tagBytes + END_BYTES * (this.#length + 1 - this.#start);
+  }
+
+  /** The part of `bytes` that is due to tags; 0 if no retained message has any. */
+  get tagBytes(): number {
+    return this.#tagBytes + (this.cold === null ? 0 : this.cold.tagBytes);
   }
 
   /**
@@ -208,8 +230,15 @@ export class Log {
   commit(prepared: PreparedMessages, ballot: Ballot, later = NO_STARTS): void {
     const { count, bytes, inLast, chunks } = prepared;
     if (count > 0) this.#begin(ballot, this.#length + 1);
-    if (inLast > 0) (this.#chunks.at(-1) as Chunk).count += inLast;
-    for (const chunk of chunks) this.#chunks.push(chunk);
+    if (inLast > 0) {
+      const last = this.#chunks.at(-1) as Chunk;
+      this.#tagBytes += tagBytesIn(last, last.count, last.count + inLast);
+      last.count += inLast;
+    }
+    for (const chunk of chunks) {
+      this.#chunks.push(chunk);
+      this.#tagBytes += tagBytesIn(chunk, 0, chunk.count);
+    }
     this.#length += count;
     this.#textBytes += bytes;
     for (const start of later) this.#begin(start, start.firstSeq);
@@ -222,6 +251,7 @@ export class Log {
   trim(start: number): void {
     if (start <= this.#start) return;
     this.#textBytes -= this.#textBytesInMemory(this.#start, start - 1);
+    this.#tagBytes -= this.tagBytesInMemory(this.#start, start - 1);
     this.trimmedTime = this.newestTimeAt(start - 1);
     // The last chunk is always kept, for the next messages.
     this.#chunks.splice(0, this.#indexOf(start));
@@ -249,7 +279,7 @@ export class Log {
   #skip(from: number, bytes: number): number {
     let seq = from;
     for (let excess = bytes; excess > 0 && seq <= this.#length; ) {
-      const chunk = this.#chunkOf(seq);
+      const chunk = this.chunkOf(seq);
       const last = chunk.firstSeq + chunk.count - 1;
       const size = this.#bytesTo(chunk, seq, last);
       if (size > excess) return this.#firstBeyond(chunk, seq, excess);
@@ -260,21 +290,22 @@ export class Log {
   }
 
   /** The memory used by the messages at `from..to`, which must be in one chunk. */
-  #bytesTo(chunk: Chunk, from: number, to: number): number {
-    const end = chunk.ends[to - chunk.firstSeq] as number;
-    return end - this.#startIn(chunk, from) + END_BYTES * (to - from + 1);
+  #bytesTo(chunk: Chunk, from: number, to: number, overhead = END_BYTES): number {
+    const size =
+      sizeBefore(chunk, to + 1 - chunk.firstSeq) - sizeBefore(chunk, from - chunk.firstSeq);
+    return size + overhead * (to - from + 1);
   }
 
   /**
    * The first seq in the chunk at which the messages from `from` on exceed `bytes`. Such a seq must
    * exist.
    */
-  #firstBeyond(chunk: Chunk, from: number, bytes: number): number {
+  #firstBeyond(chunk: Chunk, from: number, bytes: number, overhead = END_BYTES): number {
     let low = from;
     let high = chunk.firstSeq + chunk.count - 1;
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
-      if (this.#bytesTo(chunk, from, middle) > bytes) high = middle;
+      if (this.#bytesTo(chunk, from, middle, overhead) > bytes) high = middle;
       else low = middle + 1;
     }
     return low;
@@ -296,6 +327,7 @@ export class Log {
     const last = chunks.pop();
     if (last !== undefined) chunks.push(shortened(last, length - last.firstSeq + 1));
     const textBytes = this.#textBytes - this.#textBytesInMemory(length + 1, this.#length);
+    const tagBytes = this.#tagBytes - this.tagBytesInMemory(length + 1, this.#length);
     const truncations = [...this.#truncations, length];
     const epochs = this.#epochs.slice(0, countStarts(this.#epochs, length));
     return () => {
@@ -305,6 +337,7 @@ export class Log {
       this.#epochs = epochs;
       this.#length = length;
       this.#textBytes = textBytes;
+      this.#tagBytes = tagBytes;
       this.cold?.truncate(length);
     };
   }
@@ -317,6 +350,7 @@ export class Log {
     this.#revision += 1;
     this.#chunks = [];
     this.#textBytes = 0;
+    this.#tagBytes = 0;
     this.#start = start;
     this.#length = start - 1;
     this.#epochs = [...epochs];
@@ -337,12 +371,12 @@ export class Log {
     if (from > to || from < this.#start || from > this.coldLength) return;
     const damage = this.damage.find((range) => range.from <= to && range.to >= from);
     if (damage !== undefined) throw damage;
-    this.#chunkOf(from);
+    this.chunkOf(from);
   }
 
   /** The JSON text of the message at `seq` (1..length), without a comma; a view. */
   textAt(seq: number): Uint8Array {
-    const chunk = this.#chunkOf(seq);
+    const chunk = this.chunkOf(seq);
     const start = this.#startIn(chunk, seq);
     return chunk.bytes.subarray(start, (chunk.ends[seq - chunk.firstSeq] as number) - 1);
   }
@@ -359,13 +393,13 @@ export class Log {
   newestTimeAt(seq: number): number {
     if (seq < this.#start) return this.trimmedTime;
     if (seq <= this.coldLength) return (this.cold as ColdLog).newestTimeAt(seq);
-    const chunk = this.#chunkOf(seq);
+    const chunk = this.chunkOf(seq);
     return newestIn(chunk, seq - chunk.firstSeq + 1);
   }
 
   /** The timestamp of the message at `seq` (1..length), in ms since 1970; 0 if it has none. */
   timeAt(seq: number): number {
-    const chunk = this.#chunkOf(seq);
+    const chunk = this.chunkOf(seq);
     return Math.max(0, chunk.times.at(seq - chunk.firstSeq));
   }
 
@@ -375,12 +409,12 @@ export class Log {
     let high = this.#length + 1;
     if (low > this.#start && this.newestTimeAt(low - 1) >= time) {
       low = (this.cold as ColdLog).blockSince(time);
-      const { firstSeq, count } = this.#chunkOf(low);
+      const { firstSeq, count } = this.chunkOf(low);
       high = firstSeq + count - 1;
     }
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
-      const chunk = this.#chunkOf(middle);
+      const chunk = this.chunkOf(middle);
       if (Math.abs(chunk.times.at(middle - chunk.firstSeq)) >= time) high = middle;
       else low = middle + 1;
     }
@@ -392,8 +426,33 @@ export class Log {
    * message may have it too.
    */
   sameTimeEnd(from: number, to: number): number {
-    const { firstSeq, times, count } = this.#chunkOf(from);
+    const { firstSeq, times, count } = this.chunkOf(from);
     return firstSeq + times.endOf(from - firstSeq, Math.min(to - firstSeq, count - 1));
+  }
+
+  /** The tag string of the message at `seq` (1..length). */
+  tagsAt(seq: number): string {
+    const { tags, firstSeq } = this.chunkOf(seq);
+    return tags === null ? '' : tags.at(seq - firstSeq);
+  }
+
+  /** The entries around the retained `seq` that a search for `filter` handles in one step. */
+  tagSpanAt(seq: number, filter: TagFilter): TagSpan {
+    if (seq <= this.coldLength) return (this.cold as ColdLog).tagSpanAt(seq, filter);
+    const { firstSeq, count } = this.chunkOf(seq);
+    return { from: firstSeq, to: firstSeq + count - 1, mayMatch: true };
+  }
+
+  /** The size of the tags of those messages at `from..to` that are in memory. */
+  tagBytesInMemory(from: number, to: number): number {
+    let bytes = 0;
+    for (let seq = Math.max(from, this.coldLength + 1); seq <= to; ) {
+      const chunk = this.chunkOf(seq);
+      const end = Math.min(to + 1, chunk.firstSeq + chunk.count);
+      bytes += tagBytesIn(chunk, seq - chunk.firstSeq, end - chunk.firstSeq);
+      seq = end;
+    }
+    return bytes;
   }
 
   /** The epoch under which the message at `seq` (1..length) was written. */
@@ -411,29 +470,24 @@ export class Log {
     const overlap = Math.min(messages.ends.length, to - from + 1);
     for (let i = Math.max(0, this.#start - from); i < overlap; i += 1) {
       if (!sameBytes(messageText(messages, i), this.textAt(from + i))) return from + i;
+      if (!haveSameTags(messages.tags?.[i] ?? '', this.tagsAt(from + i))) return from + i;
     }
     return null;
   }
 
   /**
-   * The last seq of a page that starts at `from` and has at most `bytesMax` bytes. The page always
+   * The last seq of a page that starts at `from` and has at most `bytesMax` bytes with its tags. It always
    * includes `from`, however large, and ends at `to` at the latest.
    */
   pageEnd(from: number, to: number, bytesMax: number): number {
     let seq = from;
     let room = bytesMax;
     while (seq <= to) {
-      const chunk = this.#chunkOf(seq);
-      const start = this.#startIn(chunk, seq);
+      const chunk = this.chunkOf(seq);
       const last = Math.min(to, chunk.firstSeq + chunk.count - 1);
-      const fits = lastWithin(
-        chunk.ends,
-        seq - chunk.firstSeq,
-        last - chunk.firstSeq,
-        start + room,
-      );
-      if (chunk.firstSeq + fits < last) return Math.max(chunk.firstSeq + fits, from);
-      room -= (chunk.ends[fits] as number) - start;
+      const size = this.#bytesTo(chunk, seq, last, 0);
+      if (size > room) return Math.max(from, this.#firstBeyond(chunk, seq, room, 0) - 1);
+      room -= size;
       seq = last + 1;
     }
     return to;
@@ -457,7 +511,7 @@ export class Log {
   slices(from: number, to: number): Uint8Array[] {
     const slices: Uint8Array[] = [];
     for (let seq = from; seq <= to; ) {
-      const chunk = this.#chunkOf(seq);
+      const chunk = this.chunkOf(seq);
       const last = Math.min(to, chunk.firstSeq + chunk.count - 1);
       const end = chunk.ends[last - chunk.firstSeq] as number;
       const comma = last === to ? 1 : 0;
@@ -467,7 +521,8 @@ export class Log {
     return slices;
   }
 
-  #chunkOf(seq: number): Chunk {
+  /** The chunk or cold block that has the retained message at `seq`. */
+  chunkOf(seq: number): Chunk {
     if (seq <= this.coldLength) return (this.cold as ColdLog).blockOf(seq).chunk;
     return this.#chunks[this.#indexOf(seq)] as Chunk;
   }
@@ -486,4 +541,9 @@ export class Log {
   #startIn(chunk: Chunk, seq: number): number {
     return seq === chunk.firstSeq ? 0 : (chunk.ends[seq - chunk.firstSeq - 1] as number);
   }
+}
+
+/** The size of the tags of a chunk's messages `start..end - 1`. */
+function tagBytesIn({ tags }: Chunk, start: number, end: number): number {
+  return tags === null ? 0 : tags.sizeBefore(end) - tags.sizeBefore(start);
 }

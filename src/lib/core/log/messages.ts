@@ -14,6 +14,8 @@ export interface PackedMessages {
    * no timestamp.
    */
   readonly times?: readonly TimeRun[];
+  /** The tag string of each message (`tags/tags.ts`). May be absent if none has tags. */
+  readonly tags?: readonly string[] | undefined;
 }
 
 /** The messages from `index` on have this timestamp, in ms since 1970; 0 for none. */
@@ -74,7 +76,8 @@ export function sliceMessages(
   if (start === 0 && end === packed.ends.length) return packed;
   const offset = start === 0 ? 0 : (packed.ends[start - 1] as number);
   const ends = packed.ends.slice(start, end).map((messageEnd) => messageEnd - offset);
-  const part = { bytes: packed.bytes.subarray(offset, offset + (ends.at(-1) ?? 0)), ends };
+  const bytes = packed.bytes.subarray(offset, offset + (ends.at(-1) ?? 0));
+  const part = { bytes, ends, ...(packed.tags && { tags: packed.tags.slice(start, end) }) };
   return packed.times === undefined
     ? part
     : { ...part, times: runsWithin(packed.times, start, end) };
@@ -98,7 +101,17 @@ export function joinMessages(parts: readonly PackedMessages[]): PackedMessages {
     for (const end of part.ends) ends.push(start + end);
     start += part.bytes.length;
   }
-  return { bytes, ends, times };
+  if (!parts.some(hasTags)) return { bytes, ends, times };
+  return {
+    bytes,
+    ends,
+    times,
+    tags: parts.flatMap((part) => part.tags ?? part.ends.map(() => '')),
+  };
+}
+
+export function hasTags({ tags }: PackedMessages): boolean {
+  return tags?.some((one) => one !== '') ?? false;
 }
 
 /** The JSON text of message `index` (from 0) and its comma; a view. */

@@ -61,11 +61,11 @@ export class Replica {
   #nextOpenTimeAt = Number.NEGATIVE_INFINITY;
 
   /**
-   * @param hashKey the secret for hashing idempotency keys; a restored index already has its own
+   * @param hashKey the secret for hashing keys and tags; a restored log already has its own
    */
   constructor(journal: Journal = MEMORY, restored: Restored | null = null, hashKey?: HashKey) {
     this.#journal = journal;
-    this.log = restored?.log ?? new Log(journal.cold);
+    this.log = restored?.log ?? new Log(journal.cold, hashKey);
     this.keys = restored?.keys ?? keysOf(this.log, hashKey);
     this.ages = new AgeIndex(restored?.times);
     this.#logId = restored?.logId ?? null;

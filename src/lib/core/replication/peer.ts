@@ -10,6 +10,7 @@
  */
 
 import { type Ballot, isSameBallot } from '../ballot.ts';
+import { type Feature, lacksFeature } from '../features.ts';
 import type { Replica } from '../log/replica.ts';
 import type {
   Ack,
@@ -131,6 +132,11 @@ export class Peer {
   /** Whether the secondary counts towards the quorum. A Suspected node does. */
   get isAvailable(): boolean {
     return this.status !== 'Unhealthy';
+  }
+
+  /** Whether the secondary responds, and runs a version without this feature. */
+  lacks(feature: Feature): boolean {
+    return this.isAvailable && lacksFeature(this.progress.features, feature);
   }
 
   /** Whether `stream` is the number of the open stream. */
@@ -475,8 +481,15 @@ export class Peer {
       lastSeenMsAgo: this.#lastSeenAt === null ? null : Math.round(now - this.#lastSeenAt),
       failures: this.#retry.failures,
       nextAttemptInMs: Number.isFinite(attemptInMs) ? attemptInMs : null,
-      lastError: this.#stream?.damage?.message ?? this.#retry.lastError,
+      lastError: this.#lastError,
     };
+  }
+
+  get #lastError(): string | null {
+    const { lastError } = this.#retry;
+    if (lastError !== null && this.lacks('tags') && this.#replica.log.tagBytes > 0)
+      return `the log has tags, which this node's older version cannot store: upgrade it (${lastError})`;
+    return this.#stream?.damage?.message ?? lastError;
   }
 
   /**

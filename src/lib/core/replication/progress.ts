@@ -70,6 +70,8 @@ export class Progress {
   list: MemberList | null = null;
   /** Whether it runs a version without member lists; null until it responds. */
   isLegacy: boolean | null = null;
+  /** The features that it last announced; see `features.ts`. */
+  features: readonly string[] | undefined;
   /** The last reports of the disks that responded here earlier, by disk id. */
   readonly #reportsByDisk = new Map<string, LastReport>();
   /**
@@ -158,6 +160,7 @@ export class Progress {
     this.nodeId = nodeId;
     this.disk = claim.disk;
     this.isLegacy = list === undefined;
+    this.features = response.features;
     if (list !== undefined && isFollowing) this.list = list;
     this.isComplete = claim.isComplete;
     if (prepareReply === null) return;
@@ -178,6 +181,7 @@ export class Progress {
     this.list = null;
     this.reachability = {};
     this.isLegacy = null;
+    this.features = undefined;
     this.#incarnations += 1;
     this.acked = 0;
     this.bootId = null;

@@ -7,6 +7,7 @@ import { isUtf8 } from 'node:buffer';
 import { isIdempotencyKey } from '../../core/log/idempotency.ts';
 import { isTime } from '../../core/log/messages.ts';
 import { NO_TEXT, TextScanner } from '../../core/log/text-scanner.ts';
+import { isTagString } from '../../core/tags/tags.ts';
 import { isCount } from '../../wire/fields.ts';
 import { crc32 } from '../crc32.ts';
 import {
@@ -31,6 +32,7 @@ const SEQ = ascii.encode('{"seq":');
 const EPOCH = ascii.encode(',"epoch":');
 const KEY = ascii.encode(',"key":');
 const MORE = ascii.encode(',"more":true');
+const TAGS = ascii.encode(',"tags":');
 const MESSAGE = ascii.encode(',"message":');
 const ZERO = 0x30;
 
@@ -94,15 +96,20 @@ function decodeEntry(
   if (keyEnd === NO_TEXT) return null;
   const more = keyStart !== null && hasAt(bytes, keyEnd, MORE);
   const keyedEnd = more ? keyEnd + MORE.length : keyEnd;
-  if (!hasAt(bytes, keyedEnd, MESSAGE)) return null;
-  const textStart = keyedEnd + MESSAGE.length;
+  const tagsStart = hasAt(bytes, keyedEnd, TAGS) ? keyedEnd + TAGS.length : null;
+  const tagsEnd = tagsStart === null ? keyedEnd : scanner.endOf(tagsStart);
+  if (!hasAt(bytes, tagsEnd, MESSAGE)) return null;
+  const textStart = tagsEnd + MESSAGE.length;
   const seq = parseInteger(bytes, start + SEQ.length, seqEnd);
   const epoch = parseInteger(bytes, seqEnd + EPOCH.length, epochEnd);
   if (seq < 1 || epoch < 0 || scanner.endOf(textStart) !== end) return null;
   if (!scanner.isAscii && !isUtf8(bytes.subarray(start, end))) return null;
   const key = keyStart === null ? null : JSON.parse(bytes.toString('utf8', keyStart, keyEnd));
   if (key !== null && !isIdempotencyKey(key)) return null;
-  return { seq, epoch, key, more, textStart, textEnd: end };
+  if (tagsStart === null) return { seq, epoch, key, more, textStart, textEnd: end };
+  const tags = bytes.toString('utf8', tagsStart + 1, tagsEnd - 1);
+  if (tags === '' || !isTagString(tags)) return null;
+  return { seq, epoch, key, more, tags, textStart, textEnd: end };
 }
 
 /** A predicate, an object with these fields in this order, or an array of one shape. */

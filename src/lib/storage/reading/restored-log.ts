@@ -61,6 +61,7 @@ export class RestoredLog {
   /** The timestamp of the next entry; 0 for none. */
   #time = 0;
   #batchTimes: TimeRun[] = [];
+  #batchTags: string[] = [];
 
   constructor(cold: ColdLog | null = null) {
     this.log = new Log(cold);
@@ -114,7 +115,10 @@ export class RestoredLog {
   }
 
   /** Adds an entry whose text is in `bytes`. Returns the problem, or null. */
-  addEntry({ seq, epoch, key, more, textStart, textEnd }: EntryRecord, bytes: Uint8Array) {
+  addEntry(
+    { seq, epoch, key, more, tags = '', textStart, textEnd }: EntryRecord,
+    bytes: Uint8Array,
+  ) {
     if (!this.hasHeader) return NO_HEADER;
     if (seq !== this.nextSeq) return `the entry has seq ${seq}`;
     if (epoch !== this.writer?.epoch)
@@ -124,6 +128,7 @@ export class RestoredLog {
     this.#unfinishedKey = more ? key : null;
     if (key !== null) this.keys.record(key, seq);
     this.#addText(bytes, textStart, textEnd);
+    this.#batchTags.push(tags);
     return null;
   }
 
@@ -165,9 +170,13 @@ export class RestoredLog {
     const { length } = this.#ends;
     if (length === 0) return;
     const bytes = this.#batch.subarray(0, this.#ends[length - 1]);
-    this.log.append({ bytes, ends: this.#ends, times: this.#batchTimes }, this.writer as Ballot);
+    this.log.append(
+      { bytes, ends: this.#ends, times: this.#batchTimes, tags: this.#batchTags },
+      this.writer as Ballot,
+    );
     this.#ends = [];
     this.#batchTimes = [];
+    this.#batchTags = [];
   }
 
   /** Removes the entries after `length`. */

@@ -5,8 +5,9 @@
  */
 import type { HashKey } from '../../core/log/half-sip-hash.ts';
 import type { SegmentName } from '../directory.ts';
-import { bytesOf, type SegmentIndex } from '../sealed/segment-index.ts';
+import type { SegmentIndex } from '../sealed/segment-index.ts';
 import { SegmentLayout } from '../sealed/segment-layout.ts';
+import { bytesOf } from '../sealed/typed-bytes.ts';
 import { decodeRecord } from './decode.ts';
 import type { Line } from './line-reader.ts';
 
@@ -54,9 +55,9 @@ export function salvageIndex(
   const lastSeq = Math.max(nextSeq, next.firstSeq) - 1;
   const firstWriterAt = layout.records.find(([, record]) => 'from' in record)?.[0];
   if (lastSeq >= firstSeq && firstWriterAt !== firstSeq) return null;
-  const rows = lastSeq < firstSeq ? [] : [firstSeq, 0, 0, UNKNOWN_CRC, 0, 0, timeBefore];
+  const rows = lastSeq < firstSeq ? [] : [firstSeq, 0, 0, UNKNOWN_CRC, 0, 0, timeBefore, 0];
   const [start, trimmedTime, keyBytes, { records }] = [1, 0, 0, layout];
-  const sizes = { size, start, trimmedTime, lastSeq, textBytes, keyBytes };
+  const sizes = { size, start, trimmedTime, lastSeq, textBytes, keyBytes, tagBytes: 0 };
   return {
     head: { ...sizes, newestTime, hashKey, keyRanges: [], records },
     parts: { blocks: bytesOf(Float64Array.from(rows)), 'key-hashes': new Uint8Array() },

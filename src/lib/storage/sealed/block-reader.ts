@@ -14,7 +14,7 @@ import type { SealedSegment } from './sealed-segment.ts';
 import { COLUMN, type PartName } from './segment-index.ts';
 
 const BLOCK_CACHE_BYTES = 8 * 1024 * 1024;
-const PART_CACHE_BYTES = 4 * 1024 * 1024;
+const PART_CACHE_BYTES = 16 * 1024 * 1024;
 /** These errors describe the process, not the file. */
 const TRANSIENT_ERRORS = ['EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN', 'EINTR'];
 
@@ -157,6 +157,17 @@ export class BlockReader {
     const bytes = readPart(this.#directory, segment.name, extent);
     if (bytes === null) this.#listener.onIndexDamaged(segment);
     else this.#parts.set(extent, bytes, bytes.length);
+    return bytes;
+  }
+
+  /** As `part`, for a piece of a part that has its own checksum. Pieces are not cached. */
+  slice(segment: SealedSegment, name: PartName, piece: PartExtent): Uint8Array | null {
+    const { offset, length } = piece;
+    if (segment.index !== null)
+      return segment.index.parts[name]?.subarray(offset, offset + length) ?? null;
+    const base = (segment.extents[name] as PartExtent).offset;
+    const bytes = readPart(this.#directory, segment.name, { ...piece, offset: base + offset });
+    if (bytes === null) this.#listener.onIndexDamaged(segment);
     return bytes;
   }
 

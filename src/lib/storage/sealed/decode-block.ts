@@ -2,10 +2,11 @@
  * Decodes a block of a sealed segment into a chunk and its keys. The caller has verified the
  * block's checksum, and its lines were validated when they were indexed, so this only finds fields.
  */
-import type { Chunk } from '../../core/log/chunk.ts';
+import { type Chunk, sizeBefore } from '../../core/log/chunk.ts';
 import { ChunkTimes } from '../../core/log/chunk-times.ts';
 import type { ColdBlock } from '../../core/log/cold-log.ts';
 import type { KeyVisitor } from '../../core/log/idempotency.ts';
+import { ChunkTags } from '../../core/tags/chunk-tags.ts';
 import { CRC_SUFFIX_LENGTH } from '../record.ts';
 
 /** Which entries of a block are needed, and the timestamps that apply at the first. */
@@ -37,6 +38,7 @@ export class DecodedBlock implements ColdBlock {
     const times = new ChunkTimes();
     if (keyScratch.length < raw.length) keyScratch = new Uint8Array(raw.length);
     const keys = keyScratch;
+    let tags: ChunkTags | null = null;
     let [index, textEnd, keyEnd, newest] = [0, 0, 0, timeBefore];
     /** The timestamp from the next entry on; null if it is unchanged. */
     let time: number | null = firstTime;
@@ -55,6 +57,13 @@ export class DecodedBlock implements ColdBlock {
         }
         at += raw[at + 4] === O ? '","more":true'.length : 1;
       }
+      if (raw[at + 2] === T) {
+        const tagsStart = at + ',"tags":"'.length;
+        for (at = tagsStart; raw[at] !== QUOTE; ) at += 1;
+        tags ??= new ChunkTags();
+        tags.addBytes(index, raw, tagsStart, at);
+        at += 1;
+      }
       const textStart = at + ',"message":'.length;
       raw.copyWithin(textEnd, textStart, end - CRC_SUFFIX_LENGTH);
       textEnd += end - CRC_SUFFIX_LENGTH - textStart;
@@ -67,7 +76,14 @@ export class DecodedBlock implements ColdBlock {
       ends[index] = textEnd;
       keyEnds[index++] = keyEnd;
     }
-    this.chunk = { firstSeq, bytes: new Uint8Array(raw.subarray(0, textEnd)), ends, times, count };
+    this.chunk = {
+      firstSeq,
+      bytes: new Uint8Array(raw.subarray(0, textEnd)),
+      ends,
+      times,
+      tags,
+      count,
+    };
     this.#keys = keys.slice(0, keyEnd);
     this.#keyEnds = keyEnds;
     if (keys.length > SCRATCH_BYTES_MAX) keyScratch = new Uint8Array(0);
@@ -75,7 +91,8 @@ export class DecodedBlock implements ColdBlock {
 
   /** The memory that the block uses, roughly. */
   get bytes(): number {
-    return this.chunk.bytes.length + this.#keys.length + ENTRY_BYTES * this.chunk.count;
+    const { count } = this.chunk;
+    return sizeBefore(this.chunk, count) + this.#keys.length + ENTRY_BYTES * count;
   }
 
   forEachKey(visit: KeyVisitor): void {

@@ -16,7 +16,7 @@ import {
   shardOf,
 } from './key-parts.ts';
 import { firstWhere, type SealedSegment } from './sealed-segment.ts';
-import { wordsOf } from './segment-index.ts';
+import { wordsOf } from './typed-bytes.ts';
 
 export type Candidate = readonly [segment: SealedSegment, block: number];
 

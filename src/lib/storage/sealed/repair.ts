@@ -121,6 +121,8 @@ function entriesIn(block: DecodedBlock, start: number): Entries {
   const times: TimeRun[] = [];
   for (let index = 0; index < chunk.count; index = chunk.times.endOf(index, chunk.count - 1) + 1)
     times.push([index, Math.max(0, chunk.times.at(index))]);
-  const all = { bytes: chunk.bytes, ends: [...chunk.ends], times };
+  const ends = [...chunk.ends];
+  const tags = ends.map((_, index) => chunk.tags?.at(index) ?? '');
+  const all = { bytes: chunk.bytes, ends, times, tags };
   return { from, messages: sliceMessages(all, from - chunk.firstSeq), keys };
 }

@@ -62,7 +62,7 @@ export async function rewriteSegment(
 class SegmentWriter {
   readonly layout = new SegmentLayout();
   /** The entries written so far, from which the index is built. */
-  readonly log = new Log();
+  readonly log: Log;
   readonly keys: LogKeys;
   readonly #file: LogFile;
   readonly #segment: SealedSegment;
@@ -74,6 +74,7 @@ class SegmentWriter {
   constructor(file: LogFile, segment: SealedSegment, trimmedTime: number) {
     this.#file = file;
     this.#segment = segment;
+    this.log = new Log(null, segment.head.hashKey);
     this.keys = keysOf(this.log, segment.head.hashKey);
     this.log.restart({ start: segment.name.firstSeq, epochs: [], trimmedTime });
     this.#buffer.time = 0;

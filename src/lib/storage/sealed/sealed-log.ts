@@ -6,7 +6,9 @@ import { randomInt } from 'node:crypto';
 import { newestIn } from '../../core/log/chunk.ts';
 import { type ColdLog, type DamagedError, unlessDamaged } from '../../core/log/cold-log.ts';
 import type { HashKey } from '../../core/log/half-sip-hash.ts';
+import type { TagSpan } from '../../core/log/log.ts';
 import type { LogEvent } from '../../core/rejection.ts';
+import type { TagFilter } from '../../core/tags/tags.ts';
 import { type Directory, indexFile, segmentFile } from '../directory.ts';
 import type { Segment } from '../segments.ts';
 import { BlockReader, type DamageListener, damageAt } from './block-reader.ts';
@@ -14,12 +16,17 @@ import type { DecodedBlock } from './decode-block.ts';
 import { KeyLocator } from './key-locator.ts';
 import { firstWhere, SealedSegment } from './sealed-segment.ts';
 import { COLUMN, type SegmentIndex } from './segment-index.ts';
+import { TagLocator } from './tag-locator.ts';
+
+/** The sizes of the retained entries, in bytes. */
+type Totals = Readonly<Record<'textBytes' | 'tagBytes' | 'keyBytes', number>>;
 
 export class SealedLog implements ColdLog, DamageListener {
   readonly reader: BlockReader;
   /** The secret of the key fingerprints, which all indexes of a directory share. */
   readonly hashKey: HashKey;
   readonly #keys: KeyLocator;
+  readonly #tags: TagLocator;
   /** The segments with retained entries, in order. Together they have `#start..length`. */
   #segments: SealedSegment[] = [];
   /** The segments that have damaged blocks or a damaged index. */
@@ -28,7 +35,7 @@ export class SealedLog implements ColdLog, DamageListener {
   length = 0;
   #nextBlockId = 1;
   /** Null after a change, until it is needed. */
-  #totals: { readonly textBytes: number; readonly keyBytes: number } | null = null;
+  #totals: Totals | null = null;
   /** The segment and block of the previous lookup. */
   #place: readonly [SealedSegment, number] | null = null;
   /** Prefetches run one at a time, which bounds their memory and leaves threads for syncs. */
@@ -42,6 +49,7 @@ export class SealedLog implements ColdLog, DamageListener {
     this.reader = new BlockReader(directory, this);
     this.hashKey = hashKey;
     this.#keys = new KeyLocator(this.reader, hashKey);
+    this.#tags = new TagLocator(this.reader, hashKey);
   }
 
   get start(): number {
@@ -116,6 +124,10 @@ export class SealedLog implements ColdLog, DamageListener {
       () => this.#textBefore(segment, lastSeq + 1),
       () => segment.textAfter(block),
     );
+    segment.tagBytes = unlessDamaged(
+      () => this.#tagsBefore(segment, lastSeq + 1),
+      () => segment.tagsAfter(block),
+    );
     segment.blocks = block + 1;
     segment.lastSeq = lastSeq;
     for (const dead of segment.damagedBlocks) if (dead > block) segment.damagedBlocks.delete(dead);
@@ -169,6 +181,31 @@ export class SealedLog implements ColdLog, DamageListener {
     return before + (this.reader.load(segment, block).chunk.ends[count - 1] as number);
   }
 
+  /** As `#textBefore`, for the size of the tags. */
+  #tagsBefore(segment: SealedSegment, seq: number): number {
+    if (seq > segment.lastSeq) return segment.tagBytes;
+    const block = segment.blockAt(seq);
+    const before = segment.at(block, COLUMN.tagsBefore);
+    const count = seq - segment.at(block, COLUMN.firstSeq);
+    if (count <= 0) return before;
+    return before + (this.reader.load(segment, block).chunk.tags?.sizeBefore(count) ?? 0);
+  }
+
+  #trimmedTags(segment: SealedSegment): number {
+    return unlessDamaged(
+      () => this.#tagsBefore(segment, this.#start),
+      () => segment.at(segment.blockAt(this.#start), COLUMN.tagsBefore),
+    );
+  }
+
+  get tagBytes(): number {
+    return this.#counted().tagBytes;
+  }
+
+  tagSpanAt(seq: number, filter: TagFilter): TagSpan {
+    return this.#tags.spanAt(this.#segmentAt(this.#indexOf(seq)), seq, filter);
+  }
+
   textBytesOf(from: number, to: number): number {
     let bytes = 0;
     for (const segment of this.#segments.slice(this.#indexOf(from), this.#indexOf(to) + 1))
@@ -192,16 +229,17 @@ export class SealedLog implements ColdLog, DamageListener {
     return this.#counted().keyBytes;
   }
 
-  #counted(): { readonly textBytes: number; readonly keyBytes: number } {
+  #counted(): Totals {
     if (this.#totals !== null) return this.#totals;
-    let [textBytes, keyBytes] = [0, 0];
+    let [textBytes, tagBytes, keyBytes] = [0, 0, 0];
     for (const segment of this.#segments) {
       const { head, firstSeq, lastSeq } = segment;
       const retained = lastSeq + 1 - Math.max(firstSeq, this.#start);
       textBytes += segment.textBytes - this.#trimmedText(segment);
+      tagBytes += segment.tagBytes - this.#trimmedTags(segment);
       keyBytes += Math.ceil((head.keyBytes * retained) / (head.lastSeq + 1 - firstSeq));
     }
-    this.#totals = { textBytes, keyBytes };
+    this.#totals = { textBytes, tagBytes, keyBytes };
     return this.#totals;
   }
 
@@ -225,12 +263,13 @@ export class SealedLog implements ColdLog, DamageListener {
   blockBeyond(bytes: number, overhead: number): { seq: number; rest: number } {
     let [seq, rest] = [this.#start, bytes];
     for (const segment of this.#segments) {
-      let before = this.#trimmedText(segment);
+      let before = this.#trimmedText(segment) + this.#trimmedTags(segment);
       for (let block = segment.blockAt(seq); block < segment.blocks; block += 1) {
         const next = segment.lastSeqOf(block) + 1;
-        const size = segment.textAfter(block) - before + overhead * (next - seq);
+        const after = segment.textAfter(block) + segment.tagsAfter(block);
+        const size = after - before + overhead * (next - seq);
         if (size > rest) return { seq, rest };
-        [seq, rest, before] = [next, rest - size, segment.textAfter(block)];
+        [seq, rest, before] = [next, rest - size, after];
       }
     }
     return { seq, rest };

@@ -14,10 +14,11 @@ export class SealedSegment {
   /** The index until its file is written; then where its parts are in that file. */
   index: SegmentIndex | null;
   extents: PartExtents = {};
-  /** This field and the next three shrink when the log is truncated within the segment. */
+  /** This field and the next four shrink when the log is truncated within the segment. */
   blocks: number;
   lastSeq: number;
   textBytes: number;
+  tagBytes: number;
   newestTime: number;
   readonly damagedBlocks = new Set<number>();
   isIndexDamaged = false;
@@ -34,6 +35,7 @@ export class SealedSegment {
     this.blocks = this.#rows.length / BLOCK_ROW;
     this.lastSeq = index.head.lastSeq;
     this.textBytes = index.head.textBytes;
+    this.tagBytes = index.head.tagBytes;
     this.newestTime = index.head.newestTime;
   }
 
@@ -58,6 +60,11 @@ export class SealedSegment {
   /** The bytes of the segment's texts and commas up to the end of a block. */
   textAfter(block: number): number {
     return block + 1 < this.blocks ? this.at(block + 1, COLUMN.textBefore) : this.textBytes;
+  }
+
+  /** The size of the segment's tags up to the end of a block. */
+  tagsAfter(block: number): number {
+    return block + 1 < this.blocks ? this.at(block + 1, COLUMN.tagsBefore) : this.tagBytes;
   }
 
   /** The newest timestamp up to the end of a block. */

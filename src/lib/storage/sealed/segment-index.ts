@@ -8,6 +8,8 @@ import type { Log } from '../../core/log/log.ts';
 import type { LogKeys } from '../../core/log/log-keys.ts';
 import { buildKeyParts, type KeyRange } from './key-parts.ts';
 import type { PlacedRecord, SegmentLayout } from './segment-layout.ts';
+import { buildTagParts } from './tag-parts.ts';
+import { bytesOf } from './typed-bytes.ts';
 
 export interface IndexHead {
   /** The size of the segment's file. */
@@ -19,7 +21,8 @@ export interface IndexHead {
   readonly lastSeq: number;
   /** The bytes of the texts and commas in all blocks. */
   readonly textBytes: number;
-  /** What the keys count towards the size of the log. */
+  /** What the tags and the keys count towards the size of the log. */
+  readonly tagBytes: number;
   readonly keyBytes: number;
   /** The newest timestamp up to `lastSeq`. */
   readonly newestTime: number;
@@ -30,7 +33,7 @@ export interface IndexHead {
 }
 
 /** The parts of an index. A start loads `blocks` and `key-hashes`; the others are read on demand. */
-export type PartName = 'blocks' | 'key-hashes' | 'key-ranges';
+export type PartName = 'blocks' | 'key-hashes' | 'key-ranges' | 'tag-filter' | 'tags';
 export type Parts = Partial<Record<PartName, Uint8Array>>;
 
 export interface SegmentIndex {
@@ -51,8 +54,10 @@ export const COLUMN = {
   time: 5,
   /** The newest timestamp of all earlier entries. */
   timeBefore: 6,
+  /** The size of the tags in the segment's earlier blocks. */
+  tagsBefore: 7,
 } as const;
-export const BLOCK_ROW = 7;
+export const BLOCK_ROW = 8;
 
 /** More samples of the log's age are thinned out, which makes entries appear slightly younger. */
 const AGE_SAMPLES_MAX = 256;
@@ -66,15 +71,25 @@ export function buildIndex(
 ): SegmentIndex {
   const rows: number[] = [];
   const firstSeqs: number[] = [];
-  let textBytes = 0;
+  let [textBytes, tagBytes] = [0, 0];
   for (const [index, block] of layout.blocks.entries()) {
     const from = Math.max(block.firstSeq, log.start);
     const to = (layout.blocks[index + 1]?.firstSeq ?? log.length + 1) - 1;
     if (from > to) continue;
     const { offset, end, crc } = block;
-    rows.push(from, offset, end, crc, textBytes, log.timeAt(from), log.newestTimeAt(from - 1));
+    rows.push(
+      from,
+      offset,
+      end,
+      crc,
+      textBytes,
+      log.timeAt(from),
+      log.newestTimeAt(from - 1),
+      tagBytes,
+    );
     firstSeqs.push(from);
     textBytes += log.sliceBytes(from, to) + 1;
+    tagBytes += log.tagBytesInMemory(from, to);
   }
   const from = firstSeqs[0] ?? log.length + 1;
   const { ranges, rangeRows, hashRows } = buildKeyParts(
@@ -88,6 +103,7 @@ export function buildIndex(
     trimmedTime: log.trimmedTime,
     lastSeq: log.length,
     textBytes,
+    tagBytes,
     keyBytes: keys.bytes - (log.cold?.keyBytes ?? 0),
     newestTime: log.newestTime,
     hashKey,
@@ -98,6 +114,7 @@ export function buildIndex(
     blocks: bytesOf(Float64Array.from(rows)),
     'key-hashes': bytesOf(hashRows),
     'key-ranges': bytesOf(rangeRows),
+    ...buildTagParts(log, firstSeqs),
   };
   return { head, parts };
 }
@@ -109,12 +126,4 @@ function withFewerAges(records: readonly PlacedRecord[], start: number): PlacedR
   const step = Math.ceil(needed.length / AGE_SAMPLES_MAX);
   const kept = new Set(needed.filter((_, i) => (needed.length - 1 - i) % step === 0));
   return records.filter((placed) => !('openMs' in placed[1]) || kept.has(placed));
-}
-
-export function bytesOf({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array {
-  return new Uint8Array(buffer, byteOffset, byteLength);
-}
-
-export function wordsOf({ buffer, byteOffset, length }: Uint8Array): Uint32Array {
-  return new Uint32Array(buffer, byteOffset, length / 4);
 }

@@ -1,0 +1,64 @@
+/**
+ * Finds the entries that match a filter, forwards or backwards, in small steps. One step covers a
+ * chunk in memory, a block on disk, or a run of blocks that the index rules out. A caller that must
+ * not stall the process yields between steps.
+ */
+import type { Log, TagSpan } from '../log/log.ts';
+import { placesMatching, type TagFilter } from './tags.ts';
+
+export class TagSearch {
+  readonly #log: Log;
+  readonly #filter: TagFilter;
+  readonly #isBackward: boolean;
+  /** The entries that remain to be searched. */
+  from: number;
+  to: number;
+
+  /** Between steps, the caller must ensure that the log still has the entries `from..to`. */
+  constructor(log: Log, filter: TagFilter, from: number, to: number, isBackward = false) {
+    this.#log = log;
+    this.#filter = filter;
+    this.#isBackward = isBackward;
+    this.from = from;
+    this.to = to;
+  }
+
+  get isDone(): boolean {
+    return this.from > this.to;
+  }
+
+  /** The entries of the next step. */
+  get span(): TagSpan {
+    return this.#log.tagSpanAt(this.#isBackward ? this.to : this.from, this.#filter);
+  }
+
+  /**
+   * Returns the next matches in the order of the search, at most `limit` and perhaps none. Throws a
+   * `DamagedError` if a block that may have a match cannot be read.
+   */
+  step(limit: number, span = this.span): number[] {
+    const [from, to] = [Math.max(this.from, span.from), Math.min(this.to, span.to)];
+    const matches = span.mayMatch ? this.#matchesIn(from, to, limit) : [];
+    const last = matches.length === limit ? matches.at(-1) : undefined;
+    if (this.#isBackward) this.to = (last ?? from) - 1;
+    else this.from = (last ?? to) + 1;
+    return matches;
+  }
+
+  #matchesIn(from: number, to: number, limit: number): number[] {
+    const { hashKey } = this.#log;
+    const { tags, firstSeq, count } = this.#log.chunkOf(from);
+    if (tags === null) return [];
+    tags.indexUpTo(count, hashKey);
+    const candidates = placesMatching(this.#filter.hashes(hashKey), (hash) =>
+      tags.messagesWith(hash, from - firstSeq, to - firstSeq),
+    );
+    const matches: number[] = [];
+    for (let i = 0; i < candidates.length && matches.length < limit; i += 1) {
+      const index = candidates[this.#isBackward ? candidates.length - 1 - i : i] as number;
+      // Two tags may have the same hash.
+      if (this.#filter.matches(tags.at(index))) matches.push(firstSeq + index);
+    }
+    return matches;
+  }
+}

@@ -1,0 +1,92 @@
+/**
+ * Wakes idle filtered readers when a match becomes visible. Each new entry's tags are looked up once,
+ * so an append costs nothing for the readers that it does not concern.
+ */
+import { unlessDamaged } from '../log/cold-log.ts';
+import type { Log } from '../log/log.ts';
+import { splitTags, type TagFilter } from './tags.ts';
+
+/** With more new entries than this, the readers search for themselves, in steps. */
+const ENTRIES_MAX = 20_000;
+
+export interface Watcher {
+  readonly filter: TagFilter;
+  readonly onWake: () => void;
+  /** Once the watcher has ended: no entry that became visible, up to this seq, has matched. */
+  scannedTo: number;
+}
+
+export class TagWatch {
+  readonly #log: Log;
+  readonly #visibleLength: () => number;
+  /** A watcher is listed under one tag of each of its alternatives. */
+  readonly #byTag = new Map<string, Set<Watcher>>();
+  readonly #watchers = new Set<Watcher>();
+  #scannedTo = 0;
+  #truncations = 0;
+
+  constructor(log: Log, visibleLength: () => number) {
+    this.#log = log;
+    this.#visibleLength = visibleLength;
+  }
+
+  /**
+   * Watches the entries after those that are visible now. Calls `onWake` at most once: at a match,
+   * or when the reader must look at the log itself.
+   */
+  watch(filter: TagFilter, onWake: () => void): Watcher {
+    this.update();
+    this.#scannedTo = this.#visibleLength();
+    this.#truncations = this.#log.truncations;
+    const watcher = { filter, onWake, scannedTo: this.#scannedTo };
+    this.#watchers.add(watcher);
+    for (const [tag = ''] of filter.alternatives)
+      this.#byTag.set(tag, (this.#byTag.get(tag) ?? new Set()).add(watcher));
+    return watcher;
+  }
+
+  /** Ends a watcher, if it has not been woken. */
+  cancel(watcher: Watcher): void {
+    if (!this.#watchers.delete(watcher)) return;
+    watcher.scannedTo = this.#scannedTo;
+    for (const [tag = ''] of watcher.filter.alternatives) {
+      const listed = this.#byTag.get(tag);
+      if (listed?.delete(watcher) && listed.size === 0) this.#byTag.delete(tag);
+    }
+  }
+
+  /** Call after every step of the core. */
+  update(): void {
+    if (this.#watchers.size === 0) return;
+    const visible = this.#visibleLength();
+    const count = visible - this.#scannedTo;
+    const isContinued =
+      this.#log.truncations === this.#truncations && this.#scannedTo >= this.#log.start - 1;
+    const isScanned =
+      isContinued &&
+      count >= 0 &&
+      count <= ENTRIES_MAX &&
+      unlessDamaged(
+        () => this.#scanTo(visible),
+        () => false,
+      );
+    if (!isScanned) for (const watcher of [...this.#watchers]) this.#wake(watcher);
+  }
+
+  #scanTo(visible: number): true {
+    for (; this.#scannedTo < visible; this.#scannedTo += 1) {
+      const tags = this.#log.tagsAt(this.#scannedTo + 1);
+      for (const tag of splitTags(tags)) {
+        for (const watcher of this.#byTag.get(tag) ?? []) {
+          if (watcher.filter.matches(tags)) this.#wake(watcher);
+        }
+      }
+    }
+    return true;
+  }
+
+  #wake(watcher: Watcher): void {
+    this.cancel(watcher);
+    watcher.onWake();
+  }
+}

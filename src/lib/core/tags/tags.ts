@@ -1,0 +1,120 @@
+/**
+ * Tags and filters. The tags of a message are one string, joined by commas and empty for none, in
+ * memory, in frames and on disk. A tag has no character that JSON escapes, so that string is also
+ * its own JSON text.
+ */
+import { type HashKey, halfSipHash } from '../log/half-sip-hash.ts';
+
+export const TAGS_MAX = 16;
+export const TAG_BYTES_MAX = 255;
+export const ALTERNATIVES_MAX = 32;
+/** What a tag counts towards the size of a log beyond its bytes: its share of the index. */
+export const TAG_OVERHEAD_BYTES = 20;
+
+const FORBIDDEN = /[\p{White_Space}\p{Cc}\ufeff,"\\*]/u;
+/** Nearly all tags are valid by this one test. */
+const PLAIN = /^[\w:./-]{1,255}$/;
+const utf8 = new TextEncoder();
+const scratch = new Uint8Array(TAG_BYTES_MAX);
+
+/** The rule that a tag breaks; null if it is valid. */
+export function brokenTagRule(tag: string): string | null {
+  if (PLAIN.test(tag)) return null;
+  if (!tag.isWellFormed()) return 'a tag must be valid Unicode';
+  if (tag === '' || utf8.encodeInto(tag, scratch).read < tag.length)
+    return `a tag must have 1 to ${TAG_BYTES_MAX} bytes of UTF-8`;
+  if (FORBIDDEN.test(tag))
+    return 'a tag must not contain white space, a control character, or any of , " \\ *';
+  return tag.startsWith('$') ? 'a tag must not begin with $' : null;
+}
+
+/** Whether this is the valid tag string of a message. */
+export function isTagString(tags: string): boolean {
+  const list = splitTags(tags);
+  return list.length <= TAGS_MAX && list.every((tag) => brokenTagRule(tag) === null);
+}
+
+export function splitTags(tags: string): string[] {
+  return tags === '' ? [] : tags.split(',');
+}
+
+/** Whether two messages have the same tags, in any order. */
+export function haveSameTags(a: string, b: string): boolean {
+  return a === b || splitTags(a).sort().join() === splitTags(b).sort().join();
+}
+
+/** What a message's tags count towards the size of a log, in bytes. */
+export function sizeOfTags(tags: string): number {
+  return utf8.encode(tags).length + TAG_OVERHEAD_BYTES * splitTags(tags).length;
+}
+
+/** A message matches if it has all tags of at least one alternative. */
+export class TagFilter {
+  /** Neither this list nor any alternative is empty. */
+  readonly alternatives: readonly (readonly string[])[];
+  #hashed: { readonly key: HashKey; readonly hashes: readonly (readonly number[])[] } | null = null;
+
+  constructor(alternatives: readonly (readonly string[])[]) {
+    this.alternatives = alternatives;
+  }
+
+  /** Whether a message with this tag string matches. */
+  matches(tags: string): boolean {
+    const list = splitTags(tags);
+    return this.isSatisfiedBy((tag) => list.includes(tag));
+  }
+
+  isSatisfiedBy(hasTag: (tag: string) => boolean): boolean {
+    return this.alternatives.some((alternative) => alternative.every(hasTag));
+  }
+
+  /** The alternatives with each tag replaced by its hash, as the indexes use it. */
+  hashes(key: HashKey): readonly (readonly number[])[] {
+    if (this.#hashed?.key !== key) {
+      const hashOf = (tag: string) =>
+        halfSipHash(scratch, 0, utf8.encodeInto(tag, scratch).written, key);
+      this.#hashed = { key, hashes: this.alternatives.map((tags) => tags.map(hashOf)) };
+    }
+    return this.#hashed.hashes;
+  }
+}
+
+/**
+ * Evaluates a filter on an index: the places that have all hashes of some alternative, ascending.
+ * @param placesOf the places that have a hash, ascending and distinct
+ */
+export function placesMatching(
+  alternatives: readonly (readonly number[])[],
+  placesOf: (hash: number) => readonly number[],
+): readonly number[] {
+  const [only = []] = alternatives;
+  if (alternatives.length === 1 && only.length === 1) return placesOf(only[0] as number);
+  const known = new Map<number, readonly number[]>();
+  let union: readonly number[] = [];
+  for (const hashes of alternatives) {
+    let common: readonly number[] | null = null;
+    for (const hash of hashes) {
+      const places = known.get(hash) ?? placesOf(hash);
+      known.set(hash, places);
+      common = common === null ? places : merge(common, places, false);
+      if (common.length === 0) break;
+    }
+    union = merge(union, common as readonly number[], true);
+  }
+  return union;
+}
+
+/** The union or the intersection of two ascending lists. */
+function merge(a: readonly number[], b: readonly number[], isUnion: boolean): readonly number[] {
+  if (isUnion && b.length === 0) return a;
+  const merged: number[] = [];
+  let [i, j] = [0, 0];
+  while (i < a.length && j < b.length) {
+    const x = a[i] as number;
+    const y = b[j] as number;
+    if (isUnion || x === y) merged.push(Math.min(x, y));
+    if (x <= y) i += 1;
+    if (y <= x) j += 1;
+  }
+  return isUnion ? merged.concat(a.slice(i), b.slice(j)) : merged;
+}

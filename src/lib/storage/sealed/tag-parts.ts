@@ -1,0 +1,83 @@
+/**
+ * The tags of a sealed segment in its index. The part `tags` has rows of a tag's hash and a block
+ * that has the tag, in buckets that are read one at a time. The part `tag-filter` has the end and
+ * checksum of each bucket, and a Bloom filter that spares the read for most absent tags. Neither is
+ * read at a start, and both go through a cache of fixed size.
+ */
+import { crc32 } from 'node:zlib';
+import type { Log } from '../../core/log/log.ts';
+import { bytesOf, wordsOf } from './typed-bytes.ts';
+
+const BUCKETS = 256;
+const ROW_BYTES = 8;
+/** With three bits per tag in one word, about 3 % of absent tags pass. */
+const TAGS_PER_WORD = 3;
+
+const bucketOf = (hash: number) => hash >>> 24;
+
+/** The word of the Bloom filter for a hash, as an index of the part. */
+function wordOf(hash: number, partWords: number): number {
+  return 2 * BUCKETS + (hash % (partWords - 2 * BUCKETS));
+}
+
+function bitsOf(hash: number): number {
+  const mixed = Math.imul(hash, 0x9e3779b1);
+  return (1 << (mixed >>> 27)) | (1 << (mixed >>> 22)) | (1 << (mixed >>> 17));
+}
+
+/** @param firstSeqs the first seq of each block of the segment, whose entries end `log` */
+export function buildTagParts(log: Log, firstSeqs: readonly number[]) {
+  const buckets = Array.from({ length: BUCKETS }, (): number[] => []);
+  const seen = new Set<number>();
+  let block = 0;
+  for (let seq = firstSeqs[0] ?? log.length + 1; seq <= log.length; ) {
+    const { tags, firstSeq, count } = log.chunkOf(seq);
+    tags?.forEachHash(seq - firstSeq, count, log.hashKey, (hash, index) => {
+      while (firstSeq + index >= (firstSeqs[block + 1] ?? Number.POSITIVE_INFINITY)) {
+        block += 1;
+        seen.clear();
+      }
+      // Signed, the hash is a small integer for V8.
+      if (seen.size < seen.add(hash | 0).size) buckets[bucketOf(hash)]?.push(hash | 0, block);
+    });
+    seq = firstSeq + count;
+  }
+  const rowCount = buckets.reduce((sum, { length }) => sum + length / 2, 0);
+  if (rowCount === 0) return {};
+  const rows = new Uint32Array(2 * rowCount);
+  const filter = new Uint32Array(2 * BUCKETS + Math.ceil(rowCount / TAGS_PER_WORD));
+  let end = 0;
+  for (const [bucket, words] of buckets.entries()) {
+    rows.set(words, end);
+    filter[2 * bucket + 1] = crc32(bytesOf(rows.subarray(end, end + words.length)));
+    end += words.length;
+    filter[2 * bucket] = end / 2;
+  }
+  for (let at = 0; at < rows.length; at += 2) {
+    const hash = rows[at] as number;
+    const word = wordOf(hash, filter.length);
+    filter[word] = (filter[word] as number) | bitsOf(hash);
+  }
+  return { tags: bytesOf(rows), 'tag-filter': bytesOf(filter) };
+}
+
+/** Where the rows for a hash are within the part `tags`; null if the segment has no such tag. */
+export function bucketExtentOf(filterPart: Uint8Array, hash: number) {
+  const filter = wordsOf(filterPart);
+  const bits = bitsOf(hash);
+  if (((filter[wordOf(hash, filter.length)] as number) & bits) !== bits) return null;
+  const at = 2 * bucketOf(hash);
+  const [start, end] = [filter[at - 2] ?? 0, filter[at] as number];
+  const crc = filter[at + 1] as number;
+  return { offset: start * ROW_BYTES, length: (end - start) * ROW_BYTES, crc };
+}
+
+/** The blocks that a bucket lists for a hash, ascending. */
+export function blocksIn(bucket: Uint8Array, hash: number): number[] {
+  const rows = wordsOf(bucket);
+  const blocks: number[] = [];
+  for (let at = 0; at < rows.length; at += 2) {
+    if (rows[at] === hash) blocks.push(rows[at + 1] as number);
+  }
+  return blocks;
+}
