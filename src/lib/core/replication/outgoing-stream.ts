@@ -162,7 +162,11 @@ export class OutgoingStream {
     const { replica, effects } = this.#context;
     const from = this.next;
     if (from > replica.log.coldLength) return replica.log.length;
-    if (this.#prefetch?.from === from) return this.#prefetch.last;
+    if (this.#prefetch?.from === from) {
+      const { last } = this.#prefetch;
+      // A prefetch may end inside a keyed append, which a frame must not split.
+      return last === null ? null : replica.keys.runEnd(last);
+    }
     const prefetch = { from, last: null as number | null };
     this.#prefetch = prefetch;
     effects.prefetch(from, (last) => {
