@@ -1,5 +1,6 @@
 /** All mutants, each with the simulator that must kill it. */
 import type { KindName } from '../simulator/kinds.ts';
+import { COLD_LOG_BUGS } from './cold-log-bugs.ts';
 import { COMPLETENESS_BUGS } from './completeness-bugs.ts';
 import { ELECTION_BUGS } from './election-bugs.ts';
 import { MASTER_BUGS } from './master-bugs.ts';
@@ -11,7 +12,15 @@ import { SECONDARY_BUGS } from './secondary-bugs.ts';
 import { TAIL_BUGS } from './tail-bugs.ts';
 
 export const MUTANTS: readonly Mutant[] = [
-  ...mutantsFor('', SECONDARY_BUGS, MASTER_BUGS, RECOVERY_BUGS, COMPLETENESS_BUGS, TAIL_BUGS),
+  ...mutantsFor(
+    '',
+    SECONDARY_BUGS,
+    MASTER_BUGS,
+    RECOVERY_BUGS,
+    COMPLETENESS_BUGS,
+    TAIL_BUGS,
+    COLD_LOG_BUGS,
+  ),
   ...mutantsFor('elections', ELECTION_BUGS, MEMBERSHIP_BUGS, RETENTION_BUGS),
 ];
 

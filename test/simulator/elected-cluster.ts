@@ -210,6 +210,7 @@ export const ELECTED: ClusterKind = {
     'all-disks-but-one',
     // Other coverage goals.
     'became-complete',
+    'cache-miss',
     'beyond-the-promise',
     'candidate-cut',
     'crash-in-handover',

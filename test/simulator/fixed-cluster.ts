@@ -208,6 +208,7 @@ export const FIXED: ClusterKind = {
     'asymmetric-cut',
     'became-complete',
     'boot-mismatch',
+    'cache-miss',
     'cut',
     'disk-full',
     'duplicate',

@@ -145,8 +145,9 @@ export class Machine {
 
   /** Opens the replica with what the previous incarnation left on disk, if anything. */
   #openReplica(): Replica {
-    const { profile, cluster } = this.#world;
-    const restored = profile.disk === 'none' ? null : this.disk.load();
+    const { profile, cluster, cacheMisses } = this.#world;
+    const cold = cacheMisses.newColdLog();
+    const restored = profile.disk === 'none' ? null : this.disk.load(cold);
     this.startedComplete = profile.disk !== 'none' && cluster.countsOnDisk(this);
     const journal: Journal =
       profile.disk === 'none'
@@ -157,6 +158,7 @@ export class Machine {
             profile.disk === 'always',
             (done) => this.#syncSoon(this.#world.fsyncMs(), done),
             () => this.node.synced(),
+            cold,
           );
     return new Replica(journal, restored);
   }

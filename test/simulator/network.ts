@@ -21,6 +21,7 @@ import { NO_NAME, REFUSED } from './connection-errors.ts';
 import { exportLog, roundTrip } from './frames.ts';
 import { must } from './invariant-ids.ts';
 import type { Machine } from './machine.ts';
+import type { SimColdLog } from './sim-cold-log.ts';
 import type { World } from './world.ts';
 
 interface Link {
@@ -176,8 +177,16 @@ export class Network implements NodeEffects {
     master.acked(index, stream, falseAck, this.#machine.clock, 0.5);
   }
 
-  prefetch(): void {
-    throw new Error('all entries are in memory');
+  prefetch(from: number, onLoaded: (last: number) => void): void {
+    const { cacheMisses, isHealed } = this.#world;
+    const master = this.#master;
+    const cold = master.log.cold as SimColdLog;
+    this.#world.reached('cache-miss');
+    cold.prefetch(from, master.length, Number.POSITIVE_INFINITY, onLoaded);
+    this.#later(isHealed ? 1 : cacheMisses.prefetchMs(), () => {
+      cold.completePrefetch(cacheMisses.prefetchEntries());
+      master.flush(this.#machine.clock);
+    });
   }
 
   closeStream(index: number): void {

@@ -5,9 +5,10 @@
 
 import { type Ballot, NO_BALLOT, newerBallot } from '../../src/lib/core/ballot.ts';
 import type { EpochStart } from '../../src/lib/core/log/epochs.ts';
-import { type EntryKeys, KeyIndex } from '../../src/lib/core/log/idempotency.ts';
+import type { EntryKeys } from '../../src/lib/core/log/idempotency.ts';
 import type { Journal } from '../../src/lib/core/log/journal.ts';
 import { Log, type LogBase } from '../../src/lib/core/log/log.ts';
+import { keysOf, type LogKeys } from '../../src/lib/core/log/log-keys.ts';
 import {
   copyMessages,
   type PackedMessages,
@@ -15,6 +16,7 @@ import {
 } from '../../src/lib/core/log/messages.ts';
 import type { Restored } from '../../src/lib/core/log/replica.ts';
 import type { MemberList, MemberStore } from '../../src/lib/core/member-list.ts';
+import type { SimColdLog } from './sim-cold-log.ts';
 
 type Record =
   | {
@@ -124,21 +126,29 @@ export class SimDisk {
     this.#mayHaveLost = false;
   }
 
-  /** The state that a new incarnation restores; null for an empty disk. */
-  load(): Restored | null {
+  /**
+   * The state that a new incarnation restores; null for an empty disk.
+   *
+   * @param cold an empty cold log, which receives the entries of full segments
+   */
+  load(cold?: SimColdLog): Restored | null {
     if (this.records.length === 0) return null;
     let logId: string | null = null;
     let ballot = NO_BALLOT;
-    let log = new Log();
-    let keys = new KeyIndex();
+    let log = new Log(cold);
+    let keys = keysOf(log);
     let isComplete = false;
+    const evict = () => {
+      log.evict();
+      keys.restart(log.length + 1);
+    };
     for (const record of this.records) {
       if (record.kind === 'begin') {
         logId = record.logId;
         ballot = record.ballot;
-        log = new Log();
+        log = new Log(cold);
         log.restart(record.base);
-        keys = new KeyIndex();
+        keys = keysOf(log);
         keys.restart(record.base.start);
         isComplete = false;
       } else if (record.kind === 'complete') isComplete = true;
@@ -150,7 +160,9 @@ export class SimDisk {
       } else if (record.kind === 'cut') {
         log.truncate(record.length);
         keys.truncate(record.length);
+        if (log.coldLength === record.length) evict();
       } else {
+        if (cold?.sealIfFull(log, keys)) evict();
         log.append(record.messages, record.ballot);
         for (const [seq, key] of record.keys) keys.record(key, seq);
       }
@@ -172,6 +184,7 @@ export class SimJournal implements Journal {
   readonly isDurableAtOnce: boolean;
   durableLength: number;
   durableStart: number;
+  readonly cold?: SimColdLog;
   readonly #disk: SimDisk;
   readonly #syncSoon: (done: () => void) => void;
   readonly #onSynced: () => void;
@@ -192,7 +205,9 @@ export class SimJournal implements Journal {
     isSynced: boolean,
     syncSoon: (done: () => void) => void,
     onSynced: () => void,
+    cold?: SimColdLog,
   ) {
+    if (cold !== undefined) this.cold = cold;
     this.#disk = disk;
     if (isSynced) disk.rewriteUnsynced();
     this.#length = length;
@@ -246,8 +261,14 @@ export class SimJournal implements Journal {
     return this.#write({ kind: 'epoch', ballot: { epoch, writer } }, this.#length);
   }
 
-  truncate(length: number): boolean {
-    return this.#write({ kind: 'cut', length }, length);
+  truncate(length: number, log: Log, keys: LogKeys): boolean {
+    if (!this.#write({ kind: 'cut', length }, length)) return false;
+    this.cold?.seal(log, keys);
+    return true;
+  }
+
+  sealIfFull(log: Log, keys: LogKeys): boolean {
+    return !this.#disk.isFull && this.cold?.sealIfFull(log, keys) === true;
   }
 
   append(

@@ -7,6 +7,7 @@ import type { Faults } from '../../src/lib/core/faults.ts';
 import type { RetentionLimits } from '../../src/lib/core/retention.ts';
 import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { AppendClient } from './append-client.ts';
+import { CacheMisses } from './cache-misses.ts';
 import { Checker } from './checker.ts';
 import { Clock } from './clock.ts';
 import type { Cluster, ClusterKind } from './cluster.ts';
@@ -33,6 +34,7 @@ export class World {
   /** Whether masters linger to coalesce appends, as they do in production. */
   readonly lingers: boolean;
   readonly retention: RetentionLimits;
+  readonly cacheMisses: CacheMisses;
   /** Whether clients send bulk appends. */
   readonly hasBulkAppends: boolean;
   /** Whether all faults have ended. */
@@ -49,6 +51,7 @@ export class World {
   constructor(kind: ClusterKind, seed: number, profile?: Partial<FaultProfile>) {
     this.lingers = seed % 2 === 0;
     this.retention = generateRetention(seed);
+    this.cacheMisses = new CacheMisses(seed);
     this.hasBulkAppends = seed % 5 === 2 || seed % 5 === 3;
     this.random = seededRandom(seed);
     const generated = kind.generateProfile(this.random);

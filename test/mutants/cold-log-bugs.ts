@@ -1,0 +1,19 @@
+/** Bugs in reading the entries and keys of sealed segments. */
+import type { Bugs } from './mutant.ts';
+
+export const COLD_LOG_BUGS: Bugs = {
+  'log/log-keys.ts': {
+    'the keys of cold entries are forgotten': {
+      text: 'return this.#findCold(key) ?? this.#recent.find(key);',
+      replacement: 'return this.#recent.find(key);',
+      breaks: ['keys-travel', 'once-each', 'keyed-append-is-whole'],
+    },
+  },
+  'replication/outgoing-stream.ts': {
+    'a frame of cold entries ends with its prefetch, inside a keyed append': {
+      text: 'replica.keys.runEnd(last)',
+      replacement: 'last',
+      breaks: ['keyed-append-is-whole'],
+    },
+  },
+};
