@@ -16,10 +16,16 @@ export type ApplyOptions = FrameTold & Partial<Pick<Frame, 'keys' | 'part' | 'st
 
 /** A node in incarnation `B`. */
 export class ApplierHarness {
-  readonly disk = new ManualDisk();
-  readonly replica = new Replica(this.disk);
+  readonly disk: ManualDisk;
+  readonly replica: Replica;
   readonly logEvents: LogEvent[] = [];
-  readonly applier = new Applier(this.replica, 'B', (event) => this.logEvents.push(event));
+  readonly applier: Applier;
+
+  constructor(disk = new ManualDisk()) {
+    this.disk = disk;
+    this.replica = new Replica(disk);
+    this.applier = new Applier(this.replica, 'B', (event) => this.logEvents.push(event));
+  }
 
   /**
    * Applies a frame with ballot `by`: `2B`, or `2` for a manual frame, which has no writer. Each

@@ -5,9 +5,10 @@
 
 import type { Ballot } from '../../../../src/lib/core/ballot.ts';
 import type { EpochStart } from '../../../../src/lib/core/log/epochs.ts';
-import type { EntryKeys, KeyIndex } from '../../../../src/lib/core/log/idempotency.ts';
+import type { EntryKeys } from '../../../../src/lib/core/log/idempotency.ts';
 import type { Journal } from '../../../../src/lib/core/log/journal.ts';
 import type { Log, LogBase } from '../../../../src/lib/core/log/log.ts';
+import type { LogKeys } from '../../../../src/lib/core/log/log-keys.ts';
 import type { PackedMessages } from '../../../../src/lib/core/log/messages.ts';
 import { messagesOf } from '../../support.ts';
 
@@ -67,7 +68,7 @@ export class ManualDisk implements Journal {
     return this.#write(`append ${firstSeq}..${last} under ${nameOf(ballot)}${then}${keyed}`, last);
   }
 
-  truncate(length: number, log: Log, keys: KeyIndex): boolean {
+  truncate(length: number, log: Log, keys: LogKeys): boolean {
     const keyed = keys.within(1, log.length).length;
     return this.#write(`cut to ${length} of ${messagesOf(log)}, ${keyed} keys`, length);
   }

@@ -1,0 +1,24 @@
+/** A `ManualDisk` that seals segments of a few entries, which are then read through `cold`. */
+import type { Log } from '../../../../src/lib/core/log/log.ts';
+import type { LogKeys } from '../../../../src/lib/core/log/log-keys.ts';
+import { SimColdLog } from '../../../simulator/sim-cold-log.ts';
+import { ManualDisk } from './manual-disk.ts';
+
+export class SealingDisk extends ManualDisk {
+  readonly cold: SimColdLog;
+
+  constructor(segmentEntries: number, blockEntries: number) {
+    super();
+    this.cold = new SimColdLog(segmentEntries, blockEntries);
+  }
+
+  sealIfFull(log: Log, keys: LogKeys): boolean {
+    return this.cold.sealIfFull(log, keys);
+  }
+
+  override truncate(length: number, log: Log, keys: LogKeys): boolean {
+    if (!super.truncate(length, log, keys)) return false;
+    this.cold.seal(log, keys);
+    return true;
+  }
+}
