@@ -80,6 +80,8 @@ paths:
               one: { value: { message: Msg1, w: 2 } }
               batch: { value: { messages: [a, b], w: majority } }
               conditional: { value: { message: Msg1, expectedLength: 0 } }
+              tagged: { value: { message: paid 40, tags: ['order:17', paid] } }
+              unique: { value: { message: Ann, tags: ['name:ann'], unless: { tags: ['name:ann'] } } }
       responses:
         '200':
           description: A duplicate. The `Idempotency-Key` was used before, and `w` nodes have stored its message
@@ -135,6 +137,7 @@ paths:
                   - $ref: '#/components/schemas/BadRequestProblem'
                   - $ref: '#/components/schemas/BadWProblem'
                   - $ref: '#/components/schemas/BadIdempotencyKeyProblem'
+                  - $ref: '#/components/schemas/BadTagProblem'
                   - $ref: '#/components/schemas/WExceedsClusterProblem'
               example:
                 type: /problems/w-exceeds-cluster
@@ -145,6 +148,15 @@ paths:
                 requestId: 6b1f0c2d-1
         '401': { $ref: '#/components/responses/Unauthorized' }
         '405': { $ref: '#/components/responses/MethodNotAllowed' }
+        '409':
+          description: The log's first tags are rejected while a node of an older version responds; nothing was appended
+          headers:
+            Log-Committed: { $ref: '#/components/headers/LogCommitted' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            X-Request-Id: { $ref: '#/components/headers/RequestId' }
+          content:
+            application/problem+json:
+              schema: { $ref: '#/components/schemas/OldMemberProblem' }
         '413': { $ref: '#/components/responses/ContentTooLarge' }
         '410':
           description: |
@@ -158,7 +170,9 @@ paths:
             application/problem+json:
               schema: { $ref: '#/components/schemas/TrimmedProblem' }
         '412':
-          description: The log length differs from `expectedLength`, or a precondition failed; nothing was appended
+          description: >-
+            `unless` does not hold, the log length differs from `expectedLength`, or a precondition failed; nothing was
+            appended
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -170,10 +184,11 @@ paths:
                   - $ref: '#/components/schemas/LengthDiffersProblem'
                   - $ref: '#/components/schemas/PreconditionFailedProblem'
                   - $ref: '#/components/schemas/OutOfOrderProblem'
+                  - $ref: '#/components/schemas/ConflictProblem'
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
         '421': { $ref: '#/components/responses/NotMaster' }
         '422':
-          description: The idempotency key was already used for a different message or batch
+          description: The idempotency key was already used for a different message or batch, or with different tags
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -273,6 +288,9 @@ paths:
         With `last` or `since`, the tail first sends the `id` of its start position, so that a client that reconnects
         before the first message misses nothing. That `id` precedes the first message's own `id` in the same event, or
         is sent alone if there is no message yet.
+
+        With `tags`, only matching messages are returned, and `limit` and `last` count matches. With each keep-alive, a
+        filtered tail sends a lone `id` for the position up to which it has searched.
       security: [{}, { apiToken: [] }]
       parameters:
         - $ref: '#/components/parameters/From'
@@ -285,6 +303,7 @@ paths:
         - $ref: '#/components/parameters/IfNoneMatch'
         - $ref: '#/components/parameters/LastEventId'
         - $ref: '#/components/parameters/LastEventIdInQuery'
+        - $ref: '#/components/parameters/Tags'
       responses:
         '200':
           description: The messages, in order
@@ -293,6 +312,7 @@ paths:
             Log-Start: { $ref: '#/components/headers/LogStartAlways' }
             Log-Length: { $ref: '#/components/headers/LogLength' }
             Log-Epoch: { $ref: '#/components/headers/LogEpoch' }
+            Log-Position: { $ref: '#/components/headers/LogPosition' }
             Log-Id: { $ref: '#/components/headers/LogId' }
             Cache-Control:
               required: true
@@ -334,19 +354,35 @@ paths:
             Log-Start: { $ref: '#/components/headers/LogStartAlways' }
             Log-Length: { $ref: '#/components/headers/LogLength' }
             Log-Epoch: { $ref: '#/components/headers/LogEpoch' }
+            Log-Position: { $ref: '#/components/headers/LogPosition' }
             Log-Id: { $ref: '#/components/headers/LogId' }
             Cache-Control: { $ref: '#/components/headers/NoCache' }
             ETag: { $ref: '#/components/headers/ETag' }
             Preference-Applied: { $ref: '#/components/headers/PreferenceApplied' }
             Vary: { $ref: '#/components/headers/VaryAlways' }
-        '400': { $ref: '#/components/responses/BadRange' }
+        '400':
+          description: The query is invalid
+          headers:
+            Cache-Control: { $ref: '#/components/headers/Uncached' }
+            Log-Committed: { $ref: '#/components/headers/LogCommitted' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            Log-Start: { $ref: '#/components/headers/LogStart' }
+            Vary: { $ref: '#/components/headers/Vary' }
+            X-Request-Id: { $ref: '#/components/headers/RequestId' }
+          content:
+            application/problem+json:
+              schema:
+                anyOf:
+                  - $ref: '#/components/schemas/BadRangeProblem'
+                  - $ref: '#/components/schemas/BadRequestProblem'
+                  - $ref: '#/components/schemas/BadTagProblem'
         '401': { $ref: '#/components/responses/Unauthorized' }
         '410': { $ref: '#/components/responses/Trimmed' }
         '503':
           description: |
             The node did not reach `minSeq` in time, cannot read a part of the range from its disk, or is shutting down.
             With `readConcern=linearizable`, also: the read was not confirmed in time, or the master is recovering or
-            fenced.
+            fenced. With `tags`, also `overloaded`: retention repeatedly trimmed the range during the search.
           headers:
             Cache-Control: { $ref: '#/components/headers/Uncached' }
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -867,6 +903,11 @@ paths:
             The port on which the sender listens. If a master is unreachable at its address in the member list, the
             receiver tries this port at the source address of the request.
           schema: { type: integer, minimum: 1, maximum: 65535 }
+        - name: Node-Features
+          in: header
+          description: The features of the sender's version, separated by commas. The response then has `features`.
+          schema: { type: string }
+          example: tags
       responses:
         '200':
           description: The current state of the secondary
@@ -918,7 +959,8 @@ paths:
         '409':
           description: |
             The sender has a different `MEMBERS` setting and the log is not created yet, or runs a version that is
-            unaware of membership changes, or belongs to another cluster.
+            unaware of membership changes, or belongs to another cluster, or is a candidate whose version cannot store
+            the tags in this node's log.
           headers:
             Cache-Control: { $ref: '#/components/headers/Uncached' }
             X-Request-Id: { $ref: '#/components/headers/RequestId' }
@@ -927,6 +969,7 @@ paths:
               schema:
                 anyOf:
                   - $ref: '#/components/schemas/MembersMismatchProblem'
+                  - $ref: '#/components/schemas/OldMemberProblem'
                   - $ref: '#/components/schemas/OtherClusterProblem'
         default: { $ref: '#/components/responses/AnyRequest' }
 
@@ -1417,6 +1460,8 @@ paths:
                 keys: { type: array, items: { type: string } }
                 key: { type: string }
                 w: { $ref: '#/components/schemas/WriteConcern' }
+                tags: { $ref: '#/components/schemas/BulkTags' }
+                unless: { $ref: '#/components/schemas/BulkConditions' }
                 headers:
                   type: object
                   description: '`prefer`, `log-after-key`, `traceparent` and `x-request-id`, with the limits of those headers'
@@ -1472,11 +1517,21 @@ paths:
                   - $ref: '#/components/schemas/BadRequestProblem'
                   - $ref: '#/components/schemas/BadWProblem'
                   - $ref: '#/components/schemas/BadIdempotencyKeyProblem'
+                  - $ref: '#/components/schemas/BadTagProblem'
                   - $ref: '#/components/schemas/WExceedsClusterProblem'
         '401': { $ref: '#/components/responses/Unauthorized' }
         '404': { $ref: '#/components/responses/NotFound' }
+        '409':
+          description: The log's first tags are rejected while a node of an older version responds; nothing was appended
+          headers:
+            Log-Committed: { $ref: '#/components/headers/LogCommitted' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            X-Request-Id: { $ref: '#/components/headers/RequestId' }
+          content:
+            application/problem+json:
+              schema: { $ref: '#/components/schemas/OldMemberProblem' }
         '412':
-          description: The log lacks the append in `Log-After-Key`; nothing was appended
+          description: The log lacks the append in `Log-After-Key`, or the `unless` of a batch fails; nothing was appended
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommitted' }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -1486,6 +1541,7 @@ paths:
               schema:
                 anyOf:
                   - $ref: '#/components/schemas/OutOfOrderProblem'
+                  - $ref: '#/components/schemas/ConflictProblem'
                   - $ref: '#/components/schemas/PreconditionFailedProblem'
         '413': { $ref: '#/components/responses/ContentTooLarge' }
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
@@ -1697,6 +1753,16 @@ components:
       description: The maximum number of messages; by default unlimited.
       schema: { $ref: '#/components/schemas/Position' }
       example: 100
+    Tags:
+      name: tags
+      in: query
+      description: |
+        A filter. Each value is an alternative: up to 16 tags, separated by commas, that a message must all have. So
+        `tags=order:17,paid&tags=refund` means (`order:17` AND `paid`) OR `refund`. A space counts as `+`.
+      style: form
+      explode: true
+      schema: { type: array, minItems: 1, maxItems: 32, items: { type: string, minLength: 1 } }
+      example: ['order:17,paid', refund]
     MinSeq:
       name: minSeq
       in: query
@@ -1838,6 +1904,12 @@ components:
         The epoch (Raft: term) of the newest master that wrote this log. While it is unchanged, the log of a running
         node only grows, unless two masters chose the same epoch.
       schema: { $ref: '#/components/schemas/Count' }
+    LogPosition:
+      description: |
+        Present for JSON arrays and NDJSON. The page has all matches from its beginning up to this position: the end of
+        the visible log, or the last entry returned if `limit` ended the page. Use it as `unless.after` or as
+        `Last-Event-ID`.
+      schema: { $ref: '#/components/schemas/EventId' }
     ETag:
       required: true
       schema: { $ref: '#/components/schemas/EntityTag' }
@@ -2163,6 +2235,85 @@ components:
         Appends only if the log has exactly this length when the message gets its position; otherwise the response is
         412. A retry with the same idempotency key is treated as a duplicate at any length.
       $ref: '#/components/schemas/Count'
+    Tag:
+      description: >-
+        1 to 255 bytes of UTF-8, compared as bytes. White space, control characters, `,`, `"`, `\`, `*` and a leading
+        `$` are not allowed.
+      type: string
+      minLength: 1
+      maxLength: 255
+      pattern: '^[^\s\x00-\x1f\x7f-\x9f,"\\*$][^\s\x00-\x1f\x7f-\x9f,"\\*]*$'
+    Tags:
+      description: The tags of a message, up to 16. Repeated tags are dropped.
+      type: array
+      maxItems: 16
+      items: { $ref: '#/components/schemas/Tag' }
+    EntryTags:
+      description: Absent if the entry has no tags
+      type: array
+      minItems: 1
+      maxItems: 16
+      items: { $ref: '#/components/schemas/Tag' }
+    TagsOfMessages:
+      description: One list of tags for all messages, or one list for each message (null for none)
+      anyOf:
+        - $ref: '#/components/schemas/Tags'
+        - type: array
+          maxItems: 10000
+          items:
+            anyOf:
+              - $ref: '#/components/schemas/Tags'
+              - { type: 'null' }
+    RequiredTags:
+      description: A message matches if it has all of these tags
+      type: array
+      minItems: 1
+      maxItems: 16
+      items: { $ref: '#/components/schemas/Tag' }
+    Filter:
+      description: '`["a","b"]` means a AND b; `[["a","b"],["c"]]` means (a AND b) OR c'
+      anyOf:
+        - $ref: '#/components/schemas/RequiredTags'
+        - type: array
+          minItems: 1
+          maxItems: 32
+          items: { $ref: '#/components/schemas/RequiredTags' }
+    Condition:
+      description: |
+        Appends only if no message after `after` matches `tags`, committed or not; otherwise the response is 412
+        `conflict`. A retry with the same idempotency key is a duplicate, and its condition is not evaluated. With an
+        elected master, success waits for at least a majority.
+      type: object
+      properties:
+        tags:
+          description: By default every message matches
+          $ref: '#/components/schemas/Filter'
+        after:
+          description: |
+            The `Log-Position` of a read, or a seq; by default no retained message may match. A seq cannot detect that a
+            failover replaced what was read, so it is safe only after a read at `majority`.
+          anyOf:
+            - $ref: '#/components/schemas/Count'
+            - $ref: '#/components/schemas/EventId'
+      additionalProperties: false
+    BulkTags:
+      description: One item for each append. With `keys`, its tags or null; with `key`, the `tags` of the batch
+      type: array
+      maxItems: 10000
+      items:
+        anyOf:
+          - $ref: '#/components/schemas/TagsOfMessages'
+          - { type: 'null' }
+    BulkConditions:
+      description: |
+        A condition or null for each append; a batch is one append. Each is checked in order and sees the appends before
+        it. With `keys`, a conflict is reported in the result line of its append.
+      type: array
+      maxItems: 10000
+      items:
+        anyOf:
+          - $ref: '#/components/schemas/Condition'
+          - { type: 'null' }
     AppendOne:
       type: object
       required: [message]
@@ -2170,6 +2321,8 @@ components:
         message: { $ref: '#/components/schemas/Message' }
         w: { $ref: '#/components/schemas/WriteConcern' }
         expectedLength: { $ref: '#/components/schemas/ExpectedLength' }
+        tags: { $ref: '#/components/schemas/Tags' }
+        unless: { $ref: '#/components/schemas/Condition' }
       additionalProperties: false
     AppendBatch:
       type: object
@@ -2182,6 +2335,8 @@ components:
           items: { $ref: '#/components/schemas/Message' }
         w: { $ref: '#/components/schemas/WriteConcern' }
         expectedLength: { $ref: '#/components/schemas/ExpectedLength' }
+        tags: { $ref: '#/components/schemas/TagsOfMessages' }
+        unless: { $ref: '#/components/schemas/Condition' }
       additionalProperties: false
 
     Nodes:
@@ -2241,6 +2396,7 @@ components:
       properties:
         seq: { $ref: '#/components/schemas/Position' }
         time: { $ref: '#/components/schemas/EntryTime' }
+        tags: { $ref: '#/components/schemas/EntryTags' }
         message: { $ref: '#/components/schemas/Message' }
     EntryTime:
       description: |
@@ -2255,6 +2411,7 @@ components:
       properties:
         seq: { $ref: '#/components/schemas/Position' }
         time: { $ref: '#/components/schemas/EntryTime' }
+        tags: { $ref: '#/components/schemas/EntryTags' }
         message: { $ref: '#/components/schemas/Message' }
         epoch: { $ref: '#/components/schemas/Epoch' }
         acked: { $ref: '#/components/schemas/Nodes' }
@@ -2273,7 +2430,8 @@ components:
     StartEvent:
       description: |
         The position after which the tail starts. Sent only with `last` or `since`, and only if no message follows
-        immediately. It has no data, so an `EventSource` only records its id.
+        immediately. With `tags`, also sent with each keep-alive, for the position up to which the tail has searched. It
+        has no data, so an `EventSource` only records its id.
       type: object
       required: [id]
       not: { required: [data] }
@@ -2405,6 +2563,8 @@ components:
           type: string
           pattern: '^[ -~]{1,255}$'
         w: { $ref: '#/components/schemas/WriteConcern' }
+        tags: { $ref: '#/components/schemas/BulkTags' }
+        unless: { $ref: '#/components/schemas/BulkConditions' }
     Announcement:
       description: >-
         The name and address of a read replica. Unknown fields are ignored, so that later versions can add fields.
@@ -2739,6 +2899,10 @@ components:
         cannotCall:
           description: Why the member cannot connect to the requesting master; absent if it can
           type: string
+        features:
+          description: The features of the node's version, such as `tags`; only if the request has `Node-Features`
+          type: array
+          items: { $ref: '#/components/schemas/Name' }
         master:
           description: >-
             The master that the member is in contact with; present if the member ignored the prepare for that reason
@@ -2773,7 +2937,8 @@ components:
         A run of consecutive messages (Raft: AppendEntries). Unknown fields are ignored, so that later versions can add
         fields.
       type: object
-      required: [logId, epoch, from, messages]
+      required: [logId, epoch, messages]
+      anyOf: [{ required: [from] }, { required: [taggedFrom, tags] }]
       dependentRequired:
         epochsPart: [epochsOffset, epochsMore]
       properties:
@@ -2798,6 +2963,9 @@ components:
         from:
           description: The seq of the first message
           $ref: '#/components/schemas/Position'
+        taggedFrom:
+          description: Replaces `from` in a frame with `tags`, so that a version without tags rejects the frame
+          $ref: '#/components/schemas/Position'
         messages:
           description: A frame without messages queries the length of the log
           type: array
@@ -2813,6 +2981,11 @@ components:
           type: object
           propertyNames: { pattern: '^[1-9][0-9]{0,15}$' }
           additionalProperties: { $ref: '#/components/schemas/Count' }
+        tags:
+          description: Tags by seq, joined by commas. Each string applies up to the next listed seq; empty means none
+          type: object
+          propertyNames: { pattern: '^[1-9][0-9]{0,15}$' }
+          additionalProperties: { type: string }
         traces:
           description: Trace contexts by seq; used only for logging
         epochs:
@@ -2926,6 +3099,16 @@ components:
         type: { const: /problems/bad-idempotency-key }
         title: { type: string, examples: [The idempotency key is not valid] }
         status: { const: 400 }
+    BadTagProblem:
+      type: object
+      allOf: [{ $ref: '#/components/schemas/Problem' }]
+      properties:
+        type: { const: /problems/bad-tag }
+        title: { type: string, examples: [A tag or a filter is not valid] }
+        status: { const: 400 }
+        tag:
+          description: The invalid tag, or its beginning if it is long; absent if the problem is with a list
+          type: string
     WExceedsClusterProblem:
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
@@ -3127,6 +3310,9 @@ components:
         type: { const: /problems/old-member }
         title: { type: string, examples: [A member runs an older version] }
         status: { const: 409 }
+        feature:
+          description: The feature that the older version lacks, such as `tags`; absent for membership changes
+          type: string
     NoDiskProblem:
       description: The read replica runs without `DATA_DIR`
       type: object
@@ -3244,6 +3430,24 @@ components:
         length:
           description: The actual length of the log
           $ref: '#/components/schemas/Count'
+    ConflictProblem:
+      description: The `unless` of the append does not hold. An elected master reports only a committed match
+      type: object
+      allOf: [{ $ref: '#/components/schemas/Problem' }]
+      required: [reason]
+      properties:
+        type: { const: /problems/conflict }
+        title: { type: string, examples: [The condition of the append is not met] }
+        status: { const: 412 }
+        reason:
+          description: >-
+            `match` if a message matches, `trimmed` if messages after `after` are trimmed, `cut` if this log does not
+            have that position, `other-log` if the position belongs to another log
+          type: string
+          enum: [match, trimmed, cut, other-log]
+        seq:
+          description: The seq of the newest match; only with `match`
+          $ref: '#/components/schemas/Position'
     PreconditionFailedProblem:
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
@@ -3351,7 +3555,7 @@ components:
         title: { type: string, examples: [No master is known] }
         status: { const: 503 }
         reason:
-          description: Why this node's last campaign failed, or null
+          description: Why this node's last campaign failed, or why the master cannot decide a condition yet, or null
           type: [string, 'null']
     MaybeAppendedProblem:
       type: object
