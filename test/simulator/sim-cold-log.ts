@@ -3,11 +3,18 @@
  * tests of the core decide when a prefetch completes and which blocks are damaged.
  */
 import assert from 'node:assert/strict';
-import { type Chunk, fill, newChunk, newestIn, shortened } from '../../src/lib/core/log/chunk.ts';
+import {
+  type Chunk,
+  fill,
+  newChunk,
+  newestIn,
+  shortened,
+  sizeBefore,
+} from '../../src/lib/core/log/chunk.ts';
 import { type ColdBlock, type ColdLog, DamagedError } from '../../src/lib/core/log/cold-log.ts';
 import { WHOLE_LIST } from '../../src/lib/core/log/epochs.ts';
 import { bytesOfKey } from '../../src/lib/core/log/idempotency.ts';
-import type { Log } from '../../src/lib/core/log/log.ts';
+import type { Log, TagSpan } from '../../src/lib/core/log/log.ts';
 import type { LogKeys } from '../../src/lib/core/log/log-keys.ts';
 import { roundTrip } from './frames.ts';
 
@@ -30,6 +37,7 @@ const ANY_ORIGIN = { logId: 'L', epoch: 1, writer: 'W', epochs: null, part: WHOL
 
 export class SimColdLog implements ColdLog {
   length = 0;
+  readonly hashKey = [0, 0] as const;
   /** The prefetches in progress, oldest first. */
   readonly prefetches: { from: number; to: number; onLoaded: (last: number) => void }[] = [];
   readonly #segmentEntries: number;
@@ -92,6 +100,12 @@ export class SimColdLog implements ColdLog {
     return this.textBytesOf(this.#start, this.length);
   }
 
+  get tagBytes(): number {
+    return (
+      this.#blocks.reduce((sum, block) => sum + sizeFrom(block, this.#start), 0) - this.textBytes
+    );
+  }
+
   get keyBytes(): number {
     const runs = this.#blocks.flatMap(({ runs }) => runs).filter(({ last }) => last >= this.#start);
     return runs.reduce((sum, { key }) => sum + bytesOfKey(key.toString()), 0);
@@ -133,7 +147,7 @@ export class SimColdLog implements ColdLog {
   blockBeyond(bytes: number, overhead: number): { seq: number; rest: number } {
     let [seq, rest] = [this.#start, bytes];
     for (const block of this.#blocks) {
-      const size = textBytesIn(block, seq, block.last) + overhead * (block.last + 1 - seq);
+      const size = sizeFrom(block, seq) + overhead * (block.last + 1 - seq);
       if (size > rest) break;
       [seq, rest] = [block.last + 1, rest - size];
     }
@@ -146,6 +160,12 @@ export class SimColdLog implements ColdLog {
     return this.#blocks
       .filter(({ runs }) => runs.some((run) => run.key[run.key.length - 1] === fingerprint))
       .map(({ last }) => last);
+  }
+
+  /** Every block that has tags may match. */
+  tagSpanAt(seq: number): TagSpan {
+    const { first, last, chunk } = this.#find(seq);
+    return { from: first, to: last, mayMatch: chunk.tags !== null };
   }
 
   damage(): readonly DamagedError[] {
@@ -179,6 +199,11 @@ export class SimColdLog implements ColdLog {
   restart(start: number): void {
     [this.#blocks, this.#start, this.length] = [[], start, start - 1];
   }
+}
+
+/** The bytes of the texts, commas and tags of the block's entries from `from` on. */
+function sizeFrom({ first, chunk }: Block, from: number): number {
+  return sizeBefore(chunk, chunk.count) - sizeBefore(chunk, Math.max(0, from - first));
 }
 
 /** The bytes of the texts and commas of the block's entries within `from..to`. */

@@ -86,6 +86,21 @@ describe('a replica with sealed segments', () => {
     }
   });
 
+  it('keeps the tags of cold entries, and counts them', () => {
+    const [tiered, plain] = [new Replica(new SealingDisk(4, 2)), new Replica()];
+    for (const replica of [tiered, plain]) {
+      for (const tag of ['', '', 'x', 'y', 'z']) {
+        replica.append({ ...packMessages(['a']), tags: [tag] }, BALLOT, []);
+      }
+    }
+    const { log } = tiered;
+    assert.deepEqual([log.coldLength, log.tagsAt(2), log.tagsAt(4)], [4, '', plain.log.tagsAt(4)]);
+    assert.deepEqual([log.tagBytes, log.bytes], [plain.log.tagBytes, plain.log.bytes]);
+    for (const bytes of range(0, log.bytes)) {
+      assert.equal(log.startKeeping(bytes), plain.log.startKeeping(bytes));
+    }
+  });
+
   it('counts cold entries and keys towards its size', () => {
     const { replica, log } = eightEntries();
     assert.equal(log.coldLength, 6);
