@@ -18,7 +18,7 @@ const UNKNOWN_CRC = -1;
  * Returns null if the segment may have lost a writer record or a truncation. The replay of the
  * result checks its header, and its epochs against the next header.
  *
- * @param timeBefore the newest timestamp of the earlier segments
+ * @param timeBefore the newest timestamp of the earlier segments, in case the segment has lost it
  */
 export function salvageIndex(
   lines: Iterable<Line>,
@@ -55,7 +55,9 @@ export function salvageIndex(
   const lastSeq = Math.max(nextSeq, next.firstSeq) - 1;
   const firstWriterAt = layout.records.find(([, record]) => 'from' in record)?.[0];
   if (lastSeq >= firstSeq && firstWriterAt !== firstSeq) return null;
-  const rows = lastSeq < firstSeq ? [] : [firstSeq, 0, 0, UNKNOWN_CRC, 0, 0, timeBefore, 0];
+  const inherited = layout.records[1]?.[1];
+  const before = inherited !== undefined && 'time' in inherited ? inherited.time : timeBefore;
+  const rows = lastSeq < firstSeq ? [] : [firstSeq, 0, 0, UNKNOWN_CRC, 0, 0, before, 0];
   const [start, trimmedTime, keyBytes, { records }] = [1, 0, 0, layout];
   const sizes = { size, start, trimmedTime, lastSeq, textBytes, keyBytes, tagBytes: 0 };
   return {

@@ -89,7 +89,9 @@ export class SealedReplay {
     try {
       return this.#directory.withFile(segmentFile(name), (fd) => {
         const lines = linesOf(this.#directory.disk, fd, buffer);
-        return salvageIndex(lines, name, next, log.newestTime, this.sealed.hashKey);
+        // The segment's header may truncate the log.
+        const timeBefore = log.newestTimeAt(Math.min(log.length, name.firstSeq - 1));
+        return salvageIndex(lines, name, next, timeBefore, this.sealed.hashKey);
       });
     } catch {
       return null;
