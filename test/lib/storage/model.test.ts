@@ -12,7 +12,8 @@ import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
 import type { EpochStart } from '../../../src/lib/core/log/epochs.ts';
 import { packMessages, type TimeRun } from '../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
-import { segmentFile } from '../../../src/lib/storage/directory.ts';
+import { indexFile, segmentFile } from '../../../src/lib/storage/directory.ts';
+import { EXIT_DAMAGED, type StorageError } from '../../../src/lib/storage/disk.ts';
 import { COLUMN } from '../../../src/lib/storage/sealed/segment-index.ts';
 import type { StorageOptions } from '../../../src/lib/storage/storage.ts';
 import { newDirectory } from '../../support/directory.ts';
@@ -27,7 +28,7 @@ import {
   scrub,
   seqsOf,
 } from './sealed-support.ts';
-import { logFiles, type Opened, open } from './support.ts';
+import { logFiles, type Opened, open, using } from './support.ts';
 
 const STEPS = 150;
 /** The number of random arguments with which each read method is compared after a step. */
@@ -134,7 +135,7 @@ class Comparison {
     for (let left = dice.pick([1, 1, 1, 3, 6, form < 2 ? 40 : 9]); left > 0; left -= 1) {
       this.#now += dice.pick([0, 0, 1, 7]);
       times.push([texts.length, dice.chance(0.4) ? 0 : this.#now]);
-      const key = this.#key(dice.chance(0.9) ? form : dice.integer(0, 5));
+      const key = this.#key(dice.chance(0.9) ? form : dice.integer(0, 5), keys);
       for (let count = dice.pick([1, 1, 1, 2, 5]); count > 0; count -= 1) {
         if (key !== null) keys.push([first + texts.length, key]);
         texts.push(dice.text(12));
@@ -146,13 +147,14 @@ class Comparison {
     this.#change(name, (replica) => replica.append(messages, writer, keys, later));
   }
 
-  #key(form: number): string | null {
+  #key(form: number, unwritten: readonly [number, string][]): string | null {
     const dice = this.#dice;
     this.#counter += 1;
     const hex = this.#counter.toString(16).padStart(8, '0');
     const old = dice.pick(this.#keys);
     // The key of a trimmed or truncated entry may be used again.
-    const isFree = form === 4 && this.#twin.keys.find(old) === undefined;
+    const isUsed = this.#twin.keys.find(old) || unwritten.some(([, key]) => key === old);
+    const isFree = form === 4 && !isUsed;
     const key = [
       `01234567-89ab-4cde-8f01-2345${hex}`,
       `clientprefix${this.#counter.toString(36)}`,
@@ -192,11 +194,20 @@ class Comparison {
     await this.#opened.storage.close();
     this.history.push('restart');
     whileClosed();
+    await this.#reopen();
+  }
+
+  async #reopen(): Promise<void> {
     this.#opened = await open(this.#path, this.#options);
     this.#twin.trim(this.#start);
-    await scrub(this.#opened.storage.repairer);
+    const { repairer } = this.#opened.storage;
+    await scrub(repairer);
     this.#noteRounding(this.#start - 1);
-    if (!this.#isDamaged) assert.deepEqual(this.#opened.replica.log.damage, []);
+    this.#hasRoundedTimes ||= repairer.log.segments.some(
+      ({ lastSeq, head, blocks, damagedBlocks }) =>
+        lastSeq < head.lastSeq && damagedBlocks.has(blocks - 1),
+    );
+    if (!this.#hasDamagedFile()) assert.deepEqual(this.#opened.replica.log.damage, []);
     this.#compareAll();
   }
 
@@ -206,7 +217,7 @@ class Comparison {
     return files.some((file) => this.#damagedFiles.some((damaged) => damaged.equals(file)));
   }
 
-  /** Damage without an index can be fatal, which `sealed.test.ts` covers. */
+  /** Spares the indexes while a file is damaged, because a start may then exit with 65. */
   #spoilIndexes(): void {
     const dice = this.#dice;
     const hasDamagedFile = this.#hasDamagedFile();
@@ -234,6 +245,7 @@ class Comparison {
     if (log.damage.some(({ from, to }) => from <= seq && seq <= to)) return;
     const segment = repairer.log.segments.find(({ lastSeq }) => lastSeq >= seq);
     assert.ok(segment !== undefined);
+    const isOnlyDamage = !this.#hasDamagedFile();
     const block = segment.blockAt(seq);
     const offset = this.#dice.integer(
       segment.at(block, COLUMN.offset),
@@ -241,11 +253,31 @@ class Comparison {
     );
     this.history.push(`damage ${seq} at byte ${offset} of ${segmentFile(segment.name)}`);
     const file = join(this.#path, segmentFile(segment.name));
+    // Without an index, damage in the last line looks like a torn tail.
+    const isInLastLine = offset >= fs.readFileSync(file).lastIndexOf('\n', -2);
     flipBit(file, offset);
     this.#damagedFiles.push(fs.readFileSync(file));
     this.#isDamaged = true;
     await scrub(repairer);
     assert.throws(() => log.textAt(seq), DamagedError);
+    this.#noteRounding(this.#start - 1);
+    if (isOnlyDamage && !isInLastLine && this.#dice.chance(0.5))
+      await this.#restartWithout(join(this.#path, indexFile(segment.name)));
+  }
+
+  /** Restarts without the index of a damaged segment, or with it if that exits with 65. */
+  async #restartWithout(index: string): Promise<void> {
+    const bytes = fs.readFileSync(index);
+    await this.#opened.storage.close();
+    this.history.push('remove its index');
+    fs.rmSync(index);
+    try {
+      await using(this.#path, this.#options, () => {});
+    } catch (error) {
+      assert.equal((error as StorageError).exitCode, EXIT_DAMAGED);
+      fs.writeFileSync(index, bytes);
+    }
+    await this.#reopen();
   }
 
   async #repair(): Promise<void> {

@@ -16,9 +16,10 @@ import { openLog } from '../../../src/lib/storage/reading/open-log.ts';
 import { type FetchEntries, Repairer } from '../../../src/lib/storage/sealed/repair.ts';
 import { COLUMN } from '../../../src/lib/storage/sealed/segment-index.ts';
 import { isInDepth } from '../../support/depth.ts';
-import { Dice } from '../support.ts';
+import { Dice, messagesOf } from '../support.ts';
 import { CrashDisk } from './crash-disk.ts';
 import { fetchFrom, repairAll } from './sealed-support.ts';
+import { append } from './support.ts';
 
 const CRASHES = isInDepth ? 300 : 100;
 const STEPS_MAX = 60;
@@ -334,4 +335,30 @@ describe('crash recovery', () => {
       assert.equal(dropped > 0, isSynced, 'only machine crashes must produce torn tails');
     });
   }
+
+  it('never trusts an index whose segment was lost by a power failure with FSYNC=never', async () => {
+    const dice = new Dice(7);
+    const disk = new CrashDisk(dice);
+    let written: string[] = [];
+    let losses = 0;
+    for (let crash = 0; crash < 40; crash += 1) {
+      const directory = new Directory('/data', false, disk.disk);
+      const opened = openLog(directory, { blockBytes: 200 });
+      const options = { segmentBytes: 600, onSynced: () => {}, onFailed: assert.ifError };
+      const journal = new DiskJournal(directory, options, opened, false, null);
+      const { logId, ballot, log, keys } = opened.restored;
+      const replica = new Replica(journal, { logId, ballot, log, keys, isComplete: false });
+      if (log.length < written.length) losses += 1;
+      written = written.slice(0, log.length);
+      assert.deepEqual(messagesOf(log), written);
+      for (let left = dice.integer(1, 30); left > 0; left -= 1) {
+        // Equal sizes make the names and sizes of lost segments recur.
+        written.push(`${dice.integer(1000, 9999)}`);
+        assert.ok(append(replica, written.slice(-1)));
+        if (dice.chance(0.1)) await new Promise((resolve) => setImmediate(resolve));
+      }
+      disk.crash(false);
+    }
+    assert.ok(losses > 10 && disk.files.some((name) => name.startsWith('index')));
+  });
 });
