@@ -67,10 +67,17 @@ export class Nemesis {
   async injectSegmentFaults(): Promise<void> {
     const choices = this.#choices.filter(({ fault }) => SEGMENT_FAULTS.has(fault.begin));
     if (choices.length === 0) return;
+    // A trim could remove the damage before the node has repaired it.
+    this.#control.run.areTrimsHeld = true;
     for (const choice of new Map(choices.map((each) => [each.name, each])).values()) {
-      await this.#inject({ ...this.#plan(), ...choice, forMs: 0 });
+      const plan = { ...this.#plan(), ...choice, forMs: 0 };
+      const before = this.counts.size;
+      await this.#inject(plan);
+      // On a busy machine, one attempt may be too short to seal a segment.
+      if (this.counts.size === before) await this.#inject(plan);
     }
     await this.quiescence.settle();
+    this.#control.run.areTrimsHeld = false;
   }
 
   /** Alternates storms and quiet periods until `endAt`. */

@@ -42,7 +42,9 @@ export async function breakIndex(
 ): Promise<Heal | null> {
   // A damaged segment cannot show that its index is stale.
   if (variant === 'stale' && control.damaged === node) return null;
-  return changeFiles(control, node, dice, ({ segment }) => {
+  // A second segment provides the stale index.
+  const count = variant === 'stale' ? 2 : 1;
+  return changeFiles(control, node, count, dice, ({ segment }) => {
     if (variant === 'missing') fs.rmSync(segment.indexPath);
     else if (variant === 'torn') tearIndex(segment, dice.integer(0, 99) / 100);
     else replaceIndex(control, segment, dice);
@@ -51,13 +53,14 @@ export async function breakIndex(
 
 /**
  * Replaces an index with that of another segment, of the same node or of another one. Segments of
- * the same size are left out, because two nodes may have written the same file.
+ * the same name and size are left out, because two nodes may have written the same file.
  */
 function replaceIndex(control: NodeControl, segment: SealedSegment, dice: Dice): void {
   const sizeOf = ({ path }: SealedSegment) => fs.statSync(path, { throwIfNoEntry: false })?.size;
   const others = control.cluster.nodes
     .flatMap((node) => sealedSegments(directoryOf(control, node)))
-    .filter((other) => hasIndex(other) && sizeOf(other) !== sizeOf(segment));
+    .filter((other) => hasIndex(other))
+    .filter((other) => other.name !== segment.name || sizeOf(other) !== sizeOf(segment));
   try {
     if (others.length > 0) fs.copyFileSync(dice.pick(others).indexPath, segment.indexPath);
   } catch (error) {
@@ -73,7 +76,7 @@ export async function damageSegment(
 ): Promise<Heal | null> {
   if (control.damaged !== null) return null;
   control.damaged = node;
-  const heal = await changeFiles(control, node, dice, ({ segment, from }) => {
+  const heal = await changeFiles(control, node, 1, dice, ({ segment, from }) => {
     control.run.everDamaged.add(node);
     damageEntry(segment, dice.integer(from, segment.to));
   });
@@ -90,10 +93,11 @@ export function unexpectedDamage({ cluster, everDamaged }: Workload): Finding[] 
     .map((line) => ({ name: 'unexpected damage', detail: JSON.stringify(line) }));
 }
 
-/** Kills the node and calls `change`. Resolves to null if the node has no suitable segment. */
+/** Kills the node and calls `change`. Resolves to null unless it gets `count` targets in time. */
 async function changeFiles(
   control: NodeControl,
   node: string,
+  count: number,
   dice: Dice,
   change: (target: Target) => void,
 ): Promise<Heal | null> {
@@ -102,7 +106,7 @@ async function changeFiles(
     run.trimsResumeAt = run.now() + ms;
   };
   pauseTrims(SEAL_MS + TRIM_PAUSE_MS_MAX);
-  const findTargets = await appendUntilSealed(control, node, dice);
+  const findTargets = await appendUntilSealed(control, node, count, dice);
   if (findTargets === null) {
     pauseTrims(0);
     return null;
@@ -123,10 +127,10 @@ async function changeFiles(
 }
 
 /**
- * Appends large batches until the node has a target. Resolves to a function that lists the targets,
+ * Appends large batches until the node has `count` targets. Resolves to a function that lists them,
  * or to null after `SEAL_MS`.
  */
-async function appendUntilSealed(control: NodeControl, node: string, dice: Dice) {
+async function appendUntilSealed(control: NodeControl, node: string, count: number, dice: Dice) {
   const { run, cluster } = control;
   let batch = appendLargeBatch(run, dice);
   const probe = async () => {
@@ -140,7 +144,7 @@ async function appendUntilSealed(control: NodeControl, node: string, dice: Dice)
         .filter((segment) => hasIndex(segment) && segment.to <= last)
         .map((segment) => ({ segment, from: Math.max(segment.from, health.start) }))
         .filter(({ segment, from }) => from <= segment.to);
-    if (findTargets().length > 0) return findTargets;
+    if (findTargets().length >= count) return findTargets;
     batch = appendLargeBatch(run, dice);
     return null;
   };

@@ -17,6 +17,8 @@ export class Workload {
   isOver = false;
   /** No trim is sent before this time, so that sealed segments stay in the log. */
   trimsResumeAt = 0;
+  /** No trim is sent while this is set, whatever `trimsResumeAt` is. */
+  areTrimsHeld = false;
   /** The nodes that have had a damaged segment. They may respond with 503 `log-damaged`. */
   readonly everDamaged = new Set<string>();
   /** The number of pending appends. */

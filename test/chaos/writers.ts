@@ -179,7 +179,7 @@ function receiptOf({ status, body, ...origin }: AttemptResult, at: number): Rece
 export async function trim(run: Workload, dice: Dice): Promise<void> {
   while (!run.isClosing) {
     await sleep(dice.integer(50, 500));
-    if (run.now() < run.trimsResumeAt) continue;
+    if (run.areTrimsHeld || run.now() < run.trimsResumeAt) continue;
     const keptFrom = acknowledgedUpTo(run.history) + 1;
     const before = dice.integer(Math.ceil(keptFrom / 2), keptFrom);
     const trim: Trim = { sentAt: run.now(), before, isDone: false };
