@@ -333,6 +333,8 @@ export class SealedLog implements ColdLog, DamageListener {
     this.#totals = null;
     if (block + 1 < segment.blocks) return;
     segment.textBytes = segment.at(block, COLUMN.textBefore) + chunk.bytes.length;
+    segment.tagBytes =
+      segment.at(block, COLUMN.tagsBefore) + (chunk.tags?.sizeBefore(chunk.count) ?? 0);
     segment.newestTime = newestIn(chunk, chunk.count);
   }
 
