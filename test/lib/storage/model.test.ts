@@ -12,6 +12,7 @@ import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
 import type { EpochStart } from '../../../src/lib/core/log/epochs.ts';
 import { packMessages, type TimeRun } from '../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
+import { TagFilter } from '../../../src/lib/core/tags/tags.ts';
 import { indexFile, segmentFile } from '../../../src/lib/storage/directory.ts';
 import { EXIT_DAMAGED, type StorageError } from '../../../src/lib/storage/disk.ts';
 import { COLUMN } from '../../../src/lib/storage/sealed/segment-index.ts';
@@ -33,6 +34,7 @@ import { logFiles, type Opened, open, using } from './support.ts';
 const STEPS = 150;
 /** The number of random arguments with which each read method is compared after a step. */
 const SAMPLES = 4;
+const TAGS = ['a', 'b', 'größe:1', 'rare'];
 
 type Read = (replica: Replica) => unknown;
 
@@ -142,7 +144,9 @@ class Comparison {
       }
       if (dice.chance(0.02)) later.push({ ...this.#nextWriter(), firstSeq: first + texts.length });
     }
-    const messages = { ...packMessages(texts), times };
+    const tagsOf = () => TAGS.filter((_, index) => dice.chance(0.5 / 3 ** index)).join();
+    const tags = dice.chance(0.3) ? dice.list(texts.length, tagsOf) : undefined;
+    const messages = { ...packMessages(texts), times, tags };
     const name = `append ${first}..${first + texts.length - 1}`;
     this.#change(name, (replica) => replica.append(messages, writer, keys, later));
   }
@@ -312,6 +316,7 @@ class Comparison {
     this.#same(`entry ${seq}`, ({ log, keys }) => ({
       text: textOf(log.textAt(seq)),
       time: log.timeAt(seq),
+      tags: log.tagsAt(seq),
       epoch: log.epochAt(seq),
       run: [Math.max(log.start, keys.runStart(seq)), keys.runEnd(seq)],
     }));
@@ -348,6 +353,12 @@ class Comparison {
   #compareRange(from: number, size: number): void {
     const to = this.#dice.integer(from, this.#twin.log.length);
     this.#compareEntry(from);
+    const alternative = () =>
+      this.#dice.list(this.#dice.integer(1, 2), () => this.#dice.pick(TAGS));
+    const alternatives = this.#dice.list(this.#dice.integer(1, 2), alternative);
+    this.#same(`tags ${alternatives.join(' or ')} at ${from}..${to}`, (replica) =>
+      matchesIn(replica, from, to, new TagFilter(alternatives)),
+    );
     this.#same(`range ${from}..${to}`, ({ log, keys }) => {
       log.requireReadable(from, to);
       const sameTime = seqsOf(from, log.sameTimeEnd(from, to)).map((seq) => log.timeAt(seq));
@@ -360,6 +371,18 @@ class Comparison {
       };
     });
   }
+}
+
+/** The seqs that match, found as a search does: it skips the spans that cannot match. */
+function matchesIn({ log }: Replica, from: number, to: number, filter: TagFilter): number[] {
+  const seqs: number[] = [];
+  for (let seq = from; seq <= to; ) {
+    const span = log.tagSpanAt(seq, filter);
+    assert.ok(span.from <= seq && seq <= span.to);
+    if (span.mayMatch) seqs.push(...seqsOf(seq, Math.min(to, span.to)));
+    seq = span.to + 1;
+  }
+  return seqs.filter((seq) => filter.matches(log.tagsAt(seq)));
 }
 
 describe('a log on disk', () => {

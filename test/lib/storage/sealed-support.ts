@@ -45,7 +45,10 @@ export function fetchFrom({ log, keys }: Replica): FetchEntries {
     const seqs = seqsOf(from, to);
     const texts = seqs.map((seq) => JSON.parse(textOf(log.textAt(seq))) as string);
     const times = seqs.map((seq) => [seq - from, log.timeAt(seq)] as const);
-    return [{ from, messages: { ...packMessages(texts), times }, keys: keys.within(from, to) }];
+    const tags = seqs.map((seq) => log.tagsAt(seq));
+    return [
+      { from, messages: { ...packMessages(texts), times, tags }, keys: keys.within(from, to) },
+    ];
   };
 }
 

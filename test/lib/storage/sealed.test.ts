@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
+import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { OPEN_TIME_INTERVAL_MS, Replica } from '../../../src/lib/core/log/replica.ts';
 import type { LogEvent } from '../../../src/lib/core/rejection.ts';
 import { EXIT_DAMAGED } from '../../../src/lib/storage/disk.ts';
@@ -40,6 +41,7 @@ const LENGTH = 200;
 const clientKey = (seq: number) => `01234567-89ab-4cde-8f01-${seq.toString(16).padStart(12, '0')}`;
 
 interface Shape {
+  readonly tags?: string;
   readonly keyOf?: (seq: number) => string;
   readonly epochOf?: (seq: number) => number;
 }
@@ -48,7 +50,10 @@ interface Shape {
  * Writes a log of several segments and a copy in memory. The returned options record log events and
  * the bytes read from each file, and fail the calls that `faults` selects.
  */
-async function sealedLog(t: TestContext, { keyOf = clientKey, epochOf = () => 1 }: Shape = {}) {
+async function sealedLog(
+  t: TestContext,
+  { keyOf = clientKey, epochOf = () => 1, tags = '' }: Shape = {},
+) {
   const path = newDirectory(t);
   const events: LogEvent[] = [];
   const bytesRead = new Map<string, number>();
@@ -86,8 +91,15 @@ async function sealedLog(t: TestContext, { keyOf = clientKey, epochOf = () => 1 
   const options: Partial<StorageOptions> = { ...SIZES, disk, logEvent: (it) => events.push(it) };
   const twin = new Replica();
   const fill = (replica: Replica, from: number, to: number) => {
+    if (replica.logId === null) replica.begin('L');
     for (const seq of seqsOf(from, to))
-      assert.ok(append(replica, [`m${seq}`], { ...FIRST, epoch: epochOf(seq) }, keyOf(seq)));
+      assert.ok(
+        replica.append(
+          { ...packMessages([`m${seq}`]), tags: [tags] },
+          { ...FIRST, epoch: epochOf(seq) },
+          [[seq, keyOf(seq)]],
+        ),
+      );
   };
   fill(twin, 1, LENGTH);
   await using(path, options, ({ replica }) => fill(replica, 1, LENGTH));
@@ -320,7 +332,7 @@ describe('a damaged segment', () => {
   });
 
   it('has exact sizes once a read error has passed, even after a truncation', async (t) => {
-    const { path, options, twin, faults } = await sealedLog(t);
+    const { path, options, twin, faults } = await sealedLog(t, { tags: 't' });
     await using(path, options, async ({ replica, storage }) => {
       faults.read = [/^log-000001/, 'EMFILE'];
       assert.throws(() => replica.log.textAt(14), { code: 'EMFILE' });
